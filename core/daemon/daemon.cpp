@@ -18,12 +18,7 @@ namespace {
 constexpr unsigned net_threads = 2;
 constexpr unsigned worker_threads = 1;
 constexpr auto gauge_interval = 1s;
-
-boost::asio::awaitable<void> stop_then_clear(opstack::NodeAdmin admin, std::function<void()> clear) {
-    auto stopping = opstack::stop_overridden_sequencer(admin);
-    co_await std::move(stopping);
-    clear();
-}
+constexpr const char* founding_pause{"it has founded the cluster"};
 
 rpc::CommitRules commit_rules(const config::Resolved& values) {
     return {payload::Strictness{values.flag("commit.strict")}, values.text("commit.check-hash") == "sync"};
@@ -71,20 +66,6 @@ int Daemon::run() {
     return exit_code_;
 }
 
-opstack::NodeAdmin Daemon::node_admin() {
-    return {control_->node_calls(), raft_gate_, control_->control_loop(),
-            settings_.values.flag("rpc.enable-admin")};
-}
-
-void Daemon::override_expires(const std::function<void()>& clear) {
-    if (stopping_) return;  // the next process finds the expired file
-    if (raft_node_) {
-        expiry_tasks_.spawn(core_.get_executor(), stop_then_clear(node_admin(), clear));
-    } else {
-        expired_override_ = clear;  // a saved pause has not been restored yet
-    }
-}
-
 void Daemon::update_gauges() {
     control_->update_gauges();
     gauge_timer_.expires_after(gauge_interval);
@@ -110,7 +91,7 @@ void Daemon::bootstrap_on_request(const control::OperatorDone& done) {
     rejoin_check_->allow_bootstrap([this, done](const std::string& refusal) {
         if (!refusal.empty()) return done(refusal);
         // The pause comes first, so that the new member does not stop a running sequencer before its election.
-        control_->control_loop().pause({}, [this, done](const std::string&) { bootstrap_cluster(done); });
+        pause_because(founding_pause, [this, done](const std::string&) { bootstrap_cluster(done); });
     });
 }
 
@@ -120,7 +101,7 @@ void Daemon::bootstrap_cluster(const control::OperatorDone& done) {
     consensus::Configuration self{{{ServerId{settings_.raft.server_id}, address, consensus::Suffrage::voter}}};
     raft_node_->bootstrap(std::move(self), [this, done](std::optional<consensus::RejectReason> refusal) {
         if (!refusal) {
-            control_->control_loop().pause({}, [](const std::string&) {});
+            pause_because(founding_pause, [](const std::string&) {});
             logging::warn("Raft cluster bootstrapped, pausing conductor.");
         } else if (refusal == consensus::RejectReason::already_bootstrapped) {
             logging::warn("Raft cluster already exists, skipping bootstrap");

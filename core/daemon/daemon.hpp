@@ -79,8 +79,6 @@ private:
     void fail(ErrorText reason);
     [[nodiscard]] Started load_plugins();
     [[nodiscard]] Started create_control();
-    void restore_override();
-    void restore_pause();
     [[nodiscard]] Started start_flashblocks();
     [[nodiscard]] Started start_metrics();
     void start_plugins_and_probe_node();
@@ -93,11 +91,15 @@ private:
     [[nodiscard]] control::Committer& committer();
     void bootstrap_cluster(const control::OperatorDone& done);
     void bootstrap_on_request(const control::OperatorDone& done);
-    [[nodiscard]] opstack::NodeAdmin node_admin();
-    void override_expires(const std::function<void()>& clear);
     void update_gauges();
     [[nodiscard]] std::string status() const;
     void reload();
+
+    // daemon_orders.cpp
+    void restore_override();
+    void restore_pause();
+    void pause_because(std::string reason, control::OperatorDone done);
+    [[nodiscard]] opstack::NodeAdmin node_admin();
 
     // daemon_rpc.cpp
     [[nodiscard]] Started start_rpc();
@@ -149,8 +151,7 @@ private:
     rpc::MetricsObserver rpc_observer_;
     rpc::CommitHandler commits_;
     std::optional<rpc::NodeUpstream> upstream_;
-    std::function<void()> expired_override_;  ///< clears an override that expired before Raft started
-    TaskGroup expiry_tasks_;
+    TaskGroup expiry_tasks_;  ///< calls to the node at and after the end of an override
     std::optional<cluster_view::LivePage> page_;
     rpc::MethodTable methods_;
     std::optional<rpc::Routes> routes_;

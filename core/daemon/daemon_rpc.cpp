@@ -7,6 +7,7 @@
 #include "core/conductor/rpc/operator_methods.hpp"
 #include "core/conductor/rpc/status_methods.hpp"
 #include "core/daemon/daemon.hpp"
+#include "core/daemon/operator/order_report.hpp"
 #include "core/daemon/startup/part_options.hpp"
 #include "core/lib/runtime/logging.hpp"
 #include "core/opstack/bindings/node_endpoints.hpp"
@@ -79,7 +80,7 @@ void Daemon::add_conductorctl_methods() {
     opstack::add_node_admin_method(methods_, node_admin());
     const auto report = [this](const auto& done) {
         control_->report([this, done](cluster_view::Report state) {
-            state.override_ended = overrides_->override_ended();
+            add_orders(state, overrides_->orders(), control_->peer_watch().table());
             done(std::move(state));
         });
     };

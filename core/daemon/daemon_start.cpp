@@ -78,7 +78,7 @@ asio::awaitable<void> Daemon::start() {
     admit_clients();
     service_manager_.ready();
     logging::info("OpConductor started");
-    if (expired_override_) override_expires(std::exchange(expired_override_, {}));
+    overrides_->open();
 }
 
 void Daemon::fail(ErrorText reason) {
@@ -115,27 +115,6 @@ Daemon::Started Daemon::create_control() {
                                     [this](bool started) { overrides_->save_started_by_hand(started); }});
     restore_override();
     return {};
-}
-
-// Runs before RPC opens, so that other members never miss a saved override.
-void Daemon::restore_override() {
-    const auto directory = settings_.raft.data_directory();
-    const auto keep = settings_.values.flag("paused.persist") ? KeepPause::yes : KeepPause::no;
-    overrides_.emplace(core_, control_->control_loop(), files_, directory, keep);
-    overrides_->before_expiry([this](const std::function<void()>& clear) { override_expires(clear); });
-    auto saved = read_overrides(files_, directory);
-    saved.paused.reset();
-    overrides_->restore(saved);
-    if (!plugins_->gate_missing()) return;
-    logging::warn("starting paused: a gate health check is disabled", {{"event", "paused_without_gate"}});
-    control_->control_loop().pause({}, [](const auto&) {});
-}
-
-// Runs under the directory's lock, and before the control loop acts.
-void Daemon::restore_pause() {
-    const auto saved = read_overrides(files_, settings_.raft.data_directory());
-    overrides_->restore(saved);
-    if (saved.started_by_hand) control_->restore_started_by_hand();
 }
 
 Daemon::Started Daemon::start_flashblocks() {

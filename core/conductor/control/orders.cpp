@@ -110,7 +110,7 @@ Orders::Effects Orders::loop_paused(const OrderFacts& facts, std::optional<Opera
 Orders::Effects Orders::resume(const OrderFacts& facts, OperatorRequestId request) {
     const auto& ended = state_.ended;
     // The probe tells nothing on a leader, whose node may start with or without an override.
-    if (ended && ended->sequenced && !ended->called_back && open_ && !facts.leads && !settings_.compat_go) {
+    if (ended && ended->needs_probe && open_ && !facts.leads && !settings_.compat_go) {
         out_.emplace_back(order::ProbeNode{request});
     } else {
         resume_loop(request);
@@ -260,7 +260,7 @@ Orders::Effects Orders::node_stopped(const OrderFacts& facts, bool was_running, 
 void Orders::finish_end(const OrderFacts& facts, const std::string& by) {
     OrderRecord ended{facts.wall};
     ended.sequenced = state_.overridden->sequenced;
-    ended.called_back = state_.overridden->called_back;
+    ended.needs_probe = (ended.sequenced || facts.paused) && !state_.overridden->called_back;
     save(&SavedOrders::ended, std::move(ended));
     save(&SavedOrders::overridden, std::nullopt);
     ending_.reset();

@@ -26,6 +26,7 @@ struct OrderRecord {
     bool after_override{false};  ///< this pause holds back a node that may be overridden, so it is always kept
     bool sequenced{false};       ///< the node has sequenced under this override
     bool called_back{false};     ///< the node has passed its override on to the conductor
+    bool needs_probe{false};     ///< the node may have kept an override of its own, and can be asked
     friend bool operator==(const OrderRecord&, const OrderRecord&) = default;
 };
 

@@ -53,7 +53,7 @@ PeerWatch::PeerWatch(boost::asio::io_context& core, const config::Settings& sett
               ServerId{settings.raft.server_id},
               {settings.peers.poll_interval, settings.peers.poll_timeout},
               table_,
-              {[this](const peer_status::Note& note) { log(note); }, [this] { on_view_(view()); }}},
+              {[this](const peer_status::Note& note) { log(note); }, [this] { publish(); }}},
       allowed_{core, settings.raft} {}
 
 boost::asio::awaitable<void> PeerWatch::stop() {
@@ -64,8 +64,27 @@ boost::asio::awaitable<void> PeerWatch::stop() {
 void PeerWatch::set_members(const control::MembershipView& membership) {
     contacts_ = book_.contacts(membership.servers);
     poller_.set_contacts(contacts_);
-    on_view_(view());
+    publish();
     allowed_.set_members(membership.servers);
+}
+
+void PeerWatch::keep_overrides(const Seen& saved, std::function<void(const Seen&)> save) {
+    table_.restore(saved);
+    saved_ = saved;
+    save_ = std::move(save);
+}
+
+void PeerWatch::waive_overrides() {
+    table_.waive_overrides(now());
+    publish();
+}
+
+void PeerWatch::publish() {
+    if (save_ && saved_ != table_.seen_overrides()) {
+        saved_ = table_.seen_overrides();
+        save_(saved_);
+    }
+    on_view_(view());
 }
 
 peer_status::View PeerWatch::view() const {

@@ -31,15 +31,24 @@ public:
     [[nodiscard]] const peer_status::AddressBook& book() const { return book_; }
     /// The URL at which member `id` is polled, without credentials and query; empty if there is none.
     [[nodiscard]] std::string rpc_url(const ServerId& id) const;
+    [[nodiscard]] const peer_status::Table& table() const { return table_; }
+    using Seen = std::vector<peer_status::SeenOverride>;
+    /// Restores the overrides that an earlier process has seen. `save` receives them after each change.
+    void keep_overrides(const Seen& saved, std::function<void(const Seen&)> save);
+    /// Releases the overrides of the members that do not respond.
+    void waive_overrides();
     /// Call it before destruction.
     boost::asio::awaitable<void> stop();
 
 private:
     void log(const peer_status::Note& note) const;
+    void publish();
 
     peer_status::AddressBook book_;
     std::function<void(peer_status::View)> on_view_;
     peer_status::Table table_;
+    Seen saved_;
+    std::function<void(const Seen&)> save_;
     std::vector<peer_status::Contact> contacts_;
     peer_status::Poller poller_;
     AllowCheck allowed_;

@@ -39,7 +39,9 @@ void ControlRuntime::own_status(std::function<void(peer_status::Status)> done) {
     boost::asio::post(deps_.core, [this, done = std::move(done)]() mutable {
         node_watch_.look([this, done = std::move(done)] {
             node_seen_lately_ = true;
-            done(member_status(parts(), settings_.raft.lease_timeout));
+            auto status = member_status(parts(), settings_.raft.lease_timeout);
+            if (complete_status_) complete_status_(status);
+            done(std::move(status));
         });
     });
 }

@@ -6,6 +6,7 @@
 
 #include "core/daemon/control/control_settings.hpp"
 #include "core/daemon/startup/part_options.hpp"
+#include "core/lib/runtime/clock.hpp"
 #include "core/lib/runtime/logging.hpp"
 
 namespace conductor::daemon {
@@ -112,6 +113,13 @@ void ControlRuntime::open(chain_log::ChainLog& raft_node) {
 // node, and its sequencer must not be stopped.
 void ControlRuntime::enable_loop_if_ready() {
     if (probe_succeeded_ && raft_node_ != nullptr) control_loop_.node_ready();
+}
+
+control::OrderFacts ControlRuntime::order_facts() const {
+    const auto& node = node_watch_.standing();
+    return control::order_facts(now(), std::chrono::floor<std::chrono::milliseconds>(wall_clock()),
+                                control_loop_.policy().situation(), node.node_head(), node.stored_head(),
+                                reminders_.publishes_unstored());
 }
 
 void ControlRuntime::restore_started_by_hand() {

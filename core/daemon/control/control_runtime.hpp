@@ -10,6 +10,7 @@
 #include "core/conductor/chain_log/chain_log.hpp"
 #include "core/conductor/config/settings.hpp"
 #include "core/conductor/control/control_loop.hpp"
+#include "core/conductor/control/orders.hpp"
 #include "core/conductor/control/reminders.hpp"
 #include "core/conductor/control/status_provider.hpp"
 #include "core/conductor/metrics/metrics.hpp"
@@ -57,6 +58,14 @@ public:
     [[nodiscard]] Readiness& readiness() { return readiness_; }
     [[nodiscard]] const Readiness& readiness() const { return readiness_; }
     [[nodiscard]] const peer_status::AddressBook& peer_addresses() const { return peers_.book(); }
+
+    [[nodiscard]] PeerWatch& peer_watch() { return peers_; }
+    [[nodiscard]] control::OrderFacts order_facts() const;
+    void write_log(const control::Line& line) { log_.write_log(line); }
+    /// `complete` adds to each response of `conductor_peerStatus`.
+    void on_own_status(std::function<void(peer_status::Status&)> complete) {
+        complete_status_ = std::move(complete);
+    }
 
     /// The response of `conductor_status`. Any thread; `done` runs on the core thread.
     void report(std::function<void(cluster_view::Report)> done);
@@ -118,6 +127,7 @@ private:
     NodeWatch node_watch_;
     std::optional<NodeProbe> probe_;
     ChainCheck chain_;
+    std::function<void(peer_status::Status&)> complete_status_;
     OutageWatch outage_;
     control::Reminders reminders_;
     bool started_by_hand_{false};   ///< the value that was last saved

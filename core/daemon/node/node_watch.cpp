@@ -45,7 +45,7 @@ void NodeWatch::open(const chain_log::ChainLog& log, const std::string& director
     static storage::PosixFiles files;  // the thread of a write that hangs may outlive this object
     log_ = &log;
     writer_ = std::make_shared<OverrideWriter>(files, directory);
-    saved_unstored_ = find_record(files, directory, unstored_file).has_value();
+    saved_unstored_ = find_setting(files, directory, unstored_file).has_value();
     if (saved_unstored_) standing_.restore_unstored();
     pass_on();
 }
@@ -116,7 +116,7 @@ void NodeWatch::pass_on() {
     const auto current = standing_.standing(alarm_.now());
     if (std::exchange(passed_on_, current) != current) loop_.node_judged(current);
     if (writer_ && std::exchange(saved_unstored_, current.unstored) != current.unstored)
-        writer_->store(unstored_file, current.unstored ? std::optional{OverrideRecord{}} : std::nullopt);
+        writer_->store(unstored_file, current.unstored ? std::optional{std::string{}} : std::nullopt);
 }
 
 boost::asio::awaitable<void> NodeWatch::stop() {

@@ -1,8 +1,8 @@
 #include "core/daemon/operator/override_record.hpp"
 
-#include <array>
 #include <cerrno>
 #include <thread>
+#include <vector>
 
 #include "core/lib/base/text.hpp"
 #include "core/lib/runtime/logging.hpp"
@@ -14,6 +14,15 @@ namespace {
 constexpr std::string_view since_key{"since_unix_ms "};
 constexpr std::string_view until_key{"until_unix_ms "};
 constexpr std::string_view by_key{"by "};
+constexpr std::string_view reason_key{"reason "};
+/// Each is a line of its own if it is true.
+constexpr std::pair<std::string_view, bool OverrideRecord::*> record_flags[]{
+    {"drained", &OverrideRecord::drained},
+    {"after_override", &OverrideRecord::after_override},
+    {"sequenced", &OverrideRecord::sequenced},
+    {"needs_probe", &OverrideRecord::needs_probe},
+    {"called_back", &OverrideRecord::called_back}};
+constexpr std::size_t longest_setting = std::size_t{64} << 10U;
 
 std::string line(std::string_view key, OverrideRecord::Wall when) {
     return std::string{key} + std::to_string(when.time_since_epoch().count()) + "\n";
@@ -32,6 +41,9 @@ std::string to_text(const OverrideRecord& record) {
     if (record.since) out += line(since_key, *record.since);
     if (record.until) out += line(until_key, *record.until);
     if (!record.by.empty()) out.append(by_key).append(record.by).append("\n");
+    if (!record.reason.empty()) out.append(reason_key).append(record.reason).append("\n");
+    for (const auto& [word, flag] : record_flags)
+        if (record.*flag) out.append(word).append("\n");
     return out;
 }
 
@@ -41,15 +53,17 @@ OverrideRecord parse_record(std::string_view text) {
         if (entry.starts_with(since_key)) record.since = wall_of(entry.substr(since_key.size()));
         if (entry.starts_with(until_key)) record.until = wall_of(entry.substr(until_key.size()));
         if (entry.starts_with(by_key)) record.by = entry.substr(by_key.size());
+        if (entry.starts_with(reason_key)) record.reason = entry.substr(reason_key.size());
+        for (const auto& [word, flag] : record_flags)
+            if (entry == word) record.*flag = true;
     }
     return record;
 }
 
-storage::FileResult<void> write_record(storage::FileSystem& files, const std::string& directory,
-                                       const std::string& name, const OverrideRecord& record) {
+storage::FileResult<void> write_setting(storage::FileSystem& files, const std::string& directory,
+                                        const std::string& name, const std::string& text) {
     const auto path = directory + "/" + name;
     const auto draft = path + ".new";
-    const auto text = to_text(record);
     if (auto created = files.make_directory(directory); !created) return created;
     auto file = files.open(draft, storage::OpenMode::create_new);
     if (!file) return file.error();
@@ -59,22 +73,22 @@ storage::FileResult<void> write_record(storage::FileSystem& files, const std::st
     return files.sync_directory(directory);
 }
 
-std::optional<OverrideRecord> find_record(storage::FileSystem& files, const std::string& directory,
-                                          const std::string& name) {
-    std::array<std::uint8_t, 512> bytes{};
+std::optional<std::string> find_setting(storage::FileSystem& files, const std::string& directory,
+                                        const std::string& name) {
+    std::vector<std::uint8_t> bytes(longest_setting);
     const auto file = files.open(directory + "/" + name, storage::OpenMode::read);
     // A wrong `raft.storage.dir` must not count as an override.
     const auto why = file ? 0 : file.error().code;
     if (why == ENOENT || why == ENOTDIR || why == ENAMETOOLONG) return std::nullopt;
-    if (!file) return OverrideRecord{};  // the file may exist, so the setting stays in force
+    if (!file) return std::string{};  // the file may exist, so the setting stays in force
     const auto size = storage::read_all(**file, 0, bytes);
-    if (!size) return OverrideRecord{};
-    return parse_record(as_text({bytes.data(), *size}));
+    if (!size) return std::string{};
+    return std::string{as_text({bytes.data(), *size})};
 }
 
-void OverrideWriter::store(const std::string& name, std::optional<OverrideRecord> record) {
+void OverrideWriter::store(const std::string& name, std::optional<std::string> text) {
     const std::lock_guard lock{mutex_};
-    pending_[name] = std::move(record);
+    pending_[name] = std::move(text);
     if (std::exchange(writing_, true)) return;
     std::thread{[self = shared_from_this()] { self->write_pending(); }}.detach();  // tidy: see idle()
 }
@@ -89,20 +103,23 @@ void OverrideWriter::write_pending() {
     while (!pending_.empty()) {
         const auto batch = std::exchange(pending_, {});
         lock.unlock();
-        for (const auto& [name, record] : batch) write(name, record);
+        // Removals come last: the pause that follows an override must be on disk before the override is gone.
+        for (const bool exists : {true, false})
+            for (const auto& [name, text] : batch)
+                if (text.has_value() == exists) write(name, text);
         lock.lock();
     }
     writing_ = false;
 }
 
-void OverrideWriter::write(const std::string& name, const std::optional<OverrideRecord>& record) {
+void OverrideWriter::write(const std::string& name, const std::optional<std::string>& text) {
     auto result =
-        record ? write_record(files_, directory_, name, *record) : files_.unlink(directory_ + "/" + name);
-    if (!record && !result && result.error().code == ENOENT) return;
-    if (!record && result) result = files_.sync_directory(directory_);
+        text ? write_setting(files_, directory_, name, *text) : files_.unlink(directory_ + "/" + name);
+    if (!text && !result && result.error().code == ENOENT) return;
+    if (!text && result) result = files_.sync_directory(directory_);
     if (result) return;
-    logging::error(record ? "cannot save the operator's setting, a restart will lose it"
-                          : "cannot remove the operator's setting, a restart will restore it",
+    logging::error(text ? "cannot save the operator's setting, a restart will lose it"
+                        : "cannot remove the operator's setting, a restart will restore it",
                    {{"order", name}, {"err", storage::to_string(result.error())}, {"event", "order_not_kept"}});
 }
 

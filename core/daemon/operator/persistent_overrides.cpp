@@ -1,12 +1,12 @@
 #include "core/daemon/operator/persistent_overrides.hpp"
 
-#include <algorithm>
 #include <boost/asio/post.hpp>
-#include <boost/asio/steady_timer.hpp>
-#include <functional>
 #include <optional>
 #include <thread>
+#include <utility>
 
+#include "core/conductor/peer_status/status_json.hpp"
+#include "core/lib/base/check.hpp"
 #include "core/lib/runtime/clock.hpp"
 #include "core/lib/runtime/logging.hpp"
 
@@ -18,27 +18,8 @@ constexpr const char* override_name{"override"};
 constexpr const char* ended_name{"override-ended"};
 constexpr const char* pause_name{"paused"};
 constexpr const char* by_hand_name{"started-by-hand"};
+constexpr const char* seen_name{"overrides-seen"};
 constexpr std::chrono::milliseconds writer_poll{1};
-/// The file may contain any time, and the timer must not overflow.
-constexpr std::chrono::hours longest_wait{24 * 366};
-
-OverrideRecord::Wall wall_now() {
-    return std::chrono::floor<std::chrono::milliseconds>(wall_clock());
-}
-
-/// Zero if the record has no start time or the clock has been set back.
-std::chrono::seconds age_of(const OverrideRecord& record) {
-    if (!record.since) return {};
-    return std::max(std::chrono::floor<std::chrono::seconds>(wall_now() - *record.since),
-                    std::chrono::seconds{0});
-}
-
-/// The remaining time. It never exceeds the requested duration, even if the clock has been set back.
-std::chrono::milliseconds time_left(const OverrideRecord& record) {
-    if (!record.until) return std::chrono::milliseconds::max();
-    const auto left = *record.until - wall_now();
-    return record.since ? std::min(left, *record.until - *record.since) : left;
-}
 
 void wait_for_writer(boost::asio::io_context& core, const std::shared_ptr<OverrideWriter>& writer,
                      const char* name, Instant deadline, const std::function<void()>& done) {
@@ -57,171 +38,143 @@ void wait_for_writer(boost::asio::io_context& core, const std::shared_ptr<Overri
 }  // namespace
 
 SavedOverrides read_overrides(storage::FileSystem& files, const std::string& directory) {
-    return {find_record(files, directory, override_name), find_record(files, directory, pause_name),
-            find_record(files, directory, by_hand_name).has_value(),
-            find_record(files, directory, ended_name).has_value()};
+    const auto record = [&](const char* name) -> std::optional<OverrideRecord> {
+        const auto text = find_setting(files, directory, name);
+        return text ? std::optional{parse_record(*text)} : std::nullopt;
+    };
+    return {{record(override_name), record(pause_name), record(ended_name)},
+            record(by_hand_name).has_value(),
+            peer_status::read_seen_overrides(find_setting(files, directory, seen_name).value_or(""))};
 }
 
-PersistentOverrides::PersistentOverrides(boost::asio::io_context& core, control::ControlOperator& next,
-                                         storage::FileSystem& files, std::string directory,
-                                         KeepPause keep_pause, std::chrono::milliseconds reminder)
-    : core_{core},
-      next_{next},
-      keep_pause_{keep_pause},
-      reminder_{reminder},
-      timer_{std::make_shared<boost::asio::steady_timer>(core)},
-      writer_{std::make_shared<OverrideWriter>(files, std::move(directory))} {}
+PersistentOverrides::PersistentOverrides(Dependencies deps, control::OrderSettings settings)
+    : deps_{std::move(deps)},
+      keep_pause_{settings.keep_pause},
+      orders_{settings},
+      timer_{std::make_shared<boost::asio::steady_timer>(deps_.core)},
+      writer_{std::make_shared<OverrideWriter>(deps_.files, deps_.directory)} {}
 
 PersistentOverrides::~PersistentOverrides() {
     const auto deadline = now() + override_time_limit;
     while (!writer_->idle() && now() < deadline) std::this_thread::sleep_for(writer_poll);
 }
 
-control::OperatorDone PersistentOverrides::after_write(control::OperatorDone done, const char* name,
-                                                       Duration limit) {
-    return [this, done = std::move(done), name, deadline = now() + limit](const std::string& error) {
-        wait_for_writer(core_, writer_, name, deadline, [done, error] { done(error); });
-    };
+void PersistentOverrides::restore(const control::SavedOrders& saved) {
+    carry_out(orders_.restore(deps_.facts(), saved));
 }
 
-void PersistentOverrides::pause(std::string by, control::OperatorDone done) {
-    const std::lock_guard lock{mutex_};
-    if (keep_pause_ == KeepPause::no) return next_.pause(std::move(by), std::move(done));
-    writer_->store(pause_name, OverrideRecord{wall_now(), std::nullopt, by});
-    ++pauses_under_way_;
-    next_.pause(std::move(by), [this, respond = after_write(std::move(done), pause_name, pause_time_limit)](
-                                   const std::string& error) {
-        --pauses_under_way_;
-        respond(error);
-    });
-}
-
-void PersistentOverrides::resume(control::OperatorDone done) {
-    next_.resume([this, done = std::move(done)](const std::string& error) {
-        const std::lock_guard lock{mutex_};
-        if (error.empty()) set_override_ended(false);
-        // The file stays if the resume failed. It also stays if a pause is still unanswered: the control loop
-        // responds in order, so that pause follows this resume.
-        if (!error.empty() || pauses_under_way_ != 0) return done(error);
-        writer_->store(pause_name, std::nullopt);
-        after_write(done, "resumed", pause_time_limit)({});
-    });
+void PersistentOverrides::open() {
+    carry_out(orders_.open(deps_.facts()));
 }
 
 void PersistentOverrides::save_started_by_hand(bool started) {
-    writer_->store(by_hand_name,
-                   started ? std::optional{OverrideRecord{wall_now(), std::nullopt, {}}} : std::nullopt);
+    const OverrideRecord record{std::chrono::floor<std::chrono::milliseconds>(wall_clock())};
+    writer_->store(by_hand_name, started ? std::optional{to_text(record)} : std::nullopt);
 }
 
-void PersistentOverrides::set_override_ended(bool ended) {
-    if (override_ended_.exchange(ended) == ended) return;
-    writer_->store(ended_name,
-                   ended ? std::optional{OverrideRecord{wall_now(), std::nullopt, {}}} : std::nullopt);
+void PersistentOverrides::save_seen_overrides(const std::vector<peer_status::SeenOverride>& seen) {
+    writer_->store(seen_name, peer_status::seen_overrides_json(seen) + "\n");
+}
+
+// ---- requests -----------------------------------------------------------------------------------------------
+
+void PersistentOverrides::pause(std::string by, control::OperatorDone done) {
+    pause_for({std::move(by)}, std::move(done));
+}
+
+void PersistentOverrides::pause_for(control::PauseOrder order, control::OperatorDone done) {
+    submit({std::move(done), pause_name, keep_pause_ ? pause_time_limit : Duration::zero()},
+           [this, order = std::move(order)](auto id) { return orders_.pause(deps_.facts(), id, order); });
+}
+
+void PersistentOverrides::resume(control::OperatorDone done) {
+    submit({std::move(done), "resumed", pause_time_limit},
+           [this](auto id) { return orders_.resume(deps_.facts(), id); });
 }
 
 void PersistentOverrides::override_leader(control::LeaderOverride request, control::OperatorDone done) {
-    const std::lock_guard lock{mutex_};
-    OverrideRecord record{wall_now(), std::nullopt, request.by};
-    if (request.lasts) record.until = *record.since + *request.lasts;
-    set_override(std::move(request), std::move(record), std::move(done));
+    submit({std::move(done), override_name, override_time_limit},
+           [this, request = std::move(request)](auto id) {
+               return orders_.override_leader(deps_.facts(), id, request);
+           });
 }
 
-void PersistentOverrides::set_override(control::LeaderOverride request, OverrideRecord record,
-                                       control::OperatorDone done) {
-    changed_here_ = true;
-    if (request.on || active_) set_override_ended(!request.on);
-    writer_->store(override_name, request.on ? std::optional{record} : std::nullopt);
-    activate(request.on ? std::optional{std::move(record)} : std::nullopt);
-    next_.override_leader(std::move(request), after_write(std::move(done), override_name, override_time_limit));
-}
-
-// ---- reminder and expiry of an override ---------------------------------------------------------------------
-
-void PersistentOverrides::activate(std::optional<OverrideRecord> record) {
-    ++changes_;
-    active_.reset();
-    if (record) {
-        const auto left = time_left(*record);
-        const auto began = now();
-        active_ = ActiveOverride{std::move(*record), {}, began + reminder_};
-        if (active_->record.until)
-            active_->ends = began + std::min<std::chrono::milliseconds>(left, longest_wait);
-    }
-    boost::asio::post(core_, [this, alive = std::weak_ptr{timer_}] {
-        if (alive.lock()) check_timer();
+void PersistentOverrides::waive_peer_check(control::OperatorDone done) {
+    deps_.loop.waive_peer_check([this, done = std::move(done)](const std::string& error) {
+        if (error.empty()) deps_.waived();
+        done(error);
     });
 }
 
-void PersistentOverrides::check_timer() {
-    const std::lock_guard lock{mutex_};
-    timer_->cancel();
-    if (!active_) return;
+void PersistentOverrides::submit(Request request, Decide decide) {
+    later([this, request = std::move(request), decide = std::move(decide)] {
+        const control::OperatorRequestId id{++last_request_};
+        requests_.emplace(id, request);
+        return decide(id);
+    });
+}
+
+void PersistentOverrides::later(std::function<control::Orders::Effects()> decide) {
+    boost::asio::post(deps_.core, [this, alive = std::weak_ptr{timer_}, decide = std::move(decide)] {
+        if (!alive.expired()) carry_out(decide());
+    });
+}
+
+// ---- effects ------------------------------------------------------------------------------------------------
+
+void PersistentOverrides::carry_out(const control::Orders::Effects& effects) {
+    for (const auto& effect : effects) std::visit([this](const auto& one) { perform(one); }, effect);
     const auto at = now();
-    if (active_->ends && *active_->ends <= at) return expire();
-    if (active_->remind <= at) {
-        log_reminder(at);
-        active_->remind = at + reminder_;
-    }
-    const auto next = active_->ends ? std::min(*active_->ends, active_->remind) : active_->remind;
-    timer_->expires_after(next - at);
+    timer_->expires_after(orders_.next_tick(at) - at);
     timer_->async_wait([this, alive = std::weak_ptr{timer_}](const auto& error) {
-        if (!error && alive.lock()) check_timer();
+        if (!error && !alive.expired()) carry_out(orders_.tick(deps_.facts()));
     });
 }
 
-void PersistentOverrides::log_reminder(Instant at) const {
-    constexpr const char* message{"leadership is still overridden by an operator"};
-    const auto& record = active_->record;
-    const logging::Field age{"for", age_of(record)};
-    if (active_->ends) {
-        const auto left = std::chrono::ceil<std::chrono::seconds>(*active_->ends - at);
-        logging::warn(message, {age, {"by", record.by}, {"ends_in", left}, {"event", "override_stands"}});
-    } else {
-        logging::warn(message, {age, {"by", record.by}, {"event", "override_stands"}});
-    }
+void PersistentOverrides::perform(const control::order::Save& save) {
+    const auto* name = ended_name;
+    if (save.file == &control::SavedOrders::overridden) name = override_name;
+    if (save.file == &control::SavedOrders::paused) name = pause_name;
+    writer_->store(name, save.record ? std::optional{to_text(*save.record)} : std::nullopt);
 }
 
-void PersistentOverrides::expire() {
-    logging::warn(
-        "leadership override has expired",
-        {{"for", age_of(active_->record)}, {"by", active_->record.by}, {"event", "override_ran_out"}});
-    set_override_ended(true);
-    if (!before_expiry_) return set_override({}, {}, [](const std::string&) {});
-    active_.reset();
-    const auto clear = [this, expired = changes_] {
-        const std::lock_guard lock{mutex_};
-        if (changes_ == expired) set_override({}, {}, [](const std::string&) {});
-    };
-    boost::asio::post(core_, [this, clear, alive = std::weak_ptr{timer_}] {
-        if (alive.lock()) before_expiry_(clear);
+void PersistentOverrides::perform(const control::LeaderOverride& request) {
+    deps_.loop.override_leader(request, [](const std::string&) {});
+}
+
+void PersistentOverrides::perform(const control::order::PauseLoop& pause) {
+    deps_.loop.pause({}, [this, pause](const std::string&) {
+        later([this, pause] { return orders_.loop_paused(deps_.facts(), pause.request); });
     });
 }
 
-void PersistentOverrides::restore(const SavedOverrides& saved) {
-    const std::lock_guard lock{mutex_};
-    if (saved.paused && keep_pause_ == KeepPause::yes) {
-        logging::warn("still paused by an operator, from before the restart",
-                      {{"for", age_of(*saved.paused)}, {"by", saved.paused->by}, {"event", "pause_stands"}});
-        next_.pause(saved.paused->by, [](const std::string&) {});
-    }
-    if (!changed_here_ && saved.override_ended) override_ended_ = true;
-    if (changed_here_ || restored_ == saved.overridden) return;
-    restored_ = saved.overridden;
-    if (!saved.overridden) {
-        activate(std::nullopt);
-        return next_.override_leader({}, [](const std::string&) {});
-    }
-    // An override that expired while the process was down is removed without taking effect.
-    const auto left = time_left(*saved.overridden);
-    if (left <= std::chrono::milliseconds{0}) {
-        active_ = ActiveOverride{*saved.overridden, {}, {}};
-        return expire();
-    }
-    activate(saved.overridden);
-    log_reminder(now());
-    control::LeaderOverride request{true, std::nullopt, saved.overridden->by};
-    if (saved.overridden->until) request.lasts = std::chrono::ceil<std::chrono::seconds>(left);
-    next_.override_leader(std::move(request), [](const std::string&) {});
+void PersistentOverrides::perform(const control::order::ResumeLoop& resume) {
+    deps_.loop.resume([this, resume](const std::string& error) {
+        later([this, resume, error] { return orders_.loop_resumed(deps_.facts(), resume.request, error); });
+    });
+}
+
+void PersistentOverrides::perform(const control::order::StopNode&) {
+    deps_.stop_node([this](bool was_running, const std::string& error) {
+        later([this, was_running, error] { return orders_.node_stopped(deps_.facts(), was_running, error); });
+    });
+}
+
+void PersistentOverrides::perform(const control::order::ProbeNode& probe) {
+    deps_.probe_node([this, probe](bool overridden) {
+        later([this, probe, overridden] {
+            return orders_.node_probed(deps_.facts(), probe.request, overridden);
+        });
+    });
+}
+
+void PersistentOverrides::perform(const control::Reply& reply) {
+    auto found = requests_.extract(reply.request_id);
+    CONDUCTOR_CHECK(!found.empty());
+    auto& request = found.mapped();
+    if (request.disk_limit == Duration::zero()) return request.done(reply.error);
+    wait_for_writer(deps_.core, writer_, request.name, now() + request.disk_limit,
+                    [done = std::move(request.done), error = reply.error] { done(error); });
 }
 
 }  // namespace conductor::daemon

@@ -1,106 +1,101 @@
-// Keeps the leadership override, and with `paused.persist` the pause, across restarts. Both take effect at
-// once, even if the disk fails, because they are needed in emergencies. The RPC call returns when the file is
-// on disk, or after a time limit. An active override is logged once a minute. An override with a duration
-// expires, also across restarts.
+// Carries out the decisions of control::Orders (docs/design/overrides.md), and keeps them across restarts. A
+// pause or an override takes effect at once, even if the disk fails, because it is needed in emergencies. The
+// RPC call returns when the file is on disk, or after a time limit.
 #pragma once
 
-#include <atomic>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <chrono>
 #include <functional>
+#include <map>
 #include <memory>
-#include <mutex>
-#include <optional>
 #include <string>
-#include <utility>
+#include <vector>
 
-#include "core/conductor/control/interfaces.hpp"
+#include "core/conductor/control/orders.hpp"
 #include "core/daemon/operator/override_record.hpp"
 #include "core/lib/base/clock.hpp"
 #include "core/lib/raft/storage/file.hpp"
 
 namespace conductor::daemon {
 
-struct SavedOverrides {
-    std::optional<OverrideRecord> overridden;
-    std::optional<OverrideRecord> paused;
+struct SavedOverrides : control::SavedOrders {
     bool started_by_hand{false};
-    bool override_ended{false};
+    std::vector<peer_status::SeenOverride> seen{};
 };
 /// The settings that the previous process saved; none if the directory does not exist.
 [[nodiscard]] SavedOverrides read_overrides(storage::FileSystem& files, const std::string& directory);
 
-enum class KeepPause : std::uint8_t { no, yes };
-
-/// Any thread; never blocks. `done` runs on the core thread.
+/// The methods of ControlOperator: any thread. All others: core thread. None blocks.
 class PersistentOverrides final : public control::ControlOperator {
 public:
     /// How long a response waits for the disk. The first limit also applies to a resume.
     static constexpr std::chrono::milliseconds pause_time_limit{40};
     static constexpr std::chrono::milliseconds override_time_limit{1000};
 
-    /// `core`, `next` and `files` outlive this object. `directory` is the member's data directory. An active
-    /// override is logged every `reminder`.
-    PersistentOverrides(boost::asio::io_context& core, control::ControlOperator& next,
-                        storage::FileSystem& files, std::string directory, KeepPause keep_pause,
-                        std::chrono::milliseconds reminder = std::chrono::minutes{1});
-    /// Waits for the disk for at most `override_time_limit`. Core thread.
+    /// The functions run on the core thread, and so must their callbacks.
+    struct Dependencies {
+        boost::asio::io_context& core;
+        control::ControlOperator& loop;
+        storage::FileSystem& files;
+        std::string directory;  ///< the member's data directory
+        std::function<control::OrderFacts()> facts;
+        std::function<void(const control::Line&)> log;
+        std::function<void(std::function<void(bool was_running, const std::string& error)>)> stop_node;
+        std::function<void(std::function<void(bool overridden)>)> probe_node;
+        std::function<void(const ServerId&)> transfer;
+        std::function<void()> waived;  ///< the loop has accepted a waiver of the peer check
+    };
+    /// All references in `deps` outlive this object.
+    PersistentOverrides(Dependencies deps, control::OrderSettings settings);
+    /// Waits for the disk for at most `override_time_limit`.
     ~PersistentOverrides() override;
     PersistentOverrides(const PersistentOverrides&) = delete;
     PersistentOverrides& operator=(const PersistentOverrides&) = delete;
 
-    /// Restores the saved settings for their remaining time. Call it again after taking the directory lock,
-    /// because the previous owner may have changed them.
-    void restore(const SavedOverrides& saved);
+    /// As in control::Orders.
+    void restore(const control::SavedOrders& saved);
+    void open();
+    [[nodiscard]] const control::Orders& orders() const { return orders_; }
     /// Saves whether the running sequencer was started by hand and not by this conductor.
     void save_started_by_hand(bool started);
-    /// True from the end of an override until the next resume, also across restarts.
-    [[nodiscard]] bool override_ended() const { return override_ended_.load(); }
-    /// When an override expires, `hook` runs on the core thread. The override ends when `hook` calls its
-    /// argument, unless an operator has changed the override meanwhile. Set it before restore().
-    using ExpiryHook = std::function<void(const std::function<void()>&)>;
-    void before_expiry(ExpiryHook hook) { before_expiry_ = std::move(hook); }
+    void save_seen_overrides(const std::vector<peer_status::SeenOverride>& seen);
 
     void pause(std::string by, control::OperatorDone done) override;
+    void pause_for(control::PauseOrder order, control::OperatorDone done) override;
     void resume(control::OperatorDone done) override;
     void override_leader(control::LeaderOverride request, control::OperatorDone done) override;
-    void waive_peer_check(control::OperatorDone done) override { next_.waive_peer_check(std::move(done)); }
-    void stop(control::OperatorDone done) override { next_.stop(std::move(done)); }
+    void waive_peer_check(control::OperatorDone done) override;
+    void stop(control::OperatorDone done) override { deps_.loop.stop(std::move(done)); }
 
 private:
-    /// Wraps `done` so that it also waits for the writer, for at most `limit` from now.
-    [[nodiscard]] control::OperatorDone after_write(control::OperatorDone done, const char* name,
-                                                    Duration limit);
-
-    struct ActiveOverride {
-        OverrideRecord record;
-        std::optional<Instant> ends;
-        Instant remind{};
+    struct Request {
+        control::OperatorDone done;
+        const char* name{""};
+        Duration disk_limit{};  ///< zero: it does not wait for the disk
     };
-    // The caller holds the mutex, except for check_timer(), which takes it.
-    void set_override(control::LeaderOverride request, OverrideRecord record, control::OperatorDone done);
-    void activate(std::optional<OverrideRecord> record);
-    void check_timer();
-    void log_reminder(Instant at) const;
-    void expire();
-    void set_override_ended(bool ended);
+    using Decide = std::function<control::Orders::Effects(control::OperatorRequestId)>;
+    void submit(Request request, Decide decide);
+    /// Runs `decide` in a later handler of the core thread, unless this object is destroyed by then.
+    void later(std::function<control::Orders::Effects()> decide);
+    void carry_out(const control::Orders::Effects& effects);
+    void perform(const control::order::Save& save);
+    void perform(const control::LeaderOverride& request);
+    void perform(const control::order::PauseLoop& pause);
+    void perform(const control::order::ResumeLoop& resume);
+    void perform(const control::order::StopNode&);
+    void perform(const control::order::ProbeNode& probe);
+    void perform(const control::order::Transfer& transfer) const { deps_.transfer(transfer.target); }
+    void perform(const control::Reply& reply);
+    void perform(const control::Line& line) const { deps_.log(line); }
 
-    boost::asio::io_context& core_;
-    control::ControlOperator& next_;
-    const KeepPause keep_pause_;
-    const std::chrono::milliseconds reminder_;
-    std::shared_ptr<boost::asio::steady_timer>
-        timer_;  // core thread; also tells handlers that this object exists
+    Dependencies deps_;
+    const bool keep_pause_;
+    control::Orders orders_;
+    std::shared_ptr<boost::asio::steady_timer> timer_;  // also tells handlers that this object exists
     std::shared_ptr<OverrideWriter> writer_;
-    ExpiryHook before_expiry_;
-    std::mutex mutex_;                      // keeps files and control loop in the same order
-    std::atomic<int> pauses_under_way_{0};  ///< saved, but not yet confirmed by the control loop
-    std::atomic<bool> override_ended_{false};
-    std::optional<ActiveOverride> active_;
-    std::optional<OverrideRecord> restored_;  ///< the override that was found on disk
-    bool changed_here_{false};                ///< this process has changed the override
-    std::uint64_t changes_{0};                ///< how often the override has been set or cleared
+    std::map<control::OperatorRequestId, Request> requests_;
+    std::uint64_t last_request_{0};
 };
 
 }  // namespace conductor::daemon

@@ -11,7 +11,6 @@
 #include "core/lib/base/json_view.hpp"
 #include "core/lib/base/json_write.hpp"
 #include "core/lib/base/text.hpp"
-#include "core/lib/runtime/logging.hpp"
 
 namespace conductor::opstack {
 
@@ -19,22 +18,6 @@ namespace {
 
 using NodeAnswer = boost::asio::awaitable<rpc::Answer>;
 using NodeArgument = std::optional<std::string>;
-
-/// Empty if the method may be passed on now.
-std::string node_call_refusal(const NodeAdmin& admin, const std::string& method) {
-    if (method == "optimism_syncStatus" || method == "admin_sequencerActive" ||
-        method == "admin_stopSequencer" || method == "block_at")
-        return {};
-    if (method != "admin_startSequencer" && method != "admin_overrideLeader")
-        return "conductor_callNode does not pass this method on";
-    if (!admin.control.paused()) return method + " needs a paused conductor";
-    if (method == "admin_startSequencer") return {};  // its blocks still need a commit
-    if (!admin.control.leader_overridden()) return method + " needs conductor_overrideLeader first";
-    // An overridden node publishes without a commit. Next to a working leader that forks the chain.
-    if (!admin.admin_enabled && !admin.cluster.leader().id.empty())
-        return method + " needs rpc.enable-admin while the cluster has a leader";
-    return {};
-}
 
 rpc::RpcError invalid_argument(std::string text) {
     return {rpc::code::invalid_params, std::move(text), {}};
@@ -130,8 +113,11 @@ NodeAnswer answer_override(NodeCalls& node) {
 }
 
 NodeAnswer pass_to_node(NodeAdmin admin, std::string method, NodeArgument argument) {
-    if (auto refusal = node_call_refusal(admin, method); !refusal.empty())
+    const auto facts = admin.facts();
+    if (auto refusal = node_call_refusal(facts, method); !refusal.empty()) {
+        if (node_call_forks(facts, method)) co_return rpc::application_error(std::move(refusal));
         co_return rpc::RpcError{rpc::code::application, std::move(refusal), json::quote("declined")};
+    }
     if (method == "block_at") co_return co_await answer_block(admin.node, std::move(argument));
     if (method == "admin_startSequencer") co_return co_await answer_start(admin.node, std::move(argument));
     if (argument) co_return invalid_argument("too many arguments, want at most 0");
@@ -142,30 +128,42 @@ NodeAnswer pass_to_node(NodeAdmin admin, std::string method, NodeArgument argume
 }
 
 NodeAnswer pass_on_core_thread(NodeAdmin admin, std::string method, NodeArgument argument) {
-    auto call = pass_to_node(admin, std::move(method), std::move(argument));
-    co_return co_await boost::asio::co_spawn(admin.node.executor(), std::move(call),
-                                             boost::asio::use_awaitable);
+    const auto core = admin.node.executor();
+    auto call = pass_to_node(std::move(admin), std::move(method), std::move(argument));
+    co_return co_await boost::asio::co_spawn(core, std::move(call), boost::asio::use_awaitable);
 }
 
 }  // namespace
 
-void add_node_admin_method(rpc::MethodTable& table, NodeAdmin admin) {
+void add_node_admin_method(rpc::MethodTable& table, const NodeAdmin& admin) {
     table.add<std::string, NodeArgument>(
         "conductor_callNode", rpc::Access::write, [admin](std::string method, NodeArgument argument) {
             return pass_on_core_thread(admin, std::move(method), std::move(argument));
         });
 }
 
-boost::asio::awaitable<void> stop_overridden_sequencer(NodeAdmin admin) {
-    if (!admin.control.paused() || admin.cluster.holds_lease()) co_return;
-    const auto stopped = co_await admin.node.stop_sequencer();
-    if (!stopped) {
-        logging::error("the override expires and the sequencer could not be stopped; restart op-node now",
-                       {{"err", stopped.error().text}, {"event", "override_stop_failed"}});
-    } else if (!stopped->already) {
-        logging::warn("stopped the sequencer because the override expires; restart op-node before resuming",
-                      {{"event", "override_sequencer_stopped"}});
-    }
+boost::asio::awaitable<void> confirm_stop(NodeCalls& node, StopConfirmed done) {
+    const auto stopped = co_await node.stop_sequencer();
+    if (stopped) co_return done(!stopped->already, {});
+    // Base's node stops at once, but does not respond before its last block is committed.
+    const auto active = co_await node.active();
+    if (active && !*active) co_return done(true, {});
+    const auto error = stopped.error().text;
+    done(false, error.empty() ? "the call failed" : error);
+}
+
+bool can_probe_override(const config::Settings& settings) {
+    return !settings.plugins.driver && settings.values.text("sequencer.start-mode") != "parameterless";
+}
+
+// op-node checks leadership before the hash, so only a node that skips its conductor complains about the hash.
+// The call goes past the driver, which may compare the hash itself.
+boost::asio::awaitable<void> probe_override(NodeCalls& node, std::function<void(bool)> done) {
+    auto asking = node.ask_op_node("admin_startSequencer", json::Array{}.add(to_hex(BlockHash{})).text());
+    const auto answer = co_await std::move(asking);
+    if (!answer) co_return done(answer.error().message.find("block hash does not match") != std::string::npos);
+    (void)co_await node.stop_sequencer();  // it has ignored the hash
+    done(true);
 }
 
 }  // namespace conductor::opstack

@@ -5,9 +5,11 @@
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
+#include <functional>
+#include <string>
 
-#include "core/conductor/control/interfaces.hpp"
 #include "core/conductor/rpc/methods.hpp"
+#include "core/opstack/bindings/node_call_rule.hpp"
 #include "core/opstack/bindings/node_calls.hpp"
 
 namespace conductor::opstack {
@@ -15,16 +17,20 @@ namespace conductor::opstack {
 /// All references outlive the method table.
 struct NodeAdmin {
     NodeCalls& node;
-    const control::RaftView& cluster;
-    const control::ControlView& control;
-    bool admin_enabled;  ///< `rpc.enable-admin`
+    std::function<NodeCallFacts()> facts;  ///< called on the core thread
 };
 
 /// Adds `conductor_callNode [method, block hash or number?]`.
-void add_node_admin_method(rpc::MethodTable& table, NodeAdmin admin);
+void add_node_admin_method(rpc::MethodTable& table, const NodeAdmin& admin);
 
-/// Call this on the core thread before an override expires. If the member is paused and does not lead, its
-/// sequencer is stopped: op-node keeps its own override and would go on publishing next to the leader's node.
-boost::asio::awaitable<void> stop_overridden_sequencer(NodeAdmin admin);
+/// The error is empty if the node has confirmed that it does not sequence.
+using StopConfirmed = std::function<void(bool was_running, const std::string& error)>;
+/// Stops the sequencer at the end of an override. Core thread.
+boost::asio::awaitable<void> confirm_stop(NodeCalls& node, StopConfirmed done);
+
+/// The node is op-node, as far as the settings tell. Another node might start on any hash.
+[[nodiscard]] bool can_probe_override(const config::Settings& settings);
+/// Finds out whether op-node has an override of its own. Its conductor must not report leadership. Core thread.
+boost::asio::awaitable<void> probe_override(NodeCalls& node, std::function<void(bool overridden)> done);
 
 }  // namespace conductor::opstack

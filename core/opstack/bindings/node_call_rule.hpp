@@ -16,6 +16,14 @@ struct NodeCallFacts {
     bool admin_enabled{false};  ///< `rpc.enable-admin`
 };
 
+/// The call could start a node that has kept its own override, while no other member waits for it. A client
+/// must not make such a call directly either.
+[[nodiscard]] inline bool node_call_forks(const NodeCallFacts& facts, const std::string& method) {
+    if (method == "admin_overrideLeader") return facts.override_ending;
+    return method == "admin_startSequencer" &&
+           (facts.override_ending || (facts.override_ended && !facts.leads));
+}
+
 /// Empty if the method may be passed on now.
 [[nodiscard]] inline std::string node_call_refusal(const NodeCallFacts& facts, const std::string& method) {
     if (method == "optimism_syncStatus" || method == "admin_sequencerActive" ||
@@ -24,13 +32,8 @@ struct NodeCallFacts {
     if (method != "admin_startSequencer" && method != "admin_overrideLeader")
         return "conductor_callNode does not pass this method on";
     if (!facts.paused) return method + " needs a paused conductor";
-    if (facts.override_ending) return method + " is refused while the override ends";
-    if (method == "admin_startSequencer") {
-        // Only a node that has kept its own override would start here, and no other member would wait for it.
-        if (facts.override_ended && !facts.leads)
-            return method + " needs leadership after an override has ended";
-        return {};
-    }
+    if (node_call_forks(facts, method)) return method + " is refused, because the override is over";
+    if (method == "admin_startSequencer") return {};  // its blocks still need a commit
     if (!facts.overridden) return method + " needs conductor_overrideLeader first";
     // An overridden node publishes without a commit. Next to a working leader that forks the chain.
     if (!facts.admin_enabled && facts.leader_known)

@@ -148,8 +148,8 @@ asio::awaitable<ChainReport> NodeCalls::chain_of_op_node(Duration limit) {
     co_return report;
 }
 
-asio::awaitable<rpc::Answer> NodeCalls::ask_op_node(std::string method) {
-    auto reply = co_await call(consensus_, std::move(method), "[]", call_limit);
+asio::awaitable<rpc::Answer> NodeCalls::ask_op_node(std::string method, std::string params) {
+    auto reply = co_await call(consensus_, std::move(method), std::move(params), call_limit);
     if (reply) co_return std::move(*reply);
     const auto failure = reply.error();
     auto error =

@@ -43,8 +43,8 @@ public:
     /// As chain(), from any thread. `done` runs on the core thread; after stop() it is dropped.
     void read_chain(Duration limit, std::function<void(ChainReport)> done);
 
-    /// Calls op-node past the driver. Only for a function that the driver lacks.
-    boost::asio::awaitable<rpc::Answer> ask_op_node(std::string method);
+    /// Calls op-node past the driver. Only for what the driver cannot do.
+    boost::asio::awaitable<rpc::Answer> ask_op_node(std::string method, std::string params = "[]");
 
     /// Must complete before this object is destroyed.
     boost::asio::awaitable<void> stop() { return tasks_.stop(); }
