@@ -1,5 +1,6 @@
 // Commands that set a safety rule aside: `override on`, `override off` and `waive-peer-check`.
 #include <algorithm>
+#include <map>
 
 #include "core/lib/base/go_duration.hpp"
 #include "core/lib/base/text.hpp"
@@ -9,6 +10,12 @@
 namespace conductor::conductorctl {
 namespace {
 
+/// More than two block times of a usual chain, and longer than a failover.
+constexpr std::chrono::milliseconds quiet_chain{5000};
+constexpr std::chrono::milliseconds watch_period{200};
+/// By this reason a repeated `override on` recognises its own pause.
+constexpr const char* override_pause{"override on"};
+
 /// The leader that any member follows, even if the tool cannot reach it.
 std::string followed_leader(const Cluster& cluster) {
     for (const auto& member : cluster.members)
@@ -16,22 +23,125 @@ std::string followed_leader(const Cluster& cluster) {
     return {};
 }
 
+/// A member whose stopped node gets new blocks; empty if none has got one for `quiet_chain`.
+std::string member_that_gets_blocks(Change& change) {
+    std::map<std::string, cluster_view::Block> first;
+    for (const auto end = change.session.now() + quiet_chain;; change.session.refresh()) {
+        bool quiet = true;
+        for (const auto& member : change.cluster().members) {
+            if (!member.report || !member.report->head) continue;
+            const auto& report = *member.report;
+            if (first.emplace(member.id, *report.head).first->second != *report.head) return member.id;
+            // The member may have been watching for long enough.
+            const auto silence_ms = report.head_age_ms ? report.head_age_ms : report.watched_ms;
+            quiet = quiet && silence_ms >= quiet_chain.count();
+        }
+        if (quiet || change.session.now() >= end) return {};
+        change.session.sleep(watch_period);
+    }
+}
+
+// A host that refuses connections runs no conductor. Any other silence may be a broken network.
+void check_others_are_down(Change& change) {
+    std::vector<const Member*> silent;
+    std::vector<std::string> addresses, unproved;
+    for (const auto& other : change.cluster().members) {
+        if (!other.listed || other.report) continue;
+        silent.push_back(&other);
+        addresses.push_back(other.address);
+        change.note("The override can fork the chain. Make sure that the sequencer of " + other.id +
+                    " is down.");
+    }
+    if (change.context.has("--i-fenced-the-others")) return;
+    const auto errors = change.session.dial_all(addresses);
+    for (std::size_t i = 0; i < silent.size(); ++i)
+        if (errors[i].find("refused") == std::string::npos ||
+            silent[i]->cause == cluster_view::NoReport::timed_out)
+            unproved.push_back(silent[i]->id);
+    if (!unproved.empty())
+        change.refuse(text::join(unproved, " and ") +
+                          " may only be cut off from this host and still produce blocks, so an override could "
+                          "fork the chain",
+                      "Check from another host. If their conductors and nodes are down for certain, repeat the "
+                      "command with --i-fenced-the-others.");
+}
+
 void check_override_is_needed(Change& change, const std::string& id) {
     const auto has_majority = [&] { return change.cluster().responding_voters() >= change.cluster().quorum(); };
     // A survivor needs an election timeout to notice the loss.
     change.settle([&] { return has_majority() || followed_leader(change.cluster()).empty(); });
+    if (followed_leader(change.cluster()).empty() && !has_majority()) check_no_hidden_sequencer(change, id);
+    // Half an override, which an interrupted command has left, keeps every leader from starting.
+    const auto fix = [&](std::string usual) {
+        return change.report(id).overridden ? command_for("override off", id) : std::move(usual);
+    };
     if (const auto leader = followed_leader(change.cluster()); !leader.empty()) {
         change.refuse("the cluster has the leader " + leader + ", and an override could fork the chain",
-                      leader == id ? "conductorctl status" : command_for("transfer --to", id));
+                      fix(leader == id ? "conductorctl status" : command_for("transfer --to", id)));
     } else if (has_majority()) {
-        change.refuse("a majority of the voters responds and may elect a leader", "conductorctl status");
+        change.refuse("a majority of the voters responds and may elect a leader", fix("conductorctl status"));
     }
     for (const auto& other : change.cluster().members) {
-        if (other.id != id && other.report && other.report->overridden)
+        if (!other.report) continue;
+        if (other.id != id && other.report->overridden)
             change.refuse(other.id + " is overridden already", command_for("override off", other.id));
-        if (other.listed && !other.report)
-            change.note("Make sure that the sequencer of " + other.id + " is down.");
+        for (const auto& held : other.report->held_overrides)
+            if (const auto* member = change.cluster().find(held);
+                member != nullptr && !member->report && !change.context.has("--i-fenced-the-others"))
+                change.refuse(
+                    held + " was overridden, and its node may still produce blocks",
+                    "If that node is down for certain, repeat the command with --i-fenced-the-others.");
     }
+    check_others_are_down(change);
+}
+
+/// An override without blocks only keeps a returning leader from starting. Throws `error`, with what was
+/// undone.
+[[noreturn]] void undo_override(Change& change, const std::string& id, bool resume, const CommandError& error) {
+    const std::string cause = error.what();
+    try {
+        change.session.command(id, "conductor_overrideLeader", params_of(false));
+    } catch (const CommandError& failed) {
+        throw CommandError{cause + "; the override could not be undone: " + failed.what(),
+                           command_for("override off", id)};
+    }
+    try {
+        if (resume) change.session.command(id, "conductor_resume");
+    } catch (const CommandError& failed) {
+        throw CommandError{cause + "; the override was undone, but " + id + " stays paused: " + failed.what(),
+                           "Restart op-node on " + id + ", then: " + command_for("undrain", id)};
+    }
+    throw CommandError{cause + "; the earlier steps were undone", error.fix};
+}
+
+void override_node(Change& change, const std::string& id) {
+    const auto response = change.session.call_node(id, "admin_overrideLeader");
+    if (!response)
+        throw CommandError{
+            "op-node of " + id + ": " + response.error().message,
+            "Run the command on the host of " + id + ", or give its node_rpc_url with --cluster FILE."};
+}
+
+void await_overridden_block(Change& change, const std::string& id) {
+    std::optional<std::uint64_t> first;
+    const auto moved = [&](const Report& report) {
+        if (!report.overridden || report.override_ending) return true;  // its time is over
+        if (!report.head) return false;
+        if (!first) first = report.head->number;
+        return report.head->number > *first;
+    };
+    try {
+        change.wait(id, moved, "has produced no new block");
+    } catch (const CommandError& error) {
+        throw CommandError{error.what(),
+                           "Look at the node's log. Base's node commits its blocks even when it is "
+                           "overridden, so it needs a majority or: conductorctl recover"};
+    }
+    // After a standstill the health checks need another round.
+    change.settle([&] {
+        const auto& report = change.session.member(id).report;
+        return !report || !report->overridden || report->health != "stalled";
+    });
 }
 
 void plan_override_on(Change& change) {
@@ -45,7 +155,13 @@ void plan_override_on(Change& change) {
         const auto seconds = std::chrono::ceil<std::chrono::seconds>(change.context.duration("--for"));
         params = params_of(true, seconds.count());
         period = " for " + go_duration(seconds);
+    } else if (report.override_until_ms && !report.override_ending) {
+        period = " until " + cluster_view::utc_text(*report.override_until_ms) + " UTC";
     }
+    if (report.override_ending)
+        throw CommandError{
+            "refused: the override of " + id + " is ending, and its node has not confirmed the stop",
+            "Restart op-node on " + id + ", then repeat this command."};
     change.goal(id + " produces blocks on its own" + period +
                 ". When a majority is back: " + command_for("override off", id));
     const bool running = report.overridden && report.paused && report.sequencing == true;
@@ -53,57 +169,87 @@ void plan_override_on(Change& change) {
         check_override_is_needed(change, id);
         check_start(change, id);
     }
-    if (!report.paused) plan_pause(change, id);
+    require_node(change, id);
+    if (!report.paused)
+        change.step("pause " + id, [&change, id] {
+            try {
+                change.session.command(id, "conductor_pause",
+                                       params_of(json::Object{}.add("reason", override_pause)));
+            } catch (const CommandError&) {
+                change.session.command(id,
+                                       "conductor_pause");  // op-conductor and conductord 0.1 take no reason
+            }
+        });
     change.step("override leadership on the conductor of " + id + period,
                 [&change, id, params] { change.session.command(id, "conductor_overrideLeader", params); });
     // Next to a leader that has come back, only the period may change.
     if (running && !followed_leader(change.cluster()).empty()) return;
-    change.step("override leadership on the op-node of " + id, [&change, id, report] {
-        const auto response = change.session.call_node(id, "admin_overrideLeader");
-        if (response) return;
-        // Half an override keeps every leader from starting its sequencer.
-        if (!report.overridden) change.session.command(id, "conductor_overrideLeader", params_of(false));
-        if (!report.paused) (void)change.session.call(change.session.contact(id).conductor, "conductor_resume");
-        throw CommandError{
-            "op-node of " + id + ": " + response.error().message + "; the earlier steps were undone",
-            "Run the command on the host of " + id + ", or give its node_rpc_url with --cluster FILE."};
-    });
-    plan_start_sequencer(change, id);
-    plan_wait_for_blocks(change, id);
+
+    const bool own_pause = !report.paused || (report.pause && report.pause->reason == override_pause);
+    const auto step = [&](const std::string& text, void (*action)(Change&, const std::string&), bool undo) {
+        change.step(text, [&change, id, action, undo, own_pause] {
+            try {
+                action(change, id);
+            } catch (const CommandError& error) {
+                if (!undo) throw;
+                undo_override(change, id, own_pause, error);
+            }
+        });
+    };
+    // A failed call is no reason to stop a sequencer that runs.
+    step("override leadership on the op-node of " + id, override_node, !running);
+    step("start the sequencer of " + id, start_sequencer, !running);
+    step("wait for the next block", await_overridden_block, true);
 }
 
 std::string overridden_member(const Change& change) {
     if (change.context.has("ID")) return change.context.value("ID");
     std::vector<std::string> ids;
-    for (const auto& member : change.cluster().members)
-        if (member.report && member.report->overridden) ids.push_back(member.id);
+    std::string ended, silent;
+    for (const auto& member : change.cluster().members) {
+        if (!member.report) continue;
+        if (member.report->overridden) ids.push_back(member.id);
+        if (member.report->override_ended && member.report->paused) ended = member.id;
+        for (const auto& held : member.report->held_overrides)
+            if (const auto* other = change.cluster().find(held); other != nullptr && !other->report)
+                silent = held;
+    }
     if (ids.size() > 1)
         throw CommandError{"several members are overridden: " + text::join(ids), "conductorctl override off ID",
                            exit_usage};
-    return ids.empty() ? "" : ids.front();
+    if (ids.empty() && !silent.empty())
+        throw CommandError{
+            silent + " was overridden and does not respond",
+            "Start its conductor. If its node is down for certain: conductorctl waive-peer-check"};
+    return ids.empty() ? ended : ids.front();
 }
 
-/// The member that continues the chain after the override of `id`. Empty if there is none and `--force` is set.
-std::string override_successor(Change& change, const std::string& id) {
-    const auto candidate = [&] {
-        const auto* leader = change.cluster().leader();
-        return leader != nullptr && !cannot_lead(change.cluster(), *leader)
-                   ? leader
-                   : best_successor(change.cluster(), id);
+/// The member that is best prepared to continue the chain after the override of `id`. Null if there is none.
+const Member* continuing_member(const Cluster& cluster, const std::string& id) {
+    const auto* leader = cluster.leader();
+    return leader != nullptr && !cannot_lead(cluster, *leader) ? leader : best_successor(cluster, id);
+}
+
+/// Empty if no member can continue. That is refused while the overridden member keeps the chain going.
+std::string override_successor(Change& change, const std::string& id, bool producing) {
+    const auto candidate = [&] { return continuing_member(change.cluster(), id); };
+    const auto has_majority = [&] { return change.cluster().responding_voters() >= change.cluster().quorum(); };
+    const auto can_continue = [&] {
+        return candidate() != nullptr && !cannot_lead(change.cluster(), *candidate());
     };
     // The other members may have started a moment ago.
-    change.settle([&] { return candidate() == nullptr || !cannot_lead(change.cluster(), *candidate()); });
+    change.settle([&] { return candidate() == nullptr || can_continue() || (!producing && !has_majority()); });
     const auto* next = candidate();
+    if (has_majority() && can_continue()) return next->id;
+    if (!producing) return {};
     if (next == nullptr) {
         change.refuse("no other voter can continue the chain",
                       "Restart op-node on " + id + ", then repeat this command.");
-    } else if (change.cluster().responding_voters() < change.cluster().quorum()) {
+    } else if (!has_majority()) {
         change.refuse("the majority is still missing, so the chain would stop",
                       "Start the missing conductors. If they are gone for good: conductorctl recover");
     } else if (const auto obstacle = cannot_lead(change.cluster(), *next)) {
         change.refuse("no voter can continue the chain: " + obstacle->reason, obstacle->fix);
-    } else {
-        return next->id;
     }
     return {};
 }
@@ -129,30 +275,88 @@ void plan_continuation(Change& change, const std::string& next) {
     plan_wait_for_blocks(change);
 }
 
+/// The member whose sequencer has gone on without the blocks of `id`; empty if there is none.
+std::string rival_sequencer(const Cluster& cluster, const std::string& id, const Report& report) {
+    auto others = active_sequencers(cluster);
+    std::erase(others, id);
+    const bool diverged =
+        report.branch == cluster_view::Branch::forked || (report.overridden && report.sequencing == true);
+    return diverged && !others.empty() ? others.front() : "";
+}
+
 void plan_override_off(Change& change) {
     const auto id = overridden_member(change);
     if (id.empty()) return change.goal("no responding member is overridden.");
     const auto report = fresh_report(change, id);
-    change.goal(id + " is not overridden.");
-    if (!report.overridden) return;
     const bool ordinary_leader = report.leader && !report.paused && !report.publishes_unstored;
+    const auto rival = rival_sequencer(change.cluster(), id, report);
+    std::string goal = id + " is not overridden.";
+    if (report.overridden ? !ordinary_leader : report.override_ended && report.paused)
+        goal = "the override has ended. op-node on " + id +
+               " keeps its own until it restarts. After that restart: " + command_for("undrain", id);
+    if (!rival.empty())
+        goal = "the chain has forked: " + rival + " has gone on, and the blocks that " + id +
+               " has published alone are an abandoned branch. Every node that follows it needs a repair; "
+               "conductorctl status names those of the cluster. Now " +
+               goal;
+    change.goal(goal);
+    if (!report.overridden) return;
     std::string next;
-    if (report.sequencing != false && !ordinary_leader) {
-        next = override_successor(change, id);
-        if (!report.paused) plan_pause(change, id);
-        plan_stop_sequencer(change, id, next);
+    if (!ordinary_leader) {
+        const bool producing = report.sequencing != false;
+        // An interrupted command may have stopped the sequencer already.
+        if (rival.empty()) next = override_successor(change, id, producing);
+        if (producing && !report.paused) plan_pause(change, id);
+        if (producing) plan_stop_sequencer(change, id, next);
     }
     change.step("end the override on the conductor of " + id, [&change, id] {
         change.session.command(id, "conductor_overrideLeader", params_of(false));
         change.wait(id, [](const Report& after) { return !after.overridden; }, "is still overridden");
     });
     if (!next.empty()) plan_continuation(change, next);
-    if (!ordinary_leader)
-        change.goal("the override has ended. op-node on " + id +
-                    " keeps its own until it restarts. After that restart: " + command_for("undrain", id));
+}
+
+void plan_waiver(Change& change) {
+    const auto id = change.leader();
+    const auto report = change.report(id);
+    if (report.sequencing == true) return change.goal(id + " sequences.");
+    for (const auto& held : report.held_overrides) {
+        const auto* member = change.cluster().find(held);
+        if (member == nullptr || !member->report) {
+            change.note("The waiver forks the chain if the node of " + held +
+                        " still produces blocks under its override. Make sure that it is down.");
+        } else if (member->report->overridden) {
+            throw CommandError{"refused: " + held + " responds and is overridden",
+                               command_for("override off", held)};
+        }
+    }
+    if (!report.held_overrides.empty()) check_no_hidden_sequencer(change, id);
+    check_start(change, id);
+    change.step("let " + id + " start without the missing reports", [&change, id] {
+        // The last response of a member counts for two poll intervals, and a waiver does not cover it.
+        change.settle([&] {
+            change.session.command(id, "conductor_waivePeerCheck");
+            return change.report(id).held_overrides.empty();
+        });
+    });
+    if (!report.paused) plan_wait_for_blocks(change);
+    change.goal(id + " no longer waits for the other voters.");
 }
 
 }  // namespace
+
+void check_no_hidden_sequencer(Change& change, const std::string& id) {
+    // The blocks of a sequencer that responds prove nothing about the silent members.
+    if (change.forced() || fresh_report(change, id).sequencing == true) return;
+    auto others = active_sequencers(change.cluster());
+    std::erase(others, id);
+    if (!others.empty()) return;
+    if (const auto member = member_that_gets_blocks(change); !member.empty())
+        change.refuse(
+            "the stopped node of " + member +
+                " gets new blocks, so another sequencer is running and a second one would fork the chain",
+            "Run conductorctl status on another host, and repair the network between the conductors.");
+}
 
 int override_on(const Context& context) {
     // Other options read a bare number as seconds. Here a mistaken unit would stop the chain early.
@@ -166,15 +370,7 @@ int override_off(const Context& context) {
 }
 
 int waive_peer_check(const Context& context) {
-    return Change{context}.run([](Change& change) {
-        const auto id = change.leader();
-        if (change.report(id).sequencing == true) return change.goal(id + " sequences.");
-        check_start(change, id);
-        change.step("let " + id + " start without the missing reports",
-                    [&change, id] { change.session.command(id, "conductor_waivePeerCheck"); });
-        if (!change.report(id).paused) plan_wait_for_blocks(change);
-        change.goal(id + " no longer waits for the other voters.");
-    });
+    return Change{context}.run(plan_waiver);
 }
 
 }  // namespace conductor::conductorctl

@@ -47,18 +47,44 @@ void wait_until_pauses_are_known(Change& change, const std::string& id) {
     });
 }
 
+// An interrupted command may have left an election behind.
+std::string settled_leader(Change& change) {
+    change.settle([&] {
+        return change.cluster().leader() != nullptr ||
+               change.cluster().responding_voters() < change.cluster().quorum();
+    });
+    return change.leader();
+}
+
+// The conductor looks for an override only before its own starts.
+void check_no_override(Change& change, const std::string& id) {
+    const auto report = change.report(id);
+    for (const auto& other : change.cluster().members) {
+        if (other.id == id) continue;
+        const bool held = !other.report && std::ranges::count(report.held_overrides, other.id) != 0;
+        if (held || (other.report && other.report->overridden))
+            change.refuse(other.id + " is overridden, and its node may publish blocks without a commit",
+                          held ? "conductorctl status" : command_for("override off", other.id));
+    }
+    if (report.override_ended)
+        change.note("Unless op-node on " + id +
+                    " was restarted after its override, its blocks are not replicated.");
+}
+
 void plan_starting(Change& change) {
-    const auto id = change.context.has("ID") ? change.context.value("ID") : change.leader();
+    const auto id = change.context.has("ID") ? change.context.value("ID") : settled_leader(change);
     const auto report = fresh_report(change, id);
     change.goal("the sequencer of " + id + " is active.");
     if (report.sequencing == true) return;
-    if (!report.overridden && change.leader() != id)
+    if (!report.overridden && settled_leader(change) != id)
         throw CommandError{"refused: " + id + " does not lead, so its blocks could not be committed",
                            command_for("sequencer move", id)};
     if (!report.paused) {
         change.refuse(id + " is not paused, so its conductor decides", command_for("pause", id));
         plan_pause(change, id);
     }
+    check_no_override(change, id);
+    if (report.overridden && !report.leader) check_no_hidden_sequencer(change, id);
     check_start(change, id);
     plan_start_sequencer(change, id);
     plan_wait_for_blocks(change, id);
@@ -69,6 +95,8 @@ void plan_stopping(Change& change) {
     if (ids.size() > 1)
         throw CommandError{"several sequencers are active: " + text::join(ids),
                            "conductorctl sequencer stop ID", exit_usage};
+    if (ids.empty() && change.cluster().leader() == nullptr)
+        return change.goal("no responding member has an active sequencer.");
     const auto id = ids.empty() ? change.leader() : ids.front();
     const auto report = fresh_report(change, id);
     change.goal("the sequencer of " + id + " is stopped.");
@@ -82,7 +110,7 @@ void plan_stopping(Change& change) {
 void plan_moving(Change& change) {
     const auto id = change.context.value("ID");
     const auto report = fresh_report(change, id);
-    const auto leader = change.leader();
+    const auto leader = settled_leader(change);
     change.goal(id + " leads and sequences.");
     auto others = active_sequencers(change.cluster());
     std::erase(others, id);
@@ -90,6 +118,7 @@ void plan_moving(Change& change) {
     if (!change.session.member(id).voter)
         throw CommandError{"refused: " + id + " is not a voter", command_for("member promote", id)};
     check_all_paused(change);
+    check_no_override(change, id);
     if (!report.paused) plan_pause(change, id);
     if (others.empty()) {
         check_start(change, id);
@@ -135,22 +164,23 @@ void check_start(Change& change, const std::string& id) {
     if (const auto obstacle = stale()) change.refuse(obstacle->reason, obstacle->fix);
 }
 
+void start_sequencer(Change& change, const std::string& id) {
+    Response started;
+    // A new leader's lease, and op-node's sync status, can take a moment.
+    change.settle([&] {
+        started = change.session.call_node(id, "admin_startSequencer", head_hash(change, id));
+        // Only a node that is called past a driver rejects the hash: that of op-conductor or conductord 0.1.
+        if (!started && started.error().code == invalid_params_code)
+            started = change.session.call_node(id, "admin_startSequencer");
+        return started.has_value() || started.error().message.find("already") != std::string::npos;
+    });
+    check_node_response(id, started, "already");
+    change.wait(id, [](const Report& report) { return report.sequencing == true; }, "does not sequence");
+}
+
 void plan_start_sequencer(Change& change, const std::string& id) {
     require_node(change, id);
-    change.step("start the sequencer of " + id, [&change, id] {
-        Response started;
-        // A new leader's lease, and op-node's sync status, can take a moment.
-        change.settle([&] {
-            started = change.session.call_node(id, "admin_startSequencer", head_hash(change, id));
-            // Only a node that is called past a driver rejects the hash: that of op-conductor or conductord
-            // 0.1.
-            if (!started && started.error().code == invalid_params_code)
-                started = change.session.call_node(id, "admin_startSequencer");
-            return started.has_value() || started.error().message.find("already") != std::string::npos;
-        });
-        check_node_response(id, started, "already");
-        change.wait(id, [](const Report& report) { return report.sequencing == true; }, "does not sequence");
-    });
+    change.step("start the sequencer of " + id, [&change, id] { start_sequencer(change, id); });
 }
 
 void plan_stop_sequencer(Change& change, const std::string& id, const std::string& successor) {

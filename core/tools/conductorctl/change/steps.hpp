@@ -25,6 +25,7 @@ void transfer_leadership(Change& change, const std::string& target);
 /// The member's report, with `sequencing` from the node itself: the conductor's value can be one
 /// `healthcheck.interval` old. Replaces the reports.
 Report fresh_report(Change& change, const std::string& id);
+void start_sequencer(Change& change, const std::string& id);
 void plan_start_sequencer(Change& change, const std::string& id);
 /// Stops the sequencer. If `successor` is not empty, waits until that member's node has the last block.
 void plan_stop_sequencer(Change& change, const std::string& id, const std::string& successor = {});
@@ -32,6 +33,12 @@ void plan_stop_sequencer(Change& change, const std::string& id, const std::strin
 void check_start(Change& change, const std::string& id);
 /// Throws unless the tool can reach the member's op-node.
 void require_node(const Change& change, const std::string& id);
+
+// overrides.cpp
+
+/// Before a start on `id`: watches the stopped nodes for a few seconds, and refuses if they get new blocks.
+/// Replaces the reports.
+void check_no_hidden_sequencer(Change& change, const std::string& id);
 
 // members.cpp
 

@@ -210,10 +210,14 @@ std::vector<Command> emergency_commands() {
          override_on,
          "Produce blocks on one member without a majority",
          "Pauses the member, overrides leadership on its conductor and its op-node, and starts its sequencer. "
-         "Its blocks are not replicated. Make sure that no other sequencer runs.",
+         "Its blocks are not replicated. If another sequencer runs, the chain forks. If no block follows, the "
+         "override is undone.",
          {optional_id(),
           {"--for", Value::duration, "TIME",
-           "After this time the conductor stops the sequencer and ends the override."}},
+           "After this time the conductor stops the sequencer and ends the override. Default: a running "
+           "override keeps its end, and a new one has none."},
+          flag_option("--i-fenced-the-others",
+                      "Confirm that the members that time out are down, and not only cut off.")},
          is_change},
         {"override off",
          override_off,
@@ -231,8 +235,8 @@ std::vector<Command> emergency_commands() {
         {"waive-peer-check",
          waive_peer_check,
          "Let the leader start without the reports of other voters",
-         "Holds until the next successful start. Make sure that no silent member sequences or has newer "
-         "blocks.",
+         "Holds until the next successful start, and releases the overrides of silent members. Make sure that "
+         "no silent member sequences or has newer blocks.",
          {},
          is_change},
         {"recover",
