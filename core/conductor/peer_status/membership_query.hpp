@@ -12,22 +12,11 @@
 #include <vector>
 
 #include "core/conductor/peer_status/address_book.hpp"
+#include "core/conductor/peer_status/membership_answer.hpp"
 #include "core/lib/http/jsonrpc_client.hpp"
 #include "core/lib/runtime/task_group.hpp"
 
 namespace conductor::peer_status {
-
-enum class MembershipAnswer : std::uint8_t {
-    silent,      ///< no readable response
-    no_cluster,  ///< the conductor is in no cluster
-    not_listed,  ///< its cluster lists neither this id nor this address
-    listed,      ///< as voter or non-voter, since a member may have been demoted after it voted
-};
-struct PeerAnswer {
-    ServerId id;
-    MembershipAnswer membership{MembershipAnswer::silent};
-    std::string answer{};  ///< the raw result; empty if there is none
-};
 
 class MembershipQuery {
 public:

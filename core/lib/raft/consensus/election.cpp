@@ -121,7 +121,7 @@ void Raft::State::election_timeout() {
     leader_gone = false;
     if (!leader.id.empty()) silent_leader = leader.id;
     set_leader({});
-    if (!may_campaign()) {
+    if (!may_campaign() || barred) {
         campaign.reset();
         role = Role::follower;
         return;
@@ -272,6 +272,13 @@ void Raft::State::leader_is_gone() {
     leader_gone = true;
     const auto since = contact == Instant::min() ? now : contact;
     election_at = std::min(election_at, std::max(now, since + random_election_timeout()));
+}
+
+// The bar is not part of may_campaign(), because a barred sole voter must still refuse other leaders.
+void Raft::State::campaign_bar_changed(bool now_barred) {
+    if (std::exchange(barred, now_barred) == now_barred) return;
+    if (barred) return withdraw("the cluster has gone on without this node");
+    if (is_sole_voter()) start_timer();
 }
 
 void Raft::State::eligibility_changed(const EligibilityChanged& change) {

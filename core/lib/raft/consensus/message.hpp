@@ -3,10 +3,12 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
 
+#include "core/lib/raft/consensus/cluster_id.hpp"
 #include "core/lib/raft/consensus/types.hpp"
 
 namespace conductor::consensus {
@@ -73,6 +75,8 @@ using Message = std::variant<AppendRequest, AppendReply, VoteRequest, VoteReply,
 struct Sender {
     ServerId id;
     std::string address;
+    /// The sender's mark, for Admission. No value: op-conductor and conductord 0.1, which know no cluster ids.
+    std::optional<ClusterId> cluster{};
 };
 
 /// Identifies a request until its response. The sender chooses it, and the response repeats it.

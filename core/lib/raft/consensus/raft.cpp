@@ -118,6 +118,9 @@ std::optional<SnapshotMark> Raft::snapshot() const {
 VoteHold Raft::vote_hold() const {
     return state_->hold;
 }
+bool Raft::is_sole_voter() const {
+    return state_->is_sole_voter();
+}
 std::vector<Contact> Raft::contacts() const {
     std::vector<Contact> out;
     if (state_->leader_state) {
@@ -186,7 +189,8 @@ void Raft::State::handle(const Input& input) {
                           [&](const Unreadable& entry) { unreadable(entry.index); },
                           [&](const LeaderGone&) { leader_is_gone(); },
                           [&](const EligibilityChanged& change) { eligibility_changed(change); },
-                          [&](const VoteHoldChanged& change) { vote_hold_changed(change); }},
+                          [&](const VoteHoldChanged& change) { vote_hold_changed(change); },
+                          [&](const CampaignBarChanged& change) { campaign_bar_changed(change.barred); }},
                input);
     if (abandoned && hard.term == term_before.next()) reclaim_leadership();
     run_leader_work();

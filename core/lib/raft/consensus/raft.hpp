@@ -134,10 +134,14 @@ struct VoteHoldChanged {
     /// once, as a member that is being added must.
     bool silent{true};
 };
+/// While barred, this node starts no election, and gives up a leadership that it has. It still votes.
+struct CampaignBarChanged {
+    bool barred{false};
+};
 
 using Input = std::variant<Tick, Received, Unanswered, Bootstrap, Proposed, ReadIndexRequest, ConfChangeRequest,
                            TransferLeadershipRequest, Persisted, Applied, StoreChanged, Unreadable, LeaderGone,
-                           EligibilityChanged, VoteHoldChanged>;
+                           EligibilityChanged, VoteHoldChanged, CampaignBarChanged>;
 
 // ---- outputs --------------------------------------------------------------------------------------------
 
@@ -281,6 +285,8 @@ public:
     [[nodiscard]] std::optional<LogIndex> unreadable() const;
     /// Whether this node withholds its vote because it may have forgotten one. Affects readiness.
     [[nodiscard]] VoteHold vote_hold() const;
+    /// Whether this node can elect itself without any other member, once it is not barred.
+    [[nodiscard]] bool is_sole_voter() const;
     /// On a leader: its contact with each other member. On a follower: its contact with the leader.
     [[nodiscard]] std::vector<Contact> contacts() const;
 

@@ -150,6 +150,7 @@ struct Raft::State {
     bool leader_gone{false};
     std::set<ServerId> fast_failover_peers;
     bool stalled{false};
+    bool barred{false};
     bool hold_off_passed{false};
     VoteHold hold{VoteHold::none};
     Instant hold_off_until{Instant::min()};
@@ -228,6 +229,7 @@ struct Raft::State {
     void vote_lost(Exchange exchange);
     void split_vote();
     void leader_is_gone();
+    void campaign_bar_changed(bool now_barred);
     void eligibility_changed(const EligibilityChanged& change);
 
     // ---- vote_hold.cpp ----

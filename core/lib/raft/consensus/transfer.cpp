@@ -97,7 +97,7 @@ bool Raft::State::leads_after_abandoned_transfer() const {
 // node held the lease until now, so it may ask the voters to ignore that lease, as in a transfer to itself.
 // Otherwise the cluster would wait for an election timeout.
 void Raft::State::reclaim_leadership() {
-    if (leader.address.empty() && hard.vote_term != hard.term && may_campaign())
+    if (leader.address.empty() && hard.vote_term != hard.term && may_campaign() && !barred)
         start_campaign(Ballot::vote, true);
 }
 
@@ -146,7 +146,7 @@ bool Raft::State::transfer_unanswered(const Unanswered& lost) {
 
 void Raft::State::timeout_now(const Received& received) {
     if (leader_state) return reply(received, TimeoutNowReply{}, Needs::term);
-    if (!may_campaign()) {
+    if (!may_campaign() || barred) {
         const char* why = is_voter(membership.latest(), settings.self.id) ? "not ready" : "not a voter";
         return reply(received, ErrorReply{std::string{not_eligible} + why}, Needs::term);
     }
