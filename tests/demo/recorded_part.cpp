@@ -23,6 +23,7 @@ bool commit(HttpClient& client, const RecordedBlock& block, CommitAccount& accou
 
 void commit_recorded(ConductorDaemon& daemon, const Blocks& blocks, CommitAccount& account) {
     const auto client = daemon.client();
+    std::uint64_t number = 800'000;  // the recordings are from several chains
     for (const bool json : {true, false}) {
         std::size_t count = 0;
         std::size_t smallest = SIZE_MAX;
@@ -31,8 +32,9 @@ void commit_recorded(ConductorDaemon& daemon, const Blocks& blocks, CommitAccoun
         const Stopwatch all;
         for (const auto& block : blocks) {
             if (block.json != json) continue;
+            const auto next = at_height(block, ++number);
             const Stopwatch commit_time;
-            if (const auto why = account.commit(*client, block); !why.empty())
+            if (const auto why = account.commit(*client, next); !why.empty())
                 throw Failed{block.name + " was not acknowledged: " + why};
             slowest_ms = std::max(slowest_ms, commit_time.ms());
             smallest = std::min(smallest, block.body.size());
@@ -40,7 +42,7 @@ void commit_recorded(ConductorDaemon& daemon, const Blocks& blocks, CommitAccoun
             ++count;
         }
         step(
-            "%zu recorded blocks sent as op-node sent them, as %s, %.1f to %.1f KB each: all acknowledged in "
+            "%zu recorded blocks sent as one chain, as %s, %.1f to %.1f KB each: all acknowledged in "
             "%.1f ms, the slowest took %.1f ms",
             count, json ? "JSON" : "SSZ", static_cast<double>(smallest) / 1e3,
             static_cast<double>(largest) / 1e3, all.ms(), slowest_ms);
@@ -95,20 +97,15 @@ RecordedBlock sibling_of(const RecordedBlock& block) {
     return sibling;
 }
 
-/// Shows that the head was recovered: its sibling is refused. The head is the newest acknowledged block, or the
-/// next one if it reached the disk.
-void check_head(ConductorDaemon& daemon, const RecordedBlock& newest, const RecordedBlock& in_flight,
-                CommitAccount& account) {
+/// Shows that the newest acknowledged block was recovered: its sibling is refused.
+void check_head(ConductorDaemon& daemon, const RecordedBlock& newest, CommitAccount& account) {
     const auto client = daemon.client();
-    for (const auto* head : {&newest, &in_flight}) {
-        const auto why = account.commit(*client, sibling_of(*head));
-        if (why == "no answer") throw Failed{"no answer to a commit after the restart"};
-        if (why.find("conflicting payload at head") == std::string::npos) continue;
-        step("block %llu is the head again; another block of the same number and parent is refused:",
-             printable(head->envelope.number.value()));
-        return quote(why.substr(0, why.find_last_not_of('\n') + 1));
-    }
-    throw Failed{"neither the newest acknowledged block nor the one on its way is the head"};
+    const auto why = account.commit(*client, sibling_of(newest));
+    if (why.find("conflicting payload at head") == std::string::npos)
+        throw Failed{"a sibling of the newest acknowledged block was not refused: " + why};
+    step("block %llu is still stored; another block of the same number and parent is refused:",
+         printable(newest.envelope.number.value()));
+    quote(why.substr(0, why.find_last_not_of('\n') + 1));
 }
 
 void audit(const ConductorDaemon& daemon, const CommitAccount& account) {
@@ -137,7 +134,7 @@ void recorded_part(const std::filesystem::path& conductord, const std::filesyste
     const auto newest = load_until_killed(daemon, blocks, account);
     start(daemon, "conductord restarts on the same directory");
     const auto block = [&](std::uint64_t number) { return at_height(blocks[number % blocks.size()], number); };
-    check_head(daemon, block(newest), block(newest + 1), account);
+    check_head(daemon, block(newest), account);
 
     const auto client = daemon.client();
     for (std::uint64_t number = newest + 10; number < newest + 20; ++number)

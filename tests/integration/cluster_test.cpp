@@ -66,8 +66,8 @@ TEST_CASE("a cluster of three loses no acknowledged block when its leader is kil
     }
 
     CommitAccount account;
-    for (const auto& block : blocks()) REQUIRE(sites.commit(account, block).empty());
     std::uint64_t number = 1'000'000;
+    for (const auto& block : blocks()) REQUIRE(sites.commit(account, at_height(block, number++)).empty());
     for (int i = 0; i < 50; ++i, ++number) REQUIRE(sites.commit(account, small_block(number)).empty());
 
     const auto dead = static_cast<std::size_t>(sites.leader());

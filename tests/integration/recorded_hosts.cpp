@@ -68,7 +68,10 @@ RecordedHosts::RecordedHosts(const std::string& flavour, const std::string& comp
     const auto name = "recorded-" + flavour + "-" + compat;
     leader_ = std::make_unique<SequencingHost>(name + "-leader", variables(leader_id, compat, true));
     follower_ = std::make_unique<SequencingHost>(name + "-follower", variables(follower_id_, compat, false));
-    committer_ = std::make_unique<SequencingHost>(name + "-taker", variables(leader_id, compat, true));
+    // The recorded commits form no chain, so only op-conductor's rule acknowledges them all.
+    auto takes_all = variables(leader_id, compat, true);
+    takes_all["OP_CONDUCTOR_COMMIT_ON_SIBLING"] = "go";
+    committer_ = std::make_unique<SequencingHost>(name + "-taker", takes_all);
 }
 
 std::string RecordedHosts::start() {

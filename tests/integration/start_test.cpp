@@ -111,6 +111,7 @@ TEST_CASE("without bootstrap the daemon serves RPC and does not lead", "[integra
 TEST_CASE("recorded blocks are acknowledged as by op-conductor", "[integration][commit]") {
     const TempDir work{"conductord-recorded"};
     ConductorDaemon daemon{{conductord_program(), work.path(), "seq-1", {}, {}}};
+    daemon.set("OP_CONDUCTOR_COMMIT_ON_SIBLING", "go");  // the recordings form no chain
     daemon.start();
     REQUIRE(daemon.leads());
     CommitAccount account;

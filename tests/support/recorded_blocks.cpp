@@ -59,8 +59,11 @@ std::vector<RecordedBlock> recorded_blocks(const std::filesystem::path& director
 RecordedBlock at_height(const RecordedBlock& block, std::uint64_t number) {
     constexpr std::size_t number_at = 436;
     constexpr std::size_t hash_at = 504;
+    constexpr std::size_t parent_at = 32;
     std::vector<std::uint8_t> ssz{block.envelope.ssz.span().begin(), block.envelope.ssz.span().end()};
+    for (const auto at : {hash_at, parent_at}) std::fill_n(&ssz[at], 32, std::uint8_t{0x5b});
     for (std::size_t i = 0; i < 8; ++i) {
+        ssz[parent_at + i] = static_cast<std::uint8_t>((number - 1) >> (8 * i));
         ssz[number_at + i] = static_cast<std::uint8_t>(number >> (8 * i));
         ssz[hash_at + i] = static_cast<std::uint8_t>(number >> (8 * i));
     }

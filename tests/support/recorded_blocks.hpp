@@ -26,7 +26,8 @@ struct RecordedBlock {
 /// All blocks of the directory, smallest first. Throws if one cannot be decoded.
 [[nodiscard]] std::vector<RecordedBlock> recorded_blocks(const std::filesystem::path& directory);
 
-/// The same block at another height: its claimed hash changes with the number, so that no two are alike.
+/// The same block at another height. Its claimed hash and its parent depend only on the number, so that any
+/// blocks of successive heights form a chain.
 [[nodiscard]] RecordedBlock at_height(const RecordedBlock& block, std::uint64_t number);
 
 /// The whole file, decompressed if its name ends in .gz.

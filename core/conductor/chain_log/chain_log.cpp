@@ -71,10 +71,7 @@ void ChainLog::judge(const payload::Envelope& envelope, const raft_node::Request
 
 void ChainLog::commit_compared(const payload::Envelope& envelope, control::CommitDone done) {
     boost::asio::post(executor_, [this, envelope, reply = as_request(std::move(done))] {
-        // Since the comparison another commit may have taken this number.
-        const auto chain = logged_chain(applied_index());
-        if (chain.head && envelope.number <= chain.head->number &&
-            chain.hash_at(envelope.number) != envelope.hash)
+        if (!control::may_supersede({envelope.number, envelope.hash}, logged_chain(applied_index())))
             return reply(raft_node::RequestError{std::nullopt, conflicting});
         if (!join_proposal(envelope.ssz, reply)) propose(envelope.ssz, reply);
     });

@@ -17,6 +17,12 @@ Descent judge_commit(const Link& offered, const StoredChain& chain) {
     return offered.parent == chain.head->hash ? Descent::on_chain : Descent::rival;
 }
 
+// The parent does not matter, because an override may have replaced the head. But another commit may have taken
+// the block's number since the comparison.
+bool may_supersede(const Head& block, const StoredChain& chain) {
+    return !chain.head || block.number > chain.head->number || chain.hash_at(block.number) == block.hash;
+}
+
 // Blocks skip numbers after an override, and after another sequencer has run the chain for a while. Refusing
 // them all would stop a node that an operator has started by hand under a paused leader.
 bool may_skip(const Head& stored, const Answer& node_block, Tristate active) {

@@ -39,6 +39,8 @@ enum class Descent : std::uint8_t {
 };
 /// The commit rule. `chain` includes the entries that are not committed yet.
 [[nodiscard]] Descent judge_commit(const Link& offered, const StoredChain& chain);
+/// The rule for the newest block of a node that the control loop has compared with the replicated head.
+[[nodiscard]] bool may_supersede(const Head& block, const StoredChain& chain);
 /// Whether a block that skips numbers may be stored. `node_block` is the result of AskBlock for the number of
 /// `stored`, and `active` the last known state of that node.
 [[nodiscard]] bool may_skip(const Head& stored, const Answer& node_block, peer_status::Tristate active);

@@ -119,8 +119,6 @@ void Checker::restores(MemberIndex member_index, LogIndex index, std::uint64_t h
     members_[member_index].head = head_number;
 }
 
-// A block below the head is acknowledged but does not become the head, as in op-conductor, regardless of its
-// parent. This happens if a member leads again while it is paused or is still stopping its sequencer.
 void Checker::acknowledges(MemberIndex /*member_index*/, Term term, consensus::Position position,
                            const Block& block, const Block& head, std::size_t copies, std::size_t voters) {
     if (2 * copies <= voters)
@@ -130,14 +128,15 @@ void Checker::acknowledges(MemberIndex /*member_index*/, Term term, consensus::P
     if (known == committed_.end() || known->second.position != position)
         broken("durability", "an answer for " + at(position) + ", which is not what is committed there");
     if (term != position.term) broken("single committer", "a leader answers for an entry of another term");
-    if (block.hash == head.hash) {
-        ++acknowledged_;
-        newest_block_ = std::max(newest_block_, block.number);
-        const auto [sibling, fresh] = siblings_.try_emplace(std::pair{block.number, block.parent}, block.hash);
-        if (sibling->second != block.hash) broken("single committer", "two blocks with one parent are out");
-    } else if (block.number > head.number || (block.number == head.number && block.parent == head.parent)) {
-        broken("single committer", "a block is out that is not taken");
-    }
+    if (block.number > head.number) broken("single committer", "a block is out that is not taken");
+    // A block also names the block before it.
+    for (const auto& [number, hash] :
+         {std::pair{block.number.value(), block.hash}, std::pair{block.number.value() - 1, block.parent}})
+        if (chain_.try_emplace(number, hash).first->second != hash)
+            broken("one chain", "two blocks of number " + std::to_string(number) + " are out");
+    if (block.hash != head.hash) return;
+    ++acknowledged_;
+    newest_block_ = std::max(newest_block_, block.number);
 }
 
 }  // namespace conductor::sim

@@ -97,8 +97,7 @@ private:
     std::unordered_map<std::pair<std::uint64_t, std::uint64_t>, Written, PlaceHash> written_;
     std::map<std::pair<MemberIndex, Term>, std::string> votes_;
     std::unordered_set<std::uint64_t> proposed_;
-    std::map<std::pair<BlockNumber, BlockHash>, BlockHash>
-        siblings_;  ///< the acknowledged block for each number and parent
+    std::map<std::uint64_t, BlockHash> chain_;  ///< the acknowledged blocks and their parents, by number
     BlockNumber newest_block_;
     std::uint64_t acknowledged_{0};
 };

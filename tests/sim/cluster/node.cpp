@@ -31,6 +31,7 @@ void Node::boot() {
     promises_.clear();
     memory_.clear();
     head_ = {};
+    chain_ = chain_log::HeadState{};
     commit_ = applied_ = {};
     waiting_.clear();
     proposals_.clear();
@@ -60,6 +61,8 @@ void Node::boot() {
     for (const auto& entry : found.entries) env_.checker.finds(entry);
     note_corruption(found.state);
     hide_damage(found.state);
+    for (const auto& entry : found.entries) index_entry(entry);
+    (void)chain_.restore(applied_, head_.snapshot());
     for (auto& entry : found.entries) memory_.emplace(entry.position.index, std::move(entry));
     find_former_heads();
     empty_at_boot = found.state.hard_state == consensus::HardState{} && found.state.entries.empty() &&
@@ -223,6 +226,8 @@ void Node::stage(const consensus::Write& write, DiskWrite& staged) {
     forget_replaced_entries(write);
     if (write.discard_log) memory_.clear();
     if (write.truncate) memory_.erase(memory_.lower_bound(*write.truncate), memory_.end());
+    if (write.discard_log) chain_.log_truncated(LogIndex{});
+    if (write.truncate) chain_.log_truncated(*write.truncate);
     if (write.snapshot) {
         if (write.snapshot_payload) {
             if (write.snapshot->last.index <= applied_)
@@ -231,6 +236,7 @@ void Node::stage(const consensus::Write& write, DiskWrite& staged) {
             commit_ = std::max(commit_, write.snapshot->last.index);
             applied_ = write.snapshot->last.index;
             former_heads_.clear();
+            (void)chain_.restore(applied_, head_.snapshot());
             env_.checker.restores(index_, applied_, head_digest(), head_number());
         }
         staged.snapshot_payload = staged_payload_ = head_.snapshot();
@@ -241,9 +247,11 @@ void Node::stage(const consensus::Write& write, DiskWrite& staged) {
         corrupt_.erase(corrupt_.begin(), covered);
         hidden_.erase(hidden_.begin(), hidden_.upper_bound(staged_snapshot_.index));
         memory_.erase(memory_.begin(), memory_.lower_bound(write.snapshot->first_kept));
+        chain_.log_compacted(write.snapshot->first_kept);
     }
     for (const auto& entry : write.put_back) {
         memory_.insert_or_assign(entry.position.index, entry);
+        index_entry(entry);
         corrupt_.erase(entry.position.index);
     }
     if (write.truncate) corrupt_.erase(corrupt_.lower_bound(*write.truncate), corrupt_.end());
@@ -253,7 +261,10 @@ void Node::stage(const consensus::Write& write, DiskWrite& staged) {
     if (const auto known = memory_.find(before.index); known != memory_.end()) before = known->second.position;
     if (staged_snapshot_.index == before.index) before = staged_snapshot_;
     env_.checker.writes(index_, before, write.entries);
-    for (const auto& entry : write.entries) memory_.insert_or_assign(entry.position.index, entry);
+    for (const auto& entry : write.entries) {
+        memory_.insert_or_assign(entry.position.index, entry);
+        index_entry(entry);
+    }
 }
 
 void Node::post(consensus::OutgoingMessage&& outgoing) {
@@ -310,6 +321,7 @@ void Node::apply_up_to(LogIndex commit) {
         if (entry.type == consensus::EntryType::command && !head_.apply(entry.data).accepted())
             throw Violation{"no invention: a committed command is not a payload"};
         applied_ = applied_.next();
+        if (entry.type == consensus::EntryType::command) (void)chain_.apply(applied_, entry.data);
         if (head_.head() && head_number() != number_before) {
             former_heads_[head_number()] = applied_;
             on_head({head_number(), head_.head()->hash});

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "checker.hpp"
+#include "core/conductor/chain_log/head_state.hpp"
 #include "core/conductor/control/action.hpp"
 #include "core/conductor/payload/unsafe_head.hpp"
 #include "core/lib/raft/consensus/membership.hpp"
@@ -94,11 +95,14 @@ public:
     void read(LogIndex committed);
 
     // Calls of the control loop. `done` runs once, inside a step, unless the process ends first.
-    void commit(const Checker::Block& block, const Bytes& bytes, std::function<void(bool)> done);
+    /// `compared`: the control loop commits its node's head, as with ChainLog::commit_compared().
+    void commit(const Checker::Block& block, const Bytes& bytes, std::function<void(bool)> done,
+                bool compared = false);
     void confirm(std::function<void(std::optional<control::Confirmed>)> done);
     void transfer(const ServerId& target, std::function<void(bool)> done);
     /// The block with this number, if the log still has it.
     [[nodiscard]] std::optional<std::pair<Checker::Block, Bytes>> payload(BlockNumber number) const;
+    [[nodiscard]] control::StoredChain applied_chain() const { return chain_.applied_chain(); }
     [[nodiscard]] bool has_head() const { return head_.head().has_value(); }
     [[nodiscard]] std::size_t voters() const { return consensus::count_voters(raft_->latest_configuration()); }
     [[nodiscard]] Instant local_now() const { return local(); }
@@ -135,6 +139,11 @@ public:
     std::function<void(Term)> on_stepped_down = [](Term) {};
     std::function<void(bool)> on_leader = [](bool) {};
     std::function<void(peer_status::Head)> on_head = [](peer_status::Head) {};
+    // The commit rule's questions and reports, as in chain_log::Events.
+    std::function<void(bool rival)> on_offered = [](bool) {};
+    std::function<bool(Term, const control::Head&, const std::optional<control::Head>&)> admits =
+        [](Term, const auto&, const auto&) { return true; };
+    std::function<bool(const control::Head& newest)> check_skip = [](const auto&) { return true; };
     /// Called after every step.
     std::function<void(MemberIndex)> on_step = [](MemberIndex) {};
     /// How many of the voters' disks hold an entry, and how many voters there are.
@@ -190,7 +199,8 @@ private:
     void serve_confirmed();
     [[nodiscard]] control::Confirmed confirmed_state() const;
     void find_former_heads();
-    [[nodiscard]] bool has_sibling(const Checker::Block& block) const;
+    [[nodiscard]] bool may_commit(const Checker::Block& block, bool compared);
+    void index_entry(const consensus::Entry& entry);
     void publish();
     void answer(const consensus::Output& out);
     void flush();
@@ -227,6 +237,7 @@ private:
     Bytes staged_payload_;
 
     payload::UnsafeHead head_;
+    chain_log::HeadState chain_;  ///< for the commit rule
     LogIndex commit_;
     LogIndex applied_;
     std::map<BlockNumber, LogIndex> former_heads_;  ///< log index of each former head

@@ -13,22 +13,27 @@ void Node::run(std::uint64_t incarnation, std::function<void()> work) {
     when_awake([this, incarnation, work = std::move(work)] { run(incarnation, work); });
 }
 
-// Whether the block is a sibling of the head that results from applying the whole log.
-bool Node::has_sibling(const Checker::Block& block) const {
-    const auto beside = [&](const auto& other) {
-        return other.number == block.number && other.parent == block.parent && other.hash != block.hash;
-    };
-    auto newest = head_.head();
-    for (auto entry = memory_.upper_bound(applied_); entry != memory_.end(); ++entry) {
-        if (entry->second.type != consensus::EntryType::command) continue;
-        auto envelope = payload::envelope_from_ssz(entry->second.data);
-        if (!newest || envelope->number > newest->number) newest = *std::move(envelope);
-    }
-    return newest && beside(*newest);
+void Node::index_entry(const consensus::Entry& entry) {
+    chain_.ignore(entry.position.index);
+    if (entry.type == consensus::EntryType::command)
+        chain_.entry_stored(entry.position.index, entry.data.span());
 }
 
-void Node::commit(const Checker::Block& block, const Bytes& bytes, std::function<void(bool)> done) {
-    if (!awake() || stalled_ || !raft_->holds_lease(local()) || has_sibling(block)) return done(false);
+bool Node::may_commit(const Checker::Block& block, bool compared) {
+    const control::Head offered{block.number, block.hash};
+    const auto chain = chain_.logged_chain(applied_);
+    const bool leads = !stalled_ && raft_->holds_lease(local());
+    if (compared) return leads && control::may_supersede(offered, chain);
+    const auto descent = control::judge_commit({offered, block.parent}, chain);
+    const bool rival =
+        descent == control::Descent::rival || (descent == control::Descent::skips && !check_skip(*chain.head));
+    on_offered(rival);
+    return leads && !rival && admits(raft_->term(), offered, chain.head);
+}
+
+void Node::commit(const Checker::Block& block, const Bytes& bytes, std::function<void(bool)> done,
+                  bool compared) {
+    if (!awake() || !may_commit(block, compared)) return done(false);
     env_.checker.proposes(digest(bytes));
     const auto request_id = next_request_id();
     proposals_.emplace(request_id, Commit{block, std::move(done)});

@@ -29,17 +29,6 @@ public:
             moved_at = now;
         }
     }
-    /// Switches to the branch that ends at `newest`, as derivation from L1 would. Ignores an unknown block.
-    void derive(const BlockHash& newest, Instant now) {
-        const auto* known = find(newest);
-        if (known == nullptr || at(known->block.number) == peer_status::Head{known->block.number, newest})
-            return;
-        chain_.clear();
-        head = {known->block.number, newest};
-        for (; known != nullptr; known = find(known->block.parent))
-            chain_[known->block.number] = known->block.hash;
-        moved_at = now;
-    }
     template <class Use>
     void for_each(const Use& use) const {
         for (const auto& [hash, known] : blocks_) use(known);

@@ -79,6 +79,15 @@ SequencerHost::SequencerHost(Environment& env, Node& node)
     node.on_head = [this](peer_status::Head head) {
         if (conductor_) conductor_->head_moved(head);
     };
+    node.on_offered = [this](bool rival) {
+        if (conductor_ && rival) conductor_->sibling_refused();
+    };
+    node.admits = [this](Term term, const control::Head& offered, const std::optional<control::Head>& newest) {
+        return conductor_ && conductor_->admits(term, offered, newest);
+    };
+    node.check_skip = [this](const control::Head& newest) {
+        return control::may_skip(newest, answer_of(control::AskBlock{newest.number}, {}), control::Active::yes);
+    };
 }
 
 SequencerHost::~SequencerHost() = default;
@@ -231,10 +240,13 @@ void SequencerHost::cluster_call(const control::Action& action, std::function<vo
         });
     }
     if (!fetched_) return answer(failed(control::FailureKind::other, "the payload is gone"));
-    node_.commit(fetched_->block, fetched_->bytes, [answer](bool stored) {
-        if (stored) return answer(control::Done{});
-        answer(failed(control::FailureKind::other, "not committed"));
-    });
+    node_.commit(
+        fetched_->block, fetched_->bytes,
+        [answer](bool stored) {
+            if (stored) return answer(control::Done{});
+            answer(failed(control::FailureKind::other, "not committed"));
+        },
+        true);
 }
 
 // ---- producing ----
@@ -266,20 +278,6 @@ void SequencerHost::committed(const Sequencer::FullBlock& block, std::uint64_t a
     if (!stored) return;
     sequencer.take(block, env_.schedule.now());
     on_block(block);
-}
-
-void SequencerHost::derive() {
-    const auto& head = node_.head();
-    if (!head) return;
-    // If the newest block was committed but never acknowledged, no sequencer has it.
-    auto hash = head->hash;
-    for (auto number = head->number; sequencer.find(hash) == nullptr;
-         number = BlockNumber{number.value() - 1}) {
-        const auto block = node_.payload(number);
-        if (!block || block->first.hash != hash) return;
-        hash = block->first.parent;
-    }
-    sequencer.derive(hash, env_.schedule.now());
 }
 
 void SequencerHost::update_peers(peer_status::View view) {

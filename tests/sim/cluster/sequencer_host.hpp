@@ -29,9 +29,6 @@ public:
     void gossiped(const Sequencer::FullBlock& block) {
         if (sequencer.up && !sequencer.deaf) sequencer.take(block, env_.schedule.now());
     }
-    /// Simulates derivation from L1: the sequencer switches to the cluster's branch, as far as it has those
-    /// blocks.
-    void derive();
     void update_peers(peer_status::View view);
     /// Applies a membership change. Remaining members keep their status; new ones count as not yet polled.
     void update_members(peer_status::View members);

@@ -217,8 +217,7 @@ void World::gossip(MemberIndex from, const Sequencer::FullBlock& block) {
     }
 }
 
-// Finally all sequencers get all blocks, and L1 ends abandoned branches. No conductor can repair a branch that
-// was acknowledged below the head. This happens late, so that the conductors must do their part first.
+// Finally all sequencers get all blocks. This happens late, so that the conductors must do their part first.
 void World::share_blocks() {
     for (const auto& from : hosts_)
         from->sequencer.for_each([this](const Sequencer::FullBlock& block) {
@@ -226,9 +225,6 @@ void World::share_blocks() {
                 for (const auto& to : hosts_) to->gossiped(block);
             });
         });
-    schedule_.after(40s, [this] {
-        for (const auto& host : hosts_) host->derive();
-    });
 }
 
 // Each host polls the status of the others once a second.

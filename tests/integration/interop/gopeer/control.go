@@ -174,6 +174,7 @@ func (m *member) load(r *http.Request) (string, error) {
 		ssz := bytes.Clone(template)
 		binary.LittleEndian.PutUint64(ssz[numberAt:], height)
 		binary.LittleEndian.PutUint64(ssz[hashAt:], height)
+		binary.LittleEndian.PutUint64(ssz[parentAt:], height-1)
 		futures = append(futures, m.raft.Apply(ssz, enqueue))
 	}
 	for i, f := range futures {

@@ -14,6 +14,7 @@ import (
 
 // Places in the SSZ of an ExecutionPayloadEnvelope.
 const (
+	parentAt = 32
 	numberAt = 436
 	extraAt  = 468
 	hashAt   = 504

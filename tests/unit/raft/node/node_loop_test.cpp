@@ -214,12 +214,14 @@ TEST_CASE("a repeated commit fails together with the first", "[raft_node][S-67]"
     CHECK(again.error().outcome_unknown);
 }
 
-TEST_CASE("a lower number is acknowledged and leaves the head unchanged", "[raft_node]") {
+TEST_CASE("below the head only a stored block is acknowledged, and the head stays", "[raft_node]") {
     MemoryDisk disk;
     Node node{disk};
     node.bootstrap();
     REQUIRE(node.committed(block(9)) == "ok");
-    CHECK(node.committed(block(8)) == "ok");
+    CHECK(node.committed(block(7)) == "conflicting payload at head");  // the log cannot show it
+    CHECK(node.committed(block(8)) == "ok");                           // its parent
+    CHECK(node.committed(sibling_of(block(8))) == "conflicting payload at head");
     CHECK(node.head() == 9);
 }
 

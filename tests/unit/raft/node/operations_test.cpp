@@ -47,22 +47,9 @@ std::string payload_text(Node& node, std::uint64_t number) {
     return (*reply).has_value() ? **reply : "error: " + reply.text();
 }
 
-/// The same block on another parent.
-payload::Envelope on_parent(const payload::Envelope& envelope, const BlockHash& parent) {
-    std::vector<std::uint8_t> ssz{envelope.ssz.span().begin(), envelope.ssz.span().end()};
-    std::ranges::copy(parent.bytes, ssz.begin() + 32);
-    return *payload::envelope_from_ssz(Bytes::adopt(std::move(ssz)));
-}
-
 /// Commits blocks `from` to `to`, each on the one before.
 void commit_chain(Node& node, std::uint64_t from, std::uint64_t to) {
-    BlockHash parent;
-    for (auto number = from; number <= to; ++number) {
-        const auto next = on_parent(block(number), parent);
-        REQUIRE(next.parent == parent);
-        REQUIRE(node.committed(next) == "ok");
-        parent = next.hash;
-    }
+    for (auto number = from; number <= to; ++number) REQUIRE(node.committed(block(number)) == "ok");
 }
 
 }  // namespace
@@ -95,8 +82,10 @@ TEST_CASE("the available ancestors end where the parent hash does not match", "[
     MemoryDisk disk;
     Node node{disk};
     node.bootstrap();
-    REQUIRE(node.committed(block(10)) == "ok");  // its parent is unknown
-    commit_chain(node, 11, 12);                  // the parent of 11 is not this block 10
+    REQUIRE(node.committed(sibling_of(block(10))) == "ok");
+    node.raft_node->commit_compared(block(11), [](const auto&) {});  // as after an override
+    REQUIRE(node.until([&] { return node.head() == 11; }));
+    commit_chain(node, 12, 12);
     CHECK(confirmed(node).postable_from == BlockNumber{11});
 }
 
