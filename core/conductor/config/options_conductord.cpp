@@ -19,7 +19,7 @@ constexpr Option conductord_table[]{
            "before the commit, and reject a mismatch. off: never.",
            {.choices = "off async sync"}),
     Option("commit.on-sibling", Type::choice, "refuse",
-           "How to answer a payload that has the number and parent of the replicated head but another hash. "
+           "How to answer a payload that is neither a stored block nor a descendant of the replicated head. "
            "refuse: return an error. go: ignore it and return success.",
            {.go_default = "go", .choices = "refuse go"}),
     Option("commit.strict", Type::boolean, "true",

@@ -96,3 +96,17 @@ TEST_CASE("at most history_limit ancestors are offered", "[chain_log]") {
     REQUIRE(state.apply(LogIndex{log.size()}, log.back()).has_value());
     CHECK(state.oldest_ancestor() == BlockNumber{10});
 }
+
+TEST_CASE("the stored chain follows parent hashes, and leaves out what a reset has replaced", "[chain_log]") {
+    auto state = state_with({small_block(5), small_block(6), small_block(7, 1), reset_to(7), small_block(8)});
+    REQUIRE(state.apply(LogIndex{2}, small_block(6)).has_value());
+    const auto hash_of = [](std::uint64_t number) {
+        return payload::envelope_from_ssz(small_block(number))->hash;
+    };
+    CHECK(state.applied_chain().head.value().number == BlockNumber{6});
+    const auto chain = state.logged_chain(LogIndex{2});
+    for (std::uint64_t number = 4; number <= 8; ++number)
+        CHECK(chain.hash_at(BlockNumber{number}) == hash_of(number));
+    CHECK_FALSE(chain.hash_at(BlockNumber{3}));
+    CHECK_FALSE(chain.hash_at(BlockNumber{9}));
+}

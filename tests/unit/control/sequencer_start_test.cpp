@@ -365,7 +365,7 @@ TEST_CASE("a sole voter's node does not replace the replicated head", "[control]
 }
 
 TEST_CASE("a node on another branch raises an alarm and is not rolled back", "[control][start]") {
-    StartAttempt attempt{{}, {silent_peer(peer_b), ahead(peer_c, 10)}};
+    StartAttempt attempt{{}, {silent_peer(peer_b), ahead(peer_c, 9)}};
     const auto where = GENERATE(0, 1, 2);
     if (where == 0) {
         attempt.compare(block(10), Head{BlockNumber{10}, hash(99)});

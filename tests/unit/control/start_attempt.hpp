@@ -47,7 +47,7 @@ struct StartAttempt {
         REQUIRE(std::holds_alternative<HandOver>(action));
         return std::get<HandOver>(action).targets;
     }
-    [[nodiscard]] StartInputs inputs() const { return {term, view, waived, newest}; }
+    [[nodiscard]] StartInputs inputs() const { return {term, view, waived, newest, standing}; }
     void take(StartStep step) {
         action = std::move(step.action);
         for (auto& line : step.lines) lines.push_back(std::move(line));
@@ -59,6 +59,7 @@ struct StartAttempt {
     peer_status::View view;
     bool waived{false};
     std::optional<Head> newest;
+    Standing standing;
     StartAction action;
     std::vector<Line> lines;
 };

@@ -75,3 +75,18 @@ TEST_CASE("text from a client is truncated in the log", "[daemon][rpc-log]") {
     rpc_log.call_answered(record);
     for (const auto& line : log.lines()) CHECK(line.size() < 1000);
 }
+
+TEST_CASE("a flood of failed commits leaves few lines", "[daemon][rpc-log]") {
+    const logging::Capture log;
+    daemon::RpcLog rpc_log;
+    auto call = call_of("conductor_commitUnsafePayload", true);
+    call.error_code = -32000;
+    rpc::CommitRecord commit{};
+    commit.error = call.error = "node is not the leader";
+    for (int i = 0; i < 1000; ++i) {
+        rpc_log.commit_answered(commit);
+        rpc_log.call_answered(call);
+    }
+    CHECK(log.contains("event=commit_failed"));
+    CHECK(log.lines().size() < 100);
+}
