@@ -122,6 +122,8 @@ TEST_CASE("a sequencer started by hand on the only survivor keeps running, also 
     CHECK(seals(survivor.node, 5));
 
     REQUIRE(sites.start(1));
+    // As follower or as leader, the survivor must end the blocks that no log has.
+    CHECK(eventually(time_limit, [&] { return !survivor.node.flag("active"); }));
     CHECK(eventually(time_limit,
                      [&] { return !std::filesystem::exists(survivor.daemon.store() / "started-by-hand"); }));
 }

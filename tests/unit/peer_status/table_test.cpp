@@ -205,3 +205,68 @@ TEST_CASE("health values have the names of conductor_peerStatus", "[peers]") {
     CHECK(health_of("fine") == Health::unknown);
     CHECK(to_text(Health::unknown).empty());
 }
+
+namespace {
+
+Status overridden_since(const ServerId& id, std::uint64_t since_ms) {
+    auto status = well(id);
+    status.overridden = Tristate::yes;
+    status.override_since_ms = since_ms;
+    return status;
+}
+Status telling(const ServerId& id, const Table& table) {
+    auto status = well(id);
+    status.seen_overrides = table.seen_overrides();
+    return status;
+}
+bool holds(const Table& table, Instant at, const ServerId& id) {
+    return table.view(at).find(id)->status.overridden == Tristate::yes;
+}
+
+}  // namespace
+
+TEST_CASE("an override that was seen holds until it is denied or waived, or its member is removed", "[peers]") {
+    auto table = three();
+    (void)table.answered(start, c, overridden_since(c, 100));
+    auto stored = table.view(start);
+    stored.expire(start + 1h);
+    CHECK(stored.find(c)->status.overridden == Tristate::yes);
+    table.waive_overrides(start + 1s);  // it still responds
+    (void)table.answered(start + 1h, c, well(b));
+    REQUIRE(holds(table, start + 1h, c));
+
+    auto restarted = three();
+    restarted.restore(table.seen_overrides());
+    REQUIRE(holds(restarted, start, c));
+    SECTION("denied") {
+        (void)restarted.answered(start, c, well(c));
+    }
+    SECTION("waived") {
+        restarted.waive_overrides(start);
+    }
+    SECTION("removed") {
+        restarted.set_members({{a}, {b}});
+        restarted.set_members({{a}, {b}, {c}});
+    }
+    CHECK_FALSE(holds(restarted, start, c));
+}
+
+TEST_CASE("members tell each other of an override and of its waiver, which covers no later one", "[peers]") {
+    auto own = three();
+    Table other{{.self = b}};
+    other.set_members({{a}, {b}, {c}});
+    (void)other.answered(start, c, overridden_since(c, 100));
+    (void)own.answered(start, b, telling(b, other));
+    REQUIRE(holds(own, start, c));
+
+    own.waive_overrides(start + 1min);
+    (void)own.answered(start + 1min, b, telling(b, other));
+    (void)other.answered(start + 1min, a, telling(a, own));
+    CHECK_FALSE((holds(own, start + 1min, c) || holds(other, start + 1min, c)));
+
+    // The same override is seen again, or a new one.
+    (void)other.answered(start + 2min, c, overridden_since(c, GENERATE(100U, 200U)));
+    (void)other.answered(start + 3min, a, telling(a, own));
+    (void)own.answered(start + 3min, b, telling(b, other));
+    CHECK((holds(own, start + 3min, c) && holds(other, start + 3min, c)));
+}

@@ -7,6 +7,7 @@
 #include <catch2/catch.hpp>
 #include <filesystem>
 
+#include "core/daemon/control/control_log.hpp"
 #include "core/lib/raft/storage/posix_files.hpp"
 #include "core/lib/runtime/clock.hpp"
 #include "core/lib/runtime/logging.hpp"
@@ -22,13 +23,8 @@ namespace {
 /// A control loop that records its requests.
 class RecordingOperator final : public control::ControlOperator {
 public:
-    void pause(std::string by, control::OperatorDone done) override {
-        take(by.empty() ? "pause" : "pause by " + by, delays_pause ? [](const auto&) {} : done);
-    }
-    void resume(control::OperatorDone done) override {
-        if (before_resume) std::exchange(before_resume, nullptr)();
-        take("resume", done);
-    }
+    void pause(std::string /*by*/, control::OperatorDone done) override { take("pause", done); }
+    void resume(control::OperatorDone done) override { take("resume", done); }
     void waive_peer_check(control::OperatorDone done) override { take("waive", done); }
     void stop(control::OperatorDone done) override { take("stop", done); }
     void override_leader(control::LeaderOverride request, control::OperatorDone done) override {
@@ -36,9 +32,7 @@ public:
     }
 
     std::vector<std::string> requests;
-    std::string resume_error;             ///< the response to a resume; empty: success
-    std::function<void()> before_resume;  ///< runs just before the loop receives a resume
-    bool delays_pause{false};             ///< the loop does not answer a pause yet
+    std::string resume_error;  ///< the response to a resume; empty: success
 
 private:
     void take(const std::string& request, const control::OperatorDone& done) {
@@ -60,6 +54,26 @@ public:
     storage::PosixFiles files;
     boost::asio::io_context core;
     RecordingOperator loop;
+
+    /// For a follower whose node is stopped.
+    [[nodiscard]] PersistentOverrides::Dependencies deps(storage::FileSystem& used) {
+        const auto facts = [] {
+            return control::OrderFacts{now(), std::chrono::floor<std::chrono::milliseconds>(wall_clock())};
+        };
+        return {core,
+                loop,
+                used,
+                directory(),
+                facts,
+                [this](const control::Line& line) { log.write_log(line); },
+                [](const auto& done) { done(false, ""); },
+                [](const auto& done) { done(false); },
+                [](const ServerId&) {},
+                [this] { ++waivers; }};
+    }
+    metrics::Metrics counters{"test"};
+    ControlLog log{false, counters};
+    int waivers{0};
 
     /// Sends a request and returns its response time. Empty if there is no response within 2 s.
     template <class Request>
@@ -97,12 +111,13 @@ TEST_CASE("an override is on disk before it is acknowledged, and outlives the pr
     OverridesFixture fixture;
     CHECK_FALSE(fixture.saved().overridden.has_value());
     {
-        PersistentOverrides overrides{fixture.core, fixture.loop, fixture.files, fixture.directory(),
-                                      KeepPause::no};
+        PersistentOverrides overrides{fixture.deps(fixture.files), {.keep_pause = false}};
+        overrides.open();
         CHECK(fixture.answered([&](auto done) { overrides.override_leader({true}, done); }));
         CHECK(fixture.saved().overridden.has_value());
     }
-    PersistentOverrides again{fixture.core, fixture.loop, fixture.files, fixture.directory(), KeepPause::no};
+    PersistentOverrides again{fixture.deps(fixture.files), {.keep_pause = false}};
+    again.open();
     CHECK(fixture.answered([&](auto done) { again.override_leader({true}, done); }));
     CHECK(fixture.answered([&](auto done) { again.override_leader({false}, done); }));
     CHECK_FALSE(fixture.saved().overridden.has_value());
@@ -114,32 +129,32 @@ TEST_CASE("the end of an override is remembered across restarts until a resume s
     OverridesFixture fixture;
     const logging::Capture capture;
     {
-        PersistentOverrides overrides{fixture.core, fixture.loop, fixture.files, fixture.directory(),
-                                      KeepPause::no};
-        overrides.before_expiry([](const auto& clear) { clear(); });
+        PersistentOverrides overrides{fixture.deps(fixture.files), {.keep_pause = false}};
+        overrides.open();
         CHECK(fixture.answered([&](auto done) { overrides.override_leader({false}, done); }));
         CHECK(fixture.answered([&](auto done) { overrides.override_leader({true}, done); }));
-        CHECK_FALSE(overrides.override_ended());
+        CHECK_FALSE(overrides.orders().state().ended.has_value());
         const auto end = GENERATE(control::LeaderOverride{false}, control::LeaderOverride{true, 1s});
         CHECK(fixture.answered([&](auto done) { overrides.override_leader(end, done); }));
-        CHECK(fixture.until([&] { return fixture.saved().override_ended && !fixture.saved().overridden; }));
+        CHECK(fixture.until([&] { return fixture.saved().ended && !fixture.saved().overridden; }));
     }
-    PersistentOverrides again{fixture.core, fixture.loop, fixture.files, fixture.directory(), KeepPause::no};
+    PersistentOverrides again{fixture.deps(fixture.files), {.keep_pause = false}};
+    again.open();
     again.restore(fixture.saved());
     fixture.loop.resume_error = "the node does not respond";
     CHECK(fixture.answered([&](auto done) { again.resume(done); }));
-    CHECK(again.override_ended());
+    CHECK(again.orders().state().ended.has_value());
     fixture.loop.resume_error.clear();
     CHECK(fixture.answered([&](auto done) { again.resume(done); }));
-    CHECK_FALSE(again.override_ended());
-    CHECK(fixture.until([&] { return !fixture.saved().override_ended; }));
+    CHECK_FALSE(again.orders().state().ended.has_value());
+    CHECK(fixture.until([&] { return !fixture.saved().ended; }));
 }
 
 TEST_CASE("an override with a duration expires, and its file is removed", "[daemon][overrides]") {
     OverridesFixture fixture;
     const logging::Capture capture;
-    PersistentOverrides overrides{fixture.core, fixture.loop, fixture.files, fixture.directory(),
-                                  KeepPause::no};
+    PersistentOverrides overrides{fixture.deps(fixture.files), {.keep_pause = false}};
+    overrides.open();
     CHECK(fixture.answered([&](auto done) { overrides.override_leader({true, 1s, "10.0.0.9:4711"}, done); }));
     const auto record = fixture.saved().overridden;
     REQUIRE(record.has_value());
@@ -148,22 +163,9 @@ TEST_CASE("an override with a duration expires, and its file is removed", "[daem
 
     CHECK(fixture.until([&] { return fixture.loop.requests.back() == "off"; }));
     CHECK(fixture.until([&] { return !fixture.saved().overridden; }));
-    CHECK(fixture.loop.requests == std::vector<std::string>{"on", "off"});
+    CHECK(fixture.loop.requests == std::vector<std::string>{"on", "pause", "off"});
     CHECK(capture.contains("leadership override has expired"));
     CHECK(capture.contains("by=10.0.0.9:4711"));
-}
-
-TEST_CASE("a later override request cancels the expiry of the earlier one", "[daemon][overrides]") {
-    const bool stays = GENERATE(true, false);
-    OverridesFixture fixture;
-    const logging::Capture capture;
-    PersistentOverrides overrides{fixture.core, fixture.loop, fixture.files, fixture.directory(),
-                                  KeepPause::no};
-    CHECK(fixture.answered([&](auto done) { overrides.override_leader({true, 1s}, done); }));
-    CHECK(fixture.answered([&](auto done) { overrides.override_leader({stays}, done); }));
-    CHECK_FALSE(fixture.until([&] { return fixture.loop.requests.size() > 2; }, 1500ms));
-    CHECK(fixture.saved().overridden.has_value() == stays);
-    CHECK_FALSE(capture.contains("has expired"));
 }
 
 TEST_CASE("after a restart an override lasts for its remaining time, if any", "[daemon][overrides][S-65]") {
@@ -171,45 +173,18 @@ TEST_CASE("after a restart an override lasts for its remaining time, if any", "[
     OverridesFixture fixture;
     const auto since = std::chrono::floor<std::chrono::milliseconds>(wall_clock()) - 10s;
     const OverrideRecord record{since, since + (expired ? 9s : 11s), "10.0.0.9:4711"};
-    REQUIRE(write_record(fixture.files, fixture.directory(), "override", record).has_value());
+    REQUIRE(write_setting(fixture.files, fixture.directory(), "override", to_text(record)).has_value());
     REQUIRE(fixture.saved().overridden == record);
 
     const logging::Capture capture;
-    PersistentOverrides overrides{fixture.core, fixture.loop, fixture.files, fixture.directory(),
-                                  KeepPause::no};
+    PersistentOverrides overrides{fixture.deps(fixture.files), {.keep_pause = false}};
+    overrides.open();
     overrides.restore(fixture.saved());
     if (!expired) CHECK(fixture.loop.requests == std::vector<std::string>{"on"});
     CHECK(fixture.until([&] { return fixture.loop.requests.back() == "off" && !fixture.saved().overridden; }));
-    CHECK(fixture.loop.requests.size() == (expired ? 1U : 2U));
+    CHECK(fixture.loop.requests == std::vector<std::string>{"on", "pause", "off"});
     CHECK(capture.contains("leadership override has expired"));
     CHECK(capture.contains("leadership is still overridden by an operator") != expired);
-}
-
-TEST_CASE("an expired override ends after its hook, unless the operator has renewed it",
-          "[daemon][overrides]") {
-    const bool renewed = GENERATE(false, true);
-    OverridesFixture fixture;
-    PersistentOverrides overrides{fixture.core, fixture.loop, fixture.files, fixture.directory(),
-                                  KeepPause::no};
-    std::function<void()> clear;
-    overrides.before_expiry([&](const std::function<void()>& next) { clear = next; });
-    CHECK(fixture.answered([&](auto done) { overrides.override_leader({true, 0s}, done); }));
-    REQUIRE(fixture.until([&] { return clear != nullptr; }));
-    CHECK(fixture.loop.requests.back() == "on");
-    if (renewed) CHECK(fixture.answered([&](auto done) { overrides.override_leader({true}, done); }));
-    clear();
-    CHECK(fixture.loop.requests.back() == (renewed ? "on" : "off"));
-}
-
-TEST_CASE("a clock that was set back does not prolong an override", "[daemon][overrides]") {
-    OverridesFixture fixture;
-    const auto since = std::chrono::floor<std::chrono::milliseconds>(wall_clock()) + 24h;
-    REQUIRE(write_record(fixture.files, fixture.directory(), "override", {since, since + 1s, {}}).has_value());
-    PersistentOverrides overrides{fixture.core, fixture.loop, fixture.files, fixture.directory(),
-                                  KeepPause::no};
-    overrides.restore(fixture.saved());
-    CHECK(fixture.loop.requests == std::vector<std::string>{"on"});
-    CHECK(fixture.until([&] { return fixture.loop.requests.back() == "off"; }));
 }
 
 TEST_CASE("an unreadable file counts as an override without expiry", "[daemon][overrides]") {
@@ -223,8 +198,8 @@ TEST_CASE("an unreadable file counts as an override without expiry", "[daemon][o
           OverrideRecord{OverrideRecord::Wall{1s}, OverrideRecord::Wall{2s}, "h:1"});
 
     OverridesFixture fixture;
-    PersistentOverrides overrides{fixture.core, fixture.loop, fixture.files, fixture.directory(),
-                                  KeepPause::no};
+    PersistentOverrides overrides{fixture.deps(fixture.files), {.keep_pause = false}};
+    overrides.open();
     overrides.restore({record, std::nullopt});
     CHECK(fixture.loop.requests == std::vector<std::string>{"on"});
     // The largest possible time must not overflow the timer.
@@ -232,48 +207,32 @@ TEST_CASE("an unreadable file counts as an override without expiry", "[daemon][o
     CHECK_FALSE(fixture.until([&] { return fixture.loop.requests.back() == "off"; }, 100ms));
 }
 
-TEST_CASE("an override is logged repeatedly until it is cleared", "[daemon][overrides]") {
-    OverridesFixture fixture;
-    const logging::Capture capture;
-    const auto reminders = [&] {
-        return std::ranges::count_if(capture.lines(), [](const std::string& line) {
-            return line.find("event=override_stands") != std::string::npos;
-        });
-    };
-    PersistentOverrides overrides{fixture.core,        fixture.loop,  fixture.files,
-                                  fixture.directory(), KeepPause::no, 50ms};
-    CHECK(fixture.answered([&](auto done) { overrides.override_leader({true, 60s, "10.0.0.9:4711"}, done); }));
-    CHECK(fixture.until([&] { return reminders() >= 2; }));
-    CHECK(capture.contains("by=10.0.0.9:4711 ends_in="));
-    CHECK(fixture.answered([&](auto done) { overrides.override_leader({false}, done); }));
-    const auto logged = reminders();
-    CHECK_FALSE(fixture.until([&] { return reminders() > logged; }, 200ms));
-}
-
 TEST_CASE("a saved pause is restored with its age and its caller", "[daemon][overrides]") {
-    const auto keep = GENERATE(KeepPause::no, KeepPause::yes);
+    const auto keep = GENERATE(false, true);
     OverridesFixture fixture;
     {
-        PersistentOverrides overrides{fixture.core, fixture.loop, fixture.files, fixture.directory(),
-                                      KeepPause::yes};
+        PersistentOverrides overrides{fixture.deps(fixture.files), {.keep_pause = true}};
+        overrides.open();
         CHECK(fixture.answered([&](auto done) { overrides.pause("10.0.0.9:4711", done); }));
     }
     const logging::Capture capture;
-    PersistentOverrides overrides{fixture.core, fixture.loop, fixture.files, fixture.directory(), keep};
+    PersistentOverrides overrides{fixture.deps(fixture.files), {.keep_pause = keep}};
+    overrides.open();
     overrides.restore(fixture.saved());
-    const bool kept = keep == KeepPause::yes;
-    CHECK(fixture.loop.requests.size() == (kept ? 2U : 1U));
-    CHECK(fixture.loop.requests.back() == "pause by 10.0.0.9:4711");
-    CHECK(capture.contains("still paused by an operator, from before the restart") == kept);
+    CHECK(fixture.loop.requests.size() == (keep ? 2U : 1U));
+    CHECK(overrides.orders().state().paused == (keep ? fixture.saved().paused : std::nullopt));
+    CHECK(capture.contains("by=10.0.0.9:4711") == keep);
+    CHECK(capture.contains("still paused by an operator, from before the restart") == keep);
 }
 
 TEST_CASE("a pause is saved only with paused.persist", "[daemon][overrides]") {
     OverridesFixture fixture;
-    const auto keep = GENERATE(KeepPause::no, KeepPause::yes);
-    PersistentOverrides overrides{fixture.core, fixture.loop, fixture.files, fixture.directory(), keep};
+    const auto keep = GENERATE(false, true);
+    PersistentOverrides overrides{fixture.deps(fixture.files), {.keep_pause = keep}};
+    overrides.open();
     CHECK(fixture.answered([&](auto done) { overrides.pause({}, done); }));
     // The response may have come before the write.
-    CHECK(fixture.until([&] { return fixture.saved().paused.has_value() == (keep == KeepPause::yes); }));
+    CHECK(fixture.until([&] { return fixture.saved().paused.has_value() == keep; }));
     CHECK(fixture.answered([&](auto done) { overrides.resume(done); }));
     CHECK(fixture.until([&] { return !fixture.saved().paused.has_value(); }));
     CHECK(fixture.loop.requests == std::vector<std::string>{"pause", "resume"});
@@ -281,8 +240,8 @@ TEST_CASE("a pause is saved only with paused.persist", "[daemon][overrides]") {
 
 TEST_CASE("a failed resume keeps the saved pause", "[daemon][overrides]") {
     OverridesFixture fixture;
-    PersistentOverrides overrides{fixture.core, fixture.loop, fixture.files, fixture.directory(),
-                                  KeepPause::yes};
+    PersistentOverrides overrides{fixture.deps(fixture.files), {.keep_pause = true}};
+    overrides.open();
     CHECK(fixture.answered([&](auto done) { overrides.pause({}, done); }));
     REQUIRE(fixture.until([&] { return fixture.saved().paused.has_value(); }));
     fixture.loop.resume_error = "the node does not respond";
@@ -291,52 +250,9 @@ TEST_CASE("a failed resume keeps the saved pause", "[daemon][overrides]") {
     CHECK(fixture.saved().paused.has_value());
 }
 
-TEST_CASE("a pause that races with a resume stays saved only if it takes effect after it",
-          "[daemon][overrides]") {
-    const bool after = GENERATE(false, true);
-    OverridesFixture fixture;
-    {
-        PersistentOverrides overrides{fixture.core, fixture.loop, fixture.files, fixture.directory(),
-                                      KeepPause::yes};
-        fixture.loop.delays_pause = after;
-        fixture.loop.before_resume = [&] { overrides.pause({}, [](const auto&) {}); };
-        CHECK(fixture.answered([&](auto done) { overrides.resume(done); }));
-    }
-    CHECK(fixture.loop.requests == std::vector<std::string>{"pause", "resume"});
-    CHECK(fixture.saved().paused.has_value() == after);
-}
-
-TEST_CASE("changes that the previous owner of the directory made are restored", "[daemon][overrides][S-70]") {
-    OverridesFixture fixture;
-    const OverrideRecord record{OverrideRecord::Wall{1s}, std::nullopt, "10.0.0.9:4711"};
-    PersistentOverrides overrides{fixture.core, fixture.loop, fixture.files, fixture.directory(),
-                                  KeepPause::no};
-    SECTION("an override was cleared") {
-        overrides.restore({record, std::nullopt});
-        overrides.restore({});
-        CHECK(fixture.loop.requests == std::vector<std::string>{"on", "off"});
-    }
-    SECTION("an override was set") {
-        overrides.restore({});
-        overrides.restore({record, std::nullopt});
-        CHECK(fixture.loop.requests == std::vector<std::string>{"on"});
-    }
-    SECTION("nothing has changed") {
-        overrides.restore({record, std::nullopt});
-        overrides.restore({record, std::nullopt});
-        CHECK(fixture.loop.requests == std::vector<std::string>{"on"});
-    }
-    SECTION("a request to this process wins") {
-        overrides.restore({record, std::nullopt});
-        CHECK(fixture.answered([&](auto done) { overrides.override_leader({false}, done); }));
-        overrides.restore({record, std::nullopt});
-        CHECK(fixture.loop.requests == std::vector<std::string>{"on", "off"});
-    }
-}
-
 TEST_CASE("a setting is in force unless its file is known not to exist", "[daemon][overrides]") {
     OverridesFixture fixture;
-    REQUIRE(write_record(fixture.files, fixture.directory(), "paused", {}).has_value());
+    REQUIRE(write_setting(fixture.files, fixture.directory(), "paused", {}).has_value());
     conductor::test::FaultyFiles faulty{fixture.files};
     const std::string broken = GENERATE(as<std::string>{}, "open", "list", "read");
     faulty.plan({.operation = broken, .path_part = "seq-1", .code = EIO, .once = false});
@@ -353,7 +269,8 @@ TEST_CASE("with a hanging disk each request takes effect at once and is acknowle
           "[daemon][overrides]") {
     OverridesFixture fixture;
     conductor::test::FaultyFiles faulty{fixture.files};
-    PersistentOverrides overrides{fixture.core, fixture.loop, faulty, fixture.directory(), KeepPause::yes};
+    PersistentOverrides overrides{fixture.deps(faulty), {.keep_pause = true}};
+    overrides.open();
     faulty.hang_syncs("override");
     const logging::Capture capture;
     const auto overridden = fixture.answered([&](auto done) { overrides.override_leader({true}, done); });
@@ -380,19 +297,22 @@ TEST_CASE("while the disk hangs only the newest content of each file is queued",
     OverridesFixture fixture;
     conductor::test::FaultyFiles faulty{fixture.files};
     faulty.count("open");
-    PersistentOverrides overrides{fixture.core, fixture.loop, faulty, fixture.directory(), KeepPause::yes};
+    PersistentOverrides overrides{fixture.deps(faulty), {.keep_pause = true}};
+    overrides.open();
     faulty.hang_syncs("override");
     const logging::Capture capture;
     std::size_t answered = 0;
     const auto count = [&](const std::string&) { ++answered; };
     overrides.override_leader({true}, count);
+    fixture.core.poll();
     faulty.await_hanging_sync();
     for (std::size_t i = 0; i < many; ++i) {
-        overrides.override_leader({i % 2 == 0}, count);
+        overrides.override_leader({true, std::chrono::hours{i + 1}}, count);
         overrides.pause({}, count);
     }
-    overrides.override_leader({true}, count);
-    CHECK(fixture.loop.requests.size() == 2 * many + 2);  // each has taken effect
+    overrides.override_leader({true, 1h}, count);
+    CHECK(
+        fixture.until([&] { return fixture.loop.requests.size() == 2 * many + 2; }));  // each has taken effect
 
     // A replaced request is answered together with its replacement, or after its time limit.
     faulty.release_syncs();
@@ -408,12 +328,15 @@ TEST_CASE("while the disk hangs only the newest content of each file is queued",
 TEST_CASE("without paused.persist a pause does not wait for the disk", "[daemon][overrides]") {
     OverridesFixture fixture;
     conductor::test::FaultyFiles faulty{fixture.files};
-    PersistentOverrides overrides{fixture.core, fixture.loop, faulty, fixture.directory(), KeepPause::no};
+    PersistentOverrides overrides{fixture.deps(faulty), {.keep_pause = false}};
+    overrides.open();
     faulty.hang_syncs("override");
     overrides.override_leader({true}, [](const auto&) {});
+    fixture.core.poll();
     faulty.await_hanging_sync();
     bool answered = false;
     overrides.pause({}, [&](const auto&) { answered = true; });
+    fixture.core.poll();
     CHECK(answered);
     faulty.release_syncs();
 }
@@ -423,7 +346,8 @@ TEST_CASE("an override that cannot be saved takes effect, with an error in the l
     OverridesFixture fixture;
     conductor::test::FaultyFiles faulty{fixture.files};
     faulty.plan({.operation = broken, .path_part = "override", .code = ENOSPC});
-    PersistentOverrides overrides{fixture.core, fixture.loop, faulty, fixture.directory(), KeepPause::no};
+    PersistentOverrides overrides{fixture.deps(faulty), {.keep_pause = false}};
+    overrides.open();
     const logging::Capture capture;
     CAPTURE(broken);
     CHECK(fixture.answered([&](auto done) { overrides.override_leader({true}, done); }));
@@ -434,9 +358,10 @@ TEST_CASE("an override that cannot be saved takes effect, with an error in the l
 
 TEST_CASE("requests that save nothing are passed on", "[daemon][overrides]") {
     OverridesFixture fixture;
-    PersistentOverrides overrides{fixture.core, fixture.loop, fixture.files, fixture.directory(),
-                                  KeepPause::yes};
+    PersistentOverrides overrides{fixture.deps(fixture.files), {.keep_pause = true}};
+    overrides.open();
     overrides.waive_peer_check([](const auto&) {});
     overrides.stop([](const auto&) {});
     CHECK(fixture.loop.requests == std::vector<std::string>{"waive", "stop"});
+    CHECK(fixture.waivers == 1);
 }

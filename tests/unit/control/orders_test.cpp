@@ -1,0 +1,267 @@
+// Pause, override and expiry, with a control loop that obeys at once and a node that answers when told.
+#include "core/conductor/control/orders.hpp"
+
+#include <algorithm>
+#include <catch2/catch.hpp>
+#include <map>
+
+using namespace conductor;
+using namespace conductor::control;
+using namespace std::chrono_literals;
+
+namespace {
+
+struct OrderedMember {
+    explicit OrderedMember(OrderSettings given = {}) : settings{given} { take(orders.open(facts)); }
+
+    void take(const order::Effects& effects) {
+        for (const auto& effect : effects) {
+            if (const auto* save = std::get_if<order::Save>(&effect)) disk.*save->file = save->record;
+            if (const auto* set = std::get_if<LeaderOverride>(&effect)) reported = set->on;
+            if (const auto* reply = std::get_if<Reply>(&effect))
+                REQUIRE(replies.emplace(reply->request_id, reply->error).second);
+            if (const auto* line = std::get_if<Line>(&effect)) events.emplace_back(line->event);
+            if (const auto* transfer = std::get_if<order::Transfer>(&effect)) target = transfer->target;
+            if (std::holds_alternative<order::StopNode>(effect)) ++stops;
+        }
+        for (const auto& effect : effects) {
+            if (const auto* pause = std::get_if<order::PauseLoop>(&effect)) {
+                facts.paused = true;
+                take(orders.loop_paused(facts, pause->request));
+            }
+            if (const auto* probe = std::get_if<order::ProbeNode>(&effect))
+                take(orders.node_probed(facts, probe->request, node_overridden));
+            if (const auto* resume = std::get_if<order::ResumeLoop>(&effect);
+                resume != nullptr && resumes_at_once) {
+                facts.paused = false;
+                take(orders.loop_resumed(facts, resume->request, {}));
+            }
+        }
+    }
+    void pass(std::chrono::milliseconds time) {
+        facts.now += time;
+        facts.wall += time;
+        take(orders.tick(facts));
+    }
+    void restart() {
+        orders = Orders{settings};
+        reported = facts.paused = false;
+        take(orders.restore(facts, SavedOrders{disk}));
+        take(orders.open(facts));
+    }
+    void node_stops() { take(orders.node_stopped(facts, std::exchange(facts.sequencing, false), {})); }
+    void stop_fails() { take(orders.node_stopped(facts, false, "503")); }
+    std::optional<std::string> reply() const {
+        const auto found = replies.find(last);
+        return found == replies.end() ? std::nullopt : std::optional{found->second};
+    }
+    std::optional<std::string> set(const LeaderOverride& order) {
+        take(orders.override_leader(facts, last = last.next(), order));
+        return reply();
+    }
+    void pause(const PauseOrder& order = {}) { take(orders.pause(facts, last = last.next(), order)); }
+    std::optional<std::string> resume() {
+        take(orders.resume(facts, last = last.next()));
+        return reply();
+    }
+    std::ptrdiff_t logged(const char* event) const { return std::ranges::count(events, event); }
+
+    OrderSettings settings;
+    Orders orders{settings};
+    OrderFacts facts{Instant{1h}, OrderRecord::Wall{1000h}};
+    SavedOrders disk;
+    bool reported{false};
+    bool node_overridden{false};
+    bool resumes_at_once{true};
+    int stops{0};
+    ServerId target;
+    OperatorRequestId last;
+    std::map<OperatorRequestId, std::string> replies;
+    std::vector<std::string> events;
+};
+
+const std::optional<std::string> order_accepted{""};
+
+bool order_refused(const std::optional<std::string>& reply) {
+    return reply && !reply->empty();
+}
+
+}  // namespace
+
+TEST_CASE("an override outlasts the sequencer, whatever the role, the pause and the restarts", "[orders]") {
+    OrderedMember member;
+    member.facts.leads = GENERATE(false, true);
+    const bool expires = GENERATE(false, true);
+    const bool restarts = GENERATE(false, true);
+    if (GENERATE(false, true)) member.pause();
+    REQUIRE(member.set({true, 10s}) == order_accepted);
+    member.facts.sequencing = true;
+    member.pass(9999ms);
+    CHECK(member.stops == 0);
+    if (expires) member.pass(1ms);
+    if (!expires) CHECK_FALSE(member.set({false}).has_value());
+    CHECK(member.stops == 1);
+    CHECK(member.facts.paused);
+
+    member.stop_fails();
+    if (!expires) CHECK(order_refused(member.reply()));
+    if (restarts) member.restart();
+    member.pass(500ms);
+    CHECK(member.stops == 2);
+    CHECK((member.reported && member.orders.ending() && member.facts.paused));
+    CHECK(order_refused(member.resume()));
+    CHECK(order_refused(member.set({.on = true, .from_node = true})));
+
+    member.node_stops();
+    CHECK_FALSE((member.reported || member.disk.overridden));
+    member.restart();
+    CHECK((member.facts.paused && member.orders.state().ended));
+}
+
+TEST_CASE("a repeated call keeps the expiry, and one with a duration changes it", "[orders]") {
+    OrderedMember member;
+    (void)member.set({true, 10s});
+    member.pass(6s);
+    const auto again = GENERATE(LeaderOverride{true}, LeaderOverride{.on = true, .from_node = true},
+                                LeaderOverride{true, 10s});
+    CHECK(member.set(again) == order_accepted);
+    if (GENERATE(false, true)) member.restart();
+    member.pass(4s);
+    CHECK(member.orders.ending() == !again.lasts);
+    member.pass(6s);
+    CHECK(member.orders.ending());
+}
+
+TEST_CASE("a stop that began before a renewal does not end the renewed override", "[orders]") {
+    OrderedMember member;
+    (void)member.set({true, 1s});
+    member.pass(1s);
+    CHECK(member.set({true, 1s}) == order_accepted);
+    member.pass(1s);
+    member.node_stops();
+    CHECK(member.reported);
+    CHECK(member.stops == 2);
+    member.node_stops();
+    CHECK_FALSE(member.reported);
+}
+
+TEST_CASE("neither a clock that was set back nor a far expiry disturbs an override", "[orders]") {
+    OrderedMember member;
+    const auto later = member.facts.wall + 24h;
+    const bool far = GENERATE(false, true);
+    member.disk.overridden = OrderRecord{later, far ? OrderRecord::Wall::max() : later + 1s};
+    member.restart();
+    member.pass(1s);
+    CHECK(member.reported);
+    CHECK(member.orders.ending() == !far);
+}
+
+TEST_CASE("an override is logged every minute until it has ended", "[orders]") {
+    OrderedMember member;
+    (void)member.set({true});
+    for (int i = 0; i < 4; ++i) member.pass(30s);
+    CHECK(member.logged("override_stands") == 2);
+    (void)member.set({false});
+    member.node_stops();
+    member.pass(2min);
+    CHECK(member.logged("override_stands") == 2);
+}
+
+TEST_CASE("a script that sets and clears an override on an idle member leaves it in service", "[orders]") {
+    OrderedMember member;
+    (void)member.set({true});
+    (void)member.set({false});
+    member.node_stops();
+    CHECK(member.reply() == order_accepted);
+    CHECK_FALSE((member.reported || member.facts.paused));
+}
+
+TEST_CASE("a request to end an override is answered although the node never responds", "[orders]") {
+    OrderedMember member;
+    (void)member.set({true});
+    (void)member.set({false});
+    member.pass(25s);
+    CHECK(order_refused(member.reply()));
+    CHECK(member.reported);
+}
+
+TEST_CASE("an override ends without a stop on a leader that commits, and with compat=go", "[orders]") {
+    const bool go = GENERATE(false, true);
+    OrderedMember member{{.compat_go = go}};
+    member.facts.leads = member.facts.sequencing = true;
+    member.facts.commits = !go;
+    (void)member.set({true});
+    CHECK(member.set({false}) == order_accepted);
+    CHECK_FALSE((member.reported || member.facts.paused));
+    CHECK(member.stops == 0);
+}
+
+TEST_CASE("a resume is refused while the node has kept its override", "[orders]") {
+    OrderedMember member;
+    member.pause();
+    (void)member.set({true});
+    member.node_overridden = true;
+    (void)member.set({false});
+    member.node_stops();
+    member.restart();
+    member.pause();
+    CHECK(order_refused(member.resume()));
+    CHECK(member.disk.ended.has_value());
+    member.node_overridden = false;
+    CHECK(member.resume() == order_accepted);
+    CHECK_FALSE((member.disk.ended || member.disk.paused));
+}
+
+TEST_CASE("a leader stops a node that publishes unstored blocks, if another member could start", "[orders]") {
+    OrderedMember member;
+    member.facts.leads = member.facts.sequencing = member.facts.publishes_unstored = true;
+    member.pass(1s);
+    CHECK(member.stops == 0);
+    member.facts.others_may_start = true;
+    member.facts.successor = ServerId{"seq-2"};
+    member.pass(1s);
+    CHECK((member.stops == 1 && member.reported && member.facts.paused && member.target.empty()));
+    member.node_stops();
+    CHECK_FALSE(member.reported);
+    CHECK(member.target == ServerId{"seq-2"});
+}
+
+TEST_CASE("a pause is saved only with paused.persist, and keeps the record of a drain", "[orders]") {
+    const bool keep = GENERATE(false, true);
+    OrderedMember member{{.keep_pause = keep}};
+    member.pause({"a:1"});
+    member.pass(1s);
+    member.pause({"b:2", true, "new disk", true});
+    const OrderRecord drain{member.facts.wall, std::nullopt, "b:2", "new disk", true};
+    member.pass(1s);
+    member.pause({"c:3"});
+    member.pause({"c:3", true, "new disk", true});
+    CHECK(member.orders.state().paused == drain);
+    member.restart();
+    CHECK(member.facts.paused == keep);
+    CHECK((member.orders.state().paused == drain) == keep);
+}
+
+TEST_CASE("a pause stays saved if the resume fails or another pause overtakes it", "[orders]") {
+    OrderedMember member{{.keep_pause = true}};
+    member.pause();
+    member.resumes_at_once = false;
+    (void)member.resume();
+    const auto resume = member.last;
+    const bool fails = GENERATE(false, true);
+    if (!fails) member.pause();
+    member.take(member.orders.loop_resumed(member.facts, resume, fails ? "no answer" : ""));
+    CHECK(member.disk.paused.has_value());
+}
+
+TEST_CASE("the files of the directory's previous owner count, unless this process got an order", "[orders]") {
+    OrderedMember member;
+    const SavedOrders overridden{OrderRecord{member.facts.wall}};
+    member.take(member.orders.restore(member.facts, overridden));
+    CHECK(member.reported);
+    member.take(member.orders.restore(member.facts, {}));
+    CHECK_FALSE(member.reported);
+    (void)member.set({false});
+    member.take(member.orders.restore(member.facts, overridden));
+    CHECK_FALSE(member.reported);
+}
