@@ -11,10 +11,15 @@ namespace conductor::daemon {
 // Runs before RPC opens, so that other members never miss a saved override.
 void Daemon::restore_override() {
     // Once the shutdown has begun no call is made. The next process finds the file and continues.
-    const auto stop_node = [this](opstack::StopConfirmed done) {
+    const auto stop_node = [this](const opstack::StopConfirmed& done) {
         if (stopping_) return;
-        expiry_tasks_.spawn(core_.get_executor(),
-                            opstack::confirm_stop(control_->node_calls(), std::move(done)));
+        // The status that denies the override must have the node's last block, or a leader could start below
+        // it.
+        const auto stopped = [this, done](bool was_running, const std::string& error) {
+            if (stopping_) return;
+            control_->read_node_head([done, was_running, error] { done(was_running, error); });
+        };
+        expiry_tasks_.spawn(core_.get_executor(), opstack::confirm_stop(control_->node_calls(), stopped));
     };
     const auto probe_node = [this](std::function<void(bool)> done) {
         if (stopping_ || !opstack::can_probe_override(settings_)) return done(false);

@@ -61,6 +61,10 @@ public:
 
     [[nodiscard]] PeerWatch& peer_watch() { return peers_; }
     [[nodiscard]] control::OrderFacts order_facts() const;
+    /// `done` runs after a query of the node's head that began after this call. The first query may be older.
+    void read_node_head(const std::function<void()>& done) {
+        node_watch_.look([this, done] { node_watch_.look(done); });
+    }
     void write_log(const control::Line& line) { log_.write_log(line); }
     /// `complete` adds to each response of `conductor_peerStatus`.
     void on_own_status(std::function<void(peer_status::Status&)> complete) {
