@@ -95,6 +95,12 @@ private:
     [[nodiscard]] std::string status() const;
     void reload();
 
+    // daemon_identity.cpp
+    [[nodiscard]] RejoinCheck::Hooks rejoin_hooks();
+    void create_identity(const storage::LogStore& store, chain_log::Events& events);
+    void add_identity(peer_status::Status& status) const;
+    void add_identity(cluster_view::Report& report) const;
+
     // daemon_orders.cpp
     void restore_override();
     void restore_pause();
@@ -139,6 +145,7 @@ private:
     std::shared_ptr<metrics::Metrics> metrics_;
     std::unique_ptr<PluginManager> plugins_;
     std::optional<StoreOpener> opener_;
+    std::optional<raft_node::IdentityGuard> identity_;
     std::optional<chain_log::ChainLog> raft_node_;
     RaftNodeGate raft_gate_;
     std::optional<HashCheck> hash_check_;  ///< empty unless `commit.check-hash` is `async`

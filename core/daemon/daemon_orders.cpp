@@ -39,6 +39,7 @@ void Daemon::restore_override() {
             [this] { control_->peer_watch().waive_overrides(); }},
         control::OrderSettings{settings_.values.flag("paused.persist"), settings_.compat_go});
     control_->on_own_status([this](peer_status::Status& status) {
+        add_identity(status);
         add_orders(status, overrides_->orders(), control_->peer_watch().table());
     });
     auto saved = read_overrides(files_, directory);

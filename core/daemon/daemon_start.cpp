@@ -108,7 +108,7 @@ Daemon::Started Daemon::create_control() {
     };
     diagnostics::add_diagnostics_method(methods_, raft_gate_, {settings_, *peers, chain, read_chain});
     const auto worker = [this](std::function<void()> work) { asio::post(workers_.next(), std::move(work)); };
-    rejoin_check_.emplace(core_, settings_, *peers);
+    rejoin_check_.emplace(core_, settings_, *peers, rejoin_hooks());
     control_.emplace(settings_, ControlRuntime::Dependencies{
                                     core_, *plugins_, *metrics_, raft_gate_, std::move(*peers), chain, version_,
                                     worker, [this] { stop(exit_ok); },
@@ -155,8 +155,8 @@ void Daemon::start_plugins_and_probe_node() {
 
 asio::awaitable<StoreOpener::Opened> Daemon::open_store() {
     const rpc::Pending<StoreOpener::Opened> opened{core_.get_executor()};
-    opener_.emplace(core_, files_, store_options(settings_), settings_.values.duration("storage.lock-wait"),
-                    [this, opened](StoreOpener::Opened store) {
+    opener_.emplace(core_, files_, store_options(settings_), ServerId{settings_.raft.server_id},
+                    settings_.values.duration("storage.lock-wait"), [this, opened](StoreOpener::Opened store) {
                         if (!stopping_) opened.give(std::move(store));
                     });
     auto store = co_await opened.wait();
@@ -191,16 +191,19 @@ asio::awaitable<void> Daemon::start_raft(std::unique_ptr<storage::LogStore> stor
     auto events = raft_events();
     control_->listen_to(events);
     rejoin_check_->listen_to(events);
+    create_identity(*store, events);
     raft_node_.emplace(core_, raft_node_options(settings_, address.header), std::move(store), *links_,
                        std::move(events));
-    links_->open(*raft_node_);
+    identity_->open(*raft_node_);
+    links_->open(*raft_node_, &*identity_);
+    rejoin_check_->open(*raft_node_);
     raft_gate_.open(*raft_node_);
     control_->open(*raft_node_);
 
     const rpc::Pending<bool> log_read{core_.get_executor()};
     raft_node_->start([this, address, log_read] {
         // Not after the wait: Raft could grant a vote in between, before the check has held it.
-        rejoin_check_->begin(*raft_node_, address, [this] { bootstrap_cluster([](const std::string&) {}); });
+        rejoin_check_->begin(address, [this] { bootstrap_cluster([](const std::string&) {}); });
         log_read.give(true);
     });
     co_await log_read.wait();

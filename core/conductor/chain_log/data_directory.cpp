@@ -3,18 +3,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "core/lib/raft/consensus/membership.hpp"
+#include "core/lib/raft/consensus/sole_survivor.hpp"
+#include "core/lib/raft/storage/identity_file.hpp"
 #include "core/lib/raft/storage/posix_files.hpp"
 #include "core/lib/raft/storage/volume.hpp"
 
 namespace conductor::chain_log {
-namespace {
-
-// The lost members may have reached terms that this member never saw. The new entry must not have the index
-// and term of one of their entries, or Raft would take the two for equal.
-constexpr std::uint64_t term_jump = 1000;
-
-}  // namespace
 
 Result<DataDirectory, ErrorText> DataDirectory::open(const std::string& path) {
     struct stat vote{};
@@ -34,7 +28,7 @@ Result<DataDirectory, ErrorText> DataDirectory::open(storage::FileSystem& files,
                          to_string(vote.error())};
     auto store = storage::LogStore::open(files, options);
     if (!store) return ErrorText{store.error().text};
-    DataDirectory directory{std::move(*store)};
+    DataDirectory directory{std::move(*store), files, options.directory};
     if (const auto read = directory.read_contents(); !read) return ErrorText{read.error().text};
     return directory;
 }
@@ -80,32 +74,34 @@ Result<void, storage::StoreError> DataDirectory::read_contents() {
     return outcome;
 }
 
+Result<consensus::Identity, ErrorText> DataDirectory::identity_of(const ServerId& id) const {
+    const auto stored = storage::read_identity(*files_, path_, id);
+    if (!stored) return ErrorText{stored.error().text};
+    return stored->value_or(consensus::Identity{id});
+}
+
 Result<void, ErrorText> DataDirectory::make_sole_voter(const ServerId& id, const std::string& address) {
-    const consensus::Configuration sole{{{id, address, consensus::Suffrage::voter}}};
-    if (const auto fault = consensus::fault_of(sole)) return ErrorText{*fault};
-    if (contents_.last.index == LogIndex{})
-        return ErrorText{"the log is empty, so there is nothing to recover"};
+    const auto identity = identity_of(id);
+    if (!identity) return identity.error();
+    const auto random = (std::uint64_t{files_->entropy()} << 32U) | files_->entropy();
+    const auto planned = consensus::plan_sole_survivor(
+        {*identity, store_->recovered().hard_state, contents_.last, contents_.configuration}, address, random);
+    if (!planned) return planned.error();
 
-    const Term term{contents_.term.value() + term_jump};
-    consensus::Entry entry;
-    entry.position = {term, contents_.last.index.next()};
-    entry.type = consensus::EntryType::configuration;
-    entry.configuration = std::make_shared<consensus::Configuration>(sole);
-
+    if (const auto written = storage::write_identity(*files_, path_, planned->identity); !written)
+        return ErrorText{written.error().text};
     storage::StoreWrite append;
-    append.hard_state = store_->recovered().hard_state;
-    append.hard_state->term = term;
-    append.entries.push_back(wire::encode_entry(entry));
-    // A held vote is released by a second write: after a crash it must not count in the old configuration.
+    append.hard_state = planned->hard_state;
+    append.entries.push_back(wire::encode_entry(planned->entry));
     storage::StoreWrite release;
-    release.hard_state = consensus::HardState{term, term, consensus::HardState::itself};
+    release.hard_state = planned->released;
     for (const auto* write : {&append, &release})
         if (const auto written = store_->write({write, 1}); !written) return ErrorText{written.error().text};
     if (const auto sealed = store_->idle(); !sealed) return ErrorText{sealed.error().text};
 
-    contents_.configuration = sole;
-    contents_.term = term;
-    contents_.last = entry.position;
+    contents_.configuration = *planned->entry.configuration;
+    contents_.term = planned->hard_state.term;
+    contents_.last = planned->entry.position;
     return {};
 }
 

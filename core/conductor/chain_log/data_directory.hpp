@@ -7,6 +7,7 @@
 #include <string>
 
 #include "core/conductor/chain_log/head_state.hpp"
+#include "core/lib/raft/consensus/cluster_id.hpp"
 #include "core/lib/raft/storage/file.hpp"
 #include "core/lib/raft/storage/log_store.hpp"
 
@@ -32,16 +33,22 @@ public:
 
     [[nodiscard]] const DirectoryContents& contents() const noexcept { return contents_; }
 
-    /// Appends a configuration whose only member is the voter `id` at `address`. No entry is removed, so the
-    /// next start commits the whole log. After a crash the call can be repeated. All other members must stay
-    /// stopped until their directories are wiped. The caller decides whether `damage` is acceptable.
+    /// Fails if the directory belongs to another member than `id`.
+    [[nodiscard]] Result<consensus::Identity, ErrorText> identity_of(const ServerId& id) const;
+
+    /// Creates a new cluster whose only member is the voter `id` at `address`. No entry is removed, so the next
+    /// start commits the whole log. After a crash the call can be repeated. All other members must stay stopped
+    /// until their directories are wiped. The caller decides whether `damage` is acceptable.
     [[nodiscard]] Result<void, ErrorText> make_sole_voter(const ServerId& id, const std::string& address);
 
 private:
-    explicit DataDirectory(std::unique_ptr<storage::LogStore> store) : store_{std::move(store)} {}
+    DataDirectory(std::unique_ptr<storage::LogStore> store, storage::FileSystem& files, std::string path)
+        : store_{std::move(store)}, files_{&files}, path_{std::move(path)} {}
     [[nodiscard]] Result<void, storage::StoreError> read_contents();
 
     std::unique_ptr<storage::LogStore> store_;
+    storage::FileSystem* files_;
+    std::string path_;
     DirectoryContents contents_;
 };
 

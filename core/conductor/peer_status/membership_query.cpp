@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/conductor/peer_status/status_json.hpp"
 #include "core/lib/base/check.hpp"
 #include "core/lib/base/json_view.hpp"
 
@@ -14,6 +15,14 @@ namespace {
 
 // A hundred members with long names need a tenth of this.
 constexpr std::size_t membership_limit = std::size_t{256} << 10U;
+
+void read_voters(PeerAnswer& peer, const ServerId& self) {
+    const auto membership = json::View::parse(peer.answer);
+    peer.version = LogIndex{membership["version"].u64().value_or(0)};
+    for (const auto& server : membership["servers"].elements())
+        if (server["id"].string() != self.text() && server["suffrage"].u64().value_or(0) == 0)
+            peer.other_voters = true;
+}
 
 }  // namespace
 
@@ -59,6 +68,19 @@ asio::awaitable<void> MembershipQuery::ask_one(Contact contact, std::size_t inde
     if (answer) {
         answers_[index].membership = read_membership(*answer, self_, addresses_);
         answers_[index].answer = *answer;
+        read_voters(answers_[index], self_);
+    }
+    // This order matters to two members that bootstrap at once (docs/design/identity.md#two-founders).
+    if (answers_[index].membership != MembershipAnswer::silent) {
+        auto second_call = contact.query("conductor_peerStatus", limit_, membership_limit);
+        const auto told = co_await rpc_.call(std::move(second_call));
+        auto& peer = answers_[index];
+        peer.status_missing = !told && told.error().kind != http::RpcFailure::Kind::remote;
+        if (const auto status = told ? read_status(*told) : std::nullopt) {
+            peer.answers_as = status->id;
+            peer.cluster_id = status->cluster_id;
+            peer.founding = status->founding;
+        }
     }
     if (--asking_ > 0) co_return;
     const auto done = std::exchange(done_, {});

@@ -1,4 +1,4 @@
-// Asks other conductors for their cluster membership, in parallel and once. A member that starts with an empty
+// Asks other conductors for membership and identity, in parallel and once. A member that starts with an empty
 // data directory needs the responses before it votes or bootstraps (docs/design/rejoin-after-disk-loss.md). A
 // timeout, or a conductor in no cluster, tells nothing about this member. Core thread.
 #pragma once
@@ -21,7 +21,7 @@ namespace conductor::peer_status {
 class MembershipQuery {
 public:
     using Done = std::function<void(const std::vector<PeerAnswer>&)>;
-    /// `limit` is the timeout for each conductor.
+    /// `limit` is the timeout of each call.
     MembershipQuery(boost::asio::io_context& core, ServerId self, Duration limit);
 
     /// Sets this member's Raft addresses. A server with another id at one of them counts as this member,

@@ -80,6 +80,8 @@ std::optional<Duration> read_lease(const json::View& value) {
 
 std::string status_json(const Status& status) {
     auto out = status_object(status.id, status);
+    if (!status.cluster_id.empty()) out.add("clusterId", status.cluster_id);
+    if (status.founding) out.add("founding", true);
     if (status.override_since_ms != 0) out.add("overrideSinceMs", status.override_since_ms);
     if (!status.seen_overrides.empty()) out.raw("seenOverrides", seen_overrides_json(status.seen_overrides));
     return out.text();
@@ -131,6 +133,8 @@ std::optional<Status> read_status(std::string_view text) {
     status.version = field("version", &json::View::string).value_or("");
     status.lease_timeout = field("leaseTimeoutMs", read_lease);
     status.health = health_of(field("health", &json::View::string).value_or(""));
+    status.cluster_id = field("clusterId", &json::View::string).value_or("");
+    status.founding = flag("founding") == Tristate::yes;
     status.paused = flag("paused");
     status.overridden = flag("overridden");
     status.active = flag("active");

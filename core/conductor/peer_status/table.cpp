@@ -95,10 +95,13 @@ std::vector<Note> Table::answered(Instant now, const ServerId& id, Status status
     auto& record = *found;
     record.asked = true;
 
-    if (!status.id.empty() && status.id != id) {
+    const bool foreign = !cluster_id_.empty() && !status.cluster_id.empty() && status.cluster_id != cluster_id_;
+    if (foreign || (!status.id.empty() && status.id != id)) {
         // Another server responds at this address. The earlier responses may have come from it too.
         if (record.noted_id != status.id)
-            notes.push_back({NoteKind::another_id, id, "answers as " + status.id.text()});
+            notes.push_back(
+                {NoteKind::another_id, id,
+                 "answers as " + status.id.text() + (foreign ? " of cluster " + status.cluster_id : "")});
         record.noted_id = status.id;
         record.heard.reset();
         record.status = {};

@@ -70,6 +70,8 @@ struct Status {
     std::optional<Head> contains{};            ///< its replicated head, if `head` is that or descends from it
     Tristate offers_rival{Tristate::unknown};  ///< the node keeps committing blocks that contradict the log
     Tristate unstored{Tristate::unknown};      ///< the node may have published blocks under an override
+    std::string cluster_id{};                  ///< empty if it has no data, or knows no id
+    bool founding{false};                      ///< it is about to create a cluster, or has done so
     friend bool operator==(const Status&, const Status&) = default;
 };
 
@@ -123,7 +125,7 @@ struct View {
 enum class NoteKind : std::uint8_t {
     silent,         ///< warn: a voter has become unknown
     back,           ///< info: it is known again
-    another_id,     ///< warn: the answer came from a server of another id; counts as unknown
+    another_id,     ///< warn: the answer came from a server of another id or cluster; counts as unknown
     lease_differs,  ///< warn: its `raft.lease-timeout` differs
 };
 /// A change that the caller should log.
@@ -147,6 +149,8 @@ public:
     /// Sets the members of the latest configuration, without this member itself. A remaining member keeps its
     /// last response unless its `reach` has changed.
     void set_members(const std::vector<Member>& members);
+    /// From now on a response with another cluster id counts as that of another server.
+    void set_cluster(std::string id) { cluster_id_ = std::move(id); }
     [[nodiscard]] std::vector<Note> answered(Instant now, const ServerId& id, Status status);
     /// A poll of `id` has failed, with the error `why` if that is known. The previous response counts until it
     /// is two poll intervals old.
@@ -181,6 +185,7 @@ private:
     void note_overrides(Instant now, const Record& from);
 
     Settings settings_;
+    std::string cluster_id_;
     std::vector<SeenOverride> seen_;  ///< at most one for each member
     std::vector<Record> records_;     ///< in the order of the membership
 };

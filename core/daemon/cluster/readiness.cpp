@@ -8,6 +8,16 @@ void Readiness::advertise(std::string address, std::string resolved) {
     resolved_ = std::move(resolved);
 }
 
+void Readiness::object(std::string reason) {
+    const std::lock_guard lock{mutex_};
+    objection_ = std::move(reason);
+}
+
+std::string Readiness::objection() const {
+    const std::lock_guard lock{mutex_};
+    return objection_;
+}
+
 std::string Readiness::advertised() const {
     const std::lock_guard lock{mutex_};
     return advertised_;
@@ -27,11 +37,13 @@ std::string Readiness::address_mismatch() const {
 }
 
 bool Readiness::address_moved() const {
-    return cluster_.not_ready().empty() && leader().id != self_ && !address_mismatch().empty();
+    return cluster_.not_ready().empty() && objection().empty() && leader().id != self_ &&
+           !address_mismatch().empty();
 }
 
 std::string Readiness::not_ready() const {
     if (auto reason = cluster_.not_ready(); !reason.empty()) return reason;
+    if (auto reason = objection(); !reason.empty()) return reason;
     if (!listed())
         return "in no cluster: run conductorctl member add, or conductorctl bootstrap for a new cluster";
     // A leader opens all its connections itself, so it works under any address.

@@ -1,5 +1,6 @@
-// Adds two reasons to `/readyz`: this conductor is in no cluster, or the cluster lists it under an address at
-// which it is not reached. Setters run on the core thread, queries on any thread.
+// Adds three reasons to `/readyz`: this conductor is in no cluster, its cluster has gone on without it, or the
+// cluster lists it under an address at which it is not reached. Setters run on the core thread, queries on any
+// thread.
 #pragma once
 
 #include <atomic>
@@ -22,6 +23,8 @@ public:
     /// Another member has contacted this one as leader. That proves that the listed address leads here, even if
     /// it is not the advertised one (a DNS name, NAT).
     void reached_by_leader() { reached_.store(true); }
+    /// Sets why this sole voter must not lead; empty if it may.
+    void object(std::string reason);
 
     [[nodiscard]] std::string advertised() const;
     /// This member's address in the Raft configuration; empty if it is in no cluster.
@@ -37,12 +40,15 @@ public:
     [[nodiscard]] std::string not_ready() const override;
 
 private:
+    [[nodiscard]] std::string objection() const;
+
     const control::RaftView& cluster_;
     const ServerId self_;
     std::atomic<bool> reached_{false};
-    mutable std::mutex mutex_;  // guards the two addresses
+    mutable std::mutex mutex_;  // guards the members below
     std::string advertised_;
     std::string resolved_;
+    std::string objection_;
 };
 
 }  // namespace conductor::daemon

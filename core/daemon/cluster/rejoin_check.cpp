@@ -2,236 +2,126 @@
 
 #include <algorithm>
 #include <boost/asio/post.hpp>
-#include <utility>
 
+#include "core/lib/runtime/clock.hpp"
+#include "core/lib/runtime/deadline.hpp"
 #include "core/lib/runtime/logging.hpp"
 
 namespace conductor::daemon {
 
 namespace asio = boost::asio;
-using consensus::VoteHold;
-using peer_status::MembershipAnswer;
 
 namespace {
 
-std::string names_of(const std::vector<peer_status::PeerAnswer>& responses,
-                     const std::vector<MembershipAnswer>& kinds) {
-    std::string out;
-    for (const auto& response : responses)
-        if (std::ranges::find(kinds, response.membership) != kinds.end())
-            out += (out.empty() ? "" : " ") + response.id.text();
-    return out;
+MembershipSettings membership_settings(const config::Settings& settings, const peer_status::AddressBook& book) {
+    return {ServerId{settings.raft.server_id}, settings.raft.bootstrap,
+            settings.raft.join == config::Join::fresh, !book.listed().empty(), settings.peers.poll_interval};
+}
+
+// For the queries in which a slow conductor should not be taken for a silent one.
+Duration patient_limit(const config::Settings& settings) {
+    return std::max<Duration>(settings.peers.poll_timeout, std::chrono::seconds{1});
+}
+
+asio::awaitable<void> call_after(Duration delay, std::function<void()> action) {
+    co_await pause_for(delay);
+    action();
 }
 
 }  // namespace
 
 RejoinCheck::RejoinCheck(asio::io_context& core, const config::Settings& settings,
-                         peer_status::AddressBook book)
+                         peer_status::AddressBook book, Hooks hooks)
     : core_{core},
-      raft_{settings.raft},
-      interval_{settings.peers.poll_interval},
       book_{std::move(book)},
+      hooks_{std::move(hooks)},
       query_{core, ServerId{settings.raft.server_id}, settings.peers.poll_timeout},
-      bootstrap_query_{core, ServerId{settings.raft.server_id},
-                       std::max<Duration>(settings.peers.poll_timeout, std::chrono::seconds{1})},
-      timer_{core} {}
+      bootstrap_query_{core, ServerId{settings.raft.server_id}, patient_limit(settings)},
+      sole_voter_query_{core, ServerId{settings.raft.server_id}, patient_limit(settings)},
+      rejoin_{membership_settings(settings, book_), *this},
+      sole_voter_{membership_settings(settings, book_), *this} {}
 
 // Handlers that call Raft are posted, because events arrive from inside a Raft step.
 void RejoinCheck::listen_to(chain_log::Events& events) {
     events.vote_waits = [this](const consensus::Sender& candidate) {
-        asio::post(core_, [this, candidate] { vote_requested(candidate); });
+        asio::post(core_, [this, candidate] { rejoin_.vote_requested(candidate); });
     };
     events.members_changed = [this, next = std::move(events.members_changed)] {
         next();
-        asio::post(core_, [this] { members_changed(); });
+        asio::post(core_, [this] {
+            rejoin_.members_changed();
+            sole_voter_.members_changed();
+            hooks_.objection(sole_voter_.objection());
+        });
     };
-    events.vote_hold_changed = [this](VoteHold hold) {
-        // A new member often receives entries before any conductor has responded. That needs no warning.
-        if (hold == VoteHold::held)
-            logging::log(
-                entries_received_ ? logging::Level::info : logging::Level::warn,
-                "started without data but may be a member, not voting until the leader's log is stored",
-                {{"why", why_held_}, {"event", "vote_held"}});
-        if (hold == VoteHold::none && held_) logging::info("this node votes again", {{"event", "vote_free"}});
-        held_ = hold == VoteHold::held;
-    };
+    events.vote_hold_changed = [this](consensus::VoteHold hold) { rejoin_.vote_hold_changed(hold); };
 }
 
 bool RejoinCheck::query_before_listening(const consensus::StoredState& stored, std::function<void()> ready) {
-    const bool has_state = stored.hard_state.term != Term{} || !stored.entries.empty() || stored.snapshot;
-    if (has_state || raft_.join == config::Join::fresh || book_.listed().empty()) {
+    if (!rejoin_.asks_before_listening(stored)) {
         ready();
         return false;
     }
-    query_.ask(book_.listed(), [this, ready = std::move(ready)](const Responses& responses) {
+    query_.ask(book_.listed(), [this, ready = std::move(ready)](const PeerAnswers& responses) {
         early_responses_ = responses;
         ready();
     });
     return true;
 }
 
-void RejoinCheck::begin(chain_log::ChainLog& raft_node, RaftAddress own, std::function<void()> bootstrap) {
-    const auto stored_hold = raft_node.vote_hold();
-    if (!stored_hold || stopped_) return;
+void RejoinCheck::open(chain_log::ChainLog& raft_node) {
     raft_node_ = &raft_node;
+    sole_voter_.prepare();
+}
+
+void RejoinCheck::begin(RaftAddress own, std::function<void()> bootstrap) {
     own_ = std::move(own);
-    query_.introduce({own_.configured, own_.header});
-    if (!raft_.bootstrap) bootstrap = [] {};
-    if (raft_.join == config::Join::fresh && *stored_hold != VoteHold::none) {
-        logging::warn("raft.join is new, releasing the held vote", {{"event", "vote_lifted"}});
-        raft_node.set_vote_hold({VoteHold::none});
-        return bootstrap();
-    }
-    const bool blank = raft_node.is_blank() && *stored_hold == VoteHold::none;
-    const bool bootstrap_without_peers = raft_.bootstrap && book_.listed().empty();
-    if (raft_.join == config::Join::fresh || *stored_hold == VoteHold::held) return bootstrap();
-    if (*stored_hold == VoteHold::none && (!blank || bootstrap_without_peers)) return bootstrap();
-
-    if (raft_.bootstrap) pending_bootstrap_ = std::move(bootstrap);
-    // If conductors can be asked, this member does not respond to leaders either until the query has ended,
-    // which takes less than a second. Otherwise it may well be a new member, whose leader needs responses at
-    // once.
-    const bool query_now = raft_.bootstrap || !book_.listed().empty();
-    raft_node.set_vote_hold({VoteHold::asking, query_now});
-    members_changed();
-    if (!asking() || !query_now) return;
-    if (!early_responses_) return query_peers();
-    peers_responded(query_.read_again(*std::exchange(early_responses_, {})));
+    const std::vector<std::string> addresses{own_.configured, own_.header};
+    query_.introduce(addresses);
+    sole_voter_query_.introduce(addresses);
+    if (early_responses_) early_responses_ = query_.read_again(std::move(*early_responses_));
+    sole_voter_.begin();
+    rejoin_.begin(addresses, std::exchange(early_responses_, {}), std::move(bootstrap));
 }
 
-bool RejoinCheck::is_new() const {
-    return raft_node_->is_blank() && raft_node_->vote_hold() != VoteHold::held;
-}
-
-// Unlike `raft.bootstrap`, this refuses if a conductor is silent. The RPC port has no authentication, and a
-// member that lost its disk must not be made to create a second cluster.
-void RejoinCheck::allow_bootstrap(const control::OperatorDone& done) {
-    const std::string not_new{"bootstrap only works on new clusters"};
-    if (stopped_ || raft_node_ == nullptr) return done("cannot bootstrap while the conductor starts or stops");
-    if (!is_new()) return done(not_new);
-    if (std::exchange(bootstrapping_, true)) return done("another bootstrap is in progress");
-    bootstrap_query_.ask(book_.listed(), [this, done, not_new](const Responses& responses) {
-        bootstrapping_ = false;
-        if (stopped_ || !is_new()) return done(not_new);
-        const auto members = names_of(responses, {MembershipAnswer::listed, MembershipAnswer::not_listed});
-        if (!members.empty()) return done(not_new + "; already in a cluster: " + members);
-        const auto silent = names_of(responses, {MembershipAnswer::silent});
-        if (!silent.empty())
-            return done("cannot bootstrap while a conductor in peers.rpc does not respond: " + silent);
-        raft_node_->set_vote_hold({VoteHold::none});
-        done({});
+void RejoinCheck::ask(Purpose purpose, Answered done) {
+    if (purpose == Purpose::rejoin) return query_.ask(book_.listed(), std::move(done));
+    if (purpose == Purpose::bootstrap) return bootstrap_query_.ask(book_.listed(), std::move(done));
+    sole_voter_query_.ask(book_.listed(), [this, done = std::move(done)](const PeerAnswers& responses) {
+        done(responses);
+        hooks_.objection(sole_voter_.objection());
     });
 }
 
-bool RejoinCheck::asking() const {
-    return !stopped_ && raft_node_ != nullptr && raft_node_->vote_hold() == VoteHold::asking;
-}
-
-void RejoinCheck::query_peers() {
-    if (!asking()) return;
-    querying_ = true;
-    query_.ask(book_.listed(), [this](const Responses& responses) {
-        querying_ = false;
-        peers_responded(responses);
-    });
-}
-
-void RejoinCheck::peers_responded(const Responses& responses) {
-    const auto bootstrap = std::exchange(pending_bootstrap_, {});
-    if (!asking()) return;
-    const auto in_cluster = names_of(responses, {MembershipAnswer::listed, MembershipAnswer::not_listed});
-    if (bootstrap && !in_cluster.empty())
-        logging::warn("another conductor is in a cluster already, not bootstrapping",
-                      {{"peers", in_cluster}, {"event", "not_bootstrapping"}});
-    if (const auto listing = names_of(responses, {MembershipAnswer::listed}); !listing.empty())
-        return hold("listed by " + listing);
-    if (bootstrap && in_cluster.empty()) {  // a silent conductor does not prevent `raft.bootstrap`
-        release("no conductor reports a cluster, bootstrapping", responses);
-        return bootstrap();
-    }
-    // While a cluster is being formed, some conductors are not in it yet. It is enough that all have responded
-    // and one knows the membership.
-    const bool all_answered = names_of(responses, {MembershipAnswer::silent}).empty();
-    if (all_answered && !in_cluster.empty())
-        return release("no conductor lists this node, its vote is free", responses);
-    seen_unlisted_ = seen_unlisted_ || std::ranges::any_of(responses, [](const auto& response) {
-                         return response.membership != MembershipAnswer::silent;
-                     });
-    refuse_for_now();
-    timer_.expires_after(interval_);
-    timer_.async_wait([this](const auto& error) {
-        if (!error) query_peers();
-    });
-}
-
-// Without `peers.rpc` only the candidate's host can be asked. If that fails too, this member votes as
-// op-conductor does, because it may be one of the first members of a new cluster.
-void RejoinCheck::vote_requested(const consensus::Sender& candidate) {
-    if (!asking() || querying_) return;  // the running query decides this vote too
-    if (!book_.listed().empty()) return refuse_for_now();
+void RejoinCheck::ask_host_of(const consensus::Sender& candidate, Answered done) {
     const auto contact =
         book_.guess({candidate.id, candidate.address, consensus::Suffrage::voter}, own_.configured);
-    querying_ = true;
-    query_.ask(contact ? std::vector{*contact} : std::vector<peer_status::Contact>{},
-               [this](const Responses& responses) {
-                   querying_ = false;
-                   candidate_responded(responses);
-               });
+    query_.ask(contact ? std::vector{*contact} : std::vector<peer_status::Contact>{}, std::move(done));
 }
 
-void RejoinCheck::candidate_responded(const Responses& responses) {
-    if (!asking()) return;
-    if (const auto listing = names_of(responses, {MembershipAnswer::listed}); !listing.empty())
-        return hold("listed by " + listing);
-    if (!responses.empty() && responses.front().membership == MembershipAnswer::not_listed)
-        return release("no conductor lists this node, its vote is free", responses);
-    release("cannot ask any conductor whether this node was a member, voting anyway", responses);
+void RejoinCheck::after(Duration delay, std::function<void()> action) {
+    timers_.spawn(core_.get_executor(), call_after(delay, std::move(action)));
 }
 
-// If a leader replicates a configuration that lists this member, the query ends and the vote is held.
-void RejoinCheck::members_changed() {
-    if (!asking()) return;
-    const auto& servers = raft_node_->raft().latest_configuration().servers;
-    const auto is_here = [&](const consensus::Server& server) {
-        return server.id.text() == raft_.server_id || server.address == own_.configured ||
-               server.address == own_.header;
-    };
-    if (std::ranges::none_of(servers, is_here)) return;
-    entries_received_ = true;
-    hold("a leader sends it entries");
+Instant RejoinCheck::now() const {
+    return conductor::now();
 }
 
-// Refuses votes while no conductor lists this member and the responses are still incomplete.
-void RejoinCheck::refuse_for_now() {
-    raft_node_->set_vote_hold({VoteHold::asking, false});
-}
-
-// The second field of the request makes Raft ignore leaders for a while. A member that was not listed at its
-// start is being added now. It keeps responding, because its leader needs that.
-void RejoinCheck::hold(std::string why) {
-    pending_bootstrap_ = {};
-    timer_.cancel();
-    why_held_ = std::move(why);
-    raft_node_->set_vote_hold({VoteHold::held, !entries_received_ && !seen_unlisted_});
-}
-
-void RejoinCheck::release(const char* message, const Responses& responses) {
-    const auto silent = names_of(responses, {MembershipAnswer::silent});
-    const bool certain = silent.empty() && !responses.empty();
-    if (certain) {
-        logging::info(message, {{"event", "vote_free"}});
-    } else {
-        logging::warn(message, {{"silent", silent}, {"event", "vote_free"}});
-    }
-    raft_node_->set_vote_hold({VoteHold::none});
+void RejoinCheck::log(const MembershipLine& line) {
+    auto level = logging::Level::info;
+    if (line.level == MembershipLine::Level::warn) level = logging::Level::warn;
+    if (line.level == MembershipLine::Level::error) level = logging::Level::error;
+    if (line.key == nullptr) return logging::log(level, line.message, {{"event", line.event}});
+    logging::log(level, line.message, {{line.key, line.value}, {"event", line.event}});
 }
 
 asio::awaitable<void> RejoinCheck::stop() {
-    stopped_ = true;
-    pending_bootstrap_ = {};
-    timer_.cancel();
+    rejoin_.stop();
+    sole_voter_.stop();
+    co_await timers_.stop();
     co_await query_.stop();
     co_await bootstrap_query_.stop();
+    co_await sole_voter_query_.stop();
 }
 
 }  // namespace conductor::daemon

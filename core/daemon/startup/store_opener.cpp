@@ -4,6 +4,7 @@
 #include <boost/asio/post.hpp>
 
 #include "core/lib/raft/storage/directory.hpp"
+#include "core/lib/raft/storage/identity_file.hpp"
 #include "core/lib/raft/storage/volume.hpp"
 #include "core/lib/raft/storage/vote_file.hpp"
 #include "core/lib/runtime/clock.hpp"
@@ -14,10 +15,15 @@ namespace conductor::daemon {
 using namespace std::chrono_literals;
 
 StoreOpener::StoreOpener(boost::asio::io_context& core, storage::FileSystem& files,
-                         storage::StoreOptions options, Duration lock_wait, std::function<void(Opened)> done)
-    : files_{files}, options_{std::move(options)}, thread_{[this, &core, lock_wait, done = std::move(done)] {
-          boost::asio::post(
-              core, [opened = std::make_shared<Opened>(open(lock_wait)), done] { done(std::move(*opened)); });
+                         storage::StoreOptions options, ServerId member, Duration lock_wait,
+                         std::function<void(Opened)> done)
+    : files_{files},
+      options_{std::move(options)},
+      identity_{std::move(member)},
+      thread_{[this, &core, lock_wait, done = std::move(done)] {
+          boost::asio::post(core, [opened = std::make_shared<Opened>(identify(open(lock_wait))), done] {
+              done(std::move(*opened));
+          });
           ended_.set_value();
       }} {}
 
@@ -61,6 +67,21 @@ StoreOpener::Opened StoreOpener::open(Duration lock_wait) {
                           {{"err", opened.error().text}});
         std::this_thread::sleep_for(100ms);
     }
+}
+
+// A full volume must not keep a member from starting: the store can free space only once it runs.
+StoreOpener::Opened StoreOpener::identify(Opened store) {
+    if (!store) return store;
+    const auto stored = storage::read_identity(files_, options_.directory, identity_.member);
+    if (!stored) return stored.error();
+    if (*stored) {
+        identity_ = **stored;
+    } else if (const auto written = storage::write_identity(files_, options_.directory, identity_); !written) {
+        if (written.error().code != storage::StoreErrc::no_space) return written.error();
+        logging::error("cannot save the identity of this member",
+                       {{"err", written.error().text}, {"event", "identity_unsaved"}});
+    }
+    return store;
 }
 
 // True if the store is blank, or holds only the bootstrap of a cluster without blocks and other members.

@@ -1,5 +1,6 @@
 // Opens the store on a separate thread, because recovery reads files and another process may hold the
-// directory's lock. Retries for `storage.lock-wait`, and logs the holder of the lock at once.
+// directory's lock. Retries for `storage.lock-wait`, and logs the holder of the lock at once. Refuses the
+// directory of another member, and writes this member's id into a directory that has none.
 #pragma once
 
 #include <atomic>
@@ -12,6 +13,7 @@
 #include <vector>
 
 #include "core/lib/base/clock.hpp"
+#include "core/lib/raft/consensus/cluster_id.hpp"
 #include "core/lib/raft/storage/log_store.hpp"
 
 namespace conductor::daemon {
@@ -22,9 +24,11 @@ public:
 
     /// `done` runs once, on the core thread. `files` must outlive the store.
     StoreOpener(boost::asio::io_context& core, storage::FileSystem& files, storage::StoreOptions options,
-                Duration lock_wait, std::function<void(Opened)> done);
+                ServerId member, Duration lock_wait, std::function<void(Opened)> done);
     /// Waits for the current attempt.
     ~StoreOpener();
+    /// Valid once `done` has received a store.
+    [[nodiscard]] const consensus::Identity& identity() const { return identity_; }
     /// Stops retrying. Returns false if the current attempt hangs beyond `limit`; the destructor would then
     /// block.
     [[nodiscard]] bool stop(std::chrono::milliseconds limit);
@@ -35,10 +39,12 @@ public:
 
 private:
     [[nodiscard]] Opened open(Duration lock_wait);
+    [[nodiscard]] Opened identify(Opened store);
     [[nodiscard]] bool is_unused() const;
 
     storage::FileSystem& files_;
     storage::StoreOptions options_;
+    consensus::Identity identity_;
     std::vector<std::filesystem::path> created_;  // innermost first
     std::atomic<bool> stopping_{false};
     std::promise<void> ended_;

@@ -40,7 +40,8 @@ TEST_CASE("a new directory is removed only if no block and no other member depen
         must_write(**store, vote_for(1, "b:50050"));
         must_write(**store, write_of(entries));
     };
-    daemon::StoreOpener opener{core, files, store_options((work.path() / "data/a").string()), {}, fill};
+    daemon::StoreOpener opener{core,          files, store_options((work.path() / "data/a").string()),
+                               ServerId{"a"}, {},    fill};
     REQUIRE(core.run_one_for(time_limit) == 1);
     REQUIRE(opener.stop(time_limit));
     opener.remove_unused_directory();

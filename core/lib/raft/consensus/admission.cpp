@@ -68,7 +68,8 @@ std::optional<std::string> Admission::check_request(const Raft& raft, const Send
                                                     const Message& request) {
     const auto own = mark(raft);
     if (!own.empty() && from.cluster == own) return std::nullopt;
-    if (has_data(raft) && is_stranger(raft, from, request)) return other_cluster(identity_.member, own);
+    if (has_data(raft) && is_stranger(raft, from, request))
+        return raft.is_sole_voter() ? only_voter_elsewhere : other_cluster(identity_.member, own);
     if (own.empty()) follow(raft, from, request);
     return std::nullopt;
 }

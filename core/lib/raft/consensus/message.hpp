@@ -62,6 +62,7 @@ struct TimeoutNowReply {};
 /// Begins the error with which a member declines TimeoutNow. It is part of the protocol, because the wire
 /// has no error codes: leaders and conductorctl match it.
 inline constexpr const char* not_eligible = "not eligible for leadership: ";
+inline constexpr const char* only_voter_elsewhere = "this node is the only voter of another cluster";
 
 /// A response with an error string. Its body is ignored.
 struct ErrorReply {

@@ -234,7 +234,7 @@ void Raft::State::received(const Received& message) {
     // A leader that contacts a sole voter belongs to another cluster. Its log may have other entries at the
     // same indices and terms. An error response carries no term, so neither cluster deposes the other's leader.
     if (is_sole_voter() && !std::holds_alternative<VoteRequest>(message.message))
-        return reply(message, ErrorReply{"this node is the only voter of another cluster"}, Needs::term);
+        return reply(message, ErrorReply{only_voter_elsewhere}, Needs::term);
 
     if (const auto* append = std::get_if<AppendRequest>(&message.message))
         return append_requested(message, *append);

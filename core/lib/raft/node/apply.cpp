@@ -118,6 +118,7 @@ void NodeLoop::begin(Loaded loaded, const std::function<void()>& ready) {
     ready_.store(true);
     if (events_.store_stats) poll_store_stats();
     if (!corrupt.empty() && loaded.damage) events_.unreadable(corrupt.front(), *loaded.damage);
+    if (barred_) step(consensus::CampaignBarChanged{true});
     if (eligibility_) step(*eligibility_);
     step(consensus::Tick{});
     if (is_running()) ready();

@@ -101,6 +101,7 @@ std::vector<DiskWorker::Pending> DiskWorker::take_writes(std::deque<Item>& queue
             if (!jobs.empty() && !only_appends) break;
             batch.push_back(std::move(*pending));
         } else {
+            if (std::get<QueuedJob>(queue.front()).in_order) break;
             jobs.push_back(std::move(queue.front()));
         }
         queue.pop_front();
@@ -126,7 +127,7 @@ void DiskWorker::work(const std::shared_ptr<Shared>& shared) {
         if (!jobs_turn || std::holds_alternative<Pending>(shared->queue.front()))
             batch = take_writes(shared->queue);
         if (batch.empty()) {
-            job = std::move(std::get<Job>(shared->queue.front()));
+            job = std::move(std::get<QueuedJob>(shared->queue.front()).job);
             shared->queue.pop_front();
         }
         jobs_turn = !job;

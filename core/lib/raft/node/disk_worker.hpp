@@ -39,7 +39,9 @@ public:
     void write(storage::StoreWrite data, Written done) { enqueue(Pending{std::move(data), std::move(done)}); }
     /// Runs `job` on the disk thread after all earlier writes, and possibly after later appends. The function
     /// that it returns runs on the core thread.
-    void run(Job job) { enqueue(std::move(job)); }
+    void run(Job job) { enqueue(QueuedJob{std::move(job), false}); }
+    /// As run(), but no later write overtakes it.
+    void run_in_order(Job job) { enqueue(QueuedJob{std::move(job), true}); }
 
     /// How long the current call has been running; zero if there is none.
     [[nodiscard]] Duration busy_for() const;
@@ -56,7 +58,11 @@ private:
         storage::StoreWrite data;
         Written done;
     };
-    using Item = std::variant<Pending, Job>;
+    struct QueuedJob {
+        Job job;
+        bool in_order;
+    };
+    using Item = std::variant<Pending, QueuedJob>;
     struct Shared;
 
     void enqueue(Item item);

@@ -117,10 +117,6 @@ std::optional<consensus::VoteHold> NodeLoop::vote_hold() const {
     return raft_->vote_hold();
 }
 
-bool NodeLoop::is_blank() const {
-    return raft_->term() == Term{} && raft_->last() == consensus::Position{} && !raft_->snapshot();
-}
-
 // The order matters. A loss of leadership is reported before any I/O, and an election after everything else.
 // Messages that promise nothing do not wait for the write. The write is prepared before they are sent, because
 // they carry its entries.

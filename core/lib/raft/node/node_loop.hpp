@@ -103,8 +103,10 @@ public:
     [[nodiscard]] std::optional<consensus::VoteHold> vote_hold() const;
     /// See docs/design/rejoin-after-disk-loss.md. Only after start().
     void set_vote_hold(consensus::VoteHoldChanged change) { step(change); }
-    /// Whether there is no term, log or snapshot: the node is new or has lost its disk. Only after start().
-    [[nodiscard]] bool is_blank() const;
+    /// May be called before start().
+    void set_campaign_bar(consensus::CampaignBarChanged change);
+    /// Runs `work` on the disk thread. Raft's later writes wait for it.
+    void run_before_later_writes(std::function<void()> work);
 
     // Requests. `done` is called once, possibly before the method returns. It must not submit another request.
 
@@ -213,6 +215,7 @@ private:
     std::map<consensus::RequestId, ReadDone> reads_;
     std::deque<ConfirmedRead> confirmed_reads_;  ///< wait until their index is applied
     std::optional<consensus::EligibilityChanged> eligibility_;
+    bool barred_{false};
     std::deque<consensus::Promise> promises_;
     Outbox outbox_;
 

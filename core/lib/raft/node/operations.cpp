@@ -92,6 +92,18 @@ void NodeLoop::set_eligibility(consensus::EligibilityChanged eligibility) {
     step(eligibility);  // ignored while the log is being read; begin() repeats it
 }
 
+void NodeLoop::set_campaign_bar(consensus::CampaignBarChanged change) {
+    barred_ = change.barred;
+    step(change);  // ignored while the log is being read; begin() repeats it
+}
+
+void NodeLoop::run_before_later_writes(std::function<void()> work) {
+    disk_.run_in_order([work = std::move(work)](storage::LogStore&) -> DiskWorker::Completion {
+        work();
+        return {};
+    });
+}
+
 void NodeLoop::answer_requests(const consensus::Output& out) {
     for (const auto& accepted : out.accepted) {
         if (auto caller = requests_.extract(accepted.request_id))

@@ -8,6 +8,7 @@
 #include <utility>
 #include <variant>
 
+#include "core/lib/raft/consensus/membership.hpp"
 #include "core/lib/raft/node/node_loop.hpp"
 #include "core/lib/runtime/clock.hpp"
 #include "core/lib/runtime/logging.hpp"
@@ -55,10 +56,8 @@ transport::AcceptorEvents RaftLinks::acceptor_events() {
     events.on_request = [this](consensus::Connection connection, consensus::Exchange exchange,
                                const consensus::Sender& from, consensus::Message message) {
         if (raft_node_ == nullptr || stopped_) return acceptor_.close_connection(exchange);
-        // Another member's address leads to this node, through a wildcard or a second address of this host. If
-        // the request were handled, a leader would keep deposing itself and a candidate would get two votes.
-        if (from.id == self_.id)
-            return acceptor_.reply(exchange, consensus::ErrorReply{"this is " + self_.id.text() + " itself"});
+        if (auto refusal = check_request(from, message))
+            return post({from.id, exchange, consensus::ErrorReply{std::move(*refusal)}}, {});
         if (const auto* request = std::get_if<consensus::VoteRequest>(&message))
             record_candidacy(from.id, *request);
         raft_node_->receive({exchange, from, std::move(message), connection});
@@ -70,6 +69,16 @@ transport::AcceptorEvents RaftLinks::acceptor_events() {
         return is_known_sender(id, address);
     };
     return events;
+}
+
+std::optional<std::string> RaftLinks::check_request(const consensus::Sender& from,
+                                                    const consensus::Message& request) {
+    if (guard_ != nullptr)
+        if (auto refusal = guard_->check_request(from, request)) return refusal;
+    // Another member's address leads to this node, through a wildcard or a second address of this host. If the
+    // request were handled, a leader would keep deposing itself and a candidate would get two votes.
+    if (from.id == self_.id) return "this is " + self_.id.text() + " itself";
+    return std::nullopt;
 }
 
 // In a long request the sender's address arrives before the large fields and the id. It can differ from the
@@ -110,7 +119,7 @@ void RaftLinks::set_members(const consensus::Configuration& members) {
         if (server.id == self_.id) continue;
         auto& peer = peers_[server.id];
         const bool returns = std::exchange(peer.removal, std::nullopt).has_value();
-        if (returns || (peer.link && peer.link->address() != server.address)) peer.doubled = false;
+        if (returns || (peer.link && peer.link->address() != server.address)) peer.misplaced = false;
         if (peer.link) {
             peer.link->set_address(server.address);
         } else {
@@ -138,8 +147,17 @@ asio::awaitable<void> RaftLinks::close_removed(ServerId id, std::uint64_t remova
     co_await link->stop();
 }
 
+void RaftLinks::update_mark() {
+    if (guard_ == nullptr) return;
+    const auto mark = guard_->mark();
+    if (std::exchange(self_.cluster, mark) == mark) return;
+    acceptor_.introduce(self_);
+    for (auto& [id, peer] : peers_) peer.link->introduce(self_);
+}
+
 void RaftLinks::post(consensus::OutgoingMessage outgoing, RequestBody body) {
     if (stopped_) return;
+    update_mark();
     if (!expects_reply(outgoing.message)) return acceptor_.reply(outgoing.exchange, outgoing.message);
     if (const auto peer = peers_.find(outgoing.to); peer != peers_.end()) {
         const auto* request = std::get_if<consensus::VoteRequest>(&outgoing.message);
@@ -165,24 +183,33 @@ transport::LinkEvents RaftLinks::link_events(const ServerId& peer) {
     };
     events.on_unanswered = [this, peer](consensus::Exchange exchange, const std::string& why,
                                         transport::Sent sent) { handle_unanswered(peer, exchange, why, sent); };
-    events.is_another = [this, peer](std::string_view id) { return rejects_responder(peer, id); };
+    events.check = [this, peer](const consensus::Sender& from, const consensus::Message& answer) {
+        return check_answer(peer, from, answer);
+    };
     return events;
 }
 
-// If two members' addresses lead to one process, its disk and vote would count twice. Its responses for a
-// non-voter are rejected, so that member is never promoted. For a voter they are accepted with a warning,
-// because the cluster may have no majority without them.
-bool RaftLinks::rejects_responder(const ServerId& addressee, std::string_view responder) {
-    const auto& servers = members_.servers;
-    const auto other = [&](const consensus::Server& server) { return server.id.text() == responder; };
-    if (std::ranges::none_of(servers, other)) return false;
-    const auto member = std::ranges::find(servers, addressee, &consensus::Server::id);
-    if (member == servers.end() || member->suffrage != consensus::Suffrage::voter) return true;
-    if (const auto peer = peers_.find(addressee);
-        peer != peers_.end() && !std::exchange(peer->second.doubled, true))
-        logging::warn("this member's address leads to another member, so one node counts as two voters",
-                      {{"id", addressee}, {"other", responder}, {"event", "member_doubled"}});
-    return false;
+// Logs once for each time that a member's address begins to lead to another server.
+std::optional<std::string> RaftLinks::check_answer(const ServerId& addressee, const consensus::Sender& from,
+                                                   const consensus::Message& answer) {
+    if (stopped_) return std::nullopt;
+    auto refusal = guard_ != nullptr ? guard_->check_answer(addressee, from, answer)
+                                     : consensus::wrong_responder(addressee, from);
+    const auto peer = peers_.find(addressee);
+    if (peer == peers_.end() || from.id.empty()) return refusal;
+    if (std::exchange(peer->second.misplaced, refusal.has_value()) || !refusal) return refusal;
+    const bool own_cluster = !from.cluster || from.cluster->empty() || from.cluster == self_.cluster;
+    if (own_cluster && from.id != addressee && consensus::find_server(members_, from.id) != nullptr) {
+        logging::warn("this member's address leads to another member, whose responses do not count for it",
+                      {{"id", addressee}, {"other", from.id}, {"event", "member_doubled"}});
+    } else {
+        logging::warn("this member's address leads to a server that is no member, whose responses do not count",
+                      {{"id", addressee},
+                       {"addr", peer->second.link->address()},
+                       {"why", *refusal},
+                       {"event", "member_stranger"}});
+    }
+    return refusal;
 }
 
 // hashicorp/raft before v1.7 closes the connection on a pre-vote and campaigns without one. Such a voter must
@@ -220,7 +247,7 @@ void RaftLinks::handle_unanswered(const ServerId& id, consensus::Exchange exchan
 
 void RaftLinks::mark_responsive(const ServerId& id) {
     if (const auto peer = peers_.find(id);
-        peer != peers_.end() && std::exchange(peer->second.unresponsive, false))
+        peer != peers_.end() && !peer->second.misplaced && std::exchange(peer->second.unresponsive, false))
         logging::info("raft member answers again", {{"id", id}, {"addr", peer->second.link->address()}});
 }
 

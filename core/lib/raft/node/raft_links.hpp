@@ -12,6 +12,7 @@
 #include <string>
 
 #include "core/lib/base/clock.hpp"
+#include "core/lib/raft/node/identity_guard.hpp"
 #include "core/lib/raft/node/leader_watch.hpp"
 #include "core/lib/raft/node/links.hpp"
 #include "core/lib/raft/transport/acceptor.hpp"
@@ -40,8 +41,12 @@ public:
     [[nodiscard]] std::uint16_t port() const { return acceptor_.port(); }
     /// Sets the address in this node's message headers. Call it once, in the same handler as listen().
     void introduce(std::string address);
-    /// Passes messages to `raft_node` from now on. It must live as long as the core thread runs.
-    void open(NodeLoop& raft_node) { raft_node_ = &raft_node; }
+    /// Passes messages to `raft_node` from now on. Both must live as long as the core thread runs. Without
+    /// `guard` this node knows no cluster id, as hashicorp/raft.
+    void open(NodeLoop& raft_node, IdentityGuard* guard = nullptr) {
+        raft_node_ = &raft_node;
+        guard_ = guard;
+    }
     /// Closes the port and all links, and drops later messages. Must finish before destruction.
     boost::asio::awaitable<void> stop();
 
@@ -55,7 +60,7 @@ private:
         std::unique_ptr<transport::PeerLink> link;
         std::optional<std::uint64_t> removal;  ///< identifies the pending close of a removed member's link
         bool unresponsive{false};              ///< the last request got no response
-        bool doubled{false};                   ///< `member_doubled` was logged
+        bool misplaced{false};                 ///< another server responds at its address, and that was logged
 
         std::optional<consensus::Exchange> pre_vote;  ///< the last pre-vote sent to this peer
         Term own_pre_vote;                            ///< term of the last pre-vote from this peer
@@ -71,8 +76,13 @@ private:
     void handle_unanswered(const ServerId& peer, consensus::Exchange exchange, const std::string& why,
                            transport::Sent sent);
     void mark_responsive(const ServerId& peer);
-    /// Whether to reject a response from member `responder` to a request for member `addressee`.
-    [[nodiscard]] bool rejects_responder(const ServerId& addressee, std::string_view responder);
+    /// Both return why the message is refused, if it is.
+    [[nodiscard]] std::optional<std::string> check_request(const consensus::Sender& from,
+                                                           const consensus::Message& request);
+    [[nodiscard]] std::optional<std::string> check_answer(const ServerId& addressee,
+                                                          const consensus::Sender& from,
+                                                          const consensus::Message& answer);
+    void update_mark();
     [[nodiscard]] LeaderWatch::Dependencies watch_deps();
     [[nodiscard]] std::optional<Suspect> suspect(const ServerId& id) const;
     boost::asio::awaitable<void> close_removed(ServerId peer, std::uint64_t removal);
@@ -81,6 +91,7 @@ private:
     consensus::Sender self_;
     Options options_;
     NodeLoop* raft_node_{nullptr};
+    IdentityGuard* guard_{nullptr};
     consensus::Configuration members_;
     std::map<ServerId, Peer> peers_;
     std::uint64_t last_removal_{0};

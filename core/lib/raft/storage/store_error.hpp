@@ -14,7 +14,7 @@ enum class StoreErrc : std::uint8_t {
     no_space,            ///< ENOSPC or EDQUOT; the batch must not be acknowledged
     io,                  ///< any other error of a file operation or of LevelDB; fatal
     locked,              ///< another process holds the directory
-    foreign,             ///< op-conductor's directory, or op-conductor ran there after conductord
+    foreign,             ///< not this member's directory, or op-conductor ran there after conductord
     newer_format,        ///< written by a later version of this program; nothing was changed
     log_lost,            ///< segments with acknowledged entries are missing
     vote_lost,           ///< both vote slots are damaged, or there are segments without a vote file

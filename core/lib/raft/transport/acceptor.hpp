@@ -67,8 +67,8 @@ public:
     /// Fails with a system error, or with `invalid_argument` if `host` is not an IP address.
     [[nodiscard]] Result<void> listen(const std::string& host, std::uint16_t port);
     [[nodiscard]] std::uint16_t port() const;
-    /// Sets the header of responses, if the address depends on the port that listen() got. Call it in the same
-    /// handler as listen(), before any connection is served.
+    /// Sets the header of later responses. If the address depends on the port that listen() got, call it in the
+    /// same handler as listen(), before any connection is served.
     void introduce(consensus::Sender self) { self_ = std::move(self); }
 
     /// Sends the response to a request. Does nothing if the connection has closed.

@@ -9,6 +9,7 @@
 #include <boost/asio/awaitable.hpp>
 #include <span>
 #include <string>
+#include <utility>
 
 #include "core/lib/raft/consensus/message.hpp"
 #include "core/lib/raft/transport/rpc_connection.hpp"
@@ -19,7 +20,7 @@ namespace conductor::transport {
 
 class PeerLink {
 public:
-    /// `self` is the constant header of all requests; the address of `peer` is resolved at every dial.
+    /// `self` is the header of all requests; the address of `peer` is resolved at every dial.
     PeerLink(boost::asio::any_io_executor executor, consensus::Sender self, consensus::Sender peer,
              RpcConnectionOptions options, LinkEvents events);
 
@@ -27,6 +28,8 @@ public:
     /// `request` must be a request. `entries` belong to an append, `payload` to a snapshot.
     void send(consensus::Exchange exchange, const consensus::Message& request,
               std::span<const wire::EncodedEntry> entries = {}, Bytes payload = {});
+    /// Applies to the next request.
+    void introduce(consensus::Sender self) { self_ = std::move(self); }
     /// Applies to the next dial. An open connection stays until it breaks or returns an error.
     void set_address(std::string address) { peer_.address = std::move(address); }
     [[nodiscard]] const std::string& address() const noexcept { return peer_.address; }

@@ -32,10 +32,13 @@ std::size_t next_write_size(const error_code& error, std::size_t /*written*/) {
 
 DecodedReply decode_reply(const ServerId& peer, wire::Rpc rpc, const wire::Reply& answer,
                           const LinkEvents& events) {
-    const auto id = wire::responder_id(answer);
-    DecodedReply decoded{wire::to_consensus(rpc, answer), !id.empty() && id != peer.text()};
-    if (decoded.unidentified && answer.error.empty() && events.is_another && events.is_another(id))
-        decoded.message = consensus::ErrorReply{"this is " + std::string{id}};
+    const auto from = wire::responder_of(answer);
+    DecodedReply decoded{wire::to_consensus(rpc, answer), !from.id.empty() && from.id != peer};
+    auto refusal = events.check ? events.check(from, decoded.message) : std::nullopt;
+    decoded.refused = refusal.has_value();
+    // The responder's own error says more. But one such error would count as a granted pre-vote.
+    if (refusal && (answer.error.empty() || rpc == wire::Rpc::request_pre_vote))
+        decoded.message = consensus::ErrorReply{std::move(*refusal)};
     return decoded;
 }
 
@@ -195,7 +198,7 @@ void RpcConnection::take_answers(Connection& connection) {
                 connection.fail("answer: longer than a mebibyte");
             return;
         }
-        const auto [message, unidentified] = decode_reply(peer_.id, rpc, (*framed)->message, events_);
+        const auto [message, unidentified, refused] = decode_reply(peer_.id, rpc, (*framed)->message, events_);
         connection.wrong_peer = unidentified || std::holds_alternative<consensus::ErrorReply>(message);
         connection.received.drop((*framed)->consumed);
         const auto exchange = connection.in_flight.front().exchange;
@@ -206,6 +209,8 @@ void RpcConnection::take_answers(Connection& connection) {
         } else {
             connection.expect_answer_within(options_.answer_limit);
         }
+        // The address may be a name that leads to the right member by now.
+        if (refused) connection.fail("another server responds");
         wake_.cancel();
         events_.on_reply(exchange, message);
     }

@@ -13,6 +13,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "core/lib/raft/consensus/message.hpp"
@@ -32,9 +33,8 @@ struct LinkEvents {
     /// A response has arrived. It may be an error string.
     std::function<void(consensus::Exchange, const consensus::Message&)> on_reply;
     std::function<void(consensus::Exchange, const std::string& why, Sent sent)> on_unanswered;
-    /// Optional. Whether this id, which is not the peer's, belongs to another member. A response with that id
-    /// then counts as an error.
-    std::function<bool(std::string_view id)> is_another;
+    /// Optional. Why a response of this sender does not count, if it does not. It then becomes an error.
+    std::function<std::optional<std::string>(const consensus::Sender& from, const consensus::Message&)> check;
 };
 
 /// Far above any real response. A peer that sends more speaks another protocol.
@@ -43,6 +43,7 @@ inline constexpr std::size_t max_answer_bytes = 1 << 20;
 struct DecodedReply {
     consensus::Message message;
     bool unidentified{false};  ///< the response carries another id than the peer's
+    bool refused{false};       ///< by LinkEvents::check
 };
 
 /// Converts a response for consensus, and checks that it comes from `peer`.

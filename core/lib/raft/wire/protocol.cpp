@@ -1,6 +1,7 @@
 #include "core/lib/raft/wire/protocol.hpp"
 
 #include <string>
+#include <type_traits>
 #include <utility>
 
 #include "core/lib/base/check.hpp"
@@ -16,15 +17,42 @@ namespace {
 
 constexpr const char* wrong_protocol = "operation not supported with current protocol version";
 
+// The mark travels in an address field that no receiver reads (docs/formats/wire.md#cluster-id). No address
+// contains a slash.
+constexpr std::string_view mark_prefix{"conductord/"};
+
+Bytes mark_or_address(const Sender& self) {
+    if (!self.cluster) return Bytes::copy_of(self.address);
+    return Bytes::copy_of(std::string{mark_prefix} + consensus::to_text(*self.cluster));
+}
+
+std::optional<consensus::ClusterId> read_mark(const Bytes& field) {
+    const auto written = as_text(field.span());
+    if (!written.starts_with(mark_prefix)) return std::nullopt;
+    return consensus::read_cluster_id(written.substr(mark_prefix.size()));
+}
+
+// For a message whose receiver ignores the header's address: a response, or TimeoutNow.
+Header marked_header(const Sender& self) {
+    return {protocol_version, Bytes::copy_of(self.id.text()), mark_or_address(self)};
+}
+
+Sender sender_with_marked(const Header& header) {
+    const auto mark = read_mark(header.address);
+    return {ServerId{std::string{as_text(header.id.span())}},
+            mark ? std::string{} : std::string{as_text(header.address.span())}, mark};
+}
+
 // If the header has no address, the deprecated address field is used, as in Go.
 template <class Kind>
 Sender sender_of(const Kind& message) {
-    auto address = message.header.address;
-    if constexpr (requires { message.leader; })
-        if (address.empty()) address = message.leader;
-    if constexpr (requires { message.candidate; })
-        if (address.empty()) address = message.candidate;
-    return {ServerId{std::string{as_text(message.header.id.span())}}, std::string{as_text(address.span())}};
+    if constexpr (std::is_same_v<Kind, TimeoutNow>) return sender_with_marked(message.header);
+    Bytes deprecated;
+    if constexpr (requires { message.leader; }) deprecated = message.leader;
+    if constexpr (requires { message.candidate; }) deprecated = message.candidate;
+    const auto& address = message.header.address.empty() ? deprecated : message.header.address;
+    return {ServerId{std::string{as_text(message.header.id.span())}}, std::string{as_text(address.span())},
+            read_mark(deprecated)};
 }
 
 std::optional<Reply> header_check(const Request& request) {
@@ -111,11 +139,11 @@ Message convert_reply(const TimeoutNowReply&) {
     return consensus::TimeoutNowReply{};
 }
 
-Request append_for(const Header& header, const consensus::AppendRequest& ask) {
+Request append_for(const Header& header, const Bytes& mark, const consensus::AppendRequest& ask) {
     AppendEntries message;
     message.header = header;
     message.term = ask.term;
-    message.leader = header.address;
+    message.leader = mark;
     message.entries_are_nil = ask.heartbeat;
     if (ask.heartbeat) return message;
     message.prev_index = ask.prev.index;
@@ -125,17 +153,18 @@ Request append_for(const Header& header, const consensus::AppendRequest& ask) {
     return message;
 }
 
-Request vote_for(const Header& header, const consensus::VoteRequest& ask) {
+Request vote_for(const Header& header, const Bytes& mark, const consensus::VoteRequest& ask) {
     if (ask.ballot == Ballot::pre_vote) return RequestPreVote{header, ask.term, ask.last.index, ask.last.term};
-    return RequestVote{header, ask.term, header.address, ask.last.index, ask.last.term, ask.transfer};
+    return RequestVote{header, ask.term, mark, ask.last.index, ask.last.term, ask.transfer};
 }
 
-Request snapshot_for(const Header& header, const consensus::SnapshotRequest& ask, std::uint64_t bytes) {
+Request snapshot_for(const Header& header, const Bytes& mark, const consensus::SnapshotRequest& ask,
+                     std::uint64_t bytes) {
     InstallSnapshot message;
     message.header = header;
     message.snapshot_version = 1;
     message.term = ask.term;
-    message.leader = header.address;
+    message.leader = mark;
     message.last_index = ask.last.index;
     message.last_term = ask.last.term;
     message.configuration = encode_configuration(ask.configuration);
@@ -215,30 +244,31 @@ Message to_consensus(Rpc rpc, const Reply& reply) {
     return std::visit([](const auto& body) { return convert_reply(body); }, reply.body);
 }
 
-std::string_view responder_id(const Reply& reply) {
+Sender responder_of(const Reply& reply) {
     return std::visit(
-        [](const auto& body) -> std::string_view {
+        [](const auto& body) -> Sender {
             if constexpr (std::is_same_v<std::decay_t<decltype(body)>, std::monostate>)
                 return {};
             else
-                return as_text(body.header.id.span());
+                return sender_with_marked(body.header);
         },
         reply.body);
 }
 
 Request request_of(const Sender& self, const Message& message, std::uint64_t snapshot_bytes) {
     const auto header = header_of(self);
+    const auto mark = mark_or_address(self);
     if (const auto* append = std::get_if<consensus::AppendRequest>(&message))
-        return append_for(header, *append);
-    if (const auto* vote = std::get_if<consensus::VoteRequest>(&message)) return vote_for(header, *vote);
+        return append_for(header, mark, *append);
+    if (const auto* vote = std::get_if<consensus::VoteRequest>(&message)) return vote_for(header, mark, *vote);
     if (const auto* snapshot = std::get_if<consensus::SnapshotRequest>(&message))
-        return snapshot_for(header, *snapshot, snapshot_bytes);
+        return snapshot_for(header, mark, *snapshot, snapshot_bytes);
     CONDUCTOR_CHECK(std::holds_alternative<consensus::TimeoutNowRequest>(message));
-    return TimeoutNow{header};
+    return TimeoutNow{marked_header(self)};
 }
 
 Reply reply_of(const Sender& self, Rpc rpc, const Message& message) {
-    const auto header = header_of(self);
+    const auto header = marked_header(self);
     if (const auto* error = std::get_if<consensus::ErrorReply>(&message))
         return {error->text, blank_body(header, rpc)};
     Reply reply{"", body_for(header, message)};

@@ -10,7 +10,7 @@
 
 namespace conductor::wire {
 
-/// The header of every message that this node sends.
+/// This node's header, without its mark.
 [[nodiscard]] Header header_of(const consensus::Sender& self);
 
 /// Whether hashicorp/raft would answer this append outside its main loop, without checking the header.
@@ -31,8 +31,8 @@ struct DecodedRequest {
 /// Converts a response. An error string or a nil body becomes ErrorReply.
 [[nodiscard]] consensus::Message to_consensus(Rpc rpc, const Reply& reply);
 
-/// The id in a response's header, as a view into `reply`. Go leaves it empty for snapshots and TimeoutNow.
-[[nodiscard]] std::string_view responder_id(const Reply& reply);
+/// Who has sent the response. Go leaves the header empty for snapshots and TimeoutNow.
+[[nodiscard]] consensus::Sender responder_of(const Reply& reply);
 
 /// Converts an outgoing request. The caller adds the entries of an append or the payload of a snapshot.
 /// `message` must be a request.

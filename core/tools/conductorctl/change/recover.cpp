@@ -9,6 +9,7 @@
 #include <ostream>
 
 #include "core/conductor/chain_log/data_directory.hpp"
+#include "core/lib/base/json_view.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/tools/conductorctl/cluster/session.hpp"
 #include "core/tools/conductorctl/commands.hpp"
@@ -70,6 +71,55 @@ void require_silence(Session& session, const config::LocalDaemon& local, const O
             "refused: old members still respond: " + text::join(alive),
             "If the survivors are a majority, start them all, and no recovery is needed. Otherwise "
             "stop them all and recover the one with the newest log."};
+}
+
+// The survivor's log may be too old to list the members that run the chain now.
+void require_no_leader(Session& session, const config::LocalDaemon& local, const std::string& id) {
+    std::vector<std::string> asked;
+    std::vector<http::RpcCall> calls;
+    for (const auto& peer : local.settings.peers.rpc) {
+        const auto contact = peer.id == id ? std::nullopt : session.known_contact(peer.id);
+        if (!contact) continue;
+        calls.emplace_back(contact->conductor, "conductor_leader");  // also true under an override
+        asked.push_back(peer.id + " at " + contact->conductor.shown());
+    }
+    const auto responses = session.call_all(std::move(calls));
+    for (std::size_t i = 0; i < asked.size(); ++i)
+        if (responses[i] && *responses[i] == "true")
+            throw CommandError{"refused: " + asked[i] + " leads a cluster, and a recovery would fork the chain",
+                               "Empty this member's data directory and add it to that cluster."};
+}
+
+// Blocks that reach a stopped node prove that another sequencer runs, although no conductor responds. A node
+// that sequences under an override makes its blocks itself, and a safe head comes from L1.
+void require_no_new_blocks(Session& session, const std::string& id) {
+    constexpr std::chrono::seconds shortest_watch{1};
+    constexpr std::chrono::seconds longest_block_gap{5};
+    const auto contact = session.known_contact(id);
+    if (!contact || !contact->node) return;
+    const auto active = session.call(*contact->node, "admin_sequencerActive");
+    if (!active || *active != "false") return;
+
+    std::optional<std::uint64_t> first;
+    for (const auto began = session.now(); session.now() - began < longest_block_gap;
+         session.sleep(std::chrono::milliseconds{200})) {
+        const auto response = session.call(*contact->node, "optimism_syncStatus");
+        if (!response) return;
+        const auto status = json::View::parse(*response);
+        const auto number = status["unsafe_l2"]["number"].u64();
+        if (!number) return;
+        if (!first) first = number;
+        if (number > first && number > status["safe_l2"]["number"].u64())
+            throw CommandError{
+                "refused: the stopped op-node of " + id + " still gets new blocks (now " +
+                    std::to_string(*number) + "), so a sequencer runs, and a recovery would fork the chain",
+                "Run conductorctl status on another host, and repair the network. If the node is only "
+                "catching up, repeat the command when it has finished."};
+        const auto made = status["unsafe_l2"]["timestamp"].u64();
+        const auto unix_seconds = static_cast<std::uint64_t>(session.unix_ms() / 1000);
+        const bool old = made && *made + static_cast<std::uint64_t>(longest_block_gap.count()) < unix_seconds;
+        if (old && session.now() - began >= shortest_watch) return;
+    }
 }
 
 /// Prints the survivor and the machines to be fenced, and returns the same as JSON.
@@ -135,6 +185,9 @@ int recover(const Context& context) {
         throw CommandError{directory.error().text,
                            "Run this on the survivor's host, after: sudo systemctl stop conductord"};
 
+    if (const auto identity = directory->identity_of(ServerId{id}); !identity)
+        throw CommandError{"refused: " + identity.error().text};
+
     const auto& contents = directory->contents();
     auto others = contents.configuration.servers;
     const auto self = std::ranges::find(others, ServerId{id}, &consensus::Server::id);
@@ -155,6 +208,8 @@ int recover(const Context& context) {
     if (unchanged && contents.damage.empty())
         return finish("unchanged", "Nothing to do: " + id + " is the only member.");
     require_silence(session, local, others);
+    require_no_leader(session, local, id);
+    require_no_new_blocks(session, id);
     if (!contents.damage.empty() && !context.has("--force"))
         throw CommandError{"refused: " + contents.damage + " (--force skips this check)"};
     if (context.has("--dry-run"))

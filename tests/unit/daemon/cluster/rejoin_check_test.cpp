@@ -62,7 +62,11 @@ class StartedNode {
 public:
     StartedNode(MemoryDisk& disk, const config::Settings& settings, const std::vector<std::uint16_t>& listed,
                 std::uint16_t rpc_port = 0)
-        : rejoin_check{core, settings, book(listed, rpc_port)} {
+        : rejoin_check{
+              core,
+              settings,
+              book(listed, rpc_port),
+              {[this]() -> const consensus::Identity& { return identity; }, [] {}, [](const std::string&) {}}} {
         chain_log::Options options;
         options.raft.self = {ServerId{"seq-1"}, own_address};
         options.raft.heartbeat_timeout = options.raft.election_timeout =
@@ -71,8 +75,8 @@ public:
         chain_log::Events events;
         rejoin_check.listen_to(events);
         node.emplace(core, std::move(options), disk.open(), links, std::move(events));
-        node->start(
-            [this] { rejoin_check.begin(*node, {own_address, own_address}, [this] { ++bootstraps; }); });
+        rejoin_check.open(*node);
+        node->start([this] { rejoin_check.begin({own_address, own_address}, [this] { ++bootstraps; }); });
         REQUIRE(until([&] { return node->vote_hold().has_value(); }));
     }
     ~StartedNode() {
@@ -142,6 +146,7 @@ public:
     logging::Capture log;
     boost::asio::io_context core;
     RecordingLinks links;
+    const consensus::Identity identity{ServerId{"seq-1"}};
     int bootstraps{0};
     RejoinCheck rejoin_check;
     std::optional<chain_log::ChainLog> node;
