@@ -1,6 +1,7 @@
 #include "core/conductor/chain_log/data_directory.hpp"
 
 #include "core/lib/raft/consensus/raft.hpp"
+#include "core/lib/raft/storage/identity_file.hpp"
 #include "tests/unit/chain_log/small_block.hpp"
 #include "tests/unit/raft/storage/store_fixture.hpp"
 
@@ -88,4 +89,29 @@ TEST_CASE("a missing, locked or empty directory cannot be recovered", "[chain_lo
     running.reset();
     CHECK_FALSE(
         DataDirectory::open(files, store_options())->make_sole_voter(ServerId{"a"}, "a:50050").has_value());
+}
+
+TEST_CASE("recovery creates a new cluster that knows whom it left behind", "[chain_log][recover]") {
+    CrashFiles files{survivor()};
+    const auto path = store_options().directory;
+    const ServerId a{"a"};
+    const consensus::Identity before{a, consensus::ClusterId{7}, {ServerId{"odd 100%\nid"}}};
+    REQUIRE(storage::write_identity(files, path, before).has_value());
+    CHECK_THAT(
+        DataDirectory::open(files, store_options())->make_sole_voter(ServerId{"b"}, "b:50050").error().text,
+        Catch::Contains("directory of member a, not of b"));
+    REQUIRE(DataDirectory::open(files, store_options())->make_sole_voter(a, "a:50050").has_value());
+    const auto read = storage::read_identity(files, path, a);
+    REQUIRE((read.has_value() && read->has_value()));
+    const auto& after = **read;
+    CHECK(after.cluster.number != before.cluster.number);
+    CHECK(after.cluster.recovered_in == Term{1003});
+    CHECK(after.former == std::vector{before.former.front(), ServerId{"b"}, ServerId{"c"}});
+
+    auto& bytes = *files.disk().find(path + "/identity");
+    for (auto& byte : bytes) {
+        byte ^= 1;
+        CHECK_FALSE(storage::read_identity(files, path, a).has_value());
+        byte ^= 1;
+    }
 }

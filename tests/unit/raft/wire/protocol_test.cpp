@@ -174,3 +174,24 @@ TEST_CASE("a declined request is an error string with an ordinary body") {
 TEST_CASE("a response without error and without body counts as an error") {
     CHECK(std::holds_alternative<consensus::ErrorReply>(to_consensus(Rpc::request_vote, Reply{})));
 }
+
+TEST_CASE("every message but a pre-vote carries the cluster's id, and addresses that Go reads stay",
+          "[wire][identity]") {
+    const auto cluster =
+        GENERATE(as<consensus::ClusterId>{}, consensus::ClusterId{}, consensus::ClusterId{5, Term{1002}});
+    const consensus::Sender self{ServerId{"a"}, "10.0.0.1:50050", cluster};
+    const auto received = [&](const consensus::Message& message) {
+        return to_consensus(request_of(self, message))->from;
+    };
+    consensus::VoteRequest vote;
+    for (const auto& message :
+         std::vector<consensus::Message>{consensus::AppendRequest{}, vote, consensus::SnapshotRequest{}}) {
+        CHECK(received(message).cluster == cluster);
+        CHECK(received(message).address == self.address);
+    }
+    CHECK(received(consensus::TimeoutNowRequest{}).cluster == cluster);
+    CHECK(responder_of(reply_of(self, Rpc::request_pre_vote, consensus::ErrorReply{"no"})).cluster == cluster);
+    vote.ballot = consensus::Ballot::pre_vote;
+    CHECK(received(vote).address == self.address);
+    CHECK_FALSE(received(vote).cluster.has_value());
+}
