@@ -1,0 +1,28 @@
+# sim_hosts runs hosts and operators from seeds (tests/sim/README.md#hosts-and-operators). It links the product's own
+# libraries. Only the files with planted faults are compiled a second time. They come first on the linker's command
+# line, so their functions replace those of the libraries.
+include(../cluster/mutations/plant.cmake)
+include(faults.cmake)
+list(REMOVE_DUPLICATES planted_names)  # a fault may have several places
+planted_library(sim_hosts_planted LINK conductor_ctl conductor_daemon)
+target_compile_options(sim_hosts_planted PRIVATE ${CONDUCTOR_NOT_OPTIMISED})
+
+set(world actors.cpp chain.cpp conductor.cpp conductor_orders.cpp conductor_peers.cpp conductor_rpc.cpp node.cpp raft_loop.cpp
+  world.cpp ../cluster/block.cpp)
+set(stories advice_proof.cpp main.cpp scene.cpp stories.cpp)
+set(with_asio operator.cpp settings.cpp)
+add_executable(sim_hosts ${world} ${stories} ${with_asio})
+conductor_unity(sim_hosts 0)
+set_target_properties(sim_hosts PROPERTIES UNITY_BUILD_MODE GROUP)
+foreach(group IN ITEMS world stories with_asio)
+  set_source_files_properties(${${group}} PROPERTIES UNITY_GROUP ${group})
+endforeach()
+target_link_libraries(sim_hosts PRIVATE $<LINK_LIBRARY:WHOLE_ARCHIVE,sim_hosts_planted> conductor_test_ledger)
+target_link_options(sim_hosts PRIVATE LINKER:--allow-multiple-definition)
+
+# The stage `sim` of .ci/full runs all cases of the advice, and many more seeds.
+add_test(NAME sim_hosts COMMAND sim_hosts --seeds 100)
+add_test(NAME sim_hosts_advice COMMAND sim_hosts --advice --seeds 34)
+add_test(NAME sim_hosts_replay COMMAND sim_hosts --first 100 --seeds 25 --twice)
+add_test(NAME sim_hosts_ledger COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check_ledger.sh $<TARGET_FILE:ledger>)
+set_tests_properties(sim_hosts sim_hosts_advice sim_hosts_replay sim_hosts_ledger PROPERTIES TIMEOUT 900 LABELS sim)

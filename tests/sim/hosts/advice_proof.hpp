@@ -1,0 +1,20 @@
+// Proves the advice of `conductorctl status`. For each single fault and each pair of faults, an operator does
+// what the first problem says, again and again. Within three commands the chain must run, or the advice must
+// name what only a person can do. The advice must not fork the chain, stop a running one, or go round in a
+// circle.
+#pragma once
+
+#include <cstddef>
+#include <string>
+
+#include "world.hpp"
+
+namespace conductor::sim::hosts {
+
+/// The single faults come first.
+[[nodiscard]] std::size_t advice_cases();
+[[nodiscard]] std::string advice_case_name(std::size_t number);
+/// Returns how the case has ended, for the summary. Throws a Violation.
+std::string prove_advice(World& world, std::size_t number);
+
+}  // namespace conductor::sim::hosts

@@ -1,0 +1,52 @@
+#include "chain.hpp"
+
+#include <algorithm>
+
+#include "core/lib/base/hex.hpp"
+#include "tests/sim/cluster/block.hpp"
+
+namespace conductor::sim::hosts {
+
+Chain::Chain(const Schedule& schedule, std::uint64_t chain_id)
+    : schedule_{schedule}, salt_{chain_id << 32U}, genesis_{&add(BlockNumber{}, BlockHash{})} {}
+
+const Block& Chain::add(BlockNumber number, const BlockHash& parent) {
+    const Block block{*payload::envelope_from_ssz(make_block(number, parent, ++salt_)), schedule_.now()};
+    return blocks_.emplace(block.hash, block).first->second;
+}
+
+const Block& Chain::build_on(const Block& parent) {
+    return add(parent.number.next(), parent.hash);
+}
+
+const Block* Chain::find(const BlockHash& hash) const {
+    const auto found = blocks_.find(hash);
+    return found == blocks_.end() ? nullptr : &found->second;
+}
+
+const Block* Chain::find(const std::string& hex) const {
+    const auto bytes = from_hex(hex);
+    BlockHash hash;
+    if (!bytes || bytes->size() != hash.bytes.size()) return nullptr;
+    std::ranges::copy(*bytes, hash.bytes.begin());
+    return find(hash);
+}
+
+void Chain::publish(const std::string& node, const Block& block) {
+    blocks_.at(block.hash).published = true;
+    published_at_ = schedule_.now();
+    sequencer_works(node);
+    ledger.published({node, block.number.value(), to_hex(block.hash), to_hex(block.parent)});
+}
+
+void Chain::status_arrived(const std::string& speaker, const std::string& listener) {
+    for (auto& [member, told] : told_)
+        if (told.contains(speaker)) told.insert(listener);
+}
+
+void Chain::sequencer_works(const std::string& member) {
+    for (const auto& [overridden, told] : told_)
+        if (!told.contains(member)) ledger.risk_accepted(test::Risk::override_unseen);
+}
+
+}  // namespace conductor::sim::hosts

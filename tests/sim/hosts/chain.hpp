@@ -1,0 +1,60 @@
+// One chain as the outside world sees it: every block that was built, and the ledger of those that were
+// published. Nothing here asks a member what it believes.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+
+#include "core/conductor/payload/envelope.hpp"
+#include "core/conductor/peer_status/table.hpp"
+#include "tests/sim/cluster/schedule.hpp"
+#include "tests/support/ledger.hpp"
+
+namespace conductor::sim::hosts {
+
+constexpr Duration block_time = std::chrono::seconds{1};
+
+struct Block : payload::Envelope {
+    Instant built{};
+    bool published{false};
+    [[nodiscard]] peer_status::Head head() const { return {number, hash}; }
+};
+
+class Chain {
+public:
+    Chain(const Schedule& schedule, std::uint64_t chain_id);
+
+    [[nodiscard]] const Block& genesis() const { return *genesis_; }
+    /// No two calls give the same block.
+    [[nodiscard]] const Block& build_on(const Block& parent);
+    /// Null for a block of another chain.
+    [[nodiscard]] const Block* find(const BlockHash& hash) const;
+    [[nodiscard]] const Block* find(const std::string& hex) const;
+    void publish(const std::string& node, const Block& block);
+    /// Whether a block was published in the last two block times.
+    [[nodiscard]] bool runs() const { return schedule_.now() - published_at_ <= 2 * block_time; }
+    [[nodiscard]] Instant published_at() const { return published_at_; }
+
+    // An override is an accepted risk only as far as the others really run unseen. So the chain follows who
+    // could know of it, from the messages that have arrived.
+    void override_began(const std::string& member) { told_[member] = {member}; }
+    /// `listener` has received the status of `speaker`.
+    void status_arrived(const std::string& speaker, const std::string& listener);
+    /// That member's node starts, or publishes a block.
+    void sequencer_works(const std::string& member);
+
+    test::Ledger ledger;
+
+private:
+    const Block& add(BlockNumber number, const BlockHash& parent);
+
+    const Schedule& schedule_;
+    std::uint64_t salt_;
+    std::map<BlockHash, Block> blocks_;
+    const Block* genesis_;
+    Instant published_at_{};
+    std::map<std::string, std::set<std::string>> told_;  // by overridden member: who could know
+};
+
+}  // namespace conductor::sim::hosts

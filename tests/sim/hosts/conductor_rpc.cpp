@@ -1,0 +1,179 @@
+// The methods that conductorctl calls, served as by core/daemon/cluster/cluster_admin.cpp and
+// core/opstack/bindings/node_admin.cpp.
+#include "conductor.hpp"
+#include "core/conductor/peer_status/status_json.hpp"
+#include "core/lib/base/json_write.hpp"
+#include "core/lib/base/text.hpp"
+#include "core/lib/http/addressee.hpp"
+#include "core/lib/raft/consensus/describe.hpp"
+#include "core/opstack/bindings/node_call_rule.hpp"
+
+namespace conductor::sim::hosts {
+
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr std::int64_t application_error = -32000;
+constexpr std::int64_t method_not_found = -32601;
+constexpr const char* not_leader = "node is not the leader";
+
+json::Object block_json(const Block& block) {
+    json::Object out;
+    out.add("hash", to_hex(block.hash))
+        .add("number", block.number.value())
+        .add("parentHash", to_hex(block.parent));
+    return out;
+}
+
+/// `already` is op-node's error if it is in the wanted state.
+RpcAnswer node_result(const control::Answer& answer, const char* already) {
+    if (const auto* failed = std::get_if<control::Failed>(&answer)) return {failed->text, application_error};
+    const auto& done = std::get<control::Done>(answer);
+    if (done.already) return {already, application_error};
+    return {done.head ? json::quote(to_hex(*done.head)) : "null"};
+}
+
+}  // namespace
+
+void Conductor::serve(const RpcRequest& request, const Respond<RpcAnswer>& respond) {
+    static const std::map<std::string, consensus::Change> changes{
+        {"conductor_addServerAsVoter", consensus::Change::add_voter},
+        {"conductor_addServerAsNonvoter", consensus::Change::add_nonvoter},
+        {"conductor_demoteVoter", consensus::Change::demote_voter},
+        {"conductor_removeServer", consensus::Change::remove_server}};
+    const auto& method = request.method;
+    const auto params = json::View::parse(request.params).elements();
+    const auto param = [&](std::size_t place) { return place < params.size() ? params[place] : json::View{}; };
+    const Done done = [respond](const std::string& error) {
+        respond(error.empty() ? RpcAnswer{} : RpcAnswer{error, application_error});
+    };
+    if (http::is_for_another(request.query, host.id))
+        return respond({"this is " + host.id, http::misdirected_request});
+
+    if (method == "conductor_status")
+        return report([respond](const cluster_view::Report& state) { respond({to_json(state)}); });
+    if (method == "conductor_peerStatus") return respond({peer_status::status_json(own_status())});
+    if (method == "conductor_peers") return respond({peer_status::table_json(table_.view(now()))});
+    if (method == "conductor_active") return respond({loop_.paused() ? "false" : "true"});
+    if (method == "conductor_pause")
+        return pause({request.caller, param(0).is_object(), param(0)["reason"].string().value_or(""),
+                      param(0)["drain"].boolean() == true},
+                     done);
+    if (method == "conductor_resume") return resume(done);
+    if (method == "conductor_overrideLeader") {
+        control::LeaderOverride order{param(0).boolean() == true, std::nullopt, request.caller};
+        if (const auto seconds = param(1).i64()) order.lasts = std::chrono::seconds{*seconds};
+        return override_leader(order, done);
+    }
+    if (method == "conductor_waivePeerCheck")
+        return loop_.waive_peer_check([this, done](const std::string& error) {
+            if (error.empty()) table_.waive_overrides(now());
+            publish_view();
+            done(error);
+        });
+    if (method == "conductor_bootstrap") return bootstrap(done);
+    if (const auto change = changes.find(method); change != changes.end())
+        return change_members(change->second, params, done);
+    if (method == "conductor_transferLeaderToServer")
+        return transfer(ServerId{param(0).string().value_or("")}, done);
+    if (method == "conductor_resetUnsafeHead") return reset_head(param(0).string().value_or(""), done);
+    if (method == "conductor_callNode")
+        return call_node(param(0).string().value_or(""), param(1).string().value_or(""), respond);
+    respond({"the method " + method + " does not exist/is not available", method_not_found});
+}
+
+void Conductor::bootstrap(const Done& done) {
+    rejoin_.allow_bootstrap([this, done](const std::string& refusal) {
+        if (!refusal.empty()) return done(refusal);
+        pause({.reason = "it has founded the cluster"}, [this, done](const std::string&) {
+            raft_.bootstrap([done](const std::optional<consensus::Refused>& refused) {
+                done(refused ? consensus::client_text(*refused) : "");
+            });
+        });
+    });
+}
+
+void Conductor::change_members(consensus::Change change, const std::vector<json::View>& params,
+                               const Done& done) {
+    const bool adds = change == consensus::Change::add_voter || change == consensus::Change::add_nonvoter;
+    const auto address = adds ? params.at(1).string().value_or("") : "";
+    if (const auto* added = world.at(address); adds && !(world.reaches(host, added) && added->conductor))
+        return later(2s, [done, address] { done("dial tcp " + address + ": connect: connection refused"); });
+    raft_.submit(consensus::ConfChangeRequest{{},
+                                              change,
+                                              ServerId{params.at(0).string().value_or("")},
+                                              address,
+                                              LogIndex{params.back().u64().value_or(0)}},
+                 [done](const std::optional<consensus::Refused>& refused) {
+                     done(refused ? consensus::client_text(*refused) : "");
+                 });
+}
+
+void Conductor::transfer(const ServerId& target, const Done& done) {
+    if (target == self_) return done("cannot transfer leadership to itself");
+    const auto until = now() + settings_.policy.transfer_limit;
+    raft_.submit(consensus::TransferLeadershipRequest{{}, target},
+                 [this, target, done, until,
+                  last = raft().last().index](const std::optional<consensus::Refused>& refused) {
+                     using consensus::RejectReason;
+                     if (refused && refused->why != RejectReason::transfer_timeout &&
+                         refused->why != RejectReason::timeout_now_failed &&
+                         refused->why != RejectReason::leadership_lost)
+                         return done(consensus::client_text(*refused));
+                     await_successor(target, last, until, done);
+                 });
+}
+
+void Conductor::await_successor(const ServerId& target, LogIndex last, Instant until, const Done& done) {
+    const auto& leader = raft().leader().id;
+    const bool decided = raft().role() == consensus::Role::leader
+                             ? raft_.holds_lease()
+                             : !leader.empty() && raft().commit_index() > last;
+    if (!decided && now() < until)
+        return later(5ms, [this, target, last, until, done] { await_successor(target, last, until, done); });
+    done(leader == target ? "" : "leadership transfer failed: the leader is " + leader.text());
+}
+
+void Conductor::reset_head(const std::string& hash, const Done& done) {
+    if (!raft_.holds_lease()) return done(not_leader);
+    if (!std::ranges::all_of(table_.view(now()).rows, &peer_status::PeerEntry::known))
+        return done("cannot reset: not every member is known to be conductord");
+    if (!host.node.up() || to_hex(host.node.head().hash) != hash)
+        return done("cannot reset: the newest block of the execution layer is another one");
+    propose(payload::reset_entry(host.node.head()), done);
+}
+
+void Conductor::call_node(const std::string& method, const std::string& argument,
+                          const Respond<RpcAnswer>& respond) {
+    const auto& state = orders_.state();
+    const opstack::NodeCallFacts facts{.paused = loop_.paused(),
+                                       .overridden = state.overridden.has_value(),
+                                       .override_ending = orders_.ending(),
+                                       .override_ended = state.ended.has_value(),
+                                       .leads = raft_.holds_lease(),
+                                       .leader_known = !raft().leader().id.empty()};
+    if (const auto refusal = opstack::node_call_refusal(facts, method); !refusal.empty())
+        return respond({refusal, application_error,
+                        opstack::node_call_forks(facts, method) ? "" : json::quote("declined")});
+    auto& node = host.node;
+    if (!node.up()) return respond({"connection refused", application_error});
+    if (method == "optimism_syncStatus")
+        return respond({json::Object{}.add("unsafe_l2", block_json(node.head())).text()});
+    if (method == "admin_sequencerActive") return respond({node.active() ? "true" : "false"});
+    if (method == "admin_overrideLeader") return respond(node_result(node.override_conductor(), ""));
+    if (method == "block_at") {
+        const auto* block =
+            node.at(BlockNumber{text::to_integer<std::uint64_t>(argument).value_or(UINT64_MAX)});
+        return respond({block == nullptr ? "null" : block_json(*block).text()});
+    }
+    const bool starts = method == "admin_startSequencer";
+    const auto* on = host.chain.find(argument);
+    const auto task = starts ? control::Task{control::StartSequencer{on == nullptr ? BlockHash{} : on->hash}}
+                             : control::Task{control::StopSequencer{}};
+    ask_node(task, settings_.policy.node_limit, [respond, starts](const control::Answer& answer) {
+        respond(node_result(answer, starts ? "sequencer already running" : "sequencer not running"));
+    });
+}
+
+}  // namespace conductor::sim::hosts

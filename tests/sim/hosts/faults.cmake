@@ -1,0 +1,59 @@
+# Each of these faults once forked or stopped a chain. One whose name begins with fork_ counts as found only if the
+# ledger finds it. Where several rules guard against a fault, it removes them all.
+plant(fork_founder_forgets_its_pause conductor/control/orders.cpp
+  [[    save(&SavedOrders::paused, std::move(record));
+    pause_loop(request);]]
+  [[    if (!PLANTED || order.reason.empty()) save(&SavedOrders::paused, std::move(record));
+    pause_loop(request);]])
+plant(fork_founder_forgets_its_pause tools/conductorctl/change/bootstrap.cpp
+  [[    if (change.context.has("--standby")) plan_pause(change, founder.id);]]
+  [[    if (!PLANTED && change.context.has("--standby")) plan_pause(change, founder.id);]])
+
+plant(fork_override_expires_on_a_leader conductor/control/orders.cpp
+  [[    if (facts.commits) {]] [[    if (facts.commits || (PLANTED && facts.leads)) {]])
+plant(fork_override_expires_on_a_leader conductor/control/orders.cpp
+  [[    if (open_ && !state_.overridden && facts.publishes]] [[    if (!PLANTED && open_ && !state_.overridden && facts.publishes]])
+plant(fork_override_ends_after_a_failed_stop conductor/control/orders.cpp
+  [[    if (!error.empty() && !without_node) {]] [[    if (!PLANTED && !error.empty() && !without_node) {]])
+
+plant(fork_silence_ends_an_override conductor/peer_status/table.cpp
+  [[        if (held(row.member.id)) row.status.overridden]] [[        if (!PLANTED && held(row.member.id)) row.status.overridden]])
+
+plant(fork_rival_below_the_head conductor/control/ancestry.cpp
+  [[    const auto number = offered.block.number;]]
+  [[    const auto number = offered.block.number;
+    if (PLANTED && number < chain.head->number) return Descent::on_chain;]])
+
+plant(fork_sole_voter_asks_nobody daemon/rules/sole_voter_watch.cpp
+  [[    if (!peer.other_voters) return false;]] [[    if (PLANTED || !peer.other_voters) return false;]])
+
+plant(fork_override_beside_a_live_chain tools/conductorctl/change/overrides.cpp
+  [[std::string member_that_gets_blocks(Change& change) {]]
+  [[std::string member_that_gets_blocks(Change& change) {
+    if (PLANTED) return {};]])
+
+plant(fork_several_founders tools/conductorctl/change/bootstrap.cpp
+  [[    std::ranges::sort(members, {}, &WantedMember::id);]] [[    if (!PLANTED) std::ranges::sort(members, {}, &WantedMember::id);]])
+plant(fork_several_founders tools/conductorctl/change/bootstrap.cpp
+  [[    if (founders.size() > 1)]] [[    if (!PLANTED && founders.size() > 1)]])
+plant(fork_several_founders tools/conductorctl/change/bootstrap.cpp
+  [[                if (!member.report) return member.id + " does not respond: "]]
+  [[                if (!PLANTED && !member.report) return member.id + " does not respond: "]])
+plant(fork_several_founders daemon/rules/rejoin.cpp
+  [[        if (!response.founding ||]] [[        if (PLANTED || !response.founding ||]])
+
+plant(fork_directory_of_another_member lib/raft/consensus/cluster_id.cpp
+  [[    if (stored.member == self) return]] [[    if (PLANTED || stored.member == self) return]])
+
+plant(recover_keeps_the_cluster_id lib/raft/consensus/sole_survivor.cpp
+  [[    writes.entry.position =]]
+  [[    if (PLANTED) writes.identity = survivor.identity;
+    writes.entry.position =]])
+plant(follows_another_cluster lib/raft/consensus/admission.cpp
+  [[    const auto& own = identity_.cluster;]]
+  [[    if (PLANTED) return false;
+    const auto& own = identity_.cluster;]])
+plant(follows_another_cluster lib/raft/consensus/admission.cpp
+  [[    if (auto refusal = wrong_responder(addressee, from)) return refusal;]]
+  [[    if (PLANTED) return std::nullopt;
+    if (auto refusal = wrong_responder(addressee, from)) return refusal;]])

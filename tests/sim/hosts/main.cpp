@@ -1,0 +1,198 @@
+// sim_hosts: runs stories of hosts and operators from seeds (tests/sim/README.md#hosts-and-operators).
+#include <unistd.h>
+
+#include <algorithm>
+#include <csignal>
+#include <iostream>
+#include <map>
+
+#include "advice_proof.hpp"
+#include "core/lib/base/text.hpp"
+#include "scene.hpp"
+#include "stories.hpp"
+#include "tests/sim/cluster/mutations/planted.hpp"
+
+namespace conductor::sim::hosts {
+namespace {
+
+constexpr const char* usage =
+    "usage: sim_hosts [--seeds N] [--first S] [--every K] [--story NAME] [--fault NAME] [--twice]\n"
+    "       sim_hosts --seed S [--trace] [--shrink] [--skip N,...]\n"
+    "       sim_hosts --advice [--seed CASE [--trace]] [--every K]\n"
+    "       sim_hosts --planted [--seeds N]\n";
+
+struct Options {
+    std::uint64_t first{0};
+    std::optional<std::uint64_t> seeds;
+    std::uint64_t every{1};
+    std::string story;
+    std::set<unsigned> skipped;
+    bool trace{false}, shrink{false}, twice{false}, advice{false}, planted{false};
+};
+
+struct Run {
+    std::string violation;  ///< empty: it has passed
+    std::string ending;
+    unsigned twists{0};
+    std::uint64_t hash{0};
+};
+
+std::array<char, 64> last_words;  // a failed check of the product aborts
+
+void name_the_seed(int /*signal*/) {
+    (void)!::write(STDERR_FILENO, last_words.data(), std::string_view{last_words.data()}.size());
+}
+
+Run run_seed(const Options& options, std::uint64_t seed) {
+    last_words = {};
+    ("in seed " + std::to_string(seed) + "\n").copy(last_words.data(), last_words.size() - 1);
+    World world{seed};
+    if (options.trace) world.trace.write_to(std::cout);
+    Twists twists{world, options.skipped};
+    Run run;
+    try {
+        if (options.advice) {
+            run.ending = prove_advice(world, seed);
+        } else {
+            story_of(seed).tell(world, twists);
+            run.ending = std::string{story_of(seed).name};
+        }
+    } catch (const std::exception& violation) {
+        run.violation = violation.what();
+    }
+    try {
+        require_one_chain(world);
+    } catch (const Violation& violation) {
+        run.violation = violation.what();  // a fork explains whatever else went wrong
+    }
+    if (std::ranges::any_of(world.chains,
+                            [](const Chain& chain) { return chain.ledger.verdict().excused > 0; }))
+        run.ending += ", with an excused fork";
+    run.twists = twists.count();
+    run.hash = world.trace.hash();
+    return run;
+}
+
+std::string rule_of(const Run& run) {
+    return run.violation.substr(0, run.violation.find(':'));
+}
+
+void shrink(Options options, std::uint64_t seed, const Run& whole) {
+    options.trace = false;
+    std::vector<std::string> skipped;
+    for (auto twist = whole.twists; twist-- > 0;) {
+        auto smaller = options;
+        smaller.skipped.insert(twist);
+        if (rule_of(run_seed(smaller, seed)) != rule_of(whole)) continue;
+        options = smaller;
+        skipped.push_back(std::to_string(twist));
+    }
+    std::cout << "  smallest: --seed " << seed << (skipped.empty() ? "" : " --skip " + text::join(skipped, ","))
+              << " --trace\n";
+}
+
+int run_seeds(const Options& options) {
+    const auto count = options.seeds.value_or(options.advice ? advice_cases() : 100);
+    const auto end =
+        std::min<std::uint64_t>(options.first + count, options.advice ? advice_cases() : UINT64_MAX);
+    std::map<std::string, std::uint64_t> endings;
+    std::uint64_t ran = 0, failed = 0;
+    for (auto seed = options.first; seed < end; seed += options.every) {
+        if (!options.story.empty() && story_of(seed).name != options.story) continue;
+        auto run = run_seed(options, seed);
+        if (options.twice && run_seed(options, seed).hash != run.hash)
+            run.violation = "replay: the runs differ";
+        ++ran;
+        if (run.violation.empty()) {
+            ++endings[run.ending];
+            continue;
+        }
+        ++failed;
+        std::cout << "seed " << seed << " (" << (options.advice ? advice_case_name(seed) : story_of(seed).name)
+                  << "): " << run.violation << std::endl;
+        if (options.shrink) shrink(options, seed, run);
+    }
+    for (const auto& [ending, times] : endings) std::cout << "  " << times << " " << ending << '\n';
+    std::cout << ran << " runs, " << failed << " failed\n";
+    return failed == 0 && ran > 0 ? 0 : 1;
+}
+
+// A seed counts only if it passes without the fault.
+int hunt(const Options& options) {
+    int missed = 0;
+    for (std::size_t i = 0; i < planted_count; ++i) {
+        std::string found;
+        const bool placed = std::ranges::count(planted_misplaced, planted_names[i]) == 0;
+        for (auto seed = options.first;
+             placed && found.empty() && seed < options.first + options.seeds.value_or(2000); ++seed) {
+            planted_fault = static_cast<Fault>(i + 1);
+            const auto run = run_seed(options, seed);
+            planted_fault = Fault::none;
+            const bool fits = !planted_names[i].starts_with("fork_") || rule_of(run) == "one chain";
+            if (!run.violation.empty() && fits && run_seed(options, seed).violation.empty())
+                found = "seed " + std::to_string(seed) + " (" + std::string{story_of(seed).name} +
+                        "): " + run.violation;
+        }
+        if (found.empty()) ++missed;
+        std::cout << planted_names[i] << ": "
+                  << (!placed         ? "ITS PLACE IN core IS GONE"
+                      : found.empty() ? "NOT FOUND"
+                                      : found)
+                  << std::endl;
+    }
+    return missed == 0 ? 0 : 1;
+}
+
+bool read_option(Options& options, const std::string& name, const std::string& value) {
+    const auto number = text::to_integer<std::uint64_t>(value);
+    if (name == "--seed" && number) options.seeds = 1;
+    if ((name == "--seed" || name == "--first") && number) {
+        options.first = *number;
+    } else if (name == "--seeds" && number) {
+        options.seeds = number;
+    } else if (name == "--every" && number > 0U) {
+        options.every = *number;
+    } else if (name == "--story" && std::ranges::count(stories(), value, &Story::name) > 0) {
+        options.story = value;
+    } else if (const auto* fault = std::ranges::find(planted_names, value);
+               name == "--fault" && fault != planted_names.end()) {
+        planted_fault = static_cast<Fault>(fault - planted_names.begin() + 1);
+    } else if (name == "--skip") {
+        for (const auto& word : text::split(value, ',')) {
+            const auto twist = text::to_integer<unsigned>(word);
+            if (!twist) return false;
+            options.skipped.insert(*twist);
+        }
+    } else {
+        return false;
+    }
+    return true;
+}
+
+int run_program(const std::vector<std::string>& words) {
+    Options options;
+    const std::map<std::string, bool*> flags{{"--trace", &options.trace},
+                                             {"--shrink", &options.shrink},
+                                             {"--twice", &options.twice},
+                                             {"--advice", &options.advice},
+                                             {"--planted", &options.planted}};
+    for (std::size_t i = 0; i < words.size(); ++i) {
+        if (const auto flag = flags.find(words[i]); flag != flags.end()) {
+            *flag->second = true;
+        } else if (i + 1 < words.size() && read_option(options, words[i], words[i + 1])) {
+            ++i;
+        } else {
+            std::cerr << "sim_hosts: cannot use " << words[i] << '\n' << usage;
+            return 2;
+        }
+    }
+    std::signal(SIGABRT, name_the_seed);
+    return options.planted ? hunt(options) : run_seeds(options);
+}
+
+}  // namespace
+}  // namespace conductor::sim::hosts
+
+int main(int argc, char** argv) {
+    return conductor::sim::hosts::run_program({argv + 1, argv + argc});
+}

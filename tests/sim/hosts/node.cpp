@@ -1,0 +1,156 @@
+#include "node.hpp"
+
+#include <algorithm>
+
+#include "conductor.hpp"
+#include "world.hpp"
+
+namespace conductor::sim::hosts {
+
+using namespace std::chrono_literals;
+
+Node::Node(Host& host, NodeKind node_kind) : kind{node_kind}, host_{host}, blocks_{&host.chain.genesis()} {
+    host.world.schedule.after(host.world.random.between(1ms, block_time), [this] { tick(); });
+}
+
+void Node::kill() {
+    ++run_;
+    up_ = active_ = overridden_ = committing_ = stalled = unhealthy = false;
+    failing_stops = 0;
+    sealed_ = nullptr;
+}
+
+void Node::restart(bool sequencing, std::size_t lost) {
+    kill();
+    blocks_.resize(blocks_.size() - std::min(lost, blocks_.size() - 1));
+    up_ = true;
+    active_ = sequencing;
+}
+
+void Node::branch_off(std::size_t back, std::size_t length) {
+    blocks_.resize(blocks_.size() - std::min(back, blocks_.size() - 1));
+    for (; length > 0; --length) blocks_.push_back(&host_.chain.build_on(head()));
+    sealed_ = committing_ ? sealed_ : nullptr;
+}
+
+void Node::resync(const Block& newest) {
+    restart();
+    blocks_.clear();
+    for (const auto* block = &newest; block != nullptr; block = host_.chain.find(block->parent))
+        blocks_.push_back(block);
+    std::ranges::reverse(blocks_);
+}
+
+const Block* Node::at(BlockNumber number) const {
+    return number.value() < blocks_.size() ? blocks_[number.value()] : nullptr;
+}
+
+// ---- the calls of the driver ----
+
+control::Answer Node::start(const BlockHash& on) {
+    using control::FailureKind;
+    if (active_) return control::Done{true, {}};
+    const auto& beside = host_.conductor;
+    if (kind != NodeKind::kona && !overridden_ && !(host_.awake() && beside->claims_leadership()))
+        return control::Failed{FailureKind::remote_error, "sequencer is not the leader, aborting"};
+    if (on != head().hash) return control::Failed{FailureKind::remote_error, "block hash does not match"};
+    active_ = true;
+    host_.chain.sequencer_works(host_.id);
+    host_.say("its node starts on block " + std::to_string(head().number.value()));
+    return control::Done{};
+}
+
+control::Answer Node::stop() {
+    using control::FailureKind;
+    if (failing_stops > 0) {
+        --failing_stops;
+        return control::Failed{FailureKind::remote_error, "HTTP status 503"};
+    }
+    const bool was_active = std::exchange(active_, false);
+    if (was_active) host_.say("its node stops");
+    if (kind == NodeKind::base && sealed_ != nullptr)
+        return control::Failed{FailureKind::timed_out, "context deadline exceeded"};
+    sealed_ = nullptr;
+    return control::Done{!was_active && kind != NodeKind::kona, head().hash};
+}
+
+control::Answer Node::override_conductor() {
+    if (kind != NodeKind::op_node && host_.conductor) host_.conductor->node_calls_back();
+    overridden_ = kind == NodeKind::op_node;
+    // If this node gets the blocks of another, that one does not run unseen.
+    const auto is_seen = [this](const Host& other) { return other.node.active() && hears(other); };
+    if (overridden_ && !(host_.chain.runs() && std::ranges::any_of(host_.world.hosts, is_seen)))
+        host_.chain.override_began(host_.id);
+    return control::Done{};
+}
+
+void Node::insert(const Block& block) {
+    if (block.parent == head().hash) blocks_.push_back(&block);
+}
+
+// ---- building and gossip ----
+
+void Node::tick() {
+    host_.world.schedule.after(block_time, [this] { tick(); });
+    if (!up_ || committing_) return;
+    if (kind == NodeKind::base && sealed_ != nullptr) return commit();
+    if (!active_) {
+        for (const auto& other : host_.world.hosts)
+            if (hears(other)) catch_up(other.node);
+        return;
+    }
+    if (stalled) return;
+    // After a failed commit op-node seals again, which may give another block.
+    if (sealed_ == nullptr || sealed_->parent != head().hash || host_.world.one_in(4))
+        sealed_ = &host_.chain.build_on(head());
+    if (overridden_) return committed(true);
+    commit();
+}
+
+void Node::commit() {
+    committing_ = true;
+    host_.world.call<bool>(
+        host_, &host_, 1s,
+        [block = sealed_](Conductor& conductor, const Respond<bool>& respond) {
+            conductor.commit(*block, respond);
+        },
+        [this, run = run_](const Result<bool, Loss>& stored) {
+            if (run == run_) committed(stored && *stored);
+        });
+}
+
+void Node::committed(bool stored) {
+    committing_ = false;
+    if (!stored) host_.say("the commit of block " + std::to_string(sealed_->number.value()) + " fails");
+    if (!stored && kind != NodeKind::kona) return;
+    if (!stored) host_.chain.ledger.commit_failed(to_hex(sealed_->hash));
+    publish(*std::exchange(sealed_, nullptr));
+}
+
+void Node::publish(const Block& block) {
+    host_.say("publishes block " + std::to_string(block.number.value()) + " " +
+              to_hex(block.hash).substr(0, 8));
+    host_.chain.publish(host_.id, block);
+    insert(block);
+    // A sequencer is building its own block of that number already.
+    host_.world.schedule.after(host_.world.random.between(1ms, 50ms), [this, &block] {
+        for (auto& other : host_.world.hosts)
+            if (other.node.hears(host_) && other.node.sealed_ == nullptr && !other.node.active_)
+                other.node.insert(block);
+    });
+}
+
+bool Node::hears(const Host& other) const {
+    return &other != &host_ && &other.chain == &host_.chain && up_ && gossips && other.node.up_ &&
+           other.node.gossips;
+}
+
+// A node fetches what it has missed, but never leaves its own branch.
+void Node::catch_up(const Node& other) {
+    if (other.at(head().number) != &head()) return;
+    const auto newest = std::ranges::find_if(other.blocks_.rbegin(), other.blocks_.rend(), &Block::published);
+    if (newest == other.blocks_.rend()) return;
+    while (head().number < (*newest)->number) blocks_.push_back(other.at(head().number.next()));
+}
+
+}  // namespace conductor::sim::hosts

@@ -1,0 +1,74 @@
+// A sequencer node with its execution client, as its driver shows it (docs/design/sequencer-node.md). It lives
+// on when its conductor ends.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "chain.hpp"
+#include "core/conductor/control/action.hpp"
+
+namespace conductor::sim::hosts {
+
+struct Host;
+
+enum class NodeKind : std::uint8_t {
+    op_node,  ///< publishes after its commit; when overridden, without one, until it restarts
+    kona,     ///< never asks who leads, and publishes even if its commit fails
+    base,     ///< repeats a failed commit for ever, even when stopped; an override changes nothing in it
+};
+
+class Node {
+public:
+    Node(Host& host, NodeKind node_kind);
+
+    void kill();
+    /// `lost`: its execution client comes back without that many blocks.
+    void restart(bool sequencing = false, std::size_t lost = 0);
+    /// Replaces its newest `back` blocks by `length` others, which nobody has published.
+    void branch_off(std::size_t back, std::size_t length);
+    /// Replaces its chain by that which ends in `newest`.
+    void resync(const Block& newest);
+    /// Makes it a sequencer that has no conductor.
+    void run_alone() { active_ = overridden_ = true; }
+
+    // The calls of the driver.
+    [[nodiscard]] control::Answer start(const BlockHash& on);
+    [[nodiscard]] control::Answer stop();
+    [[nodiscard]] control::Answer override_conductor();
+    /// Ignores a block that does not follow the head.
+    void insert(const Block& block);
+
+    [[nodiscard]] const Block& head() const { return *blocks_.back(); }
+    [[nodiscard]] const Block* at(BlockNumber number) const;
+    [[nodiscard]] bool up() const { return up_; }
+    [[nodiscard]] bool active() const { return active_; }
+    [[nodiscard]] bool overridden() const { return overridden_; }
+    /// Calls that change it wait meanwhile.
+    [[nodiscard]] bool committing() const { return committing_; }
+
+    const NodeKind kind;
+    bool gossips{true};         ///< it sends and receives blocks
+    bool stalled{false};        ///< it responds, but builds nothing
+    bool unhealthy{false};      ///< its health check fails
+    unsigned failing_stops{0};  ///< so many calls to stop it get an error
+
+private:
+    void tick();
+    void commit();
+    void committed(bool stored);
+    void publish(const Block& block);
+    void catch_up(const Node& other);
+    [[nodiscard]] bool hears(const Host& other) const;
+
+    Host& host_;
+    std::vector<const Block*> blocks_;  // by number
+    const Block* sealed_{nullptr};      // built, and not published yet
+    std::uint64_t run_{0};              // counts its ends
+    bool up_{true};
+    bool active_{false};
+    bool overridden_{false};
+    bool committing_{false};
+};
+
+}  // namespace conductor::sim::hosts

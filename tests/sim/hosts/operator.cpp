@@ -1,0 +1,247 @@
+#include "operator.hpp"
+
+#include <algorithm>
+#include <sstream>
+
+#include "conductor.hpp"
+#include "core/lib/base/text.hpp"
+#include "core/lib/raft/consensus/sole_survivor.hpp"
+#include "core/tools/conductorctl/cli/command_table.hpp"
+#include "core/tools/conductorctl/show/status.hpp"
+#include "settings.hpp"
+
+namespace conductor::sim::hosts {
+
+namespace ctl = conductor::conductorctl;
+
+namespace {
+
+struct Killed {};
+
+ctl::Response response_of(const Result<RpcAnswer, Loss>& answer) {
+    http::RpcFailure failure;
+    if (!answer) {
+        const bool refused = answer.error() == Loss::refused;
+        failure.cause = refused ? http::Errc::refused : http::Errc::timed_out;
+        failure.message = refused ? "connection refused" : "context deadline exceeded";
+        return failure;
+    }
+    if (answer->code == 0) return ctl::Response{boost::system::in_place_value, answer->text};
+    failure.kind = answer->code > 0 ? http::RpcFailure::Kind::status : http::RpcFailure::Kind::remote;
+    failure.code = answer->code;
+    failure.message = answer->text;
+    failure.data = answer->data;
+    return failure;
+}
+
+std::string query_of(const http::Url& url) {
+    const auto mark = url.target.find('?');
+    return mark == std::string::npos ? "" : url.target.substr(mark + 1);
+}
+
+bool changes_something(const http::RpcCall& call) {
+    if (call.method == "conductor_callNode")
+        return call.params.find("Sequencer\"") != std::string::npos ||
+               call.params.find("admin_overrideLeader") != std::string::npos;
+    return call.method != "conductor_status" && call.method != "conductor_peers" &&
+           call.method != "conductor_peerStatus" && call.method != "conductor_active";
+}
+
+class Terminal final : public ctl::Surroundings {
+public:
+    Terminal(Host& host, std::optional<std::uint64_t> changes)
+        : host_{host}, world_{host.world}, changes_left_{changes} {}
+
+    [[nodiscard]] Instant now() const override { return world_.schedule.now(); }
+    [[nodiscard]] std::int64_t unix_ms() const override { return world_.unix_ms(); }
+    void sleep(Duration time) override { world_.actors.sleep(time); }
+    [[nodiscard]] config::LocalDaemon local_daemon(const ctl::Context&) const override {
+        return settings_of(host_).local;
+    }
+
+    cluster_view::Survey survey(const cluster_view::SurveyPlan& plan) override {
+        cluster_view::SurveyRounds rounds{plan};
+        for (auto queries = rounds.next(); !queries.empty(); queries = rounds.next())
+            for_all<Report>(
+                queries.size(),
+                [&](std::size_t i) {
+                    return Target{host_at(queries[i].contact.conductor.url.host), plan.timeout};
+                },
+                [](std::size_t) {
+                    return
+                        [](Conductor& conductor, const Respond<Report>& respond) { conductor.report(respond); };
+                },
+                [&](std::size_t i, Result<Report, Loss> report) {
+                    take(queries[i].member, std::move(report));
+                });
+        return rounds.result();
+    }
+
+    std::vector<ctl::Response> call_all(const std::vector<http::RpcCall>& calls) override {
+        std::vector<ctl::Response> responses(calls.size());
+        for_all<RpcAnswer>(
+            calls.size(),
+            [&](std::size_t i) {
+                const auto& url = calls[i].url;
+                return Target{url.port == 8547 ? host_at(url.host) : nullptr, calls[i].limit};
+            },
+            [&](std::size_t i) {
+                return
+                    [request = RpcRequest{calls[i].method, calls[i].params, query_of(calls[i].url), host_.ip}](
+                        Conductor& conductor, const Respond<RpcAnswer>& respond) {
+                        conductor.serve(request, respond);
+                    };
+            },
+            [&](std::size_t i, const Result<RpcAnswer, Loss>& answer) { responses[i] = response_of(answer); });
+        for (std::size_t i = 0; i < calls.size(); ++i) {
+            if (!changes_something(calls[i])) continue;
+            host_.say("  " + calls[i].url.host + " " + calls[i].method + " " + calls[i].params + " -> " +
+                      (responses[i] ? *responses[i] : responses[i].error().message));
+            if (changes_left_ && --*changes_left_ == 0) throw Killed{};
+        }
+        return responses;
+    }
+
+    std::vector<std::string> dial_all(const std::vector<std::string>& addresses, Duration limit) override {
+        std::vector<std::string> errors;
+        bool waits = false;
+        for (const auto& address : addresses) {
+            const auto* other = host_at(address);
+            const bool refused =
+                world_.reaches(host_, other) ? !other->conductor : world_.rejects(host_, other);
+            const bool open = world_.reaches(host_, other) && !refused;
+            errors.emplace_back(open ? "" : refused ? "connection refused" : "connection timed out");
+            waits = waits || (!open && !refused);
+        }
+        sleep(waits ? limit : std::chrono::milliseconds{1});
+        return errors;
+    }
+
+private:
+    using Report = cluster_view::Report;
+    struct Target {
+        Host* host;
+        Duration limit;
+    };
+
+    [[nodiscard]] Host* host_at(const std::string& address) const {
+        return address == "127.0.0.1" ? &host_ : world_.at(address);
+    }
+
+    /// Makes `count` calls at once, and returns when all have ended.
+    template <class Reply>
+    void for_all(std::size_t count, const auto& target_of, const auto& request_of, const auto& take_reply) {
+        auto left = count;
+        bool ended = count == 0;
+        for (std::size_t i = 0; i < count; ++i) {
+            const Target target = target_of(i);
+            world_.call<Reply>(host_, target.host, target.limit, request_of(i),
+                               [&, i](Result<Reply, Loss> reply) {
+                                   take_reply(i, std::move(reply));
+                                   ended = --left == 0;
+                               });
+        }
+        world_.actors.await(ended);
+    }
+
+    static void take(cluster_view::Member& member, Result<Report, Loss> report) {
+        member.conductord = report.has_value();
+        if (report) {
+            member.report = std::move(*report);
+        } else if (report.error() == Loss::refused) {
+            member.error = "connection refused";
+        } else {
+            member.error = "timed out";
+            member.cause = cluster_view::NoReport::timed_out;
+        }
+    }
+
+    Host& host_;
+    World& world_;
+    std::optional<std::uint64_t> changes_left_;
+};
+
+/// Fills `context` from the command table, and returns the command.
+const ctl::Command& read_command_line(const Words& words, ctl::Context& context) {
+    static const auto commands = ctl::all_commands();
+    const auto two_words = words.size() > 1 ? words[0] + " " + words[1] : "";
+    const auto found = std::ranges::find_if(commands, [&](const ctl::Command& known) {
+        return known.name == words.at(0) || known.name == two_words;
+    });
+    if (found == commands.end()) throw Violation{"there is no command " + text::join(words, " ")};
+    context.command = found->name;
+    auto parameters = found->all_parameters();
+    parameters.insert(parameters.end(), ctl::global_options().begin(), ctl::global_options().end());
+    for (std::size_t i = found->name == two_words ? 2 : 1; i < words.size(); ++i) {
+        const auto parameter = std::ranges::find_if(parameters, [&](const ctl::Parameter& known) {
+            if (words[i].starts_with("--")) return known.name == words[i];
+            return !known.is_option() && (known.count == ctl::Count::any || !context.has(known.name));
+        });
+        if (parameter == parameters.end()) throw Violation{found->name + " does not take " + words[i]};
+        if (parameter->is_option() && parameter->value != ctl::Value::none) ++i;
+        context.values[parameter->name].push_back(words.at(i));
+    }
+    for (const auto& parameter : parameters) {
+        if (context.has(parameter.name)) continue;
+        if (parameter.count == ctl::Count::required) throw Violation{found->name + " needs " + parameter.name};
+        if (!parameter.default_value.empty()) context.values[parameter.name] = {parameter.default_value};
+    }
+    context.values["--yes"] = {"true"};
+    return *found;
+}
+
+}  // namespace
+
+Outcome command(Host& at, const Words& words, std::optional<std::uint64_t> changes) {
+    at.say("$ conductorctl " + text::join(words, " "));
+    std::ostringstream output;
+    Terminal terminal{at, changes};
+    ctl::Context context{output, output};
+    context.surroundings = &terminal;
+    Outcome outcome;
+    try {
+        outcome.exit_code = read_command_line(words, context).run(context);
+    } catch (const ctl::CommandError& error) {
+        outcome.exit_code = context.report(error);
+    } catch (const Killed&) {
+        output << "(killed)\n";
+    }
+    outcome.output = output.str();
+    at.say("conductorctl " + words.front() + " ends:\n" + outcome.output);
+    return outcome;
+}
+
+std::optional<Sight> status(Host& at) {
+    std::ostringstream output;
+    Terminal terminal{at, {}};
+    ctl::Context context{output, output};
+    context.surroundings = &terminal;
+    (void)read_command_line({"status"}, context);
+    ctl::Session session{context};
+    const auto& members = session.refresh().members;
+    if (std::ranges::none_of(members, [](const auto& member) { return member.report.has_value(); })) return {};
+    Sight sight{session.cluster(), ctl::problems_of(session)};
+    if (at.world.trace.enabled())
+        at.world.trace.line(terminal.now(), at.id + ": $ conductorctl status\n" +
+                                                ctl::member_table(context, sight.cluster) +
+                                                ctl::problem_list(context, sight.problems));
+    return sight;
+}
+
+void recover(Host& survivor) {
+    survivor.say("$ conductorctl recover --i-fenced-the-others");
+    auto& data = survivor.data;
+    consensus::Survivor found{data.identity.value_or(consensus::Identity{}), data.hard_state, {}, {}};
+    for (const auto& entry : data.log) {
+        found.last = entry.position;
+        if (entry.configuration) found.configuration = *entry.configuration;
+    }
+    const auto writes =
+        consensus::plan_sole_survivor(found, survivor.raft_address(), survivor.world.random.next());
+    if (!writes) throw Violation{"recover: " + writes.error().text};
+    data.identity = writes->identity;
+    data.log.push_back(writes->entry);
+    data.hard_state = writes->released;
+}
+
+}  // namespace conductor::sim::hosts

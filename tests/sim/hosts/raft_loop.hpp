@@ -1,0 +1,100 @@
+// Runs the real Raft, its admission rule and the replicated head over the simulated network and disk. It does
+// the work of core/lib/raft/node, and decides nothing.
+#pragma once
+
+#include <deque>
+#include <map>
+#include <optional>
+
+#include "core/conductor/chain_log/head_state.hpp"
+#include "core/conductor/control/interfaces.hpp"
+#include "core/lib/raft/consensus/admission.hpp"
+#include "process.hpp"
+
+namespace conductor::sim::hosts {
+
+class RaftLoop final : public control::RaftView {
+public:
+    /// Raised inside a step.
+    struct Events {
+        std::function<void(const consensus::Output&)> stepped;
+        std::function<void(const payload::Envelope&)> head_moved;
+        std::function<void()> members_changed;
+    };
+    /// Gets the reason if the request has failed.
+    using Done = std::function<void(const std::optional<consensus::Refused>&)>;
+    struct Reply {
+        consensus::Sender from;
+        std::optional<consensus::Message> message;  ///< empty: the connection was closed
+    };
+
+    RaftLoop(Process& process, consensus::Settings settings, Events events);
+    [[nodiscard]] static consensus::StoredState stored_state(const DataDirectory& data);
+
+    void step(consensus::Input input);
+    /// Steps with a request of Raft. An entry succeeds once it is applied, a read once its index is.
+    template <class Request>
+    void submit(Request request, Done done) {
+        request.request_id = consensus::RequestId{++last_request_};
+        requests_.emplace(request.request_id, std::move(done));
+        step(std::move(request));
+    }
+    void bootstrap(const Done& done);
+    void found_cluster();
+    void receive(const consensus::Sender& from, const consensus::Message& request,
+                 const Respond<Reply>& respond);
+
+    [[nodiscard]] consensus::Raft& raft() { return raft_; }
+    [[nodiscard]] const consensus::Raft& raft() const { return raft_; }
+    [[nodiscard]] const consensus::Admission& admission() const { return admission_; }
+    [[nodiscard]] const chain_log::HeadState& state() const { return state_; }
+    [[nodiscard]] LogIndex applied() const { return applied_; }
+    /// The leader of another cluster that was refused in the last minute.
+    [[nodiscard]] std::string refused_leader() const;
+
+    [[nodiscard]] bool holds_lease() const override { return raft_.holds_lease(now()); }
+    [[nodiscard]] control::LeaderView leader() const override;
+    [[nodiscard]] control::MembershipView membership() const override;
+    [[nodiscard]] std::string not_ready() const override;
+
+    bool node_answered{false};  ///< until then the member is starting
+
+private:
+    [[nodiscard]] Instant now() const { return process_.world.schedule.now(); }
+    [[nodiscard]] consensus::Sender self() const;
+    void perform(consensus::Output out);
+    void write(consensus::Write update);
+    void send(consensus::OutgoingMessage outgoing);
+    void answered(const ServerId& peer, consensus::Exchange exchange, const Result<Reply, Loss>& reply);
+    void respond(consensus::Exchange exchange, std::optional<consensus::Message> message);
+    void answer_requests(const consensus::Output& out);
+    void apply();
+    void save_identity();
+    void arm();
+
+    Process& process_;
+    Events events_;
+    std::vector<consensus::Entry> log_;  // with the entries that are not on disk yet
+    consensus::Admission admission_;
+    consensus::Raft raft_;
+    chain_log::HeadState state_;
+    LogIndex applied_;
+    consensus::Configuration members_;
+    std::map<ServerId, std::string> addresses_;  // also of removed members, which get a last message
+    std::deque<consensus::Input> inputs_;
+    bool stepping_{false};
+    Instant armed_{Instant::max()};
+
+    std::uint64_t last_request_{0};
+    consensus::RequestId founding_;
+    std::uint64_t last_exchange_{0};
+    std::map<consensus::RequestId, Done> requests_;
+    std::multimap<LogIndex, Done> entries_;
+    std::multimap<LogIndex, Done> reads_;
+    std::map<consensus::Exchange, Respond<Reply>> serving_;
+    std::multimap<WriteTicket, consensus::OutgoingMessage> promises_;
+    std::string refused_leader_;
+    Instant refused_at_{};
+};
+
+}  // namespace conductor::sim::hosts

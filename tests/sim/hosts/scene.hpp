@@ -1,0 +1,39 @@
+// What stories and the advice proof have in common: a running cluster, the things that a person does by hand,
+// and the checks that look at the outcome from outside.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "operator.hpp"
+
+namespace conductor::sim::hosts {
+
+using Hosts = std::vector<Host*>;
+
+/// Three hosts whose conductors run and belong to no cluster yet.
+Hosts start_hosts(World& world, NodeKind kind, const std::string& prefix = "seq-");
+/// The same after `conductorctl bootstrap`, with some blocks. The leader comes first.
+Hosts found_cluster(World& world, NodeKind kind, const std::string& prefix = "seq-");
+/// The host whose node sequences, or else the first one.
+[[nodiscard]] Host& sequencer_of(const Hosts& hosts);
+[[nodiscard]] Host& any_of(const Hosts& hosts);
+[[nodiscard]] NodeKind any_kind(World& world);
+
+/// Stops the conductor, empties its directory and starts it again.
+void empty_directory(Host& host);
+/// Does what the advice asks of a person. Returns false if it names nothing that can be done.
+bool act_on(const cluster_view::Advice& advice, const Sight& sight, const Hosts& hosts);
+[[nodiscard]] std::string describe(const cluster_view::Problem& problem);
+
+// These throw a Violation.
+void require(bool holds, const std::string& otherwise);
+void require_done(const Outcome& outcome, const std::string& what);
+void require_one_chain(const World& world);
+/// Within `limit` two blocks must be published in a row.
+void require_blocks(const Hosts& hosts, Duration limit, const std::string& when);
+/// Ends all faults of hosts and network, and follows the advice of `status`. The chain must then run, unless a
+/// person has to accept a risk first.
+void mend(const Hosts& hosts);
+
+}  // namespace conductor::sim::hosts

@@ -1,0 +1,48 @@
+#include "settings.hpp"
+
+#include "core/daemon/control/control_settings.hpp"
+#include "core/daemon/startup/part_options.hpp"
+#include "world.hpp"
+
+namespace conductor::sim::hosts {
+
+namespace {
+
+HostSettings read_settings(const Host& host, const std::string& peers) {
+    const config::Files no_files{[](const std::string&) -> Result<config::FileText, ErrorText> {
+                                     return ErrorText{"no such file or directory"};
+                                 },
+                                 [](const std::string&) { return false; },
+                                 [](const std::string&) { return std::vector<std::string>{}; }};
+    HostSettings out;
+    out.local = config::find_local_daemon({{"OP_CONDUCTOR_RAFT_SERVER_ID", host.id},
+                                           {"OP_CONDUCTOR_CONSENSUS_ADVERTISED", host.raft_address()},
+                                           {"OP_CONDUCTOR_PEERS_RPC", peers},
+                                           {"OP_CONDUCTOR_RPC_ADDR", "0.0.0.0"},
+                                           {"OP_CONDUCTOR_RPC_PORT", "8547"},
+                                           {"OP_CONDUCTOR_HEALTHCHECK_INTERVAL", "1"},
+                                           {"OP_CONDUCTOR_HEALTHCHECK_UNSAFE_INTERVAL", "12"},
+                                           {"OP_CONDUCTOR_PAUSED_PERSIST", "true"}},
+                                          no_files);
+    if (!out.local.problems.empty()) throw Violation{"settings: " + out.local.problems.front()};
+    const auto& settings = out.local.settings;
+    out.raft = daemon::raft_node_options(settings, host.raft_address()).raft;
+    out.policy = daemon::policy_settings(settings, 1, {});
+    out.health = daemon::health_scheduler_settings(settings, {control::CheckPlan{{.instance = "op-node"}}});
+    return out;
+}
+
+}  // namespace
+
+// Reading the options takes longer than a whole seed, so the results are kept.
+const HostSettings& settings_of(const Host& host) {
+    static std::map<std::string, HostSettings> known;
+    std::string peers;
+    for (const auto* peer : host.peers)
+        peers += (peers.empty() ? "" : ",") + peer->id + "=http://" + peer->ip + ":8547";
+    const auto key = host.id + " " + peers;
+    const auto found = known.find(key);
+    return found != known.end() ? found->second : known.emplace(key, read_settings(host, peers)).first->second;
+}
+
+}  // namespace conductor::sim::hosts

@@ -1,0 +1,23 @@
+// The settings of a host: those of the packaged conductord.env, read and converted by the daemon's own code.
+#pragma once
+
+#include "core/conductor/control/health_scheduler.hpp"
+#include "core/conductor/control/policy.hpp"
+#include "core/lib/raft/consensus/raft.hpp"
+#include "core/tools/local_daemon/local_daemon.hpp"
+
+namespace conductor::sim::hosts {
+
+struct Host;
+
+struct HostSettings {
+    config::LocalDaemon local;
+    consensus::Settings raft;
+    control::PolicySettings policy;
+    control::HealthSchedulerSettings health;
+};
+
+/// The seeds in the result are the same for all hosts.
+[[nodiscard]] const HostSettings& settings_of(const Host& host);
+
+}  // namespace conductor::sim::hosts

@@ -1,0 +1,134 @@
+// The hosts of one run, the network between them, and the chains that they serve.
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "actors.hpp"
+#include "chain.hpp"
+#include "core/lib/raft/consensus/random.hpp"
+#include "data_directory.hpp"
+#include "node.hpp"
+#include "tests/sim/cluster/trace.hpp"
+
+namespace conductor::sim::hosts {
+
+class Conductor;
+class World;
+
+struct Host {
+    Host(World& its_world, Chain& its_chain, std::string member, std::string address, NodeKind kind);
+    Host(const Host&) = delete;
+    Host& operator=(const Host&) = delete;
+
+    /// Switches the host on if it is off, and starts conductord unless it runs. The daemon may refuse.
+    void start();
+    /// Ends conductord with SIGKILL.
+    void kill();
+    void power_off();
+    void freeze(Duration time);
+
+    [[nodiscard]] bool awake() const;
+    [[nodiscard]] std::string raft_address() const { return ip + ":50050"; }
+    void say(const std::string& text) const;
+
+    World& world;
+    Chain& chain;
+    const std::string id;
+    const std::string ip;
+    std::vector<Host*> peers;  ///< `peers.rpc`, with this host itself
+    DataDirectory data;
+    bool powered{true};
+    Instant frozen_until{};  ///< of conductord
+    Node node;
+    std::shared_ptr<Conductor> conductor;  ///< null while conductord does not run
+};
+
+/// Why a call has no response.
+enum class Loss : std::uint8_t { refused, timed_out };
+template <class Reply>
+using Respond = std::function<void(Reply)>;
+
+class World {
+public:
+    explicit World(std::uint64_t seed);
+
+    /// Adds hosts that serve a new chain and know each other. Their conductors do not run yet.
+    std::vector<Host*> add_cluster(const std::vector<std::string>& ids, NodeKind kind);
+    /// Adds a host for the chain of `beside`.
+    Host& add_host(const std::string& id, Host& beside);
+
+    /// The host that an address, with or without a port, leads to; null if there is none.
+    [[nodiscard]] Host* at(const std::string& address) const;
+    /// From now on the address of `owner` leads to `other`.
+    void redirect(const Host& owner, Host& other) { routes_[owner.ip] = &other; }
+    /// Drops the packets between two hosts. Gossip takes other ways.
+    void cut(const Host& one, const Host& other);
+    void isolate(const Host& host);
+    /// Ends all cuts and redirections.
+    void heal();
+    [[nodiscard]] bool reaches(const Host& from, const Host* to) const;
+    [[nodiscard]] bool rejects(const Host& from, const Host* to) const {
+        return cuts_reject && cuts_.contains({&from, to});
+    }
+
+    /// Runs `serve` in the conductor of `to`. `done` runs exactly once, within `limit`.
+    template <class Reply>
+    void call(const Host& from, Host* to, Duration limit,
+              std::function<void(Conductor&, const Respond<Reply>&)> serve,
+              std::function<void(Result<Reply, Loss>)> done);
+
+    [[nodiscard]] std::uint64_t below(std::uint64_t limit) { return random.next() % limit; }
+    [[nodiscard]] bool one_in(std::uint64_t cases) { return below(cases) == 0; }
+    [[nodiscard]] std::int64_t unix_ms() const;
+    void say(const std::string& text);
+
+    Schedule schedule;
+    Actors actors{schedule};
+    consensus::Random random;
+    Trace trace;
+    std::deque<Chain> chains;
+    std::deque<Host> hosts;
+    bool cuts_reject{false};  ///< a cut is a firewall that refuses connections, and no silent loss
+
+private:
+    void deliver(Host& to, std::function<void(Conductor&)> work);
+
+    const Duration latency_;  // the same for all messages, so that they keep their order
+    std::map<std::string, Host*, std::less<>> routes_;
+    std::set<std::pair<const Host*, const Host*>> cuts_;
+};
+
+template <class Reply>
+void World::call(const Host& from, Host* to, Duration limit,
+                 std::function<void(Conductor&, const Respond<Reply>&)> serve,
+                 std::function<void(Result<Reply, Loss>)> done) {
+    using Outcome = Result<Reply, Loss>;
+    const auto waiting = std::make_shared<decltype(done)>(std::move(done));
+    const auto end = [waiting](Outcome outcome) {
+        if (*waiting) std::exchange(*waiting, nullptr)(std::move(outcome));
+    };
+    if (rejects(from, to))
+        return schedule.after(latency_, [end] { end(Outcome{boost::system::in_place_error, Loss::refused}); });
+    schedule.after(limit, [end] { end(Outcome{boost::system::in_place_error, Loss::timed_out}); });
+    if (!reaches(from, to)) return;
+    schedule.after(latency_, [this, &from, to, end, serve = std::move(serve)]() mutable {
+        if (!to->powered) return;
+        if (!to->conductor) return end(Outcome{boost::system::in_place_error, Loss::refused});
+        deliver(*to, [this, &from, to, end, serve = std::move(serve)](Conductor& conductor) {
+            serve(conductor, [this, &from, to, end](Reply reply) {
+                if (!reaches(*to, &from)) return;
+                schedule.after(latency_, [end, reply = std::move(reply)]() mutable {
+                    end(Outcome{boost::system::in_place_value, std::move(reply)});
+                });
+            });
+        });
+    });
+}
+
+}  // namespace conductor::sim::hosts
