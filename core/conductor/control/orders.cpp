@@ -28,6 +28,7 @@ OrderFacts order_facts(Instant now, OrderRecord::Wall wall, const Situation& sit
                        const std::optional<peer_status::Head>& stored_head, bool publishes_unstored) {
     OrderFacts facts{now, wall, situation.leads, situation.paused, situation.sequencing()};
     facts.publishes_unstored = publishes_unstored;
+    facts.node_met = situation.ready || situation.active != Active::unknown;
     // kona-node moves its head before it commits.
     facts.commits = facts.leads && !facts.paused && facts.sequencing && !publishes_unstored && node_head &&
                     stored_head && node_head->number <= stored_head->number.next();
@@ -235,7 +236,9 @@ void Orders::hold_back_node(const OrderFacts& facts) {
 Orders::Effects Orders::node_stopped(const OrderFacts& facts, bool was_running, const std::string& error) {
     stopping_node_ = false;
     if (std::exchange(stop_outdated_, false) || !ending_) return advance(facts);
-    if (!error.empty()) {
+    // A conductor that has never had a node cannot wait for one. The operator's word is enough then.
+    const bool without_node = ending_->on_request && !facts.node_met && !state_.overridden->sequenced;
+    if (!error.empty() && !without_node) {
         ending_->retry_at = facts.now + stop_retry;
         if (stop_errors_.pass(facts.now, error))
             out_.emplace_back(Line{Level::error,

@@ -47,6 +47,7 @@ struct OrderFacts {
     bool publishes_unstored{false};
     bool others_may_start{false};  ///< another voter is not known to be paused
     ServerId successor{};          ///< a voter that could lead; empty if there is none
+    bool node_met{true};           ///< the node has responded at some time since this process began
 };
 [[nodiscard]] OrderFacts order_facts(Instant now, OrderRecord::Wall wall, const Situation& situation,
                                      const std::optional<peer_status::Head>& node_head,

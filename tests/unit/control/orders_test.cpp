@@ -185,6 +185,19 @@ TEST_CASE("a request to end an override is answered although the node never resp
     CHECK(member.reported);
 }
 
+TEST_CASE("a node that was never met need not confirm, unless it has sequenced before a restart", "[orders]") {
+    OrderedMember member;
+    const bool sequenced = GENERATE(false, true);
+    (void)member.set({true});
+    member.facts.sequencing = sequenced;
+    member.pass(1s);
+    member.facts.sequencing = member.facts.node_met = false;
+    member.restart();
+    (void)member.set({false});
+    member.stop_fails();
+    CHECK(member.reported == sequenced);
+}
+
 TEST_CASE("an override ends without a stop on a leader that commits, and with compat=go", "[orders]") {
     const bool go = GENERATE(false, true);
     OrderedMember member{{.compat_go = go}};
