@@ -1,5 +1,6 @@
 #include "core/tools/cluster_view/advice.hpp"
 
+#include <array>
 #include <utility>
 
 #include "core/lib/base/text.hpp"
@@ -31,7 +32,7 @@ std::string action_sentence(const Advice& advice) {
                    "execution client to a block that they share, or restore it from another node.";
         case Action::empty_member:
             return "On " + ids + ", stop the conductor, restart op-node with its sequencer stopped, and " +
-                   "move the conductor's data directory away.";
+                   "move the conductor's data directory away. Start it again only if it is to be a member.";
         case Action::finish_maintenance:
             return "Wait until the maintenance of " + ids + " is over.";
         case Action::run:
@@ -47,6 +48,15 @@ std::string action_sentence(const Advice& advice) {
 
 Advice run_command(std::vector<std::string> arguments) {
     return {.action = Action::run, .command = std::move(arguments)};
+}
+
+std::string_view name_of(Action action) {
+    constexpr auto names = std::to_array<std::string_view>(
+        {"run", "wait", "start_conductor", "check_host", "check_from_another_host", "check_network",
+         "restart_node", "resync_node", "empty_member", "finish_maintenance", "configure", "inspect",
+         "decide"});
+    static_assert(names.size() == static_cast<std::size_t>(Action::decide) + 1);
+    return names.at(static_cast<std::size_t>(action));
 }
 
 std::string to_text(const Advice& advice) {

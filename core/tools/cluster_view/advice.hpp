@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace conductor::cluster_view {
@@ -38,6 +39,8 @@ struct Advice {
 };
 
 [[nodiscard]] Advice run_command(std::vector<std::string> arguments);
+/// The name of the enumerator, for JSON.
+[[nodiscard]] std::string_view name_of(Action action);
 /// A command in the text ends at a semicolon or at the end.
 [[nodiscard]] std::string to_text(const Advice& advice);
 

@@ -38,10 +38,26 @@ std::vector<std::string> status_row(const Cluster& cluster, const Member& member
             flag_cell(report.paused),
             flag_cell(report.sequencing),
             report.head ? std::to_string(report.head->number) : "",
-            number_cell(cluster.lag(member)),
+            cluster.forked(member) ? "forked" : number_cell(cluster.lag(member)),
             number_cell(report.term),
             report.version,
             member.address};
+}
+
+// An overridden sequencer may have replaced a block that was being committed when the majority was lost. While
+// other nodes follow it and no leader produces, its branch is the chain, and the log has to give way.
+bool override_left_the_log(const Cluster& cluster) {
+    bool by_override = false;
+    std::size_t off_the_log = 0;
+    for (const auto& member : cluster.members) {
+        if (!member.report) continue;
+        const auto& report = *member.report;
+        if (report.leader && report.sequencing == true && !report.overridden) return false;
+        if (report.branch != Branch::forked) continue;
+        ++off_the_log;
+        by_override = by_override || report.overridden || report.override_ended;
+    }
+    return by_override && off_the_log >= std::min<std::size_t>(2, cluster.responding_voters());
 }
 
 bool is_election(const Event& event) {
@@ -76,17 +92,45 @@ std::size_t Cluster::responding_voters() const {
         std::ranges::count_if(members, [](const Member& member) { return member.voter && member.report; }));
 }
 
+std::size_t Cluster::electors() const {
+    return static_cast<std::size_t>(std::ranges::count_if(members, [](const Member& member) {
+        return member.voter && member.report && !member.report->vote_held;
+    }));
+}
+
+bool Cluster::forked(const Member& member) const {
+    if (!member.report || override_left_the_log(*this)) return false;
+    const auto& report = *member.report;
+    // The leader's log is the newest. A member that is cut off judges by an old one, and 0.1 does not judge.
+    const auto* leading = leader();
+    const auto& best = leading != nullptr ? *leading->report : report;
+    for (const auto& block :
+         {best.stored_head,
+          best.sequencing == true && best.branch != Branch::forked ? best.head : std::optional<Block>{}})
+        if (block && report.head && block->number == report.head->number && report.branch != Branch::forked &&
+            block->hash != report.head->hash)
+            return true;
+    return report.branch == Branch::forked && (!report.head || report.head != best.stored_head);
+}
+
 std::optional<std::uint64_t> Cluster::lag(const Member& member) const {
-    if (!member.report || !member.report->head) return std::nullopt;
+    if (!member.report || !member.report->head || forked(member)) return std::nullopt;
     const auto own = member.report->head->number;
+    const auto* leading = leader();
+    const bool leader_produces =
+        leading != nullptr && leading->report->sequencing == true && leading->report->head && !forked(*leading);
     auto newest = own;
-    for (const auto& other : members)
-        if (other.listed && other.report && other.report->head)
-            newest = std::max(newest, other.report->head->number);
+    for (const auto& other : members) {
+        if (!other.listed || !other.report || (leader_produces && &other != leading)) continue;
+        if (other.report->head && !forked(other)) newest = std::max(newest, other.report->head->number);
+        if (&other == leading && other.report->stored_head)
+            newest = std::max(newest, other.report->stored_head->number);
+    }
     return newest - own;
 }
 
 std::string_view role_of(const Member& member) {
+    if (member.foreign) return "stranger";
     if (!member.report) return "unreachable";
     if (member.report->leader) return "leader";
     if (!member.listed) return "outside";

@@ -9,8 +9,9 @@ namespace conductor::cluster_view {
 enum class NoReport : std::uint8_t {
     other,  ///< also if it has one
     timed_out,
-    no_conductor,  ///< another kind of server responds at its address
-    other_id,      ///< a conductor with another id responds at its address
+    no_conductor,   ///< another kind of server responds at its address
+    other_id,       ///< a conductor with another id responds at its address
+    other_cluster,  ///< its conductor belongs to another cluster
 };
 
 struct Member {
@@ -24,11 +25,14 @@ struct Member {
     std::string error{};             ///< why there is no report, only for display
     NoReport cause{NoReport::other};
     std::string found_id{};  ///< for NoReport::other_id
+    /// For NoReport::other_cluster. It is kept apart, so that nothing takes it for a fact about this cluster.
+    std::optional<Report> foreign{};
 };
 
 struct Cluster {
     std::vector<Member> members{};  ///< in the order of the configuration, then the unlisted ones
     std::uint64_t version{0};       ///< of the configuration
+    std::string cluster_id{};       ///< empty: no responding member knows one
 
     [[nodiscard]] const Member* find(std::string_view id) const;
     /// The members that report that they lead.
@@ -38,14 +42,20 @@ struct Cluster {
     [[nodiscard]] std::size_t voters() const;
     [[nodiscard]] std::size_t responding_voters() const;
     [[nodiscard]] std::size_t quorum() const { return voters() / 2 + 1; }
-    /// The number of blocks by which the member's node is behind the newest node.
+    /// The responding voters whose vote is not held. Only they can elect a leader.
+    [[nodiscard]] std::size_t electors() const;
+    /// The member's node is on another branch than the replicated chain.
+    [[nodiscard]] bool forked(const Member& member) const;
+    /// The number of blocks by which the member's node is behind the leader's. If the leader does not sequence,
+    /// the newest block of the chain counts. Empty for a forked node.
     [[nodiscard]] std::optional<std::uint64_t> lag(const Member& member) const;
 };
 
 /// A larger lag counts as "behind". Gossip and the order of the responses explain a smaller one.
 constexpr std::uint64_t tolerated_lag = 5;
 
-/// leader, follower, nonvoter, outside (not in the configuration) or unreachable.
+/// leader, follower, nonvoter, outside (not in the configuration), stranger (of another cluster) or
+/// unreachable.
 [[nodiscard]] std::string_view role_of(const Member& member);
 
 /// The status table: the headings, then one row for each member. Cells contain no control characters.

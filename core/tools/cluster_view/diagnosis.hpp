@@ -4,6 +4,7 @@
 
 #include "core/tools/cluster_view/advice.hpp"
 #include "core/tools/cluster_view/cluster.hpp"
+#include "core/tools/cluster_view/fitness.hpp"
 
 namespace conductor::cluster_view {
 
@@ -18,13 +19,12 @@ struct Problem {
     bool stopped{false};       ///< the chain has stopped
 };
 
-/// Critical problems first. Empty: the chain runs, and every voter could take over.
+/// Critical problems first, and causes before their effects: the advice of the first problem is the next step.
+/// It neither forks the chain nor stops a running one. Empty: the chain runs, and every voter could take over.
 [[nodiscard]] std::vector<Problem> diagnose(const Cluster& cluster);
 
-/// The advice to restart the member's op-node, with a space at its end, if the node may still be overridden;
-/// otherwise empty. Put it before every command that resumes the member.
-[[nodiscard]] std::string before_resume(const Member& member);
-/// before_resume() and the command.
-[[nodiscard]] std::string fix_for_pause(const Member& member);
+enum class ChainState : std::uint8_t { running, stopped, unknown };
+/// `problems` are those of diagnose().
+[[nodiscard]] ChainState chain_state(const Cluster& cluster, const std::vector<Problem>& problems);
 
 }  // namespace conductor::cluster_view

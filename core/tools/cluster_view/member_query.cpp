@@ -114,7 +114,14 @@ awaitable<std::optional<Report>> query_op_conductor(Calls& calls, const Contact&
     report.overridden = leader_id == "N/A (Leader overridden)";
     if (!report.overridden) report.leader_id = leader_id;
     report.leader = *leads && !report.overridden;
-    report.id = contact.id.empty() && report.leader ? leader_id : contact.id;
+    report.id = contact.id;
+    if (report.leader && !leader_id.empty() && leader_id != contact.id) {
+        // Only a leader tells its id. It may have lost leadership between the two calls.
+        const auto still_leads = co_await calls.flag(conductor, "conductor_leader");
+        if (!still_leads) co_return std::nullopt;
+        report.leader = *still_leads;
+        if (report.leader) report.id = leader_id;
+    }
     report.paused = !*active;
     report.health = *healthy ? "healthy" : "unhealthy";
     report.version = json::View::parse(version).string().value_or("");

@@ -82,6 +82,12 @@ void read_sentences_of_0_1(Report& report) {
 
 }  // namespace
 
+std::uint64_t recovery_term(std::string_view cluster_id) {
+    const auto dash = cluster_id.find('-');
+    if (dash == std::string_view::npos) return 0;
+    return text::to_integer<std::uint64_t>(cluster_id.substr(dash + 1)).value_or(0);
+}
+
 std::string to_json(const Report& report) {
     json::Array servers;
     for (const auto& server : report.servers)

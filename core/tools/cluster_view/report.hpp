@@ -105,6 +105,14 @@ struct Report {
     friend bool operator==(const Report&, const Report&) = default;
 };
 
+/// The term in which `recover` created the member's cluster; 0 if it was founded, or has no id.
+[[nodiscard]] std::uint64_t recovery_term(std::string_view cluster_id);
+
+/// The one state in which `conductor_resetUnsafeHead` is served without `rpc.enable-admin`.
+[[nodiscard]] inline bool stopped_on_other_branch(const Report& report) {
+    return report.branch == Branch::forked && report.sequencing == false;
+}
+
 [[nodiscard]] std::string to_json(const Report& report);
 /// Empty unless `text` is a report. Unknown keys are ignored, because a later version may add some.
 [[nodiscard]] std::optional<Report> read_report(std::string_view text);

@@ -19,7 +19,7 @@ constexpr std::string_view page_head = R"(<!doctype html>
 body { font: 15px/1.5 system-ui, sans-serif; max-width: 76rem; margin: 2rem auto; padding: 0 1rem }
 h1 { font-size: 1.5rem; margin: 0 } h2 { font-size: 1.1rem; margin-top: 2rem }
 .ok, .leader td:nth-child(2) { color: var(--ok); font-weight: 600 }
-.warning { color: var(--warning) } .critical, .unreachable { color: var(--critical) }
+.warning { color: var(--warning) } .critical, .unreachable, .stranger { color: var(--critical) }
 .dim, th { color: var(--dim) } th { font-size: .8rem }
 .scroll { overflow-x: auto } table { border-collapse: collapse; width: 100% }
 th, td { text-align: left; padding: .5rem .6rem; border-bottom: 1px solid #8884; white-space: nowrap }
@@ -97,19 +97,23 @@ std::string timeline_html(const std::vector<Event>& events) {
     return out + "</ol>";
 }
 
-std::string headline(const std::vector<Problem>& problems) {
+std::string headline(const Cluster& cluster, const std::vector<Problem>& problems) {
     if (problems.empty()) return "The cluster is healthy";
-    return problems.front().critical ? "The chain is at risk or has stopped" : "The cluster is degraded";
+    if (!problems.front().critical) return "The cluster is degraded";
+    const auto state = chain_state(cluster, problems);
+    if (state == ChainState::stopped) return "The chain has stopped";
+    return state == ChainState::running ? "The chain is at risk" : "The chain may have stopped";
 }
 
 }  // namespace
 
 std::string status_page(const Cluster& cluster, std::string_view self, std::int64_t unix_ms) {
     const auto problems = diagnose(cluster);
-    return std::string{page_head} + element("title", headline(problems) + " - conductord") + "</head><body>" +
+    const auto title = headline(cluster, problems);
+    return std::string{page_head} + element("title", title + " - conductord") + "</head><body>" +
            R"(<p id="stale" class="critical" role="alert" hidden>This conductor does not respond. )"
            "The state below is out of date.</p><main>" +
-           element("h1", headline(problems), problems.empty() ? "ok" : severity_of(problems.front())) +
+           element("h1", title, problems.empty() ? "ok" : severity_of(problems.front())) +
            element("p", "As seen by " + std::string{self} + " at " + utc_text(unix_ms) + " UTC", "dim") +
            table_html(cluster) + problems_html(problems) + timeline_html(last_failover(cluster)) + "</main>" +
            std::string{page_script} + "</body></html>\n";

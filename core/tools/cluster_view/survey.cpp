@@ -7,8 +7,8 @@
 #include <boost/asio/this_coro.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <span>
-#include <tuple>
 
+#include "core/tools/cluster_view/kinship.hpp"
 #include "core/tools/cluster_view/member_query.hpp"
 
 namespace conductor::cluster_view {
@@ -39,20 +39,6 @@ asio::awaitable<void> run_at_once(http::Client& client, std::span<Query> queries
         if (failure) std::rethrow_exception(failure);
 }
 
-/// The response with the newest configuration; of equal ones the leader's. Null if no member responded.
-const Query* best_informed(const Queries& queries) {
-    const auto rank = [](const Report& report) {
-        // op-conductor always reports version 0, so its leader would lose against any conductord follower.
-        const bool go_leader = report.leader && report.membership_version == 0 && report.servers.size() > 1;
-        return std::tuple{!report.servers.empty(), go_leader, report.membership_version, report.leader};
-    };
-    const Query* best = nullptr;
-    for (const auto& query : queries)
-        if (query.member.report && (best == nullptr || rank(*query.member.report) > rank(*best->member.report)))
-            best = &query;
-    return best;
-}
-
 std::string raft_host(const Server& server) {
     return server.address.substr(0, server.address.rfind(':'));
 }
@@ -75,12 +61,14 @@ Queries::iterator find_query(Queries& queries, const std::string& id) {
 }
 
 void add_listed_members(Queries& queries, const SurveyPlan& plan) {
-    const auto* best = best_informed(queries);
+    auto kin = queries;  // a copy, because `queries` grows, and a later response may change the choice
+    set_strangers_apart(kin, plan.cluster_id);
+    const auto* best = best_informed(kin);
     if (best == nullptr) return;
-    const Query source = *best;  // a copy, because `queries` grows
+    const auto& source = *best;
     for (const auto& server : source.member.report->servers) {
         if (queries.size() >= most_queries || find_query(queries, server.id) != queries.end()) continue;
-        auto endpoint = http::read_endpoint(rpc_url(server, source, queries), "");
+        auto endpoint = http::read_endpoint(rpc_url(server, source, kin), "");
         if (!endpoint) continue;
         if (endpoint->trust && plan.trust) endpoint->trust = plan.trust;
         // A follower that runs op-conductor does not tell its id. Its address does.
@@ -157,7 +145,10 @@ std::span<Query> SurveyRounds::next() {
 }
 
 Survey SurveyRounds::result() {
-    return assemble(queries_);
+    auto id = set_strangers_apart(queries_, plan_.cluster_id);
+    auto out = assemble(queries_);
+    out.cluster.cluster_id = std::move(id);
+    return out;
 }
 
 asio::awaitable<Survey> survey(http::Client& client, SurveyPlan plan) {

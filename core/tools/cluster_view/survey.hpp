@@ -23,6 +23,7 @@ struct SurveyPlan {
     Duration timeout{std::chrono::seconds{2}};  ///< for one member
     std::shared_ptr<const TlsTrust> trust{};    ///< for reported https addresses; null: the system's
     bool discover{true};                        ///< false: only `contacts` are asked
+    std::string cluster_id{};                   ///< of an earlier survey; the others are strangers
 };
 
 struct Survey {

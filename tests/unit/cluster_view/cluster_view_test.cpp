@@ -71,7 +71,7 @@ TEST_CASE("the diagnosis names the cause first, with its fix", "[cluster_view]")
         a.start_obstacle = StartObstacle{StartReason::no_unsafe_head};
         CHECK(fix().ends_with("conductorctl waive-peer-check"));
         a.start_obstacle = StartObstacle{StartReason::fork};
-        CHECK(fix().ends_with("conductorctl reset-head"));
+        CHECK(fix().ends_with("conductorctl reset-head 0x01"));
         b.head->hash = "0x02";
         CHECK(fix() == "conductorctl transfer --to b");
     }

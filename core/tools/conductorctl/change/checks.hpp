@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "core/tools/cluster_view/fitness.hpp"
 #include "core/tools/conductorctl/cluster/session.hpp"
 
 namespace conductor::conductorctl {
@@ -14,18 +15,17 @@ struct Obstacle {
     std::string fix;
 };
 
-/// The member does not respond, is not ready, is unhealthy or is behind.
+/// `cluster_view::why_unfit` with its advice as text.
 [[nodiscard]] std::optional<Obstacle> unfit(const Cluster& cluster, const Member& member);
-/// The member is unfit, not a voter, overridden or paused.
+/// `cluster_view::why_not_leader` with its advice as text.
 [[nodiscard]] std::optional<Obstacle> cannot_lead(const Cluster& cluster, const Member& member);
 
-/// The voter other than `leaving` that is best prepared to lead, even if none can. Null if there is no other.
-[[nodiscard]] const Member* best_successor(const Cluster& cluster, const std::string& leaving);
+using cluster_view::best_successor;
 
 /// The member is a voter that responds, is ready and has contact with a leader.
 [[nodiscard]] bool counts_for_quorum(const Member& member);
 
-/// The ids of the members whose sequencer is active.
+/// The ids of the members whose sequencer is active, strangers included.
 [[nodiscard]] std::vector<std::string> active_sequencers(const Cluster& cluster);
 
 /// For a chain that stands still: a start on this member's node would discard a block that another node or the

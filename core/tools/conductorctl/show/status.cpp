@@ -8,6 +8,7 @@
 #include <thread>
 
 #include "core/lib/runtime/clock.hpp"
+#include "core/tools/cluster_view/progress.hpp"
 #include "core/tools/conductorctl/commands.hpp"
 
 namespace conductor::conductorctl {
@@ -32,7 +33,8 @@ std::vector<Color> row_colors(const Cluster& cluster, const Member& member) {
             when(report.paused, Color::yellow),
             when(report.sequencing == true, report.leader ? Color::green : Color::red),
             Color::none,
-            when(cluster.lag(member) > cluster_view::tolerated_lag, Color::yellow)};
+            cluster.forked(member) ? Color::red
+                                   : when(cluster.lag(member) > cluster_view::tolerated_lag, Color::yellow)};
 }
 
 std::optional<json::Object> block_json(const std::optional<cluster_view::Block>& block) {
@@ -59,7 +61,24 @@ json::Object member_json(const Cluster& cluster, const Member& member) {
         .add("version", unless_empty(report.version))
         .add("address", unless_empty(member.address))
         .add("rpc", unless_empty(member.rpc))
-        .add("error", unless_empty(member.error));
+        .add("error", unless_empty(member.error))
+        .add("forked", if_known(cluster.forked(member)))
+        .add("drained", if_known(is_drained(member)))
+        .add("overrideUntilMs", report.override_until_ms);
+}
+
+json::Object problem_json(const Problem& problem) {
+    const auto& advice = problem.advice;
+    return json::Object{}
+        .add("severity", problem.critical ? "critical" : "warning")
+        .add("code", problem.code)
+        .add("member", unless_empty(problem.member))
+        .add("text", problem.text)
+        .add("fix", problem.fix)
+        .add("advice", json::Object{}
+                           .add("action", name_of(advice.action))
+                           .add("members", advice.members)
+                           .add("command", advice.command));
 }
 
 int status_code(const Session& session) {
@@ -76,9 +95,11 @@ std::string status_text(const Context& context, const Session& session) {
     const auto problems = problems_of(session);
     if (!problems.empty() || cluster.leader() == nullptr) return table + problem_list(context, problems);
     const auto spare = cluster.voters() - std::min(cluster.voters(), cluster.quorum());
+    const auto age = newest_block_age_ms(cluster);
     return table + context.paint("OK", Color::green) + "  " + cluster_view::printable(cluster.leader()->id) +
            " leads. The cluster survives the loss of " + std::to_string(spare) + " of " +
-           std::to_string(cluster.voters()) + " voters.\n";
+           std::to_string(cluster.voters()) + " voters." +
+           (age ? " Newest block: " + cluster_view::span_text(*age) + " ago.\n" : "\n");
 }
 
 // Ends by a signal, or when the reader closes the pipe. No terminal mode is changed, so none must be restored.
@@ -121,9 +142,14 @@ std::vector<Problem> problems_of(const Session& session) {
     for (const auto& member : session.cluster().members) {
         if (file.path.empty() || !member.listed) continue;
         const auto add = [&](const std::string& difference, const std::string& command) {
-            problems.push_back({false, "cluster_file_outdated", member.id,
-                                cluster_view::printable(member.id + difference + " in " + file.path + "."),
-                                "Update the file. If the file is right: " + command});
+            const cluster_view::Advice advice{.action = cluster_view::Action::decide,
+                                              .remark = "Update the file. If the file is right: " + command};
+            problems.push_back(
+                {.code = "cluster_file_outdated",
+                 .member = member.id,
+                 .text = cluster_view::printable(member.id + difference + " in " + file.path + "."),
+                 .fix = to_text(advice),
+                 .advice = advice});
         };
         const auto* wanted = file.find(member.id);
         if (wanted == nullptr) {
@@ -165,14 +191,11 @@ std::string status_json(const Session& session) {
     const auto& cluster = session.cluster();
     json::Array members, problems;
     for (const auto& member : cluster.members) members.add(member_json(cluster, member));
-    for (const auto& problem : problems_of(session)) {
-        problems.add(json::Object{}
-                         .add("severity", problem.critical ? "critical" : "warning")
-                         .add("code", problem.code)
-                         .add("member", unless_empty(problem.member))
-                         .add("text", problem.text)
-                         .add("fix", problem.fix));
-    }
+    const auto found = problems_of(session);
+    for (const auto& problem : found) problems.add(problem_json(problem));
+    using cluster_view::ChainState;
+    const std::map<ChainState, std::string> chains{
+        {ChainState::running, "running"}, {ChainState::stopped, "stopped"}, {ChainState::unknown, "unknown"}};
     const std::map<int, std::string> states{
         {exit_ok, "ok"}, {exit_degraded, "degraded"}, {exit_no_leader, "no_leader"}};
     return json::Object{}
@@ -181,6 +204,9 @@ std::string status_json(const Session& session) {
         .add("configurationVersion", cluster.version)
         .add("members", members)
         .add("problems", problems)
+        .add("critical", !found.empty() && found.front().critical)
+        .add("chain", chains.at(chain_state(cluster, found)))
+        .add("newestBlockAgeMs", newest_block_age_ms(cluster))
         .text();
 }
 

@@ -1,0 +1,331 @@
+// The part of the diagnosis that explains why not exactly one sequencer produces stored blocks. A command is
+// advised only if it removes the cause. Where the cause may follow leadership to the next member, the advice
+// goes to a person, because transfers would go round in a circle.
+#include <algorithm>
+
+#include "core/tools/cluster_view/diagnosis_parts.hpp"
+#include "core/tools/cluster_view/progress.hpp"
+
+namespace conductor::cluster_view {
+
+namespace {
+
+Advice transfer_to(const Member& member) {
+    return run_command({"transfer", "--to", member.id});
+}
+
+/// The member was elected after the last start of any sequencer, so it has had its turn.
+bool has_had_its_turn(const Cluster& cluster, const Member& member) {
+    const auto events = history(cluster);
+    for (auto event = events.rbegin(); event != events.rend() && event->kind != "sequencer_started"; ++event)
+        if (event->kind == "elected" && event->member == member.id) return true;
+    return false;
+}
+
+/// Leadership to a member that is free of the leader's trouble, or the step that frees such a member.
+std::optional<Advice> move_on(const Diagnosis& d, const std::function<bool(const Member&)>& is_better) {
+    const Member* paused = nullptr;
+    for (const auto* member : d.responding) {
+        if (member == d.leader || !member->voter || member->report->overridden || node_is_silent(*member) ||
+            why_unfit(d.cluster, *member) || !is_better(*member))
+            continue;
+        if (!member->report->paused) return transfer_to(*member);
+        if (paused == nullptr || advice_for_pause(*paused).needs_person()) paused = member;
+    }
+    if (paused != nullptr) return advice_for_pause(*paused);
+    return std::nullopt;
+}
+
+bool any_member(const Member&) {
+    return true;
+}
+
+Advice advice_for_fork(const Diagnosis& d) {
+    const auto& report = *d.leader->report;
+    const auto on_the_chain = [&](const Member& member) {
+        const auto& other = *member.report;
+        if (other.branch != Branch::unknown) return other.branch == Branch::on_chain;
+        return other.head != report.head && !has_had_its_turn(d.cluster, member);
+    };
+    if (auto advice = move_on(d, on_the_chain)) return *advice;
+    Advice advice{Action::resync_node, {d.leader->id}};
+    const auto keepers = d.select([](const Report& other) { return other.branch == Branch::on_chain; });
+    if (!keepers.empty()) return advice;
+    // A silent member's node may have the replicated chain, and `reset-head` needs every member.
+    if (const auto silent = d.silent_voters(); !silent.empty()) return advice_for_silent(silent);
+    if (report.head)
+        advice = {Action::decide,
+                  {d.leader->id},
+                  {},
+                  "No node has the replicated head. Restore a node that has it. Or, if the branch of " +
+                      d.leader->id +
+                      " is the right one after a reorganisation, give up the replicated blocks: " +
+                      command_for("reset-head", report.head->hash)};
+    return advice;
+}
+
+Advice advice_for_peers(const Diagnosis& d, const StartObstacle& obstacle) {
+    for (const auto& id : obstacle.members) {
+        const auto* member = d.cluster.find(id);
+        if (member == nullptr) continue;
+        if (obstacle.reason == StartReason::peer_ahead && member->report) {
+            if (member->report->branch == Branch::forked)
+                return {Action::decide,
+                        {id},
+                        {},
+                        "The node of " + id +
+                            " has blocks of an override on another branch. Let the other "
+                            "nodes sync to it. Or give these blocks up: conductorctl waive-peer-check --force"};
+            if (const auto hindrance = why_not_leader(d.cluster, *member)) return hindrance->advice;
+            if (!has_had_its_turn(d.cluster, *member)) return transfer_to(*member);
+            return {Action::resync_node,
+                    {id},
+                    {},
+                    "If its newest blocks may be given up: conductorctl waive-peer-check --force"};
+        }
+        Advice advice{Action::decide, {id}};
+        if (!member->report) advice = advice_for_silence(*member);
+        if (node_is_silent(*member)) advice = {Action::restart_node, {id}};
+        if (advice.remark.empty())
+            advice.remark =
+                "If " + id + " neither sequences nor has newer blocks: conductorctl waive-peer-check";
+        return advice;
+    }
+    return {Action::decide,
+            {},
+            {},
+            "If no silent voter sequences or has newer blocks: conductorctl waive-peer-check"};
+}
+
+Advice advice_for_start(const Diagnosis& d) {
+    using enum StartReason;
+    const auto& leader = *d.leader;
+    const auto& report = *leader.report;
+    const auto untried = [&](const Member& member) { return !has_had_its_turn(d.cluster, member); };
+    const auto obstacle = report.start_obstacle.value_or(StartObstacle{});
+    if (node_is_silent(leader)) return move_on(d, any_member).value_or(advice_for_health(leader));
+    if (obstacle.reason == fork || d.cluster.forked(leader)) return advice_for_fork(d);
+    switch (obstacle.reason) {
+        case no_unsafe_head:
+        case peer_active:
+        case peer_ahead:
+            return advice_for_peers(d, obstacle);
+        case behind:
+        case not_inserted:
+        case post_failed:
+        case post_too_large:
+        case payload_corrupt: {
+            const auto nearer = [&](const Member& member) {
+                const auto& head = member.report->head;
+                return head && report.head && head->number > report.head->number;
+            };
+            return move_on(d, nearer).value_or(Advice{Action::resync_node, {leader.id}});
+        }
+        case peer_overridden:  // the member has denied it, or an earlier check would have found it
+        case unconfirmed:
+        case no_first_poll:
+            return {Action::wait};
+        default:
+            break;
+    }
+    if (!report.start_obstacle && !why_unfit(d.cluster, leader) && !stands_still(report)) return {Action::wait};
+    return move_on(d, untried)
+        .value_or(Advice{Action::restart_node,
+                         {leader.id},
+                         {},
+                         "If that does not help: " + command_for("health", leader.id)});
+}
+
+Advice resume_everyone(const Diagnosis& d) {
+    auto advice = run_command({"resume", "--all"});
+    for (const auto* member : d.responding) {
+        if (member->report->overridden) return advice_for_override(d, *member);
+        // Another operator's maintenance goes on.
+        if (is_drained(*member) || node_is_silent(*member)) return advice_for_pause(*d.leader);
+        if (!member->report->override_ended) continue;
+        advice.action = Action::restart_node;
+        advice.members.push_back(member->id);
+        advice.remark = advice_for_pause(*member).remark;
+    }
+    return advice;
+}
+
+// A resume fails without a node, and is useless on a node that cannot start.
+Advice advice_for_paused_leader(const Diagnosis& d) {
+    const auto& leader = *d.leader;
+    if (d.cluster.forked(leader) && leader.report->sequencing != true) return advice_for_fork(d);
+    const auto own = d.all_paused() ? resume_everyone(d) : advice_for_pause(leader);
+    if (leader.report->sequencing == true) {
+        // Once resumed, it stops its unhealthy sequencer, so another member must be able to take over.
+        const auto* next = best_successor(d.cluster, leader.id);
+        const bool stuck =
+            leader.report->health == "unhealthy" && (next == nullptr || why_unfit(d.cluster, *next));
+        return stuck ? advice_for_health(leader) : own;
+    }
+    // The last blocks of its override may be on its node alone, so no other member could start.
+    if (leader.report->override_ended) return own;
+    const bool leader_is_able = !node_is_silent(leader) && !advice_for_pause(leader).needs_person();
+    if (leader_is_able && !own.needs_person()) return own;
+    const auto other = move_on(d, any_member);
+    if (other && !other->needs_person()) return *other;
+    return leader_is_able ? advice_for_pause(leader) : own;
+}
+
+void check_sequencers(Diagnosis& d) {
+    if (d.sequencing.empty()) return;
+    // One of them goes on, so that the advice does not stop the chain.
+    const auto* keeper = *std::ranges::max_element(d.sequencing, {}, [](const Member* member) {
+        return std::pair{member->report->leader, member->report->overridden};
+    });
+    for (const auto* member : d.sequencing) {
+        const auto& report = *member->report;
+        if (report.leader) continue;
+        const auto stop = run_command({"sequencer", "stop", member->id});
+        if (member != keeper) {
+            d.add(Severity::critical, "two_sequencers", member,
+                  "Several sequencers are active (" + names_of(d.sequencing) + "), and " + member->id +
+                      " does not lead. The chain may fork.",
+                  report.overridden && d.leader != nullptr ? advice_for_override(d, *member) : stop);
+        } else if (d.leader != nullptr && !report.overridden) {
+            d.add(Severity::critical, "follower_sequences", member,
+                  "The sequencer of " + member->id + " is active, but " + d.leader->id +
+                      " leads. Its blocks are not stored.",
+                  stop);
+        }
+    }
+}
+
+void check_production(Diagnosis& d, const Member& producer) {
+    const auto& id = producer.id;
+    const auto& report = *producer.report;
+    const auto cure = [&](const Advice& otherwise) {
+        if (report.overridden && d.leader != nullptr) return advice_for_override(d, producer);
+        return report.paused && !report.overridden ? advice_for_paused_leader(d) : otherwise;
+    };
+    if (report.publishes_unstored)
+        d.add(Severity::critical, "unstored_blocks", &producer,
+              "The node of " + id + " publishes blocks without storing them, because it is still overridden.",
+              report.overridden ? advice_for_override(d, producer) : Advice{Action::restart_node, {id}});
+    if (!report.overridden && (report.offers_rival || d.cluster.forked(producer)))
+        d.add(Severity::critical, report.offers_rival ? "offers_rival" : "forked", &producer,
+              "The sequencer of the leader " + id + " builds on another branch than the replicated chain.",
+              cure({Action::resync_node, {id}}));
+    if (!stands_still(report)) return;
+    // A leader that is not paused hands over by itself. If the chain still stands, that has not helped.
+    const auto age = newest_block_age_ms(d.cluster);
+    d.add(Severity::stopped, "chain_stalled", &producer,
+          "The sequencer of " + id + " is active, but builds no block" +
+              (age ? "; the newest one came " + span_text(*age) + " ago." : "."),
+          cure({Action::restart_node,
+                {id},
+                {},
+                "If that does not help, check its execution client and its L1 node."}));
+}
+
+// The leader does not start while another member is overridden, or was when it was last seen.
+bool check_overrides_in_the_way(Diagnosis& d) {
+    const auto& report = *d.leader->report;
+    auto held = report.held_overrides;
+    if (report.start_obstacle && report.start_obstacle->reason == StartReason::peer_overridden)
+        held.insert(held.end(), report.start_obstacle->members.begin(), report.start_obstacle->members.end());
+    for (const auto& member : d.cluster.members) {
+        if (member.report && member.report->overridden && (&member != d.leader || report.paused)) {
+            d.add(node_is_silent(member) ? Severity::critical : Severity::stopped, "no_sequencer", d.leader,
+                  member.id + " is overridden, so no leader starts, and its own sequencer " +
+                      (node_is_silent(member) ? "does not respond." : "is not active."),
+                  advice_for_override(d, member));
+            return true;
+        }
+        if (member.report || std::ranges::count(held, member.id) == 0) continue;
+        auto advice = advice_for_silence(member);
+        const bool lives = !d.fed_from_outside().empty();
+        if (!lives && advice.remark.empty())
+            advice.remark =
+                "Only if its sequencer is certainly down, because otherwise the chain forks: "
+                "conductorctl waive-peer-check";
+        d.add(Severity::critical, "override_held", &member,
+              "The leader " + d.leader->id + " does not start, because " + member.id +
+                  " was overridden and does not respond. " +
+                  (lives ? "Its node still produces blocks, which are not stored."
+                         : "Unless its node still produces blocks, the chain has stopped."),
+              advice);
+        return true;
+    }
+    return false;
+}
+
+void check_idle_leader(Diagnosis& d) {
+    const auto& report = *d.leader->report;
+    const auto& id = d.leader->id;
+    if (check_overrides_in_the_way(d)) return;
+    const auto* code = d.all_paused() ? "all_paused" : "leader_paused";
+    const auto* about = d.all_paused() ? nullptr : d.leader;
+    const auto paused =
+        d.all_paused() ? std::string{"All members are paused"} : "The leader " + id + " is paused";
+    if (report.paused && !d.fed_from_outside().empty())
+        return d.add(Severity::warning, code, about,
+                     paused + ", and a sequencer outside the cluster produces blocks.",
+                     {Action::decide,
+                      {},
+                      {},
+                      "A resume would fork the chain while that sequencer runs. To take over, stop it first. "
+                      "Afterwards: conductorctl resume --all"});
+    if (report.paused)
+        return d.add(Severity::stopped, code, about,
+                     paused + (node_is_silent(*d.leader) ? ", and the node of " + id + " does not respond."
+                                                         : ", and no sequencer produces blocks."),
+                     advice_for_paused_leader(d));
+    d.add(Severity::stopped, "no_sequencer", d.leader,
+          "The leader " + id + " does not produce blocks" +
+              (report.start_error.empty() ? "." : ": " + report.start_error),
+          advice_for_start(d));
+}
+
+}  // namespace
+
+Advice advice_for_override(const Diagnosis& d, const Member& member) {
+    const auto& report = *member.report;
+    const auto off = run_command({"override", "off", member.id});
+    // The override ends only when the node has confirmed its stop.
+    if (report.override_ending) return {Action::restart_node, {member.id}};
+    if (node_is_silent(member)) return {Action::restart_node, {member.id}, off.command};
+    if (d.leader == nullptr) {
+        const auto silent = d.silent_voters();
+        auto advice = silent.empty() ? Advice{Action::wait} : advice_for_silent(silent);
+        if (advice.remark.empty()) advice.remark = "When a majority is back: " + to_text(off);
+        return advice;
+    }
+    const bool ordinary_leader = report.leader && !report.paused && !report.publishes_unstored;
+    const bool chain_needs_it = report.sequencing != false && d.sequencing.size() < 2;
+    if (!chain_needs_it || ordinary_leader || !why_not_leader(d.cluster, *d.leader)) return off;
+    // Its sequencer is stopped only when another member can go on.
+    const auto* next = best_successor(d.cluster, member.id);
+    if (next == nullptr) return {Action::restart_node, {member.id}, off.command};
+    const auto hindrance = why_not_leader(d.cluster, *next);
+    if (!hindrance) return off;
+    auto advice = hindrance->advice;
+    // op-conductor ignores the overrides of others, and would start beside this one.
+    if (!next->conductord && !advice.needs_person())
+        advice = {Action::decide,
+                  {next->id},
+                  {},
+                  "When the node of " + next->id + " has caught up: " + to_text(advice)};
+    return advice;
+}
+
+void check_chain(Diagnosis& d) {
+    check_sequencers(d);
+    for (const auto* member : d.sequencing)
+        if (member == d.leader || member->report->overridden) check_production(d, *member);
+    if (d.leader == nullptr) return;
+    const bool cannot_tell = !d.leader->conductord && !d.leader->report->sequencing;
+    if (d.sequencing.empty() && !cannot_tell) return check_idle_leader(d);
+    if (d.all_paused())
+        d.add(Severity::warning, "all_paused", nullptr,
+              "All members are paused. If the sequencer fails, no member takes over.",
+              d.leader->report->sequencing == true && !d.leader->report->overridden
+                  ? advice_for_paused_leader(d)
+                  : resume_everyone(d));
+}
+
+}  // namespace conductor::cluster_view

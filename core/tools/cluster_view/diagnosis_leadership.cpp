@@ -1,0 +1,168 @@
+// The part of the diagnosis that explains why the cluster has no leader, or several.
+#include <algorithm>
+
+#include "core/tools/cluster_view/diagnosis_parts.hpp"
+#include "core/tools/cluster_view/progress.hpp"
+
+namespace conductor::cluster_view {
+
+namespace {
+
+void report_two_leaders(Diagnosis& d, const Members& leaders) {
+    // A sole voter that a larger cluster lists runs on an old copy of its data, or was founded beside it.
+    Members alone;
+    for (const auto* member : leaders)
+        if (member->listed && member->report->servers.size() == 1 && d.cluster.voters() > 1)
+            alone.push_back(member);
+    const bool one_remains = alone.size() + 1 == leaders.size();
+    d.add(Severity::critical, "two_leaders", nullptr,
+          "Several members report that they lead: " + names_of(leaders) +
+              ". If this lasts, they belong to different clusters, and the chain may fork.",
+          one_remains ? Advice{Action::empty_member, ids_of(alone)}
+                      : Advice{Action::decide,
+                               ids_of(leaders),
+                               {},
+                               "Stop the conductor and the sequencer that do not belong to this cluster. "
+                               "Compare: conductorctl members"});
+}
+
+void report_no_cluster(Diagnosis& d) {
+    Members silent;
+    for (const auto& member : d.cluster.members)
+        if (!member.report) silent.push_back(&member);
+    auto advice = run_command({"bootstrap"});
+    if (!silent.empty()) {
+        advice = advice_for_silent(silent);  // they may hold the cluster
+    } else if (d.cluster.members.size() == 1) {
+        advice = {.action = Action::configure,
+                  .remark = "Set peers.rpc on every member, or name all members: conductorctl bootstrap FILE"};
+    } else if (!d.fed_from_outside().empty()) {
+        advice.command.emplace_back("--standby");  // another sequencer runs the chain
+    }
+    d.add(Severity::critical, "no_cluster", nullptr, "No responding conductor belongs to a cluster.", advice);
+}
+
+bool report_hidden_leader(Diagnosis& d) {
+    for (const auto* member : d.responding) {
+        const auto* followed = d.cluster.find(member->report->leader_id);
+        if (followed == nullptr || followed->report) continue;
+        const Advice advice{Action::check_from_another_host,
+                            {followed->id},
+                            {},
+                            "Or give its address: conductorctl status --rpc URL"};
+        if (std::ranges::all_of(d.responding, [](const Member* other) { return stands_still(*other->report); }))
+            d.add(Severity::stopped, "chain_stalled", followed, "No responding member gets new blocks.",
+                  advice);
+        d.add(Severity::warning, "leader_unreachable", followed,
+              member->id + " follows " + followed->id + ", which cannot be asked from here.", advice);
+        return true;
+    }
+    return false;
+}
+
+/// The member whose override would lose no block. Null if there is none.
+const Member* override_candidate(const Diagnosis& d) {
+    const Member* best = nullptr;
+    for (const auto* member : d.responding) {
+        if (member->report->overridden) return member;
+        if (!member->report->held_overrides.empty()) return nullptr;
+        if (member->listed && d.cluster.lag(*member) == 0U && (best == nullptr || best->report->vote_held))
+            best = member;
+    }
+    return best;
+}
+
+// From one side, a partition looks like the death of the others. So the advice is to find out, and the ways out
+// that can fork the chain come with their condition, and only while nothing shows that the others live.
+void report_no_majority(Diagnosis& d) {
+    const auto silent = d.silent_voters();
+    const auto held = d.select([](const Report& report) { return report.vote_held; });
+    const auto fed = d.fed_from_outside();
+    const bool by_hold = d.cluster.responding_voters() >= d.cluster.quorum();
+    const auto producing =
+        d.select([](const Report& report) { return report.overridden && report.sequencing == true; });
+
+    auto text =
+        by_hold ? "No leader can be elected: " + names_of(held) +
+                      " may have lost data, and gives no vote until it has caught up."
+                : "No majority is in reach, and no leader: " + std::to_string(d.cluster.responding_voters()) +
+                      " of " + std::to_string(d.cluster.voters()) + " voters respond, and an election needs " +
+                      std::to_string(d.cluster.quorum()) + ".";
+    // The silent voters can have a leader only with the votes of a majority.
+    const bool may_run = silent.size() >= d.cluster.quorum() || !fed.empty();
+    if (!producing.empty()) text += " " + names_of(producing) + " produces blocks alone.";
+    if (!fed.empty()) {
+        text += " The node of " + names_of(fed) + " gets new blocks, so the others may still be producing.";
+    } else if (may_run) {
+        text += " The others may still be producing blocks. If they are down, " +
+                std::string{producing.empty() ? "the chain has stopped." : "nothing stores the new blocks."};
+    }
+
+    auto advice = silent.empty() ? Advice{Action::decide, ids_of(held)} : advice_for_silent(silent);
+    if (!silent.empty() && may_run && (!fed.empty() || advice.action == Action::check_host))
+        advice = {Action::check_from_another_host,
+                  ids_of(silent),
+                  {},
+                  "If they run, repair the network. If they are down, start them."};
+    if (fed.empty() &&
+        std::ranges::none_of(silent, [](const Member* member) { return member->foreign.has_value(); })) {
+        auto& remark = advice.remark;
+        remark += remark.empty() ? "" : " ";
+        const auto* candidate = producing.empty() ? override_candidate(d) : nullptr;
+        if (candidate != nullptr)
+            remark +=
+                "An override forks the chain if another sequencer runs. Only if none does, produce blocks "
+                "meanwhile with: " +
+                command_for("override on", candidate->id) + "; if";
+        else
+            remark += "If";
+        remark += by_hold
+                      ? " no other member can return, and the loss of the newest blocks is acceptable, start " +
+                            names_of(held) + " once with raft.join=new."
+                      : " the others are gone for good: conductorctl recover";
+    }
+    d.add(may_run || !producing.empty() ? Severity::critical : Severity::stopped,
+          by_hold ? "vote_held" : "no_quorum", nullptr, text, advice);
+}
+
+}  // namespace
+
+void check_leadership(Diagnosis& d) {
+    if (d.leader != nullptr) return;
+    if (const auto leaders = d.cluster.leaders(); leaders.size() > 1) return report_two_leaders(d, leaders);
+    if (d.responding.empty()) {
+        Members all;
+        for (const auto& member : d.cluster.members) all.push_back(&member);
+        return d.add(
+            Severity::critical, "no_response", nullptr,
+            "No conductor responds. Unless only this host is cut off, the chain has stopped.",
+            {Action::start_conductor, ids_of(all), {}, "Or ask another member: conductorctl status --rpc URL"});
+    }
+    if (d.cluster.voters() == 0) return report_no_cluster(d);
+    if (report_hidden_leader(d)) return;
+
+    const bool produces =
+        !d.select([](const Report& report) { return report.overridden && report.sequencing == true; }).empty();
+    const auto severity = produces || !d.fed_from_outside().empty() ? Severity::critical : Severity::stopped;
+    if (const auto moved = d.select([](const Report& report) { return report.address_moved; });
+        moved.size() >= d.cluster.quorum())
+        return d.add(
+            severity, "majority_moved", nullptr,
+            "The cluster has no leader, because these members have new Raft addresses: " + names_of(moved) +
+                ".",
+            {Action::configure,
+             ids_of(moved),
+             {},
+             "Restore the old addresses. Or stop all conductors, keep the one with the newest log, and "
+             "add the others again: conductorctl recover --address NEW_ADDRESS"});
+    if (d.cluster.electors() < d.cluster.quorum()) return report_no_majority(d);
+    d.add(severity, "no_leader", nullptr,
+          "The cluster has no leader, although a majority of its voters responds.",
+          {Action::inspect,
+           ids_of(d.responding),
+           {},
+           "An election takes a few seconds. If this lasts, the members may not reach each other: conductorctl "
+           "doctor"});
+}
+
+}  // namespace conductor::cluster_view

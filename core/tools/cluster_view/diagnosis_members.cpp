@@ -1,0 +1,201 @@
+// The part of the diagnosis that looks at one member at a time.
+#include <algorithm>
+#include <tuple>
+
+#include "core/tools/cluster_view/diagnosis_parts.hpp"
+#include "core/tools/cluster_view/progress.hpp"
+
+namespace conductor::cluster_view {
+
+namespace {
+
+std::string time_text(std::int64_t unix_ms) {
+    return utc_text(unix_ms).substr(0, 19) + " UTC";
+}
+
+/// Who, when and why, as far as the member knows.
+std::string pause_details(const Report& report) {
+    if (!report.pause) return {};
+    const auto& pause = *report.pause;
+    std::string out;
+    if (!pause.by.empty()) out += " by " + pause.by;
+    if (pause.since_ms) out += " at " + time_text(*pause.since_ms);
+    return pause.reason.empty() ? out : out + " (" + pause.reason + ")";
+}
+
+std::string expiry_details(const Report& report) {
+    if (report.override_ending) return " The override is ending, but the node has not confirmed its stop.";
+    if (!report.override_until_ms) return {};
+    const auto until = *report.override_until_ms;
+    const bool ahead = report.unix_ms && *report.unix_ms >= 0 && until > *report.unix_ms;
+    return " The override expires at " + time_text(until) +
+           (ahead ? ", in " + span_text(until - *report.unix_ms) : "") + ", and its sequencer is then stopped.";
+}
+
+// An older configuration is on its way to the newer one. op-conductor reports no version to tell them apart.
+bool disagrees(const Diagnosis& d, const Member& member) {
+    const auto& report = *member.report;
+    if (report.servers.empty() || d.leader == nullptr || d.cluster.version == 0 || !member.conductord)
+        return false;
+    const bool follows_stranger = !report.leader_id.empty() && d.cluster.find(report.leader_id) == nullptr &&
+                                  report.term >= d.leader->report->term;
+    if (report.membership_version < d.cluster.version && !follows_stranger) return false;
+    const auto same = [](const Server& one, const Server& other) {
+        return std::tie(one.id, one.address, one.voter) == std::tie(other.id, other.address, other.voter);
+    };
+    return !std::ranges::is_permutation(report.servers, d.leader->report->servers, same);
+}
+
+void check_silent(Diagnosis& d, const Member& member) {
+    auto advice = advice_for_silence(member);
+    if (member.rpc.empty())
+        return d.add(Severity::warning, "no_address", &member,
+                     "The RPC address of " + member.id + " is unknown.", advice);
+    if (!member.listed && d.cluster.voters() > 0) {
+        advice = {Action::configure,
+                  {member.id},
+                  {},
+                  "It is not a member. Remove its address from the cluster file, peers.rpc or --rpc."};
+    } else if (d.leader != nullptr) {
+        advice.remark += std::string{advice.remark.empty() ? "" : " "} +
+                         "If it is gone for good: " + command_for("member replace", member.id) +
+                         " NEW_ID RAFT_ADDRESS";
+    }
+    d.add(Severity::warning, "unreachable", &member,
+          member.id + " does not respond" + (member.id == member.rpc ? "" : " at " + member.rpc) + ": " +
+              member.error,
+          advice);
+}
+
+void check_membership(Diagnosis& d, const Member& member, const Report& report) {
+    const auto& id = member.id;
+    const auto add_it = command_for("member add", id) + " " +
+                        (report.address.empty() ? "RAFT_ADDRESS" : shell_word(report.address));
+    const auto warn = [&](const char* code, const std::string& text, const Advice& advice) {
+        d.add(Severity::warning, code, &member, text, advice);
+    };
+    if (!report.refused_leader.empty())
+        warn("foreign_leader",
+             id + " has refused the leader of another cluster: " + report.refused_leader + ".",
+             {Action::decide,
+              {id},
+              {},
+              "If that is an old member of this cluster, stop its conductor and its sequencer. Otherwise "
+              "correct "
+              "the Raft address that leads it here."});
+    if (!member.listed) {
+        // An operator may have removed it on purpose.
+        if (d.cluster.voters() > 0 && !report.leader)
+            warn("not_a_member", id + " is not a member of the cluster.",
+                 {Action::decide, {id}, {}, "Stop it, or add it: " + add_it});
+    } else if (disagrees(d, member)) {
+        warn("other_configuration",
+             id + " lists other members or addresses than the leader " + d.leader->id + ".",
+             {Action::empty_member, {id}, {}, "Do this only if it lasts: a change of members takes a moment."});
+    } else if (!report.not_ready.empty() && report.servers.size() == 1 && report.servers.front().id == id &&
+               d.cluster.voters() > 1) {
+        // It runs on a copy of its data from the time when it was the only voter.
+        warn("not_ready", id + " is not ready: " + report.not_ready, {Action::empty_member, {id}});
+    } else if (report.vote_held) {
+        if (!d.has("vote_held", ""))
+            warn("not_ready", id + " is not ready: its vote is held until a leader has given it the log.",
+                 {.remark = "If this lasts beside a leader: conductorctl doctor"});
+    } else if (report.address_moved) {
+        warn("not_ready", id + " is not ready: " + report.not_ready,
+             d.leader != nullptr && !report.address.empty()
+                 ? run_command({"member", "add", id, report.address})
+                 : Advice{Action::configure, {id}, {}, "Give it the listed address again."});
+    } else if (!report.not_ready.empty()) {
+        warn("not_ready", id + " is not ready: " + report.not_ready, {.remark = "conductorctl doctor"});
+    } else if (d.leader != nullptr && &member != d.leader && report.leader_id.empty() && !report.overridden) {
+        warn("cut_off", id + " has no contact with the leader " + d.leader->id + ".",
+             {Action::check_network, {id}, {}, "To find the broken link: conductorctl doctor"});
+    }
+}
+
+void check_node(Diagnosis& d, const Member& member, const Report& report) {
+    const auto& id = member.id;
+    if (d.has("forked", id) || d.has("offers_rival", id)) return;
+    if (d.cluster.forked(member))
+        return d.add(Severity::warning, "forked", &member,
+                     "The node of " + id + " is forked: " +
+                         (report.head ? "its block " + std::to_string(report.head->number) : "its head") +
+                         " is on another branch than the replicated chain. It cannot take over.",
+                     {Action::resync_node, {id}});
+    if (report.offers_rival)
+        return d.add(Severity::warning, "offers_rival", &member,
+                     "The node of " + id + " keeps offering a rival of a stored block. It gets no leadership.",
+                     {Action::resync_node, {id}});
+    // While the chain stands still, every member is stalled. That is a consequence, not a cause.
+    const bool consequence = report.health == "stalled" && !d.problems.empty() && d.problems.front().critical;
+    if (!report.health.empty() && report.health != "healthy" && !consequence)
+        d.add(Severity::warning, "unhealthy", &member,
+              "The sequencer of " + id + " is " + report.health +
+                  (report.health_reason.empty() ? "." : ": " + report.health_reason),
+              advice_for_health(member));
+    if (const auto lag = d.cluster.lag(member).value_or(0); lag > tolerated_lag)
+        d.add(Severity::warning, "behind", &member,
+              "The node of " + id + " is " + std::to_string(lag) + " blocks behind.",
+              {Action::inspect, {id}, {}, "Check its peer-to-peer connections: " + command_for("health", id)});
+}
+
+void check_pause(Diagnosis& d, const Member& member, const Report& report) {
+    if (!report.paused || report.overridden) return;
+    if (is_drained(member))
+        return d.add(Severity::warning, "paused", &member,
+                     member.id + " was drained" + pause_details(report) + " and will not take over.",
+                     advice_for_pause(member));
+    if (!member.voter || d.has("all_paused", "") || d.has("leader_paused", member.id)) return;
+    const bool leads = &member == d.leader;
+    const auto details = pause_details(report);
+    // Resuming an unhealthy leader stops its sequencer.
+    d.add(Severity::warning, "paused", &member,
+          member.id +
+              (leads ? " is paused. If its sequencer fails, it does not hand over."
+                     : " is paused and will not take over.") +
+              (details.empty() ? "" : " It was paused" + details + "."),
+          leads && report.health == "unhealthy" ? advice_for_health(member) : advice_for_pause(member));
+}
+
+}  // namespace
+
+void check_strangers(Diagnosis& d) {
+    for (const auto& member : d.cluster.members) {
+        if (!member.foreign) continue;
+        const auto& report = *member.foreign;
+        const bool knows_us = std::ranges::any_of(report.servers, [&](const Server& server) {
+            const auto* listed = d.cluster.find(server.id);
+            return listed != nullptr && listed->listed && listed->report;
+        });
+        const bool left_behind = !member.listed && knows_us &&
+                                 recovery_term(report.cluster_id) < recovery_term(d.cluster.cluster_id);
+        const bool active = report.leader || report.sequencing == true;
+        d.add(active ? Severity::critical : Severity::warning, "stranger", &member,
+              member.id + " at " + member.rpc + " belongs to another cluster" +
+                  (active ? ", which it leads or sequences for. If that has the same chain, the chain may fork."
+                          : "."),
+              left_behind ? Advice{Action::empty_member, {member.id}} : advice_for_silence(member));
+    }
+}
+
+void check_members(Diagnosis& d) {
+    // An override comes first: it holds back every leader, and ending it changes the other findings.
+    for (const auto* member : d.select([](const Report& report) { return report.overridden; }))
+        d.add(Severity::warning, "overridden", member,
+              "Leadership is overridden on " + member->id + ". Its blocks are not replicated." +
+                  expiry_details(*member->report),
+              advice_for_override(d, *member));
+    for (const auto& member : d.cluster.members) {
+        if (member.foreign) continue;
+        if (!member.report) {
+            check_silent(d, member);
+            continue;
+        }
+        check_membership(d, member, *member.report);
+        if (!member.listed) continue;
+        check_node(d, member, *member.report);
+        check_pause(d, member, *member.report);
+    }
+}
+
+}  // namespace conductor::cluster_view

@@ -1,0 +1,54 @@
+// What the parts of the diagnosis share. Each part examines one subject. Only diagnosis*.cpp include this.
+#pragma once
+
+#include <functional>
+
+#include "core/tools/cluster_view/diagnosis.hpp"
+
+namespace conductor::cluster_view {
+
+using Members = std::vector<const Member*>;
+
+[[nodiscard]] std::vector<std::string> ids_of(const Members& members);
+/// `a, b`.
+[[nodiscard]] std::string names_of(const Members& members);
+
+enum class Severity : std::uint8_t { warning, critical, stopped };
+
+class Diagnosis {
+public:
+    explicit Diagnosis(const Cluster& examined);
+
+    /// The responding members whose report is wanted.
+    [[nodiscard]] Members select(const std::function<bool(const Report&)>& wanted) const;
+    [[nodiscard]] Members silent_voters() const;
+    /// The members whose nodes get blocks from a sequencer that no report shows.
+    [[nodiscard]] Members fed_from_outside() const;
+    [[nodiscard]] bool all_paused() const;
+    [[nodiscard]] bool has(std::string_view code, std::string_view member) const;
+
+    /// Keeps the order of the calls, except that critical problems come before warnings.
+    void add(Severity severity, std::string code, const Member* member, const std::string& text, Advice advice);
+
+    const Cluster& cluster;
+    const Member* const leader;  ///< null unless exactly one member leads
+    const Members responding;
+    const Members sequencing;
+    std::vector<Problem> problems;
+};
+
+/// Members of other clusters.
+void check_strangers(Diagnosis& diagnosis);
+/// Why there is not exactly one leader.
+void check_leadership(Diagnosis& diagnosis);
+/// Whether exactly one sequencer produces blocks, and whether they are stored.
+void check_chain(Diagnosis& diagnosis);
+/// What keeps a single member from taking over.
+void check_members(Diagnosis& diagnosis);
+
+/// The next step towards the end of the member's override.
+[[nodiscard]] Advice advice_for_override(const Diagnosis& diagnosis, const Member& member);
+/// For several members without a report.
+[[nodiscard]] Advice advice_for_silent(const Members& members);
+
+}  // namespace conductor::cluster_view

@@ -1,0 +1,129 @@
+#include "core/tools/cluster_view/fitness.hpp"
+
+#include <tuple>
+
+namespace conductor::cluster_view {
+
+namespace {
+
+constexpr auto unless_restarted = "Skip this if it has restarted since the override.";
+
+}  // namespace
+
+std::optional<Hindrance> why_unfit(const Cluster& cluster, const Member& member) {
+    const auto& id = member.id;
+    if (!member.report) return Hindrance{id + " does not respond: " + member.error, advice_for_silence(member)};
+    const auto& report = *member.report;
+    const Advice ask_doctor{.remark = "conductorctl doctor"};
+    if (!report.not_ready.empty()) return Hindrance{id + " is not ready: " + report.not_ready, ask_doctor};
+    if (cluster.forked(member))
+        return Hindrance{"the node of " + id + " is on another branch", {Action::resync_node, {id}}};
+    if (report.offers_rival)
+        return Hindrance{"the node of " + id + " offers a rival of a stored block",
+                         {Action::resync_node, {id}}};
+    if (report.health.empty()) return Hindrance{id + " has no health result yet", {Action::wait}};
+    if (report.health == "unhealthy")
+        return Hindrance{
+            id + " is unhealthy" + (report.health_reason.empty() ? "" : ": " + report.health_reason),
+            advice_for_health(member)};
+    if (const auto lag = cluster.lag(member).value_or(0); lag > tolerated_lag)
+        return Hindrance{id + " is " + std::to_string(lag) + " blocks behind",
+                         {.remark = "If its node does not catch up, check its peer-to-peer connections: " +
+                                    command_for("health", id)}};
+    if (report.leader_id.empty() && !report.leader && !report.overridden)
+        return Hindrance{id + " has no contact with a leader", ask_doctor};
+    return std::nullopt;
+}
+
+std::optional<Hindrance> why_not_leader(const Cluster& cluster, const Member& member) {
+    const auto& id = member.id;
+    if (!member.listed)
+        return Hindrance{id + " is not a member",
+                         {Action::decide, {id}, {}, command_for("member add", id) + " RAFT_ADDRESS"}};
+    if (!member.voter) return Hindrance{id + " is not a voter", run_command({"member", "promote", id})};
+    if (member.report && member.report->overridden)
+        return Hindrance{id + " is overridden", run_command({"override", "off", id})};
+    if (member.report && member.report->paused) return Hindrance{id + " is paused", advice_for_pause(member)};
+    return why_unfit(cluster, member);
+}
+
+const Member* best_successor(const Cluster& cluster, const std::string& leaving) {
+    // The lag is not compared: below the tolerated one it only reflects the order of the responses.
+    const auto rank = [&](const Member& member) {
+        return std::tuple{!why_not_leader(cluster, member),
+                          !why_unfit(cluster, member),
+                          member.report && !cluster.forked(member) && !member.report->offers_rival,
+                          member.report && !node_is_silent(member),
+                          !is_drained(member),
+                          member.report && member.report->health == "healthy"};
+    };
+    const Member* best = nullptr;
+    for (const auto& member : cluster.members)
+        if (member.voter && member.id != leaving && (best == nullptr || rank(member) > rank(*best)))
+            best = &member;
+    return best;
+}
+
+// op-conductor cannot tell whether its node sequences. conductord can, as long as the node responds.
+bool node_is_silent(const Member& member) {
+    return member.conductord && member.report && !member.report->sequencing;
+}
+
+bool is_drained(const Member& member) {
+    return member.report && member.report->paused && member.report->pause && member.report->pause->drained;
+}
+
+Advice advice_for_silence(const Member& member) {
+    const auto& id = member.id;
+    if (member.rpc.empty())
+        return {Action::configure,
+                {id},
+                {},
+                "Set peers.rpc on every member, or: conductorctl status --cluster FILE"};
+    switch (member.cause) {
+        case NoReport::timed_out:
+            return {Action::check_host, {id}};
+        case NoReport::no_conductor:
+        case NoReport::other_id:
+            return {Action::configure,
+                    {id},
+                    {},
+                    "Correct the address of " + id + ", or start its conductor there."};
+        case NoReport::other_cluster:
+            return {
+                Action::decide,
+                {id},
+                {},
+                "If this address leads to a host of another cluster, correct it. If " + id +
+                    " was recovered, its cluster is the right one: stop the old members and their sequencers. "
+                    "Otherwise stop its conductor and its sequencer, and move its data directory away."};
+        default:
+            return {Action::start_conductor, {id}};
+    }
+}
+
+Advice advice_for_health(const Member& member) {
+    if (node_is_silent(member)) return {Action::restart_node, {member.id}};
+    return {Action::inspect, {member.id}, {}, command_for("health", member.id)};
+}
+
+// op-node reports neither its override nor its start time, so the advice stays until the member is resumed.
+Advice advice_for_pause(const Member& member) {
+    const auto& id = member.id;
+    if (member.report && member.report->override_ended)
+        return {Action::restart_node, {id}, {"undrain", id}, unless_restarted};
+    if (is_drained(member)) return {Action::finish_maintenance, {id}, {"undrain", id}};
+    if (node_is_silent(member)) return {Action::restart_node, {id}, {"undrain", id}};
+    return run_command({"resume", id});
+}
+
+std::string fix_for_pause(const Member& member) {
+    return to_text(advice_for_pause(member));
+}
+
+std::string before_resume(const Member& member) {
+    if (!member.report || !member.report->override_ended) return {};
+    return "Restart op-node on " + member.id + " first. " + unless_restarted + " ";
+}
+
+}  // namespace conductor::cluster_view

@@ -1,0 +1,38 @@
+// Decides from the reports whether a member could lead, and what would make it fit. The diagnosis and the
+// commands share these rules, so that no command refuses what the diagnosis advises. Pure; any thread.
+#pragma once
+
+#include "core/tools/cluster_view/advice.hpp"
+#include "core/tools/cluster_view/cluster.hpp"
+
+namespace conductor::cluster_view {
+
+struct Hindrance {
+    std::string reason;
+    Advice advice;
+};
+
+/// The member does not respond, is not ready, is unhealthy, or its node is forked or behind.
+[[nodiscard]] std::optional<Hindrance> why_unfit(const Cluster& cluster, const Member& member);
+/// The member is unfit, not a voter, overridden or paused.
+[[nodiscard]] std::optional<Hindrance> why_not_leader(const Cluster& cluster, const Member& member);
+/// The voter other than `leaving` that is best prepared to lead, even if none can. Null if there is no other.
+[[nodiscard]] const Member* best_successor(const Cluster& cluster, const std::string& leaving);
+
+/// The member's conductor gets no response from its node.
+[[nodiscard]] bool node_is_silent(const Member& member);
+[[nodiscard]] bool is_drained(const Member& member);
+
+/// For a member without a report.
+[[nodiscard]] Advice advice_for_silence(const Member& member);
+/// For a member whose health check fails.
+[[nodiscard]] Advice advice_for_health(const Member& member);
+/// For a paused member.
+[[nodiscard]] Advice advice_for_pause(const Member& member);
+/// advice_for_pause() as text.
+[[nodiscard]] std::string fix_for_pause(const Member& member);
+/// The advice to restart the member's op-node, with a space at its end, if the node may still be overridden;
+/// otherwise empty. Put it before every command that resumes the member.
+[[nodiscard]] std::string before_resume(const Member& member);
+
+}  // namespace conductor::cluster_view

@@ -1,0 +1,63 @@
+#include "core/tools/cluster_view/progress.hpp"
+
+#include <algorithm>
+#include <chrono>
+
+#include "core/lib/base/go_duration.hpp"
+
+namespace conductor::cluster_view {
+
+namespace {
+
+constexpr std::int64_t packaged_interval_ms = 12'000;
+// A sequencer that catches up is called stalled by its health check, but makes blocks faster than this.
+constexpr std::int64_t catching_up_ms = 2000;
+
+std::int64_t unsafe_interval_ms(const Report& report) {
+    const auto setting = report.settings.find("healthcheck.unsafe-interval");
+    if (setting == report.settings.end()) return packaged_interval_ms;
+    const auto interval = parse_go_duration(setting->second);
+    return interval ? std::chrono::floor<std::chrono::milliseconds>(*interval).count() : packaged_interval_ms;
+}
+
+std::optional<std::int64_t> younger(std::optional<std::int64_t> one, std::optional<std::int64_t> other) {
+    if (one && other) return std::min(*one, *other);
+    return one ? one : other;
+}
+
+}  // namespace
+
+std::optional<std::int64_t> newest_block_age_ms(const Cluster& cluster) {
+    std::optional<std::int64_t> age;
+    for (const auto& member : cluster.members) {
+        if (!member.listed || !member.report) continue;
+        age = younger(age, member.report->stored_head_age_ms);
+        if (member.report->sequencing == true) age = younger(age, member.report->head_age_ms);
+    }
+    return age;
+}
+
+bool stands_still(const Report& report) {
+    const auto quiet = younger(younger(report.head_age_ms, report.stored_head_age_ms), report.watched_ms);
+    if (report.health == "stalled") return quiet.value_or(catching_up_ms) >= catching_up_ms;
+    return quiet >= unsafe_interval_ms(report);
+}
+
+bool gets_unstored_blocks(const Cluster& cluster, const Member& member) {
+    if (!member.report || cluster.forked(member)) return false;
+    const auto& report = *member.report;
+    if (report.sequencing == true || !report.head || !report.head_age_ms) return false;
+    if (*report.head_age_ms >= std::min(unsafe_interval_ms(report), packaged_interval_ms)) return false;
+    // A leader that dies takes the news of its last commit with it, so one block alone proves nothing.
+    return !report.stored_head || report.head->number > report.stored_head->number + 1;
+}
+
+std::string span_text(std::int64_t ms) {
+    const auto seconds = std::max<std::int64_t>(ms, 0) / 1000;
+    if (seconds < 120) return std::to_string(seconds) + " s";
+    if (seconds < 7200) return std::to_string(seconds / 60) + " min";
+    return seconds < 172'800 ? std::to_string(seconds / 3600) + " h"
+                             : std::to_string(seconds / 86'400) + " days";
+}
+
+}  // namespace conductor::cluster_view

@@ -1,0 +1,21 @@
+// Whether the chain moves, judged by the times at which the members saw their heads change. Timestamps of
+// blocks are not used: they are old while a sequencer catches up, and wrong if a clock is. Pure; any thread.
+#pragma once
+
+#include "core/tools/cluster_view/cluster.hpp"
+
+namespace conductor::cluster_view {
+
+/// The time since a member last saw a block of the chain. Empty if none has seen one since its start.
+[[nodiscard]] std::optional<std::int64_t> newest_block_age_ms(const Cluster& cluster);
+
+/// The member has seen no block for longer than its health check allows.
+[[nodiscard]] bool stands_still(const Report& report);
+
+/// The member's stopped node has lately received blocks that its log lacks, so some sequencer is producing.
+[[nodiscard]] bool gets_unstored_blocks(const Cluster& cluster, const Member& member);
+
+/// `3 s`, `12 min`, `5 h` or `2 days`, rounded down.
+[[nodiscard]] std::string span_text(std::int64_t ms);
+
+}  // namespace conductor::cluster_view

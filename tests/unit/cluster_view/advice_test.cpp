@@ -1,0 +1,208 @@
+// The first problem of a cluster and its advice, and the choice of the cluster in a survey.
+#include <catch2/catch.hpp>
+
+#include "core/lib/http/addressee.hpp"
+#include "core/tools/cluster_view/diagnosis.hpp"
+#include "core/tools/cluster_view/status_page.hpp"
+#include "core/tools/cluster_view/survey.hpp"
+
+using namespace conductor::cluster_view;
+
+namespace {
+
+using Words = std::vector<std::string>;
+
+Report running_member(const std::string& id) {
+    Report report{.id = id, .unix_ms = 0, .leader = id == "a", .leader_id = "a", .term = 2};
+    report.servers = {
+        {"a", "a:1", true, "http://a"}, {"b", "b:1", true, "http://b"}, {"c", "c:1", true, "http://c"}};
+    report.membership_version = 5;
+    report.cluster_id = "ours";
+    report.health = "healthy";
+    report.sequencing = id == "a";
+    report.head = report.stored_head = Block{100, "0x64"};
+    report.branch = Branch::on_chain;
+    report.head_age_ms = report.stored_head_age_ms = 500;
+    report.watched_ms = 600'000;
+    return report;
+}
+
+/// The members that have a report respond; the others fail with `silence`.
+struct Three {
+    std::map<std::string, Report> reports{
+        {"a", running_member("a")}, {"b", running_member("b")}, {"c", running_member("c")}};
+    Report& a = reports["a"];
+    Report& b = reports["b"];
+    Report& c = reports["c"];
+    NoReport silence{NoReport::other};
+    Words asked{"a", "b", "c"};
+
+    [[nodiscard]] Cluster cluster() const {
+        SurveyPlan plan;
+        for (const auto& id : asked)
+            plan.contacts.push_back({id, *conductor::http::read_endpoint("http://" + id, "")});
+        SurveyRounds rounds{plan};
+        for (auto waiting = rounds.next(); !waiting.empty(); waiting = rounds.next()) {
+            for (auto& [contact, member] : waiting) {
+                member.conductord = reports.contains(contact.id);
+                if (member.conductord) member.report = reports.at(contact.id);
+                if (!member.conductord) member.cause = silence;
+            }
+        }
+        return rounds.result().cluster;
+    }
+    [[nodiscard]] Problem first() const { return diagnose(cluster()).at(0); }
+    [[nodiscard]] Words command() const {
+        return first().advice.needs_person() ? Words{} : first().advice.command;
+    }
+};
+
+}  // namespace
+
+TEST_CASE_METHOD(Three, "a member without a majority is not told to fork a live chain", "[cluster_view]") {
+    REQUIRE(diagnose(cluster()).empty());
+    reports.erase("a");
+    reports.erase("b");
+    c.leader_id.clear();
+    silence = NoReport::timed_out;
+    CHECK(first().advice.action == Action::check_from_another_host);
+    CHECK_THAT(first().text, Catch::Contains("may still be producing"));
+    CHECK_THAT(first().fix, Catch::Contains("forks the chain") && Catch::Contains("override on c"));
+    CHECK_FALSE(first().stopped);
+    c.head = Block{104, "0x68"};
+    CHECK_THAT(first().fix, !Catch::Contains("override") && !Catch::Contains("recover"));
+}
+
+TEST_CASE_METHOD(Three, "a held vote does not count towards an election", "[cluster_view]") {
+    reports.erase("a");
+    b.leader_id = c.leader_id = "";
+    c.vote_held = true;
+    CHECK(first().code == "vote_held");
+    CHECK(first().stopped);
+    CHECK(first().advice.members == Words{"a"});
+    CHECK_THAT(first().fix,
+               Catch::Contains("override on b") && Catch::Contains("start c once with raft.join=new"));
+}
+
+TEST_CASE_METHOD(Three, "a sequencer that builds nothing is a stopped chain, one that catches up is not",
+                 "[cluster_view]") {
+    a.health = b.health = c.health = "stalled";
+    CHECK_FALSE(first().critical);
+    a.head_age_ms = a.stored_head_age_ms = 13'000;
+    a.health = GENERATE("stalled", "healthy");  // healthy: its clock has gone back
+    CHECK(first().code == "chain_stalled");
+    CHECK(first().advice.action == Action::restart_node);
+    CHECK_THAT(status_page(cluster(), "a", 0), Catch::Contains("<title>The chain has stopped"));
+    a.paused = true;
+    CHECK(command() == Words{"resume", "a"});
+}
+
+TEST_CASE_METHOD(Three, "a paused leader without a node is left, not resumed", "[cluster_view]") {
+    a.paused = b.paused = c.paused = true;
+    a.sequencing.reset();
+    b.pause = Pause{.drained = true};
+    CHECK(command() == Words{"resume", "c"});
+    c.paused = false;
+    CHECK(command() == Words{"transfer", "--to", "c"});
+}
+
+TEST_CASE_METHOD(Three, "a standby cluster is not told to start beside another sequencer", "[cluster_view]") {
+    for (auto& [id, report] : reports) {
+        report.paused = true;
+        report.sequencing = false;
+        report.stored_head.reset();
+    }
+    CHECK_FALSE(first().critical);
+    CHECK(first().advice.action == Action::decide);
+    a.head_age_ms = b.head_age_ms = c.head_age_ms = 20'000;
+    CHECK(command() == Words{"resume", "--all"});
+}
+
+TEST_CASE_METHOD(Three, "an override is ended before anything else", "[cluster_view]") {
+    a.sequencing = false;
+    c.paused = c.overridden = true;
+    c.override_until_ms = 600'000;
+    c.sequencing = GENERATE(true, false);
+    CHECK(command() == Words{"override", "off", "c"});
+    CHECK_THAT(diagnose(cluster()).back().text,
+               Catch::Contains("expires at 1970-01-01 00:10:00 UTC, in 10 min"));
+    reports.erase("c");
+    a.held_overrides = {"c"};
+    CHECK(first().code == "override_held");
+    CHECK(first().advice.action == Action::start_conductor);
+    a.head = Block{104, "0x68"};
+    CHECK_THAT(first().fix, !Catch::Contains("waive"));
+}
+
+TEST_CASE_METHOD(Three, "a forked node is named, makes nobody lag, and gets no leadership", "[cluster_view]") {
+    SECTION("by its own judgement") {
+        b.head = Block{120, "0xff"};
+        b.branch = Branch::forked;
+    }
+    SECTION("by its hash, if it cannot judge") {
+        b.head->hash = "0xff";
+        b.branch = Branch::unknown;
+    }
+    CHECK(diagnose(cluster()).size() == 1);
+    CHECK(first().code == "forked");
+    CHECK(first().advice == Advice{Action::resync_node, {"b"}});
+    const auto seen = cluster();
+    CHECK(best_successor(seen, "a")->id == "c");
+}
+
+TEST_CASE_METHOD(Three, "no transfer is advised to a member that has just failed to start", "[cluster_view]") {
+    a.sequencing = false;
+    a.start_obstacle = StartObstacle{StartReason::start_failed};
+    b.events = {{1, 1, "elected", "b", ""}};
+    CHECK(command() == Words{"transfer", "--to", "c"});
+    c.events = {{2, 2, "elected", "c", ""}};
+    CHECK(first().advice.action == Action::restart_node);
+}
+
+TEST_CASE_METHOD(Three, "a drained member is shown with who, when and why", "[cluster_view]") {
+    b.paused = true;
+    b.pause = Pause{60'000, "10.0.0.9:4711", "new disk", true};
+    CHECK_THAT(first().text,
+               Catch::StartsWith("b was drained by 10.0.0.9:4711 at 1970-01-01 00:01:00 UTC (new disk)"));
+    CHECK(first().advice == Advice{Action::finish_maintenance, {"b"}, {"undrain", "b"}});
+}
+
+TEST_CASE_METHOD(Three, "a survey believes the leader, and no stranger", "[cluster_view]") {
+    c.membership_version = 99;
+    c.servers[0].address = "elsewhere:1";
+    SECTION("another configuration") {
+        CHECK(first().code == "other_configuration");
+    }
+    SECTION("another cluster, also if it is asked first") {
+        asked = GENERATE(Words{"a"}, Words{"c"});
+        c.cluster_id = "theirs";
+        c.leader_id.clear();
+        CHECK(first().code == "stranger");
+        CHECK(cluster().responding_voters() == 2);
+    }
+    CHECK(first().member == "c");
+    CHECK(cluster().members.at(0).address == "a:1");
+}
+
+TEST_CASE_METHOD(Three, "old members do not outvote the one that was recovered", "[cluster_view]") {
+    asked = GENERATE(Words{"c", "a", "b"}, Words{"a", "b", "c"});
+    c.cluster_id = "recovered-1003";
+    c.address = "c:1";
+    c.servers = {c.servers[2]};
+    c.leader = true;
+    c.leader_id = "c";
+    c.sequencing = true;
+    CHECK(cluster().leader()->id == "c");
+    CHECK(first().critical);
+    CHECK(first().advice == Advice{Action::empty_member, {"a"}});
+}
+
+TEST_CASE("a request names its addressee, whatever the id contains", "[cluster_view]") {
+    using namespace conductor::http;
+    CHECK(with_addressee("/", "seq-1") == "/?conductor-id=seq-1");
+    const auto query = with_addressee("/?key=1", "a&b %ü").substr(2);
+    CHECK_FALSE(is_for_another(query, "a&b %ü"));
+    CHECK(is_for_another(query, "a"));
+    CHECK(is_for_another("conductor-id=%zz", "a"));
+    CHECK_FALSE(is_for_another("key=1", "a"));
+}
