@@ -51,6 +51,13 @@ Daemon::Started Daemon::start_rpc() {
         rpc::add_reload_method(methods_, *reloader_);
         rpc::add_config_method(methods_, context_.effective);
         rpc::add_reset_method(methods_, control_->cluster_admin());
+    } else if (!settings_.compat_go) {
+        // Only a reset ends this standstill, and enabling the admin API would need a restart of every member.
+        rpc::add_reset_method(
+            methods_, control_->cluster_admin(), [this](const std::function<void(bool)>& done) {
+                control_->report(
+                    [done](const cluster_view::Report& state) { done(stopped_on_other_branch(state)); });
+            });
     }
     if (auto added = add_proxy(); !added) return added;
     rpc::add_server_methods(methods_, version_);
@@ -80,6 +87,7 @@ void Daemon::add_conductorctl_methods() {
     opstack::add_node_admin_method(methods_, node_admin());
     const auto report = [this](const auto& done) {
         control_->report([this, done](cluster_view::Report state) {
+            add_identity(state);
             add_orders(state, overrides_->orders(), control_->peer_watch().table());
             done(std::move(state));
         });

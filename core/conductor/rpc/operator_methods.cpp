@@ -98,7 +98,17 @@ asio::awaitable<Answer> pause(ControlOperator& control, Params params, std::stri
     co_return co_await run_operation(std::move(start));
 }
 
-asio::awaitable<Answer> reset_head(ClusterOperator& cluster, std::string text) {
+Answer reset_admission(const bool& allowed) {
+    if (allowed) return std::string{"null"};
+    return RpcError{
+        code::method_not_found, "the method conductor_resetUnsafeHead does not exist/is not available", {}};
+}
+
+asio::awaitable<Answer> reset_head(ClusterOperator& cluster, ResetGate gate, std::string text) {
+    if (gate) {
+        auto admitted = co_await answer_from_callback(std::move(gate), &reset_admission);
+        if (!admitted) co_return admitted;
+    }
     const auto bytes = from_hex(text);
     BlockHash hash;
     if (!text.starts_with("0x") || !bytes || bytes->size() != hash.bytes.size())
@@ -160,9 +170,9 @@ void add_config_method(MethodTable& table, std::string effective) {
                 [effective = std::move(effective)]() -> Answer { return effective; });
 }
 
-void add_reset_method(MethodTable& table, ClusterOperator& cluster) {
+void add_reset_method(MethodTable& table, ClusterOperator& cluster, ResetGate gate) {
     table.add<std::string>("conductor_resetUnsafeHead", Access::write,
-                           std::bind_front(&reset_head, std::ref(cluster)));
+                           std::bind_front(&reset_head, std::ref(cluster), std::move(gate)));
 }
 
 void add_cluster_methods(MethodTable& table, ClusterOperator& cluster, bool compat_go) {

@@ -2,6 +2,8 @@
 // (docs/design/rpc.md#methods). Each waits for its outcome without blocking the network thread.
 #pragma once
 
+#include <functional>
+
 #include "core/conductor/control/interfaces.hpp"
 #include "core/conductor/control/reload.hpp"
 #include "core/conductor/rpc/methods.hpp"
@@ -12,12 +14,14 @@ namespace conductor::rpc {
 void add_control_methods(MethodTable& table, control::ControlOperator& control);
 /// With `compat_go`, `conductor_transferLeader` succeeds on a follower, and responses contain no `warning`.
 void add_cluster_methods(MethodTable& table, control::ClusterOperator& cluster, bool compat_go = false);
-/// `conductor_reload`. This method and the next two are registered only with `rpc.enable-admin`.
+/// `conductor_reload`. This method and the next are registered only with `rpc.enable-admin`.
 void add_reload_method(MethodTable& table, control::ConfigReloader& reloader);
 /// `conductor_effectiveConfig`. `effective` is JSON with masked secrets. The method has Access::write and is
 /// audited, because it reveals every host that the conductor connects to.
 void add_config_method(MethodTable& table, std::string effective);
-/// `conductor_resetUnsafeHead`.
-void add_reset_method(MethodTable& table, control::ClusterOperator& cluster);
+/// Tells its argument, on any thread, whether a reset is allowed now.
+using ResetGate = std::function<void(std::function<void(bool)>)>;
+/// `conductor_resetUnsafeHead`. While a `gate` is closed, the method does not exist for its callers.
+void add_reset_method(MethodTable& table, control::ClusterOperator& cluster, ResetGate gate = {});
 
 }  // namespace conductor::rpc

@@ -4,6 +4,7 @@
 
 #include "core/lib/base/go_text.hpp"
 #include "core/lib/base/json_write.hpp"
+#include "core/lib/http/addressee.hpp"
 #include "core/lib/http/cors.hpp"
 #include "core/lib/http/gzip.hpp"
 #include "core/lib/http/media_type.hpp"
@@ -142,6 +143,8 @@ http::Admission Routes::admit_rpc(const http::RequestHead& head) {
     };
     if (auto preflight = http::preflight_answer(head)) return at_once(std::move(*preflight));
     if (head.method == "GET" && !head.has_body() && head.query.empty()) return respond({});
+    if (http::is_for_another(head.query, options_.server_id))
+        return refuse(http::misdirected_request, "this call is meant for another member");
     if (head.method == "PUT" || head.method == "DELETE") return refuse(405, "method not allowed");
     if (head.content_length > options_.json_body_limit) {
         parts_.observer.body_refused(head.content_length, options_.json_body_limit);

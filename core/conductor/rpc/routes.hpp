@@ -20,6 +20,7 @@ struct RouteOptions {
     std::size_t binary_body_limit{std::size_t{16} << 20U};  ///< `rpc.binary-body-limit-mb`
     std::vector<std::string> cors_origins;                  ///< `rpc.cors-origins`
     BatchLimits batches;
+    std::string server_id;  ///< a call that names another addressee is refused
     /// Renders the HTML for `GET /status`, on a network thread. If it is not set, the path does not exist.
     std::function<boost::asio::awaitable<std::string>()> status_page;
 };

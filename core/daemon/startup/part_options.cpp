@@ -48,6 +48,7 @@ storage::StoreOptions store_options(const config::Settings& settings) {
 rpc::RouteOptions route_options(const config::Settings& settings, const std::string& version) {
     rpc::RouteOptions options;
     options.version = version;
+    options.server_id = settings.raft.server_id;
     options.json_body_limit = settings.rpc.json_body_limit;
     options.binary_body_limit = settings.rpc.binary_body_limit;
     options.cors_origins = settings.values.list("rpc.cors-origins");

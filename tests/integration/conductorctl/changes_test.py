@@ -12,7 +12,7 @@ class Changes(HostsTest):
         hosts = self.make_hosts(4).bootstrap()
         ctl = hosts[1].ctl
         ctl("drain seq-2")
-        self.assert_prints(ctl("transfer --to seq-2", 1), "seq-2 is paused", "conductorctl resume seq-2")
+        self.assert_prints(ctl("transfer --to seq-2", 1), "seq-2 is paused", "conductorctl undrain seq-2")
         self.assert_prints(ctl("transfer --to seq-2 --force --dry-run"), "Forced, although seq-2 is paused")
         self.assert_prints(ctl("drain seq-3", 1), "no quorum", "conductorctl undrain seq-2")
         ctl("member demote seq-2")
@@ -67,7 +67,7 @@ class Changes(HostsTest):
             if request["method"] == "conductor_removeServer":
                 hosts[1].call("conductor_addServerAsVoter", "seq-2", hosts[2].raft, 0)
             return post(hosts[1].url, request)
-        self.assert_prints(run_tool(f"--rpc {serve(self, interfere)} member remove seq-3", 1), "another operator")
+        self.assert_prints(run_tool(f"-c {hosts.cluster_file(urls={1: serve(self, interfere)})} member remove seq-3", 1), "another operator")
         self.assert_prints(hosts[1].ctl("member remove seq-3 --if-version 1", 1), "another operator")
         self.assertIn("seq-3", hosts[1].ctl("members --ids").stdout)
 

@@ -9,6 +9,15 @@
 namespace conductor::conductorctl {
 namespace {
 
+// Without a file, only the state tells a nonvoter that is meant to be one from one that awaits its promotion.
+bool bootstrap_is_unfinished(const Change& change) {
+    const auto& cluster = change.cluster();
+    const auto* leader = cluster.leader();
+    const bool awaits_resume = leader != nullptr && leader->report->paused && !change.context.has("--standby");
+    return awaits_resume || cluster.voters() < 3 || cluster.voters() % 2 == 0 ||
+           !std::ranges::all_of(cluster.members, &Member::listed);
+}
+
 /// The members of the file, or else every conductor that has a row.
 std::vector<WantedMember> wanted_members(const Change& change) {
     const auto& file = change.session.file();
@@ -16,7 +25,7 @@ std::vector<WantedMember> wanted_members(const Change& change) {
     for (const auto& member : change.cluster().members) {
         const auto* entry = file.find(member.id);
         if (entry == nullptr && !file.path.empty()) continue;
-        WantedMember wanted{member.id, member.address, member.voter || !member.listed};
+        WantedMember wanted{member.id, member.address, member.voter || bootstrap_is_unfinished(change)};
         if (entry != nullptr) wanted.voter = entry->voter;
         if (entry != nullptr && !entry->raft_address.empty()) wanted.address = entry->raft_address;
         if (!member.listed) (void)change.report(member.id);
@@ -64,33 +73,61 @@ void plan_configuration(Change& change, std::vector<WantedMember> members, bool 
     for (const auto& id : demoted) plan_leave(change, id, Change::Edit::demote, promoted);
 }
 
-/// The voter that sequences already, or else the first one with the newest block.
-std::string plan_founding(Change& change, const std::vector<WantedMember>& members) {
-    const auto founder = *std::ranges::max_element(members, {}, [&](const WantedMember& wanted) {
-        const auto report = change.report(wanted.id);
-        return std::tuple{wanted.voter, report.sequencing == true, report.head ? report.head->number : 0,
-                          change.session.member(wanted.id).conductord};
-    });
-    if (!change.session.member(founder.id).conductord)
-        throw CommandError{"no member has founded a cluster, and op-conductor can do that only at its start",
-                           "Restart " + founder.id + " with OP_CONDUCTOR_RAFT_BOOTSTRAP=true."};
-    change.step("found the cluster on " + founder.id, [&change, founder] {
-        change.session.command(founder.id, "conductor_bootstrap");
-        change.wait(founder.id, [](const Report& report) { return report.leader; }, "does not lead yet");
-        change.accept_configuration();
-        if (change.session.member(founder.id).address != founder.address)
-            change.edit_configuration(Change::Edit::add_voter, founder.id, founder.address);
-    });
-    return founder.id;
-}
-
 void check_single_founder(const Cluster& cluster) {
     std::vector<std::string> founders;
-    for (const auto* leader : cluster.leaders()) founders.push_back(leader->id);
+    for (const auto& member : cluster.members) {
+        // A founder that does not lead yet lists only itself.
+        const auto& report = member.report ? member.report : member.foreign;
+        const bool alone = report && report->servers.size() == 1 && report->servers.front().id == member.id;
+        if (report && (report->leader || alone)) founders.push_back(member.id);
+    }
     if (founders.size() > 1)
         throw CommandError{"refused: " + text::join(founders, " and ") + " each lead a cluster of their own",
                            "Keep one. Stop the others, empty their data directories, and start them with "
                            "OP_CONDUCTOR_RAFT_BOOTSTRAP=false."};
+}
+
+/// The voter that sequences already, or else the one with the newest block and the smallest id. Every host must
+/// make the same choice, so neither the order of the rows counts, nor the heads of a chain that is moving.
+WantedMember chosen_founder(const Change& change, std::vector<WantedMember> members) {
+    const bool moving = change.context.has("--standby");
+    std::ranges::sort(members, {}, &WantedMember::id);
+    return *std::ranges::max_element(members, {}, [&](const WantedMember& wanted) {
+        const auto report = change.report(wanted.id);
+        return std::tuple{wanted.voter, report.sequencing == true,
+                          report.head && !moving ? report.head->number : 0,
+                          change.session.member(wanted.id).conductord};
+    });
+}
+
+std::string plan_founding(Change& change, const std::vector<WantedMember>& members) {
+    const auto founder = chosen_founder(change, members);
+    if (!change.session.member(founder.id).conductord)
+        throw CommandError{"no member has founded a cluster, and op-conductor can do that only at its start",
+                           "Restart " + founder.id + " with OP_CONDUCTOR_RAFT_BOOTSTRAP=true."};
+    change.step("found the cluster on " + founder.id, [&change, founder] {
+        try {
+            change.session.command(founder.id, "conductor_bootstrap");
+        } catch (const CommandError&) {
+            // The same command on another host may have come first.
+            change.settle([&] { return !change.report(founder.id).servers.empty(); });
+            if (change.report(founder.id).servers.empty()) throw;
+        }
+        // A founder is paused. Each command founds first and looks afterwards, so of two founders at least one
+        // is found before its sequencer starts.
+        change.wait([&]() -> std::string {
+            check_single_founder(change.cluster());
+            for (const auto& member : change.cluster().members)
+                if (!member.report) return member.id + " does not respond: " + member.error;
+            return change.report(founder.id).leader ? "" : founder.id + " does not lead yet";
+        });
+        change.accept_configuration();
+        if (change.session.member(founder.id).address != founder.address)
+            change.edit_configuration(Change::Edit::add_voter, founder.id, founder.address);
+    });
+    // Version 0.1 does not save the pause of the founding.
+    if (change.context.has("--standby")) plan_pause(change, founder.id);
+    return founder.id;
 }
 
 // A leader that is resumed while its head still counts as old stops its sequencer and transfers leadership.
@@ -132,6 +169,7 @@ void plan_bootstrap(Change& change) {
         plan_start_sequencer(change, leader);
     }
     auto joining = members;
+    for (auto& wanted : joining) wanted.shared = true;
     if (founds) std::erase_if(joining, [&](const WantedMember& wanted) { return wanted.id == leader; });
     for (const auto& wanted : joining)
         if (standby && !change.report(wanted.id).paused) plan_pause(change, wanted.id);
@@ -154,7 +192,7 @@ std::string still_starting(const Cluster& cluster) {
     if (cluster.voters() > 1) return {};
     for (const auto& member : cluster.members) {
         if (member.cause == cluster_view::NoReport::no_conductor ||
-            member.cause == cluster_view::NoReport::other_id)
+            member.cause == cluster_view::NoReport::other_id || member.foreign)
             return {};  // a wrong address: waiting is useless
         if (!member.report) return member.id + " does not respond at " + member.rpc + ": " + member.error;
         if (member.conductord && (!member.report->sequencing || !member.report->head || member.address.empty()))

@@ -92,12 +92,20 @@ std::string Change::plan(const std::function<void(Change&)>& planner) {
 }
 
 void Change::execute() {
-    for (const auto& next : steps_) {
-        print("[" + std::to_string(steps_done_ + 1) + "/" + std::to_string(steps_.size()) + "] " + next.text +
-              '\n');
-        next.action();
-        ++steps_done_;
+    std::vector<std::string> failures;
+    std::size_t number = 0;
+    for (auto& next : steps_) {
+        if (!next.independent && !failures.empty()) break;
+        print("[" + std::to_string(++number) + "/" + std::to_string(steps_.size()) + "] " + next.text + '\n');
+        try {
+            next.action();
+            next.done = true;
+        } catch (const CommandError& error) {
+            if (!next.independent) throw;
+            failures.emplace_back(error.what());
+        }
     }
+    if (!failures.empty()) throw CommandError{text::join(failures, "; "), "conductorctl status"};
 }
 
 void Change::print(const std::string& text) const {
@@ -107,8 +115,7 @@ void Change::print(const std::string& text) const {
 void Change::print_json(const std::string& result, const CommandError* error) const {
     if (!context.json()) return;
     json::Array steps;
-    for (std::size_t i = 0; i < steps_.size(); ++i)
-        steps.add(json::Object{}.add("text", steps_[i].text).add("done", i < steps_done_));
+    for (const auto& step : steps_) steps.add(json::Object{}.add("text", step.text).add("done", step.done));
     json::Object out;
     out.add("command", context.command).add("result", result).add("goal", goal_);
     out.add("steps", steps).add("notes", notes_).raw("before", before_);
@@ -133,6 +140,11 @@ Report Change::report(const std::string& id) const {
 
 void Change::step(const std::string& text, std::function<void()> action) {
     steps_.push_back({cluster_view::printable(text), std::move(action)});
+}
+
+void Change::independent_step(const std::string& text, std::function<void()> action) {
+    step(text, std::move(action));
+    steps_.back().independent = true;
 }
 
 void Change::refuse(const std::string& reason, const std::string& fix) {

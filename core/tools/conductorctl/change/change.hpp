@@ -33,6 +33,9 @@ public:
 
     /// `action` must capture ids, not members: every wait replaces the reports.
     void step(const std::string& text, std::function<void()> action);
+    /// As step(), for one of several members. If it fails, the steps of this kind that follow it still run, and
+    /// the command fails after them.
+    void independent_step(const std::string& text, std::function<void()> action);
     [[nodiscard]] bool has_steps() const { return !steps_.empty(); }
     /// Ends the command. With `--force` it adds a note instead.
     void refuse(const std::string& reason, const std::string& fix);
@@ -65,6 +68,8 @@ private:
     struct Step {
         std::string text;
         std::function<void()> action;
+        bool independent{false};
+        bool done{false};
     };
     /// Address and vote by id.
     using Servers = std::map<std::string, std::pair<std::string, bool>>;
@@ -77,7 +82,6 @@ private:
     [[nodiscard]] Servers listed_servers() const;
 
     std::vector<Step> steps_;
-    std::size_t steps_done_{0};
     std::vector<std::string> notes_;
     std::string goal_;
     std::string before_;  // JSON

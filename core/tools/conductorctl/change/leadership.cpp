@@ -10,6 +10,20 @@
 namespace conductor::conductorctl {
 namespace {
 
+constexpr std::int64_t unknown_argument_code = -32602;
+constexpr std::size_t longest_reason = 200;
+
+void pause_member(Change& change, const std::string& id) {
+    change.session.command(id, "conductor_pause");
+    change.wait(id, [](const Report& report) { return report.paused; }, "is not paused");
+}
+
+void resume_member(Change& change, const std::string& id) {
+    if (!change.session.member(id).report && change.forced()) return change.note(id + " may still be paused.");
+    change.session.command(id, "conductor_resume");
+    change.wait(id, [](const Report& report) { return !report.paused; }, "is still paused");
+}
+
 struct Selection {
     std::vector<std::string> responding;  ///< the leader first
     std::vector<std::string> silent;
@@ -36,13 +50,11 @@ Selection select_members(const Change& change) {
 }
 
 // A dead member must neither hold up the others nor pass as a success.
-void plan_failure_of_silent(Change& change, const Selection& selection, const std::string& state) {
+void plan_failure_of_silent(Change& change, const Selection& selection) {
     if (selection.silent.empty()) return;
     const auto ids = text::join(selection.silent);
-    change.step("skip " + ids + " (no response)", [ids, state] {
-        throw CommandError{"no response from " + ids + "; the other members are " + state,
-                           "conductorctl status"};
-    });
+    change.independent_step("skip " + ids + " (no response)",
+                            [ids] { throw CommandError{"no response from " + ids}; });
 }
 
 void check_resume(Change& change, const Member& member) {
@@ -62,11 +74,11 @@ void plan_pausing(Change& change) {
     for (const auto& id : selection.responding) {
         const auto report = change.report(id);
         if (report.paused) continue;
-        plan_pause(change, id);
+        change.independent_step("pause " + id, [&change, id] { pause_member(change, id); });
         if (report.leader)
             change.note("While the leader is paused, a failure of its sequencer causes no failover.");
     }
-    plan_failure_of_silent(change, selection, "paused");
+    plan_failure_of_silent(change, selection);
 }
 
 void plan_resuming(Change& change) {
@@ -84,12 +96,58 @@ void plan_resuming(Change& change) {
                                   " is unhealthy and would stop its sequencer, and no voter can take over",
                               "conductorctl health");
         }
-        plan_resume(change, id);
+        change.independent_step("resume " + id, [&change, id] { resume_member(change, id); });
         leader_resumed = leader_resumed || change.report(id).leader;
     }
+    plan_failure_of_silent(change, selection);
     if (leader_resumed && active_sequencers(change.cluster()).empty()) plan_wait_for_blocks(change);
-    plan_failure_of_silent(change, selection, "resumed");
     change.goal(selection.are("resumed"));
+}
+
+// A paused voter may be drained too, and may be stopped at any moment.
+std::optional<Obstacle> needed_for_quorum(const Cluster& cluster, const std::string& id) {
+    std::vector<std::string> absent{id};
+    std::string fix = "conductorctl member add ID RAFT_ADDRESS";
+    for (const auto& other : cluster.members) {
+        if (other.id == id && !other.voter) return std::nullopt;
+        if (!other.voter || other.id == id || (counts_for_quorum(other) && !other.report->paused)) continue;
+        absent.push_back(other.id);
+        fix = before_resume(other) + "First put " + other.id +
+              " back into service: " + command_for("undrain", other.id);
+    }
+    if (cluster.voters() >= cluster.quorum() + absent.size()) return std::nullopt;
+    return Obstacle{"without " + text::join(absent, " and ") + " the cluster has no quorum", fix};
+}
+
+// op-conductor and version 0.1 keep no record. There the pause alone shows the drain to other operators.
+void send_pause(Change& change, const std::string& id, const std::string& reason, bool drain) {
+    const auto params = params_of(json::Object{}.add("reason", reason).add("drain", drain));
+    const auto response = change.session.try_command(id, "conductor_pause", params);
+    if (response) return;
+    if (response.error().code != unknown_argument_code)
+        throw CommandError{id + ": " + response.error().message, "conductorctl status"};
+    change.session.command(id, "conductor_pause");
+}
+
+// Each operator first records the drain and then asks the others. So of two drains at once, at least one sees
+// the other and is taken back.
+void record_drain(Change& change, const std::string& id, const std::string& reason) {
+    change.session.refresh();
+    const auto before = change.report(id);
+    const bool was_drained = is_drained(change.session.member(id));
+    if (!was_drained) send_pause(change, id, reason, true);
+    change.wait(id, [](const Report& report) { return report.paused; }, "is not paused");
+    if (change.forced()) return;
+    auto obstacle = needed_for_quorum(change.cluster(), id);
+    if (!obstacle && change.report(id).leader)
+        obstacle = Obstacle{id + " has become the leader meanwhile", command_for("drain", id)};
+    if (!obstacle) return;
+    if (!before.paused) {
+        resume_member(change, id);
+    } else if (!was_drained) {
+        send_pause(change, id, before.pause ? before.pause->reason : "", false);
+    }
+    throw CommandError{"do not stop " + id + ": " + obstacle->reason, obstacle->fix};
 }
 
 void plan_draining(Change& change) {
@@ -98,41 +156,29 @@ void plan_draining(Change& change) {
     const auto report = change.report(id);
     if (change.context.value("--to") == id)
         throw CommandError{"--to names the member to be drained", {}, exit_usage};
+    const auto reason = change.context.has("--reason") ? change.context.value("--reason") : "maintenance";
+    if (reason.size() > longest_reason || reason != cluster_view::printable(reason))
+        throw CommandError{
+            "--reason is one line of at most " + std::to_string(longest_reason) + " bytes", {}, exit_usage};
     if (report.overridden) change.refuse(id + " is overridden", command_for("override off", id));
-    // A paused voter may be drained too, and may be stopped at any moment.
-    std::vector<std::string> absent{id};
-    std::string fix = "conductorctl member add ID RAFT_ADDRESS";
-    for (const auto& other : change.cluster().members) {
-        if (!other.voter || other.id == id || (counts_for_quorum(other) && !change.report(other.id).paused))
-            continue;
-        absent.push_back(other.id);
-        fix = before_resume(other) + "First put " + other.id +
-              " back into service: " + command_for("undrain", other.id);
-    }
-    if (change.session.member(id).voter &&
-        change.cluster().voters() - absent.size() < change.cluster().quorum())
-        change.refuse("without " + text::join(absent, " and ") + " the cluster has no quorum", fix);
+    if (const auto obstacle = needed_for_quorum(change.cluster(), id))
+        change.refuse(obstacle->reason, obstacle->fix);
     if (id == leader) plan_transfer(change, change.context.value("--to"));
-    if (!report.paused) plan_pause(change, id);
+    const bool recorded = report.paused && (!report.pause || report.pause->drained);
+    if (!recorded || id == leader)
+        change.step("pause " + id + ", and check that the others are still a majority",
+                    [&change, id, reason] { record_drain(change, id, reason); });
     change.goal(id + " is drained and can be stopped. Afterwards: " + command_for("undrain", id));
 }
 
 }  // namespace
 
 void plan_pause(Change& change, const std::string& id) {
-    change.step("pause " + id, [&change, id] {
-        change.session.command(id, "conductor_pause");
-        change.wait(id, [](const Report& report) { return report.paused; }, "is not paused");
-    });
+    change.step("pause " + id, [&change, id] { pause_member(change, id); });
 }
 
 void plan_resume(Change& change, const std::string& id) {
-    change.step("resume " + id, [&change, id] {
-        if (!change.session.member(id).report && change.forced())
-            return change.note(id + " may still be paused.");
-        change.session.command(id, "conductor_resume");
-        change.wait(id, [](const Report& report) { return !report.paused; }, "is still paused");
-    });
+    change.step("resume " + id, [&change, id] { resume_member(change, id); });
 }
 
 void plan_wait_until_fit(Change& change, const std::string& id) {
@@ -174,6 +220,7 @@ void transfer_leadership(Change& change, const std::string& target) {
     const auto from = change.leader();
     if (from == target) return;
     const auto params = params_of(target, change.session.member(target).address);
+    const bool was_drained = is_drained(change.session.member(target));
     try {
         change.session.command(from, "conductor_transferLeaderToServer", params);
     } catch (const CommandError& error) {
@@ -185,6 +232,9 @@ void transfer_leadership(Change& change, const std::string& target) {
                                "conductorctl log"};
         // A paused target declines once (docs/design/raft.md#declining-a-transfer).
         if (!error_contains(consensus::not_eligible)) throw;
+        change.session.refresh();
+        if (!was_drained && is_drained(change.session.member(target)))
+            throw CommandError{"another operator has drained " + target + " meanwhile", "conductorctl status"};
         change.session.command(from, "conductor_transferLeaderToServer", params);
     }
     const auto term = change.report(from).term;
@@ -212,7 +262,11 @@ std::string plan_transfer(Change& change, std::string target) {
     const auto obstacle = cannot_lead(change.cluster(), *next);
     if (obstacle && !next->voter) throw CommandError{"refused: " + obstacle->reason, obstacle->fix};
     if (obstacle) change.refuse((named ? "" : "no voter can take over: ") + obstacle->reason, obstacle->fix);
-    if (const auto report = change.report(from); report.paused && report.sequencing != false)
+    // A node that does not respond cannot be stopped, but without leadership it gets no block committed.
+    const auto report = change.report(from);
+    const bool harmless = report.sequencing == false || (node_is_silent(change.session.member(from)) &&
+                                                         !report.overridden && !report.override_ended);
+    if (report.paused && !harmless)
         change.refuse("the leader " + from + " is paused and would not stop its sequencer",
                       fix_for_pause(change.session.member(from)));
     change.step("transfer leadership from " + from + " to " + target,

@@ -13,11 +13,14 @@ constexpr auto member_rpc_fix = "Start its conductor, or give its address with -
 
 void check_not_in_another_cluster(const Change& change, const Member& joining) {
     if (!joining.report || joining.report->servers.empty() || joining.id == change.leader()) return;
+    const auto& own_id = change.cluster().cluster_id;
+    const bool other_id =
+        !own_id.empty() && !joining.report->cluster_id.empty() && joining.report->cluster_id != own_id;
     const bool shares_a_member = std::ranges::any_of(joining.report->servers, [&](const auto& server) {
         const auto* member = change.cluster().find(server.id);
         return server.id != joining.id && member != nullptr && member->listed;
     });
-    if (shares_a_member && !joining.report->leader) return;
+    if (shares_a_member && !joining.report->leader && !other_id) return;
     throw CommandError{
         "refused: " + joining.id + " belongs to another cluster",
         "Stop it, empty its data directory, and start it with OP_CONDUCTOR_RAFT_BOOTSTRAP=false."};
@@ -87,12 +90,26 @@ void wait_until_caught_up(Change& change, const WantedMember& wanted) {
     });
 }
 
+void edit_for(Change& change, const WantedMember& wanted, Edit edit) {
+    if (!wanted.shared) return change.edit_configuration(edit, wanted.id, wanted.address);
+    change.wait([&]() -> std::string {
+        const auto* member = change.cluster().find(wanted.id);
+        if (member != nullptr && member->listed && (member->voter || edit == Edit::add_nonvoter)) return {};
+        change.accept_configuration();
+        try {
+            change.edit_configuration(edit, wanted.id, wanted.address);
+        } catch (const CommandError& error) {
+            return error.what();
+        }
+        return {};
+    });
+}
+
 void plan_join_steps(Change& change, const WantedMember& wanted, bool list_it, bool promote) {
     const auto& id = wanted.id;
     if (list_it)
-        change.step("add " + id + " at " + wanted.address + " as nonvoter", [&change, wanted] {
-            change.edit_configuration(Edit::add_nonvoter, wanted.id, wanted.address);
-        });
+        change.step("add " + id + " at " + wanted.address + " as nonvoter",
+                    [&change, wanted] { edit_for(change, wanted, Edit::add_nonvoter); });
     change.step("wait until " + id + " has the leader's log",
                 [&change, wanted] { wait_until_caught_up(change, wanted); });
     if (wanted.must_be_fit) plan_wait_until_fit(change, id);
@@ -100,9 +117,8 @@ void plan_join_steps(Change& change, const WantedMember& wanted, bool list_it, b
     if (wanted.resume && (member == nullptr || !member->report || member->report->paused))
         plan_resume(change, id);
     if (promote)
-        change.step("promote " + id + " to voter", [&change, wanted] {
-            change.edit_configuration(Edit::add_voter, wanted.id, wanted.address);
-        });
+        change.step("promote " + id + " to voter",
+                    [&change, wanted] { edit_for(change, wanted, Edit::add_voter); });
 }
 
 // In a cluster whose leader is paused, such as a standby, a resumed member could start sequencing.
@@ -124,7 +140,31 @@ Member listed_member(const Change& change, const std::string& id) {
     return member;
 }
 
+// A replacement in place removes the old member first. If it was interrupted, the number of voters is even.
+bool plan_rest_of_replacement(Change& change) {
+    const auto old_id = change.context.value("OLD");
+    const auto id = change.context.value("NEW");
+    const auto address = change.context.value("RAFT_ADDRESS");
+    const auto* old = change.cluster().find(old_id);
+    const auto* joining = change.cluster().find(id);
+    const bool voter_missing = change.cluster().voters() % 2 == 0;
+    const bool joined = joining != nullptr && joining->listed && joining->address == address;
+    const bool old_is_listed = old != nullptr && old->listed;
+    if (old_is_listed ? !(old_id == id && joined && !old->voter && voter_missing) : !joined && !voter_missing)
+        return false;
+    // Here the removal is what remains, so an unknown id is a typo.
+    if (joined && joining->voter && voter_missing) return false;
+    if (!old_is_listed) change.note(old_id + " is not a member, so nothing is removed.");
+    const bool voter = voter_missing || (joined && joining->voter);
+    auto wanted = joining_member(change, id, address, voter);
+    wanted.must_be_fit = voter && wanted.resume;
+    plan_join(change, wanted);
+    change.goal(id + " has replaced " + old_id + ".");
+    return true;
+}
+
 void plan_replacement(Change& change) {
+    if (plan_rest_of_replacement(change)) return;
     const auto old = listed_member(change, change.context.value("OLD"));
     auto wanted =
         joining_member(change, change.context.value("NEW"), change.context.value("RAFT_ADDRESS"), old.voter);
@@ -151,7 +191,11 @@ void plan_replacement(Change& change) {
 
 int leave(const Context& context, Edit edit, const std::string& goal) {
     return Change{context}.run([&](Change& change) {
-        const auto member = change.session.member(context.value("ID"));
+        // A member that an earlier run has removed has no row. An id that no address is known for is a typo.
+        const auto id = context.value("ID");
+        if (change.cluster().find(id) == nullptr && change.session.known_contact(id))
+            return change.goal(id + goal);
+        const auto member = change.session.member(id);
         change.goal(member.id + goal);
         if (edit == Edit::remove ? !member.listed : !member.voter) return;
         plan_leave(change, member.id, edit);
@@ -173,6 +217,9 @@ void plan_join(Change& change, const WantedMember& wanted) {
     const auto member = row != nullptr ? *row : Member{};
     const bool moves = member.listed && member.address != wanted.address;
     const bool promote = wanted.voter && !member.voter;
+    if (member.foreign)
+        throw CommandError{"refused: " + id + " belongs to another cluster",
+                           to_text(advice_for_silence(member))};
     if (member.listed && !moves && !promote) return;
     if (row != nullptr && !member.report && !moves)
         change.refuse(id + " does not respond: " + member.error, member_rpc_fix);
@@ -201,7 +248,9 @@ void plan_leave(Change& change, const std::string& id, Edit edit, std::size_t ad
         std::string fix = "conductorctl member add ID RAFT_ADDRESS";
         for (const auto& other : cluster.members) {
             if (!other.voter || other.id == id) continue;
-            if (counts_for_quorum(other)) {
+            if (is_drained(other)) {  // it may be stopped at any moment
+                fix = fix_for_pause(other);
+            } else if (counts_for_quorum(other)) {
                 ++working;
             } else {
                 fix = "First bring " + other.id +

@@ -67,7 +67,7 @@ void check_others_are_down(Change& change) {
 }
 
 void check_override_is_needed(Change& change, const std::string& id) {
-    const auto has_majority = [&] { return change.cluster().responding_voters() >= change.cluster().quorum(); };
+    const auto has_majority = [&] { return change.cluster().electors() >= change.cluster().quorum(); };
     // A survivor needs an election timeout to notice the loss.
     change.settle([&] { return has_majority() || followed_leader(change.cluster()).empty(); });
     if (followed_leader(change.cluster()).empty() && !has_majority()) check_no_hidden_sequencer(change, id);

@@ -1,10 +1,29 @@
 // `reset-head`: makes the head of the leader's node the replicated head.
+#include "core/lib/base/json_view.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/tools/conductorctl/change/steps.hpp"
 #include "core/tools/conductorctl/commands.hpp"
 
 namespace conductor::conductorctl {
 namespace {
+
+// Unknown is not consent: a node that cannot tell counts as one that lacks the block.
+bool node_has_block(Change& change, const std::string& id, const cluster_view::Block& block) {
+    const auto found = change.session.call_node(id, "block_at", std::to_string(block.number));
+    return found && json::View::parse(*found)["hash"].string() == block.hash;
+}
+
+void check_reset_is_served(Change& change, const std::string& id, const Report& report) {
+    const auto compat = report.settings.find("compat");
+    if (stopped_on_other_branch(report) && (compat == report.settings.end() || compat->second != "go")) return;
+    // This method exists only with rpc.enable-admin.
+    if (is_unknown_method(
+            change.session.call(change.session.contact(id).conductor, "conductor_effectiveConfig")))
+        throw CommandError{"refused: without rpc.enable-admin, " + id +
+                               " resets the head only to a stopped node "
+                               "that it knows to be on another branch",
+                           "Set OP_CONDUCTOR_RPC_ENABLE_ADMIN=true on all members and restart them."};
+}
 
 void plan_head_reset(Change& change) {
     const auto id = change.leader();
@@ -26,13 +45,15 @@ void plan_head_reset(Change& change) {
                            "Transfer leadership to a member whose node has the wanted block as its newest."};
     change.goal("the replicated head was set to " + block + ".");
     if (report.stored_head == head) return change.goal("the replicated head is " + block + ".");
-    if (report.stored_head && report.stored_head->number >= head.number) {
+    if (report.stored_head &&
+        (report.stored_head->number >= head.number || !node_has_block(change, id, *report.stored_head))) {
         const auto loss =
             "the replicated block " + std::to_string(report.stored_head->number) + " would be given up";
         if (!change.context.has("HASH"))
             change.refuse(loss, "If the node's head is the right one: " + command_for("reset-head", head.hash));
         change.note("With this reset " + loss + ".");
     }
+    check_reset_is_served(change, id, report);
     change.step("set the replicated head to " + block, [&change, id, head] {
         change.session.command(id, "conductor_resetUnsafeHead", params_of(head.hash));
     });

@@ -48,6 +48,7 @@ struct WantedMember {
     bool voter{true};
     bool resume{true};
     bool must_be_fit{false};  ///< before it is promoted
+    bool shared{false};       ///< other operators may be making the same changes
 };
 /// Adds the member, corrects its address or promotes it, as far as needed.
 void plan_join(Change& change, const WantedMember& wanted);

@@ -97,7 +97,10 @@ std::vector<Command> everyday_commands() {
          "Prepare a member for a restart or for maintenance",
          "Transfers leadership away and pauses the member. Refuses if the other voters are no majority without "
          "it.",
-         {optional_id(), to},
+         {optional_id(),
+          to,
+          {"--reason", Value::text, "TEXT",
+           "Why, for other operators. `status` shows it. Default: maintenance."}},
          is_change},
         {"undrain",
          undrain,
@@ -229,7 +232,7 @@ std::vector<Command> emergency_commands() {
          reset_head,
          "Make the leader's newest block the replicated head",
          "For a chain that was reorganised on purpose. Replicated blocks of the old branch are given up. Needs "
-         "rpc.enable-admin on the leader.",
+         "rpc.enable-admin on the leader, unless its node is stopped on another branch.",
          {{"HASH", Value::text, "", "The expected hash of the newest block of the leader's node."}},
          is_change},
         {"waive-peer-check",

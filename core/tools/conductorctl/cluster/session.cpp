@@ -1,10 +1,12 @@
 #include "core/tools/conductorctl/cluster/session.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "core/conductor/config/load.hpp"
 #include "core/lib/base/go_text.hpp"
 #include "core/lib/base/text.hpp"
+#include "core/lib/http/addressee.hpp"
 #include "core/tools/local_daemon/local_daemon.hpp"
 
 namespace conductor::conductorctl {
@@ -27,6 +29,21 @@ std::optional<Contact> peer_contact(const config::PeerRpc& peer) {
     if (const auto token = config::read_token(peer.token_file); !token.empty())
         endpoint->url.authorization = "Bearer " + token;
     return Contact{peer.id, std::move(*endpoint)};
+}
+
+std::optional<http::Endpoint> listed_endpoint(const Cluster& cluster, const std::string& id) {
+    for (const auto& member : cluster.members) {
+        if (!member.report) continue;
+        for (const auto& server : member.report->servers) {
+            if (server.id != id) continue;
+            if (auto endpoint = http::read_endpoint(server.rpc, "")) return std::move(*endpoint);
+        }
+    }
+    return std::nullopt;
+}
+
+bool is_of_other_cluster(const Report& report, const std::string& cluster_id) {
+    return !cluster_id.empty() && !report.cluster_id.empty() && report.cluster_id != cluster_id;
 }
 
 }  // namespace
@@ -99,7 +116,8 @@ std::optional<Contact> Session::known_contact(const std::string& id) const {
 
 cluster_view::Survey Session::run_survey(std::vector<Contact> contacts, bool discover,
                                          std::optional<Duration> limit) {
-    cluster_view::SurveyPlan plan{.contacts = std::move(contacts), .trust = trust_, .discover = discover};
+    cluster_view::SurveyPlan plan{
+        .contacts = std::move(contacts), .trust = trust_, .discover = discover, .cluster_id = cluster_id_};
     if (context_.has("--timeout")) plan.timeout = context_.duration("--timeout");
     if (limit) plan.timeout = std::min(plan.timeout, *limit);
     return surroundings_.survey(plan);
@@ -124,7 +142,26 @@ cluster_view::Survey Session::survey_all(const std::vector<Contact>& contacts) {
     return full;
 }
 
+// An address of --rpc may be a load balancer, which leads to another member at the next call. It stays in use
+// only if the member's own address cannot be reached from here.
+void Session::leave_shared_addresses() {
+    for (const auto& id : std::exchange(maybe_shared_, {})) {
+        const auto given = std::ranges::find(given_, id, &Contact::id);
+        if (given == given_.end()) continue;
+        auto own = *given;
+        own.conductor = listed_endpoint(cluster(), id).value_or(given->conductor);
+        if (own.conductor.shown() == given->conductor.shown()) continue;
+        if (own.conductor.trust && trust_) own.conductor.trust = trust_;
+        if (const auto found = probe(own); !found.report || is_of_other_cluster(*found.report, cluster_id_))
+            continue;
+        *given = own;
+        known_.insert_or_assign(id, own);
+        survey_.contacts.insert_or_assign(id, own);
+    }
+}
+
 const Cluster& Session::refresh() {
+    leave_shared_addresses();
     const auto is_given = [this](const std::string& id) {
         return std::ranges::count(given_, id, &Contact::id) > 0;
     };
@@ -132,18 +169,23 @@ const Cluster& Session::refresh() {
     for (const auto& [id, other] : known_)
         if (!is_given(id)) contacts.push_back(other);
     survey_ = survey_all(contacts);
+    if (cluster_id_.empty()) cluster_id_ = cluster().cluster_id;
 
     // Remember the members that responded: the given address may be the next one to fail.
     for (const auto& row : survey_.cluster.members) {
         if (!row.report || row.id == row.rpc) continue;
         const auto& asked = contact(row.id);
         known_.insert_or_assign(row.id, asked);
-        for (auto& given : given_)
-            if (given.id.empty() && given.conductor.url == asked.conductor.url) given.id = row.id;
+        for (auto& given : given_) {
+            if (!given.id.empty() || given.conductor.url != asked.conductor.url) continue;
+            given.id = row.id;
+            maybe_shared_.push_back(row.id);
+        }
     }
     if (cluster().voters() > 0) {
         std::erase_if(survey_.cluster.members, [&](const Member& row) {
-            const bool active = row.report && (row.report->leader || row.report->sequencing == true);
+            const bool active =
+                row.foreign || (row.report && (row.report->leader || row.report->sequencing == true));
             return !row.listed && !active && known_.contains(row.id) && !is_given(row.id);
         });
     }
@@ -203,10 +245,39 @@ Response Session::call(const http::Endpoint& endpoint, const std::string& method
     return call_all({http::RpcCall{endpoint, method, params}}, at_least).front();
 }
 
+std::string Session::doubt_about(const std::string& id) {
+    leave_shared_addresses();
+    const auto found = probe(contact(id));
+    if (!found.report) return found.error;
+    return is_of_other_cluster(*found.report, cluster_id_) ? "it belongs to another cluster" : "";
+}
+
+// The address may lead elsewhere between the proof and the call. conductord then refuses the call; version 0.1
+// ignores the addressee.
+http::Endpoint Session::addressed_to(const std::string& id) const {
+    auto endpoint = contact(id).conductor;
+    endpoint.url.target = http::with_addressee(endpoint.url.target, id);
+    return endpoint;
+}
+
+Response Session::try_command(const std::string& id, const std::string& method, const std::string& params) {
+    if (const auto doubt = doubt_about(id); !doubt.empty())
+        throw CommandError{
+            id + " at " + contact(id).conductor.shown() + ": " + doubt + "; " + method + " was not sent",
+            "conductorctl status"};
+    auto response = call(addressed_to(id), method, params, change_timeout);
+    if (!response && response.error().kind == http::RpcFailure::Kind::status &&
+        response.error().code == http::misdirected_request)
+        throw CommandError{
+            id + " at " + contact(id).conductor.shown() + ": another member got the call, and refused it",
+            "Give the member's own address with --rpc or --cluster, not that of a load balancer."};
+    return response;
+}
+
 std::string Session::command(const std::string& id, const std::string& method, const std::string& params) {
-    const auto& endpoint = contact(id).conductor;
-    const auto response = call(endpoint, method, params, change_timeout);
+    const auto response = try_command(id, method, params);
     if (response) return *response;
+    const auto& endpoint = contact(id).conductor;
     const auto error = explain(endpoint, method, response);
     const bool responded = response.error().kind == http::RpcFailure::Kind::remote;
     throw CommandError{id + " at " + error.what(),
@@ -215,12 +286,16 @@ std::string Session::command(const std::string& id, const std::string& method, c
 
 // The conductor comes first, because it certainly knows the right node.
 Response Session::call_node(const std::string& id, const std::string& method, const std::string& hash) {
+    const bool reads =
+        method == "optimism_syncStatus" || method == "admin_sequencerActive" || method == "block_at";
+    const auto limit = reads ? Duration{} : change_timeout;
+    leave_shared_addresses();
     const auto& target = contact(id);
-    const auto limit =
-        method == "optimism_syncStatus" || method == "admin_sequencerActive" ? Duration{} : change_timeout;
+    if (member(id).foreign) throw CommandError{id + " belongs to another cluster", "conductorctl status"};
     if (member(id).conductord) {
-        auto response = call(target.conductor, "conductor_callNode",
-                             hash.empty() ? params_of(method) : params_of(method, hash), limit);
+        const auto params = hash.empty() ? params_of(method) : params_of(method, hash);
+        auto response = reads ? call(addressed_to(id), "conductor_callNode", params)
+                              : try_command(id, "conductor_callNode", params);
         // Version 0.1 sends no data, only the sentence.
         const bool declined = !response && (response.error().data == json::quote("declined") ||
                                             response.error().message.starts_with(method + " needs"));

@@ -69,8 +69,11 @@ public:
     std::vector<Response> call_all(std::vector<http::RpcCall> calls, Duration at_least = {});
     Response call(const http::Endpoint& endpoint, const std::string& method, const std::string& params = "[]",
                   Duration at_least = {});
-    /// Calls a method of the member's conductor that changes something. Throws if the call fails.
+    /// Calls a method of the member's conductor that changes something, at an address that has just proved to
+    /// be that member. Throws if the call fails.
     std::string command(const std::string& id, const std::string& method, const std::string& params = "[]");
+    /// As command(), but returns the failure of the call itself.
+    Response try_command(const std::string& id, const std::string& method, const std::string& params = "[]");
     /// Calls the member's op-node, through its conductor or directly.
     Response call_node(const std::string& id, const std::string& method, const std::string& hash = {});
     /// Connects to all `host:port` at once. Returns the error for each, or an empty text.
@@ -86,6 +89,10 @@ public:
 
 private:
     void read_local_daemon();
+    void leave_shared_addresses();
+    /// Why the conductor at the member's address is not known to be that member; empty if it is.
+    std::string doubt_about(const std::string& id);
+    [[nodiscard]] http::Endpoint addressed_to(const std::string& id) const;
     [[nodiscard]] Duration timeout() const;
     cluster_view::Survey run_survey(std::vector<Contact> contacts, bool discover,
                                     std::optional<Duration> limit = {});
@@ -96,9 +103,11 @@ private:
     Surroundings& surroundings_;
     ClusterFile file_;
     std::shared_ptr<const TlsTrust> trust_;
-    std::vector<Contact> given_;            // always have a row
-    std::map<std::string, Contact> known_;  // have a row while the Raft configuration lists them
-    std::string address_hint_;              // the fix if no conductor responds
+    std::vector<Contact> given_;             // always have a row
+    std::map<std::string, Contact> known_;   // have a row while the Raft configuration lists them
+    std::string address_hint_;               // the fix if no conductor responds
+    std::vector<std::string> maybe_shared_;  // ids that were first heard at an address of --rpc
+    std::string cluster_id_;                 // the first one seen; a command never moves to another cluster
     cluster_view::Survey survey_;
     std::set<std::string> hanging_;  // timed out in the last full survey
     Instant next_full_survey_{};
