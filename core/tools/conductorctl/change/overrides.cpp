@@ -233,7 +233,7 @@ const Member* continuing_member(const Cluster& cluster, const std::string& id) {
 /// Empty if no member can continue. That is refused while the overridden member keeps the chain going.
 std::string override_successor(Change& change, const std::string& id, bool producing) {
     const auto candidate = [&] { return continuing_member(change.cluster(), id); };
-    const auto has_majority = [&] { return change.cluster().responding_voters() >= change.cluster().quorum(); };
+    const auto has_majority = [&] { return change.cluster().electors() >= change.cluster().quorum(); };
     const auto can_continue = [&] {
         return candidate() != nullptr && !cannot_lead(change.cluster(), *candidate());
     };

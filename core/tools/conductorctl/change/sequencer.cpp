@@ -50,8 +50,7 @@ void wait_until_pauses_are_known(Change& change, const std::string& id) {
 // An interrupted command may have left an election behind.
 std::string settled_leader(Change& change) {
     change.settle([&] {
-        return change.cluster().leader() != nullptr ||
-               change.cluster().responding_voters() < change.cluster().quorum();
+        return change.cluster().leader() != nullptr || change.cluster().electors() < change.cluster().quorum();
     });
     return change.leader();
 }
