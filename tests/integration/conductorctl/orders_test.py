@@ -184,6 +184,14 @@ class Commands(OrdersTest):
         self.assert_prints(hosts[3].ctl("override off"), "abandoned branch")
         self.assertFalse(active(hosts[3]))
 
+    def test_a_held_vote_is_no_reason_to_refuse_an_override(self):
+        hosts = self.lose_the_majority()
+        hosts[2].wipe()
+        hosts[2].start()
+        eventually(lambda: "vote is held" in hosts[2].call("conductor_status")["notReady"])
+        self.assert_prints(hosts[3].ctl("override on"), "can fork the chain")
+        self.assert_one_growing_chain()
+
     def test_an_override_without_blocks_undoes_itself(self):
         hosts = self.lose_the_majority(node="base")
         self.assertTrue(hosts[3].kill_after("override on", 2))
