@@ -8,12 +8,14 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 )
 
 type settings struct {
 	conductord, programs string
 	keep, onlyRestarts   bool
+	onlyOverrides        bool
 	restarts             int      // of the leader's conductor, before and after the migration
 	members, become      []string // kinds of conductors, one a host
 }
@@ -24,11 +26,20 @@ func parse() settings {
 	programs := flag.String("programs", "", "the folder with op-node, op-geth and op-conductor; default $"+programsVariable)
 	flag.IntVar(&s.restarts, "restarts", 10, "restarts of the leader's conductor, before and again after the replacement")
 	flag.BoolVar(&s.onlyRestarts, "only-restarts", false, "end after the restarts")
+	flag.BoolVar(&s.onlyOverrides, "only-overrides", false, "run only the restart and the expiry of an override, on three conductord")
 	flag.BoolVar(&s.keep, "keep", false, "keep logs and data of a run that succeeds")
 	members := flag.String("members", "op-conductor,op-conductor,op-conductor", "the cluster to begin with")
 	become := flag.String("become", "conductord,conductord,conductord", "the conductors that replace them, one after another")
 	flag.Parse()
 	s.members, s.become = kinds("members", *members), kinds("become", *become)
+	if s.onlyOverrides {
+		flag.Visit(func(given *flag.Flag) {
+			if slices.Contains([]string{"members", "become", "restarts", "only-restarts"}, given.Name) {
+				quit(exitUsage, "--only-overrides excludes --%s", given.Name)
+			}
+		})
+		s.members = s.become
+	}
 	if s.restarts < 1 {
 		quit(exitUsage, "--restarts wants 1 or more")
 	}
@@ -51,6 +62,11 @@ func runSteps(testbed *Testbed) {
 	cluster := newChain(testbed)
 	cluster.bootstrap()
 	cluster.load()
+	if testbed.onlyOverrides {
+		cluster.overrides()
+		cluster.finalCheck()
+		return
+	}
 	ages := HeadAges{}
 	cluster.restartLeaders(ages)
 	cluster.migrate(testbed.become)
@@ -73,6 +89,7 @@ func (c *Cluster) disturb() {
 	}
 	c.disaster()
 	c.operate()
+	c.overrides()
 }
 
 func main() {
