@@ -191,6 +191,42 @@ class Runbook(HostsTest):
         hosts[3].crash()
         self.assert_one_growing_chain()
 
+    def fork_in_a_partition(self):
+        hosts = self.make_hosts(network=True).bootstrap()
+        hosts.cut(hosts[3])
+        eventually(lambda: "gets new blocks" in hosts[3].ctl("status", None).text)
+        self.follow("A partition")
+        hosts.cut_gossip(hosts[3])
+        hosts.ledger.accept_risk("i-fenced-the-others")
+        hosts[3].ctl("override on --i-fenced-the-others")
+        hosts.heal()
+        eventually(lambda: self.status(hosts[3])["leader"] == "seq-1")
+        return hosts
+
+    def assert_repaired(self):
+        self.hosts.ledger.end_risk()
+        eventually(lambda: self.hosts[1].ctl("status", None).returncode == 0)
+        self.hosts.leader().crash()
+        self.assert_one_growing_chain()
+
+    def test_a_fork_is_repaired_in_favour_of_the_replicated_branch(self):
+        hosts = self.fork_in_a_partition()
+        self.follow("Keep the replicated branch")
+        hosts[3].restart_node(lost=1000)
+        hosts[3].ctl("undrain seq-3")
+        self.assert_repaired()
+
+    def test_a_fork_is_repaired_in_favour_of_the_other_branch(self):
+        hosts = self.fork_in_a_partition()
+        self.follow("Keep the other branch")
+        self.assertEqual(hosts.active(), [hosts[3]])
+        for host in hosts.all[:2]:
+            host.restart_node(lost=1000)
+            host.sim("peers", [hosts[3].control_url])
+        eventually(lambda: hosts[1].ctl("status", None).returncode == 0)
+        hosts.connect_nodes()
+        self.assert_repaired()
+
     def test_a_leader_that_does_not_start_is_unblocked(self):
         hosts = self.make_hosts(RPC_ENABLE_ADMIN="true", HEALTHCHECK_UNSAFE_INTERVAL="7200")
         for host in hosts.all:
