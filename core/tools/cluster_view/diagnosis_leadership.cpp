@@ -92,7 +92,9 @@ void report_no_majority(Diagnosis& d) {
     const bool may_run = silent.size() >= d.cluster.quorum() || !fed.empty();
     if (!producing.empty()) text += " " + names_of(producing) + " produces blocks alone.";
     if (!fed.empty()) {
-        text += " The node of " + names_of(fed) + " gets new blocks, so the others may still be producing.";
+        text +=
+            " The node of " + names_of(fed) +
+            " gets new blocks, so the others may still be producing. A second sequencer would fork the chain.";
     } else if (may_run) {
         text += " The others may still be producing blocks. If they are down, " +
                 std::string{producing.empty() ? "the chain has stopped." : "nothing stores the new blocks."};

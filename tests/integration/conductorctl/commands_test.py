@@ -30,6 +30,7 @@ class Advice(HostsTest):
         hosts.cut(hosts[3])
         problem = first_problem(hosts[3], "no_quorum")
         self.assertIn("may still be producing", problem["text"])
+        self.assertIn("would fork", problem["text"])
         self.assertNotIn("override on", problem["fix"])
 
     def test_a_paused_leader_without_a_node_is_left(self):
@@ -50,7 +51,7 @@ class Advice(HostsTest):
         hosts[1].sim("stall", True)
         self.assertIn("The chain has stopped", first_problem(hosts[2], "chain_stalled")["text"])
         self.assertEqual(status(hosts[2])["chain"], "stopped")
-        self.assertRegex(hosts[2].ctl("doctor", None).stdout, "(?i)error.*The chain has stopped")
+        self.assertRegex(hosts[2].ctl("doctor", None).stdout, r"(?s)cluster +seq-1 +error.*The chain has stopped")
         self.follow(hosts[2], "chain_stalled")
         self.assert_one_growing_chain()
 
@@ -58,7 +59,7 @@ class Advice(HostsTest):
         hosts = self.make_hosts().bootstrap()
         hosts[2].sim("lag", True)
         hosts[2].sim("sync", False)
-        hosts[2].sim("fork", 1, 500)
+        hosts[2].sim("fork", 1, 200)
         self.assertEqual(first_problem(hosts[1], "forked")["member"], "seq-2")
         self.assertNotIn("behind", hosts[1].ctl("status", 3).text)
         self.assert_prints(hosts[1].ctl("transfer --to seq-2", 1), "on another branch")
@@ -131,7 +132,7 @@ class Commands(HostsTest):
         self.assertEqual([row["voter"] for row in status(hosts[1])["members"]], [True] * 3)
         self.assert_one_growing_chain()
 
-    def test_a_replacement_in_place_that_was_killed_is_finished(self):
+    def test_changes_of_members_that_were_killed_are_finished(self):
         hosts = self.make_hosts().bootstrap()
         line = f"member replace seq-3 seq-3 {hosts[3].raft}"
         for _ in ("remove", "add as nonvoter"):
@@ -140,6 +141,12 @@ class Commands(HostsTest):
         self.assertEqual([row["voter"] for row in status(hosts[1])["members"]], [True] * 3)
         hosts[1].ctl("member remove seq-3")
         self.assert_prints(hosts[1].ctl("member remove seq-3"), "Nothing to do")
+
+        hosts[3].call("conductor_pause")
+        line = f"member add seq-3 {hosts[3].raft} --nonvoter"
+        self.assertTrue(hosts[1].kill_after(line, 1))
+        hosts[1].ctl(line)
+        self.assertFalse(hosts[3].call("conductor_paused"))
 
     def test_of_two_drains_at_once_only_one_succeeds(self):
         hosts = self.make_hosts().bootstrap()

@@ -286,6 +286,11 @@ int member_add(const Context& context) {
             member != nullptr && member->voter && !wanted.voter)
             throw CommandError{wanted.id + " is a voter", command_for("member demote", wanted.id)};
         plan_join(change, wanted);
+        // The resume is the last step for a nonvoter, so an interrupted command may have left only that.
+        if (!wanted.voter && wanted.resume && !change.has_steps()) {
+            const auto& member = change.session.member(wanted.id);
+            if (member.report && member.report->paused && !is_drained(member)) plan_resume(change, wanted.id);
+        }
         change.goal(wanted.id + (wanted.voter ? " is a voter at " : " is a nonvoter at ") + wanted.address +
                     ".");
     });
