@@ -14,6 +14,15 @@ std::string milliseconds(Duration duration) {
     return std::to_string(std::chrono::duration_cast<std::chrono::milliseconds>(duration).count()) + "ms";
 }
 
+// The blocks of an override may exist on one node only. If that node or its conductor falls silent, they are
+// still published, and a leader that forgot them would build their numbers again.
+void keep_unstored_head(const Status& last, Status& into) {
+    if (last.unstored != Tristate::yes || into.unstored == Tristate::no || into.head) return;
+    into.unstored = last.unstored;
+    into.head = last.head;
+    into.forked = last.forked;
+}
+
 }  // namespace
 
 std::string_view to_text(Health health) noexcept {
@@ -45,9 +54,9 @@ void View::expire(Instant now) {
     for (auto& row : rows) {
         if (!row.expires || now < *row.expires) continue;
         row.known = false;
-        const auto overridden = row.status.overridden;
-        row.status = {};
-        if (overridden == Tristate::yes) row.status.overridden = overridden;
+        const auto last = std::exchange(row.status, {});
+        if (last.overridden == Tristate::yes) row.status.overridden = last.overridden;
+        keep_unstored_head(last, row.status);
         row.expires.reset();
     }
 }
@@ -119,6 +128,7 @@ std::vector<Note> Table::answered(Instant now, const ServerId& id, Status status
              milliseconds(*status.lease_timeout) + ", ours " + milliseconds(settings_.lease_timeout)});
     record.noted_lease = status.lease_timeout;
     record.heard = now;
+    keep_unstored_head(record.status, status);
     record.status = std::move(status);
     note_overrides(now, record);
     return notes;
@@ -145,7 +155,10 @@ View Table::view(Instant now) const {
         if (!record.heard) continue;
         row.age = now - *record.heard;
         row.known = known(now, record);
-        if (!row.known) continue;
+        if (!row.known) {
+            keep_unstored_head(record.status, row.status);
+            continue;
+        }
         row.status = record.status;
         row.expires = *record.heard + periods_an_answer_counts * settings_.poll_interval;
     }

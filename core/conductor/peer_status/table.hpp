@@ -89,7 +89,8 @@ struct Member {
     friend bool operator==(const Member&, const Member&) = default;
 };
 
-/// One other member at one moment. `status` is all unknown unless `known`, except for an override that is held.
+/// One other member at one moment. `status` is all unknown unless `known`, except for an override that is held,
+/// and the last head of a node with unstored blocks.
 struct PeerEntry {
     Member member;
     bool known{false};
