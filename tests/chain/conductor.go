@@ -36,6 +36,9 @@ func (h *Host) startConductor(paused bool, more ...string) {
 	}
 	if h.kind == conductord {
 		program, more = h.testbed.conductord, append(more, "OP_CONDUCTOR_PEERS_RPC="+h.peers)
+		if h.persists {
+			more = append(more, "OP_CONDUCTOR_PAUSED_PERSIST=true")
+		}
 		if h.mixed {
 			more = append(more, "OP_CONDUCTOR_COMPAT=go")
 		}

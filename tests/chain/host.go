@@ -10,6 +10,7 @@ import (
 type Host struct {
 	id, kind string // of the conductor
 	mixed    bool   // whether op-conductors are in the cluster, or will be
+	persists bool   // whether its conductord keeps a pause across a restart
 	testbed  *Testbed
 	l1       string
 	peers    string // where each conductor answers

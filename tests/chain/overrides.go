@@ -8,6 +8,13 @@ import (
 // The two moments at which an override could let a second sequencer start. In both, op-node publishes without commits,
 // so only the conductors' knowledge of the override holds the others back.
 func (c *Cluster) overrides() {
+	c.step("all conductors restart with paused.persist, as in the packaged settings", func() {
+		for _, h := range c.hosts {
+			h.persists = true
+			h.conductor.stop()
+			h.startConductor(false)
+		}
+	})
 	c.restartUnderOverride()
 	c.expireWhileLeading()
 }
