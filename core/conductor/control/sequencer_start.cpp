@@ -328,8 +328,9 @@ bool SequencerStart::override_replaced_head(const StartInputs& inputs) const {
     const auto agrees = [&](const peer_status::PeerEntry& row) {
         return !row.member.voter || row.status.head == node_;
     };
-    return std::ranges::any_of(rows, [](const peer_status::PeerEntry& row) { return row.member.voter; }) &&
-           std::ranges::all_of(rows, agrees);
+    // A sole voter has no witness, so it must have seen its own node build those blocks.
+    const auto votes = [](const peer_status::PeerEntry& row) { return row.member.voter; };
+    return (inputs.node.unstored || std::ranges::any_of(rows, votes)) && std::ranges::all_of(rows, agrees);
 }
 
 StartAction SequencerStart::fetched(const Answer& answer) {

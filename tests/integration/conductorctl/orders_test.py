@@ -192,6 +192,26 @@ class Commands(OrdersTest):
         self.assert_prints(hosts[3].ctl("override on"), "can fork the chain")
         self.assert_one_growing_chain()
 
+    def test_a_recovered_survivor_keeps_the_blocks_that_replaced_an_unfinished_commit(self):
+        hosts = self.make_hosts().bootstrap()
+        survivor = hosts[3]
+        hosts[1].sim("stall", True)
+        time.sleep(0.5)  # the next block is due at once
+        hosts[2].crash()
+        survivor.freeze()
+        hosts[1].sim("stall", False)
+        eventually(lambda: hosts[1].sim("status")["commits_failed"] or not active(hosts[1]))
+        hosts[1].crash()
+        survivor.thaw()  # it stores the block that nobody has published
+        survivor.ctl("override on")
+        survivor.stop()
+        survivor.ctl("recover --i-fenced-the-others")
+        survivor.start()
+        survivor.restart_node()
+        survivor.ctl("override off")
+        survivor.ctl("undrain --wait 10s")
+        self.assert_one_growing_chain()
+
     def test_an_override_without_blocks_undoes_itself(self):
         hosts = self.lose_the_majority(node="base")
         self.assertTrue(hosts[3].kill_after("override on", 2))
