@@ -55,8 +55,7 @@ void check_others_are_down(Change& change) {
     if (change.context.has("--i-fenced-the-others")) return;
     const auto errors = change.session.dial_all(addresses);
     for (std::size_t i = 0; i < silent.size(); ++i)
-        if (errors[i].find("refused") == std::string::npos ||
-            silent[i]->cause == cluster_view::NoReport::timed_out)
+        if (errors[i] != dial_refused || silent[i]->cause == cluster_view::NoReport::timed_out)
             unproved.push_back(silent[i]->id);
     if (!unproved.empty())
         change.refuse(text::join(unproved, " and ") +

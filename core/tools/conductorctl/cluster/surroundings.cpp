@@ -15,6 +15,7 @@ namespace {
 
 boost::asio::awaitable<std::string> dial_error(std::string address, Duration limit) {
     const auto socket = co_await transport::dial(std::move(address), limit);
+    if (!socket && socket.error() == boost::system::errc::connection_refused) co_return dial_refused;
     co_return socket ? std::string{} : text::lower(socket.error().message());
 }
 

@@ -17,6 +17,9 @@ namespace conductor::conductorctl {
 /// The JSON text of the result.
 using Response = Result<std::string, http::RpcFailure>;
 
+/// The result of a dial if the host responds and nothing listens. The other errors are only for display.
+constexpr const char* dial_refused{"connection refused"};
+
 class Surroundings {
 public:
     virtual ~Surroundings() = default;
