@@ -62,6 +62,7 @@ std::string_view name_of(Action action) {
 std::string to_text(const Advice& advice) {
     auto out = action_sentence(advice);
     if (!advice.remark.empty()) out += (out.empty() ? "" : " ") + advice.remark;
+    if (advice.doctor) out += out.empty() ? "conductorctl doctor" : " conductorctl doctor";
     if (!advice.command.empty()) {
         out += out.empty() ? "conductorctl" : " Then: conductorctl";
         for (const auto& word : advice.command) out += " " + shell_word(word);

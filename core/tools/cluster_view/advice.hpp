@@ -33,6 +33,7 @@ struct Advice {
     std::vector<std::string> command{};
     /// Sentences for a person: details, and other ways out with their conditions.
     std::string remark{};
+    bool doctor{false};  ///< the reports do not show the cause, so the text ends with `conductorctl doctor`
 
     [[nodiscard]] bool needs_person() const { return action != Action::run && action != Action::wait; }
     friend bool operator==(const Advice&, const Advice&) = default;

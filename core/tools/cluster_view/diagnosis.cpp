@@ -69,7 +69,7 @@ void Diagnosis::add(Severity severity, std::string code, const Member* member, c
                     .member = member != nullptr ? member->id : "",
                     .text = printable(stopped ? "The chain has stopped. " + text : text),
                     .fix = to_text(advice),
-                    .needs_doctor = advice.remark.ends_with("conductorctl doctor"),
+                    .needs_doctor = advice.doctor,
                     .advice = std::move(advice),
                     .stopped = stopped};
     const auto place =

@@ -163,8 +163,8 @@ void check_leadership(Diagnosis& d) {
           {Action::inspect,
            ids_of(d.responding),
            {},
-           "An election takes a few seconds. If this lasts, the members may not reach each other: conductorctl "
-           "doctor"});
+           "An election takes a few seconds. If this lasts, the members may not reach each other:",
+           true});
 }
 
 }  // namespace conductor::cluster_view

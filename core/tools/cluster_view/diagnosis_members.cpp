@@ -99,17 +99,17 @@ void check_membership(Diagnosis& d, const Member& member, const Report& report) 
     } else if (report.vote_held) {
         if (!d.has("vote_held", ""))
             warn("not_ready", id + " is not ready: its vote is held until a leader has given it the log.",
-                 {.remark = "If this lasts beside a leader: conductorctl doctor"});
+                 {.remark = "If this lasts beside a leader:", .doctor = true});
     } else if (report.address_moved) {
         warn("not_ready", id + " is not ready: " + report.not_ready,
              d.leader != nullptr && !report.address.empty()
                  ? run_command({"member", "add", id, report.address})
                  : Advice{Action::configure, {id}, {}, "Give it the listed address again."});
     } else if (!report.not_ready.empty()) {
-        warn("not_ready", id + " is not ready: " + report.not_ready, {.remark = "conductorctl doctor"});
+        warn("not_ready", id + " is not ready: " + report.not_ready, {.doctor = true});
     } else if (d.leader != nullptr && &member != d.leader && report.leader_id.empty() && !report.overridden) {
         warn("cut_off", id + " has no contact with the leader " + d.leader->id + ".",
-             {Action::check_network, {id}, {}, "To find the broken link: conductorctl doctor"});
+             {Action::check_network, {id}, {}, "To find the broken link:", true});
     }
 }
 

@@ -14,7 +14,7 @@ std::optional<Hindrance> why_unfit(const Cluster& cluster, const Member& member)
     const auto& id = member.id;
     if (!member.report) return Hindrance{id + " does not respond: " + member.error, advice_for_silence(member)};
     const auto& report = *member.report;
-    const Advice ask_doctor{.remark = "conductorctl doctor"};
+    const Advice ask_doctor{.doctor = true};
     if (!report.not_ready.empty()) return Hindrance{id + " is not ready: " + report.not_ready, ask_doctor};
     if (cluster.forked(member))
         return Hindrance{"the node of " + id + " is on another branch", {Action::resync_node, {id}}};
