@@ -232,7 +232,9 @@ bool check_overrides_in_the_way(Diagnosis& d) {
         if (member.report && member.report->overridden && (&member != d.leader || report.paused)) {
             d.add(node_is_silent(member) ? Severity::critical : Severity::stopped, "no_sequencer", d.leader,
                   member.id + " is overridden, so no leader starts, and its own sequencer " +
-                      (node_is_silent(member) ? "does not respond." : "is not active."),
+                      (node_is_silent(member)
+                           ? "does not respond. Unless it still produces blocks, the chain has stopped."
+                           : "is not active."),
                   advice_for_override(d, member));
             return true;
         }
