@@ -299,6 +299,8 @@ Advice advice_for_override(const Diagnosis& d, const Member& member) {
     }
     const bool ordinary_leader = report.leader && !report.paused && !report.publishes_unstored;
     const bool chain_needs_it = report.sequencing != false && d.sequencing.size() < 2;
+    if (const auto hindrance = why_override_must_last(d.cluster, member); hindrance && chain_needs_it)
+        return hindrance->advice;
     if (!chain_needs_it || ordinary_leader || !why_not_leader(d.cluster, *d.leader)) return off;
     // Its sequencer is stopped only when another member can go on.
     const auto* next = best_successor(d.cluster, member.id);

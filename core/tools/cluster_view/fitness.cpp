@@ -64,6 +64,20 @@ const Member* best_successor(const Cluster& cluster, const std::string& leaving)
     return best;
 }
 
+// A leader gives up a replicated block that an override has replaced only if every voter reports the new head.
+std::optional<Hindrance> why_override_must_last(const Cluster& cluster, const Member& member) {
+    if (!member.report || member.report->branch != Branch::forked) return std::nullopt;
+    for (const auto& other : cluster.members) {
+        if (!other.voter || other.id == member.id || (other.report && !node_is_silent(other))) continue;
+        auto advice = other.report ? advice_for_health(other) : advice_for_silence(other);
+        if (advice.remark.empty())
+            advice.remark = "If it is gone for good: " + command_for("member remove", other.id);
+        return Hindrance{"the override has replaced a replicated block, and " + other.id + " reports no head",
+                         advice};
+    }
+    return std::nullopt;
+}
+
 // op-conductor cannot tell whether its node sequences. conductord can, as long as the node responds.
 bool node_is_silent(const Member& member) {
     return member.conductord && member.report && !member.report->sequencing;

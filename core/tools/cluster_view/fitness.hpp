@@ -19,6 +19,9 @@ struct Hindrance {
 /// The voter other than `leaving` that is best prepared to lead, even if none can. Null if there is no other.
 [[nodiscard]] const Member* best_successor(const Cluster& cluster, const std::string& leaving);
 
+/// Why no leader could continue from the blocks of this overridden member, however fit it is.
+[[nodiscard]] std::optional<Hindrance> why_override_must_last(const Cluster& cluster, const Member& member);
+
 /// The member's conductor gets no response from its node.
 [[nodiscard]] bool node_is_silent(const Member& member);
 [[nodiscard]] bool is_drained(const Member& member);

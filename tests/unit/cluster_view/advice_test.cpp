@@ -134,6 +134,18 @@ TEST_CASE_METHOD(Three, "an override is ended before anything else", "[cluster_v
     CHECK_THAT(first().fix, !Catch::Contains("waive"));
 }
 
+TEST_CASE_METHOD(Three, "an override that has replaced a block lasts until every voter responds",
+                 "[cluster_view]") {
+    a.sequencing = false;
+    c.paused = c.overridden = true;
+    c.sequencing = true;
+    a.branch = b.branch = c.branch = Branch::forked;
+    a.head = b.head = c.head = Block{110, "0xff"};
+    CHECK(command() == Words{"override", "off", "c"});
+    reports.erase("b");
+    CHECK(first().advice.action == Action::start_conductor);
+}
+
 TEST_CASE_METHOD(Three, "a forked node is named, makes nobody lag, and gets no leadership", "[cluster_view]") {
     SECTION("by its own judgement") {
         b.head = Block{120, "0xff"};

@@ -238,6 +238,9 @@ std::string override_successor(Change& change, const std::string& id, bool produ
     };
     // The other members may have started a moment ago.
     change.settle([&] { return candidate() == nullptr || can_continue() || (!producing && !has_majority()); });
+    if (const auto hindrance = why_override_must_last(change.cluster(), change.session.member(id));
+        hindrance && producing && has_majority())
+        change.refuse("the chain would stop: " + hindrance->reason, to_text(hindrance->advice));
     const auto* next = candidate();
     if (has_majority() && can_continue()) return next->id;
     if (!producing) return {};
