@@ -194,7 +194,11 @@ void Table::note_overrides(Instant now, const Record& from) {
         adopt(told);
         if (known(now, *subject) && subject->status.overridden == Tristate::yes) set_held(told.id, true);
     }
-    if (status.overridden != Tristate::unknown)
+    // A member that has lost its data directory knows of no override, while its node may still publish.
+    const bool may_have_forgotten =
+        status.overridden == Tristate::no && status.ready == Tristate::no &&
+        (status.active == Tristate::yes || (status.active == Tristate::unknown && status.cluster_id.empty()));
+    if (status.overridden != Tristate::unknown && !may_have_forgotten)
         set_held(from.member.id, status.overridden == Tristate::yes, status.override_since_ms);
 }
 

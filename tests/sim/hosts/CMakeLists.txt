@@ -23,8 +23,9 @@ target_link_options(sim_hosts PRIVATE LINKER:--allow-multiple-definition)
 # The stage `sim` of .ci/full runs all cases of the advice, and many more seeds.
 add_test(NAME sim_hosts COMMAND sim_hosts --seeds 100)
 add_test(NAME sim_hosts_stopped_override COMMAND sim_hosts --seed 133)
+add_test(NAME sim_hosts_forgotten_override COMMAND sim_hosts --advice --seed 1331)
 add_test(NAME sim_hosts_advice COMMAND sim_hosts --advice --seeds 34)
 add_test(NAME sim_hosts_replay COMMAND sim_hosts --first 100 --seeds 25 --twice)
 add_test(NAME sim_hosts_ledger COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check_ledger.sh $<TARGET_FILE:ledger>)
-set_tests_properties(sim_hosts sim_hosts_stopped_override sim_hosts_advice sim_hosts_replay sim_hosts_ledger
-  PROPERTIES TIMEOUT 900 LABELS sim)
+set_tests_properties(sim_hosts sim_hosts_stopped_override sim_hosts_forgotten_override sim_hosts_advice sim_hosts_replay
+  sim_hosts_ledger PROPERTIES TIMEOUT 900 LABELS sim)
