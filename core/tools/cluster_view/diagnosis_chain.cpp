@@ -187,7 +187,7 @@ void check_sequencers(Diagnosis& d) {
                       " does not lead. The chain may fork.",
                   report.overridden && d.leader != nullptr ? advice_for_override(d, *member) : stop);
         } else if (d.leader != nullptr && !report.overridden) {
-            d.add(Severity::critical, "follower_sequences", member,
+            d.add(stands_still(report) ? Severity::stopped : Severity::critical, "follower_sequences", member,
                   "The sequencer of " + member->id + " is active, but " + d.leader->id +
                       " leads. Its blocks are not stored.",
                   stop);

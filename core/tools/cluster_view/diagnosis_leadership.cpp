@@ -39,7 +39,10 @@ void report_no_cluster(Diagnosis& d) {
     } else if (!d.fed_from_outside().empty()) {
         advice.command.emplace_back("--standby");  // another sequencer runs the chain
     }
-    d.add(Severity::critical, "no_cluster", nullptr, "No responding conductor belongs to a cluster.", advice);
+    d.add(Severity::critical, "no_cluster", nullptr,
+          std::string{"No responding conductor belongs to a cluster."} +
+              (silent.empty() ? "" : " The others may still be producing blocks."),
+          advice);
 }
 
 bool report_hidden_leader(Diagnosis& d) {
