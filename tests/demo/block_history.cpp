@@ -101,8 +101,8 @@ void BlockHistory::print() {
 
 void BlockHistory::check_engines() {
     std::uint64_t head = 0;
-    for (std::size_t i = 0; i < sites_.size(); ++i) head = std::max(head, sites_.at(i).node.head_number());
     await("every engine to have the newest block", [&] {
+        head = sites_.at(0).node.head_number();  // a commit that was under way at the stop may add a block
         for (std::size_t i = 0; i < sites_.size(); ++i)
             if (sites_.at(i).node.head_number() != head) return false;
         return true;

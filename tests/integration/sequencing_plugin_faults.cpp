@@ -50,7 +50,7 @@ TEST_CASE("each fault of a check is logged and gives a verdict without delaying 
     CAPTURE(fault.mode);
     PluginHost host{std::string{"fault-"} + fault.mode, "org.example.sample"};
     host.write(std::string{"mode = \""} + fault.mode + "\", release = \"/nowhere\"",
-               "role = \"advice\"\ntimeout = \"300ms\"\n");
+               "role = \"advice\"\ntimeout = \"300ms\"\nhold_for = \"1h\"\n");
     REQUIRE(host->sequence(1));
     if (fault.log != nullptr) CHECK(host->logs(fault.log));
     const auto wanted = std::string{"\"verdict\":"} + fault.verdict;
