@@ -20,7 +20,7 @@ endforeach()
 target_link_libraries(sim_hosts PRIVATE $<LINK_LIBRARY:WHOLE_ARCHIVE,sim_hosts_planted> conductor_test_ledger)
 target_link_options(sim_hosts PRIVATE LINKER:--allow-multiple-definition)
 
-# The stage `sim` of .ci/full runs all cases of the advice, and many more seeds.
+# The stage `hosts` of .ci/full runs all cases of the advice, and many more seeds.
 add_test(NAME sim_hosts COMMAND sim_hosts --seeds 100)
 add_test(NAME sim_hosts_stopped_override COMMAND sim_hosts --seed 133)
 add_test(NAME sim_hosts_forgotten_override COMMAND sim_hosts --advice --seed 1331)
