@@ -75,14 +75,14 @@ cluster_view::StartObstacle reported_obstacle(const control::StartFailure& failu
 // The loop assumes health until the first check has ended. Others must see "unknown" instead.
 peer_status::Health checked_health(const MemberParts& member) {
     if (!member.loop.health_since()) return peer_status::Health::unknown;
-    peer_status::Status node;
-    member.node.fill(member.now, node);
+    const auto head = member.node.node_head();
     auto needed = member.node.stored_head();
-    // After an override all nodes are above the replicated head. If that made them unfit, a chain that has
-    // stood still for a while would find no member to continue it.
-    if (needed && member.loop.policy().goes_by_ancestry() && control::has_block(node, *needed))
-        needed = node.head;
-    return control::own_health(member.loop.policy().situation().health, node.head, needed);
+    // After an override all nodes are above the replicated head, or beside it if the override has replaced that
+    // block. If that made them unfit, a chain that has stood still for a while would find no member to continue
+    // it. The branch is reported on its own.
+    if (needed && head && head->number >= needed->number && member.loop.policy().goes_by_ancestry())
+        needed = head;
+    return control::own_health(member.loop.policy().situation().health, head, needed);
 }
 
 }  // namespace

@@ -1,5 +1,6 @@
 #include "core/tools/cluster_view/fitness.hpp"
 
+#include <algorithm>
 #include <tuple>
 
 namespace conductor::cluster_view {
@@ -7,6 +8,13 @@ namespace conductor::cluster_view {
 namespace {
 
 constexpr auto unless_restarted = "Skip this if it has restarted since the override.";
+
+// The reports are not of the same moment, so either node may seem a little ahead.
+bool follows(const Report& follower, const Report& producer) {
+    if (!follower.head || !producer.head) return false;
+    const auto [low, high] = std::minmax(follower.head->number, producer.head->number);
+    return low == high ? follower.head->hash == producer.head->hash : high - low <= tolerated_lag;
+}
 
 }  // namespace
 
@@ -68,7 +76,13 @@ const Member* best_successor(const Cluster& cluster, const std::string& leaving)
 std::optional<Hindrance> why_override_must_last(const Cluster& cluster, const Member& member) {
     if (!member.report || member.report->branch != Branch::forked) return std::nullopt;
     for (const auto& other : cluster.members) {
-        if (!other.voter || other.id == member.id || (other.report && !node_is_silent(other))) continue;
+        if (!other.voter || other.id == member.id) continue;
+        if (other.report && !node_is_silent(other)) {
+            if (follows(*other.report, *member.report)) continue;
+            return Hindrance{"the override has replaced a replicated block, and the node of " + other.id +
+                                 " does not follow it",
+                             {Action::resync_node, {other.id}}};
+        }
         auto advice = other.report ? advice_for_health(other) : advice_for_silence(other);
         if (advice.remark.empty())
             advice.remark = "If it is gone for good: " + command_for("member remove", other.id);
