@@ -1,8 +1,9 @@
 """Nodes that are below or beside the replicated chain, with real daemons. The ledger judges what is published."""
+import contextlib
 import time
 import unittest
 
-from harness import rpc
+from harness import RpcError, rpc
 from hosts import HostsTest, eventually
 
 
@@ -22,6 +23,13 @@ class Ancestry(HostsTest):
         host.sim("lag", True)
         host.sim("sync", False)
         host.sim("fork", depth, count)
+
+    def elect(self, host):
+        """The call fails if the host has passed leadership on before the old leader has heard of its election."""
+        terms = host.log().count("event=leader_gained")
+        with contextlib.suppress(RpcError):
+            self.hosts.leader().call("conductor_transferLeaderToServer", host.id, host.raft)
+        eventually(lambda: host.log().count("event=leader_gained") > terms)
 
     def override(self, host):
         """As an operator's script does it."""
@@ -69,9 +77,7 @@ class Ancestry(HostsTest):
         for count in (1, 250):  # below the replicated head, and above it
             self.fork(forked, 3, count)
             eventually(lambda: forked.call("conductor_peerStatus")["health"] == "unhealthy")
-            terms = forked.log().count("event=leader_gained")
-            self.hosts.leader().call("conductor_transferLeaderToServer", forked.id, forked.raft)
-            eventually(lambda terms=terms: forked.log().count("event=leader_gained") > terms)
+            self.elect(forked)
             self.assert_one_growing_chain()
         self.assertIn("why=fork", forked.log())
 
@@ -135,9 +141,7 @@ class Ancestry(HostsTest):
         self.assertIn("restart the sequencer node", stuck.log())
         self.assertTrue(stuck.call("conductor_status")["offersRival"])
 
-        terms = stuck.log().count("event=leader_gained")
-        self.hosts.leader().call("conductor_transferLeaderToServer", stuck.id, stuck.raft)
-        eventually(lambda: stuck.log().count("event=leader_gained") > terms)
+        self.elect(stuck)
         self.assert_one_growing_chain()
         self.assertLess(stuck.log().count("commit_failed"), stuck.sim("status")["commits_failed"] / 2)
 
