@@ -311,7 +311,7 @@ TEST_CASE("a reset sets the head to the node's newest block, only if all members
     CHECK(admin.reset(wanted.hash) == "node is not the leader");
     admin.lead();
     REQUIRE(admin.node.committed(raft_node::test::block(10)) == "ok");
-    CHECK(admin.node.committed(wanted) == "ok");
+    CHECK(admin.node.committed(wanted) == "conflicting payload at head");
     CHECK(admin.node.head() == 10);  // a commit never lowers the head
 
     CHECK(admin.reset(wanted.hash).empty());
