@@ -136,8 +136,8 @@ private:
         for (std::size_t i = 0; i < count; ++i) {
             const Target target = target_of(i);
             world_.call<Reply>(host_, target.host, target.limit, request_of(i),
-                               [&, i](Result<Reply, Loss> reply) {
-                                   take_reply(i, std::move(reply));
+                               [&, i](const Result<Reply, Loss>& reply) {
+                                   take_reply(i, reply);
                                    ended = --left == 0;
                                });
         }

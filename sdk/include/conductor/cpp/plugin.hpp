@@ -151,7 +151,7 @@ struct Glue {
                                    const conductor_plugin** out) noexcept {
         if (host == nullptr || !CONDUCTOR_HAS(conductor_host, host, service)) return CONDUCTOR_UNSUPPORTED;
         return guarded(call, [&] {
-            auto* box = new Box<T>(HostHandle{host});
+            auto* box = new Box<T>(HostHandle{host});  // NOLINT(bugprone-unhandled-exception-at-new): guarded
             box->table = {sizeof(conductor_plugin), 0, box, &start, &stop, &destroy, &extension};
             *out = &box->table;
             return conductor_status{CONDUCTOR_OK};
