@@ -160,9 +160,14 @@ TEST_CASE("the head is read over TLS, also from a block with 100,000 transaction
 TEST_CASE("a block without a valid number and hash gives no head", "[daemon]") {
     const auto rest = R"("timestamp":"0x1","parentHash":"0x)" + std::string(64, '1') + "\"}";
     const auto hash = R"("hash":"0x)" + std::string(64, '2') + "\",";
-    for (const auto& text : std::vector<std::string>{
-             "null", "[]", "{}", R"({"number":"0x1",)" + rest, R"({"number":1,"hash":"0x00",)" + rest,
-             R"({"number":"0x",)" + hash + rest, R"({"number":"0xg",)" + hash + rest}) {
+    const std::vector<std::string> blocks{"null",
+                                          "[]",
+                                          "{}",
+                                          R"({"number":"0x1",)" + rest,
+                                          R"({"number":1,"hash":"0x00",)" + rest,
+                                          R"({"number":"0x",)" + hash + rest,
+                                          R"({"number":"0xg",)" + hash + rest};
+    for (const auto& text : blocks) {
         TlsNodes nodes{text};
         DrivenNodes driven{nodes, DriverKind::op_node};
         CHECK_FALSE(driven.finish(driven.calls.head(30s)));
