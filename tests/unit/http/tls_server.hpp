@@ -146,25 +146,27 @@ private:
         SSL_set_fd(ssl, fd);
         if (SSL_accept(ssl) == 1) {
             int answered = 0;
-            while (answered < options_.answers && take_request(ssl, fd)) {
+            std::string own;  // other connections overwrite `request`
+            while (answered < options_.answers && take_request(ssl, fd, own)) {
                 while (accepted < options_.wait_for_connections)
                     std::this_thread::sleep_for(std::chrono::milliseconds{1});
-                const auto answer = answer_(request);
+                const auto answer = answer_(own);
                 SSL_write(ssl, answer.data(), static_cast<int>(answer.size()));
                 ++answered;
             }
-            if (options_.drops_last_request) (void)take_request(ssl, fd);
+            if (options_.drops_last_request) (void)take_request(ssl, fd, own);
             SSL_shutdown(ssl);
         }
         SSL_free(ssl);
     }
-    bool take_request(SSL* ssl, int fd) {
+    bool take_request(SSL* ssl, int fd, std::string& own) {
         char bytes[4096];
         if (!readable(fd)) return false;
         const auto got = SSL_read(ssl, bytes, sizeof bytes);
         if (got <= 0) return false;
+        own.assign(bytes, static_cast<std::size_t>(got));
         const std::lock_guard lock{mutex_};
-        request.assign(bytes, static_cast<std::size_t>(got));
+        request = own;
         ++requests;
         return true;
     }
