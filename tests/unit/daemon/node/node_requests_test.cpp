@@ -109,9 +109,11 @@ struct DrivenNodes {
         run_until([&] { return result->has_value(); });
         return result->value();
     }
-    /// Lets `check` make its first attempt. Two later reports in a row end after it.
-    void attempt(ChainCheck& check) {
+    /// Lets `check` make its first attempt. Two later reports in a row usually end after it, but may overtake
+    /// it. So a test that expects a log line passes its `capture`.
+    void attempt(ChainCheck& check, const logging::Capture* capture = nullptr) {
         check.begin();
+        if (capture != nullptr) run_until([&] { return !capture->lines().empty(); });
         (void)finish(calls.chain(30s));
         (void)finish(calls.chain(30s));
         bool stopped = false;
@@ -195,7 +197,7 @@ TEST_CASE("a wrong network is reported in one line for both nodes and all facts"
     const logging::Capture capture;
     ChainCheck check{
         driven.calls, nodes.settings, {{"chain_id", "10"}, {"block_time_s", "2"}, {"forks.canyon", "5"}}};
-    driven.attempt(check);
+    driven.attempt(check, &capture);
     CHECK(capture.lines().size() == 1);
     CHECK(
         capture.contains("fact=chain_id configured=10 node=901 part=execution,node "
@@ -211,7 +213,7 @@ TEST_CASE("an unknown network is an error only if the node rejects optimism_roll
     DrivenNodes driven{nodes, GENERATE(DriverKind::op_node, DriverKind::of_abi_0_1)};
     const logging::Capture capture;
     ChainCheck check{driven.calls, nodes.settings, {}};
-    driven.attempt(check);
+    driven.attempt(check, rejects ? &capture : nullptr);
     CHECK(capture.contains("event=network_unidentified") == rejects);
 }
 
