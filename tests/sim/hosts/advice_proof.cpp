@@ -39,7 +39,7 @@ void override_and_return(Host& host) {
     std::ranges::for_each(lost, &Host::start);
 }
 
-constexpr std::array<Ailment, 18> ailments{{
+constexpr std::array<Ailment, 19> ailments{{
     {"conductor killed", [](Host& host) { host.kill(); }},
     {"host off", [](Host& host) { host.power_off(); }},
     {"conductor hangs", [](Host& host) { host.freeze(1h); }},
@@ -62,6 +62,11 @@ constexpr std::array<Ailment, 18> ailments{{
     {"drained", [](Host& host) { try_command(host, {"drain", host.id}); }},
     {"demoted", [](Host& host) { try_command(host, {"member", "demote", host.id}); }},
     {"left overridden", override_and_return},
+    {"left overridden, last gossip lost",
+     [](Host& host) {
+         override_and_return(host);
+         host.node.loses_last_gossip = true;
+     }},
     {"all paused", [](Host& host) { try_command(host, {"pause", "--all"}); }, true},
     {"all nodes stalled",
      [](Host& host) {

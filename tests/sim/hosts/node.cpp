@@ -15,7 +15,7 @@ Node::Node(Host& host, NodeKind node_kind) : kind{node_kind}, host_{host}, block
 
 void Node::kill() {
     ++run_;
-    up_ = active_ = overridden_ = committing_ = stalled = unhealthy = false;
+    up_ = active_ = overridden_ = committing_ = stalled = unhealthy = withholds_ = false;
     failing_stops = 0;
     sealed_ = nullptr;
 }
@@ -55,6 +55,7 @@ control::Answer Node::start(const BlockHash& on) {
         return control::Failed{FailureKind::remote_error, "sequencer is not the leader, aborting"};
     if (on != head().hash) return control::Failed{FailureKind::remote_error, "block hash does not match"};
     active_ = true;
+    withholds_ = false;
     host_.chain.sequencer_works(host_.id);
     host_.say("its node starts on block " + std::to_string(head().number.value()));
     return control::Done{};
@@ -68,6 +69,10 @@ control::Answer Node::stop() {
     }
     const bool was_active = std::exchange(active_, false);
     if (was_active) host_.say("its node stops");
+    if (was_active && overridden_ && std::exchange(loses_last_gossip, false)) {
+        withholds_ = true;
+        publish(host_.chain.build_on(head()));
+    }
     if (kind == NodeKind::base && sealed_ != nullptr)
         return control::Failed{FailureKind::timed_out, "context deadline exceeded"};
     sealed_ = nullptr;
@@ -142,7 +147,7 @@ void Node::publish(const Block& block) {
 
 bool Node::hears(const Host& other) const {
     return &other != &host_ && &other.chain == &host_.chain && up_ && gossips && other.node.up_ &&
-           other.node.gossips;
+           other.node.gossips && !other.node.withholds_;
 }
 
 // A node fetches what it has missed, but never leaves its own branch.

@@ -48,7 +48,9 @@ public:
     [[nodiscard]] bool committing() const { return committing_; }
 
     const NodeKind kind;
-    bool gossips{true};         ///< it sends and receives blocks
+    bool gossips{true};  ///< it sends and receives blocks
+    /// Once: its last block under an override reaches no other node, until it sequences again or restarts.
+    bool loses_last_gossip{false};
     bool stalled{false};        ///< it responds, but builds nothing
     bool unhealthy{false};      ///< its health check fails
     unsigned failing_stops{0};  ///< so many calls to stop it get an error
@@ -68,6 +70,7 @@ private:
     bool up_{true};
     bool active_{false};
     bool overridden_{false};
+    bool withholds_{false};  ///< see `loses_last_gossip`
     bool committing_{false};
 };
 

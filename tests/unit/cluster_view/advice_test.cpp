@@ -3,6 +3,7 @@
 
 #include "core/lib/http/addressee.hpp"
 #include "core/tools/cluster_view/diagnosis.hpp"
+#include "core/tools/cluster_view/fitness.hpp"
 #include "core/tools/cluster_view/status_page.hpp"
 #include "core/tools/cluster_view/survey.hpp"
 
@@ -144,6 +145,33 @@ TEST_CASE_METHOD(Three, "an override that has replaced a block lasts until every
     CHECK(command() == Words{"override", "off", "c"});
     reports.erase("b");
     CHECK(first().advice.action == Action::start_conductor);
+}
+
+TEST_CASE_METHOD(Three, "under an override the chain is that of the overridden node", "[cluster_view]") {
+    a.sequencing = false;
+    c.paused = c.overridden = true;
+    c.sequencing = true;
+    a.head = b.head = c.head = Block{110, "0x6e"};
+    SECTION("a node on a rival branch must be repaired first, because a leader would continue from it") {
+        b.head = GENERATE(Block{200, "0xff"}, Block{110, "0xff"});
+        const auto seen = cluster();
+        CHECK(seen.forked(*seen.find("b")));
+        CHECK(seen.lag(*seen.find("a")) == 0U);
+        CHECK(seen.lag(*seen.find("c")) == 0U);
+        CHECK(best_successor(seen, "c")->id == "a");
+        CHECK(first().advice == Advice{Action::resync_node, {"b"}});
+    }
+    SECTION("a report that is a moment newer shows no rival") {
+        b.head = Block{111, "0x6f"};
+        CHECK(command() == Words{"override", "off", "c"});
+    }
+    SECTION("a sequencer that builds nothing may have lost blocks that the others have") {
+        a.head = b.head = Block{200, "0xc8"};
+        c.health = "stalled";
+        c.head_age_ms = c.stored_head_age_ms = 13'000;
+        const auto seen = cluster();
+        CHECK_FALSE(seen.forked(*seen.find("b")));
+    }
 }
 
 TEST_CASE_METHOD(Three, "a forked node is named, makes nobody lag, and gets no leadership", "[cluster_view]") {
