@@ -1,9 +1,13 @@
 /* Preloaded into conductord, because mounting needs privileges: statvfs() reports the directory
- * CONDUCTOR_VOLUME as a volume of CONDUCTOR_VOLUME_BYTES. */
+ * CONDUCTOR_VOLUME as a volume of CONDUCTOR_VOLUME_BYTES. The volume is also slow to give up a segment. */
 #define _GNU_SOURCE
+#include <fcntl.h>
 #include <ftw.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/statvfs.h>
+#include <unistd.h>
 
 static _Thread_local long long used;
 
@@ -20,4 +24,18 @@ int statvfs(const char* path, struct statvfs* result) {
     ftw(getenv("CONDUCTOR_VOLUME"), add, 8);
     *result = (struct statvfs){.f_frsize = 1, .f_bavail = (fsblkcnt_t)(used < size ? size - used : 0)};
     return 0;
+}
+
+static void linger_over(const char* path) {
+    if (strstr(path, ".segment") != NULL) usleep(100000);
+}
+
+int unlink(const char* path) {
+    linger_over(path);
+    return unlinkat(AT_FDCWD, path, 0);
+}
+
+int rename(const char* from, const char* to) {
+    linger_over(from);
+    return renameat(AT_FDCWD, from, AT_FDCWD, to);
 }

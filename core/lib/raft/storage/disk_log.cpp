@@ -172,6 +172,10 @@ void DiskLog::apply_record(const LocatedRecord& record) {
 
 // Returns the path of a spare. After a crash the file is still a spare.
 Result<std::string, StoreError> DiskLog::take_file(SegmentId id, std::uint64_t capacity) {
+    // Retired segments keep their space until they are recycled. On a volume that is almost full, new files
+    // must not outrun that, because a full volume ends the member.
+    if (const auto free = files_.free_bytes(options_.directory); free && *free < 3 * capacity)
+        housekeeper_->await_recycling();
     if (capacity == options_.segment_bytes)
         if (auto spare = housekeeper_->take_spare()) return std::move(*spare);
     // A new file is slower to write than a prepared spare, but faster than waiting for one. The flush of the

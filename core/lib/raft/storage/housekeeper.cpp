@@ -16,6 +16,7 @@ constexpr std::size_t zero_bytes = 256UL << 10U;
 /// A new spare is flushed in pieces of this size between log writes, so a commit waits for at most one piece.
 constexpr std::uint64_t flush_every = 1ULL << 20U;
 constexpr std::chrono::seconds longest_wait{1};
+constexpr std::chrono::seconds longest_recycling{10};
 
 constexpr std::array<std::uint8_t, zero_bytes> spare_zeros{};
 
@@ -77,6 +78,12 @@ void Housekeeper::retire(std::vector<Retired> segments) {
     due_.notify_one();
 }
 
+void Housekeeper::await_recycling() {
+    if (!settings_.background_spares) return;
+    std::unique_lock lock{mutex_};
+    recycled_.wait_for(lock, longest_recycling, [&] { return retired_.empty() || failure_; });
+}
+
 void Housekeeper::run_pending() {
     if (settings_.background_spares) return;
     while (work_once()) {
@@ -116,10 +123,12 @@ bool Housekeeper::work_once() {
         write_table(table);
     } else if (!retired_.empty()) {
         const auto segment = retired_.front();
-        retired_.pop_front();
         lock.unlock();
         recycle(segment);
         remove_surplus();
+        lock.lock();
+        retired_.pop_front();
+        recycled_.notify_one();
     } else {
         if (!spare_due()) return false;
         lock.unlock();

@@ -44,6 +44,8 @@ public:
     void set_log_writing(bool now);
     void sealed(SegmentId segment, SegmentTable table);
     void retire(std::vector<Retired> segments);
+    /// Waits, for at most ten seconds, until each retired segment is a spare or is removed.
+    void await_recycling();
     /// Does all pending work, unless the background thread does it.
     void run_pending();
 
@@ -77,6 +79,7 @@ private:
 
     mutable std::mutex mutex_;
     std::condition_variable due_;
+    std::condition_variable recycled_;
     std::deque<Sealed> sealed_;
     std::deque<Retired> retired_;
     std::deque<SegmentId> spares_;  // ready, each of segment_bytes; oldest first
