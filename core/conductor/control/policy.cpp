@@ -321,6 +321,7 @@ void Policy::advance() {
         return;
     }
     if (paused_or_not_ready()) return while_idle();
+    elected_idle_ = false;
     if (s_.leads) s_.started_by = StartedBy::loop;
     if (s_.leads && awaits_active_) {
         if (!node_) issue(AskActive{});

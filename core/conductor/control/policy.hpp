@@ -253,7 +253,7 @@ private:
     bool waived_{false};
 
     bool prev_presumed_{false};  ///< `prev.active` is a guess until the node responds
-    bool elected_idle_{false};   ///< elected while paused or not ready
+    bool elected_idle_{false};   ///< paused or not ready ever since the election
     bool yielded_{false};        ///< has tried to yield in this term
     bool warned_no_successor_{false};
     std::map<ServerId, Instant> failed_targets_;

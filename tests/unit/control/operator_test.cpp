@@ -125,6 +125,17 @@ TEST_CASE("a leader does not yield for a pause that came later, for a sequencer 
         loop.pass(10s);
         CHECK(loop.count_of("transfer") == 0);
     }
+    SECTION("elected while paused, then resumed and paused again") {
+        PolicyDriver loop{paused_settings()};
+        loop.refreshed(true);
+        loop.lead();
+        loop.send(ResumeRequest{OperatorRequestId{1}});
+        loop.refreshed(true);
+        loop.send(PauseRequest{OperatorRequestId{2}});
+        loop.refreshed(false);
+        loop.pass(10s);
+        CHECK(loop.count_of("transfer") == 0);
+    }
     SECTION("run by hand") {
         PolicyDriver loop{paused_settings()};
         loop.refreshed(true);
