@@ -220,13 +220,7 @@ private:
                 !(profile_sets(name) && file_.rejected.contains("network.profile")))
                 found.push_back(
                     {"failed to read config: missing required flags: ", "flag " + name + " is required"});
-        for (auto& problem : validate(values_, settings.peers.rpc)) {
-            const auto subject = problem.text.substr(0, problem.text.find(": ")) + ": ";
-            const auto is_placeholder = [&](const Problem& earlier) {
-                return earlier.text.starts_with(subject) && earlier.text.ends_with(placeholder_reason);
-            };
-            if (std::ranges::none_of(problems_, is_placeholder)) found.push_back(std::move(problem));
-        }
+        for (auto& problem : validate(values_, settings.peers.rpc)) found.push_back(std::move(problem));
 
         // op-conductor starts despite a stray argument if the options before it suffice.
         if (flags_.flags_ignored && (!found.empty() || values_.flag("check-config")))

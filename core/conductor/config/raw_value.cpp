@@ -37,7 +37,8 @@ std::string_view without_quotes(std::string_view value) {
     return value;
 }
 
-// `$NAME`, `${NAME}`, `$(NAME)`, `{{ name }}` or `<name>`, outside the credentials and the query of a URL.
+}  // namespace
+
 bool has_placeholder(std::string_view value) {
     const auto rest = masked_urls(value);
     const auto dollar = rest.find('$');
@@ -45,8 +46,6 @@ bool has_placeholder(std::string_view value) {
     return next == '{' || next == '(' || (next >= 'A' && next <= 'Z') || rest.find("{{") != std::string::npos ||
            rest.find('>', rest.find('<')) != std::string::npos;
 }
-
-}  // namespace
 
 std::string quoted_value(std::string_view value) {
     const std::string scheme = value.find("://") == std::string_view::npos ? "http://" : "";
@@ -74,7 +73,7 @@ std::string check_raw_value(const Option& option, const std::string& origin, std
 
     const auto subject = origin + ": the value " + quoted_value(raw) + " contains ";
     if (has_placeholder(value))
-        problems.push_back(subject + placeholder_reason);
+        problems.push_back(subject + "a placeholder that was not replaced");
     else if (!reasons.empty()) {
         const auto shown = quoted_value(value);
         problems.push_back(subject + text::join(reasons, " and ") + "; write " + origin + "=" +

@@ -11,12 +11,14 @@
 
 namespace conductor::config {
 
-inline constexpr const char* placeholder_reason = "a placeholder that was not replaced";
-
 /// If `raw` contains such syntax, adds one line to `problems` that names `origin` and all reasons. Returns the
 /// value without that syntax, so that the mistake causes no follow-up errors.
 [[nodiscard]] std::string check_raw_value(const Option& option, const std::string& origin, std::string_view raw,
                                           std::vector<std::string>& problems);
+
+/// Whether a template has left `$NAME`, `${NAME}`, `$(NAME)`, `{{ name }}` or `<name>` in the value. The
+/// credentials and the query of a URL do not count.
+[[nodiscard]] bool has_placeholder(std::string_view value);
 
 /// A value for an error message: quoted, with the credentials of URLs masked, also if the scheme is missing.
 [[nodiscard]] std::string quoted_value(std::string_view value);

@@ -185,8 +185,14 @@ private:
 
     /// Unless `error` is empty, reports it under the flag, variable or key that set the option.
     void add_as_written(std::string_view name, const std::string& error) {
-        if (!error.empty())
+        if (!error.empty() && !was_reported_as_placeholder(name))
             problems_.push_back({std::string{config_prefix}, values_.origin(name) + ": " + error});
+    }
+
+    [[nodiscard]] bool was_reported_as_placeholder(std::string_view name) const {
+        if (values_.source(name) < Source::variable) return false;
+        if (const auto* text = std::get_if<std::string>(&values_.value(name))) return has_placeholder(*text);
+        return std::ranges::any_of(values_.list(name), has_placeholder);
     }
 
     // missing_options() covers options that are not set.
