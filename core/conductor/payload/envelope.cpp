@@ -42,7 +42,7 @@ std::string transactions_error(ByteSpan region) {
 
 // Returns the first error in decoding `ssz` as `version`, in the order of op-conductor's checks; empty if it is
 // valid.
-std::string first_error(ByteSpan ssz, Version version) {
+std::string first_error(ByteSpan ssz, Version version, std::size_t withdrawals_sent) {
     const auto number = static_cast<std::size_t>(version);
     const std::size_t fixed = layout::fixed_part[number];
     const std::size_t scope = ssz.size() - layout::root_size;
@@ -71,7 +71,8 @@ std::string first_error(ByteSpan ssz, Version version) {
     }
     if (rest / layout::withdrawal_size > layout::max_withdrawals) {
         return "failed to unmarshal withdrawals list: too many withdrawals: " +
-               to_string(rest / layout::withdrawal_size) + " > " + to_string(layout::max_withdrawals);
+               to_string(std::max(rest / layout::withdrawal_size, withdrawals_sent)) + " > " +
+               to_string(layout::max_withdrawals);
     }
     return {};
 }
@@ -86,7 +87,7 @@ BlockHash hash_at(ByteSpan ssz, std::size_t offset) {
 
 // The extraData offset determines the version, so no input decodes as both V3 and V4. op-conductor tries V4
 // first and always reports the error of V3. `precise` has the error of the version that the offset indicates.
-Result<Envelope, SszError> envelope_from_ssz(Bytes ssz) {
+Result<Envelope, SszError> envelope_from_ssz(Bytes ssz, std::size_t withdrawals_sent) {
     const auto bytes = ssz.span();
     if (bytes.size() < layout::root_size) {
         const auto text = "scope too small to decode execution payload: " + to_string(bytes.size());
@@ -95,9 +96,9 @@ Result<Envelope, SszError> envelope_from_ssz(Bytes ssz) {
     const bool tagged = bytes.size() >= layout::extra_data_offset + 4;
     const auto tag = tagged ? u32_at(bytes.data() + layout::extra_data_offset) : 0;
     const auto version = tag == layout::fixed_part[4] ? Version::v4 : Version::v3;
-    auto error = first_error(bytes, version);
+    auto error = first_error(bytes, version, withdrawals_sent);
     if (!error.empty()) {
-        auto reported = version == Version::v3 ? error : first_error(bytes, Version::v3);
+        auto reported = version == Version::v3 ? error : first_error(bytes, Version::v3, withdrawals_sent);
         return SszError{std::move(reported), std::move(error)};
     }
 

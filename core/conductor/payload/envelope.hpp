@@ -28,8 +28,9 @@ struct SszError {
     std::string precise;  ///< the actual cause, for the log
 };
 
-/// Validates all offsets and reads the fields. The bytes are shared, not copied.
-[[nodiscard]] Result<Envelope, SszError> envelope_from_ssz(Bytes ssz);
+/// Validates all offsets and reads the fields. The bytes are shared, not copied. If the caller has cut off
+/// surplus withdrawals, the error names their original number `withdrawals_sent`.
+[[nodiscard]] Result<Envelope, SszError> envelope_from_ssz(Bytes ssz, std::size_t withdrawals_sent = 0);
 
 /// The transactions of an envelope as opaque bytes. A transaction may be empty.
 class Transactions {

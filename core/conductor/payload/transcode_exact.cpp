@@ -276,12 +276,10 @@ Result<Envelope, CommitRefusal> envelope_from_json(std::string_view param, Stric
     }
 
     // op-conductor replicates such a payload and fails when applying it. Here it is rejected first.
-    auto envelope = envelope_from_ssz(encode(*payload));
+    // encode() stops after the first withdrawal that is too many.
+    auto envelope = envelope_from_ssz(encode(*payload), payload->withdrawal_count);
     if (envelope) return *std::move(envelope);
-    auto text = envelope.error().text;
-    if (text.ends_with("too many withdrawals: 17 > 16"))  // encode() stops at 17
-        text.replace(text.size() - 7, 2, std::to_string(payload->withdrawal_count));
-    return refuse_argument(text);
+    return refuse_argument(envelope.error().text);
 }
 
 }  // namespace conductor::payload
