@@ -72,6 +72,8 @@ public:
 
 /// Receives the result of an operator's request. An empty error means success.
 using OperatorDone = std::function<void(std::string error)>;
+/// The error of a follower, in the words of hashicorp/raft, which clients match.
+inline constexpr const char* not_leader_error = "node is not the leader";
 
 /// Sets or clears the override, which makes this member report leadership regardless of Raft.
 struct LeaderOverride {

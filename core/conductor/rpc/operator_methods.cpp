@@ -31,7 +31,7 @@ Answer null_or_error(const std::string& error) {
 
 // op-conductor reports success for `conductor_transferLeader` on a follower, although nothing happens.
 Answer null_on_follower(const std::string& error) {
-    return null_or_error(error == "node is not the leader" ? "" : error);
+    return null_or_error(error == control::not_leader_error ? "" : error);
 }
 
 asio::awaitable<Answer> run_operation(Operation start) {

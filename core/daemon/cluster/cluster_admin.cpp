@@ -29,7 +29,7 @@ constexpr auto port_opening_limit = 2s;  // a starting conductor answers RPC bef
 constexpr auto redial_interval = 50ms;
 constexpr auto first_status_limit = 1s;
 constexpr auto condition_poll_interval = 5ms;
-const char* const not_leader = "node is not the leader";
+const char* const not_leader = control::not_leader_error;
 const char* const shut_down = "raft is already shutdown";
 
 using RaftOutcome = raft_node::RequestError;  // an empty text means success

@@ -75,7 +75,7 @@ void ClusterPort::peers_seen(const peer_status::View& view, Duration lease_timeo
 void ClusterPort::make(const control::Action& action, Done done) {
     if (const auto* task = std::get_if<control::RankTargets>(&action.task))
         return rank(*task, action.limit, std::move(done));
-    if (raft_node_ == nullptr) return done(Failed{FailureKind::not_leader, "node is not the leader"});
+    if (raft_node_ == nullptr) return done(Failed{FailureKind::not_leader, control::not_leader_error});
     if (std::holds_alternative<control::ConfirmLeadership>(action.task)) return confirm(std::move(done));
     if (const auto* task = std::get_if<control::CommitPayload>(&action.task))
         return commit(task->block, std::move(done));
