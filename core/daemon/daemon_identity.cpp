@@ -35,6 +35,7 @@ void Daemon::add_identity(cluster_view::Report& report) const {
     if (!identity_ || !raft_node_) return;
     report.cluster_id = consensus::to_text(identity_->mark());
     report.refused_leader = identity_->refused_leader();
+    report.awaited_peers = rejoin_check_->awaited();
     report.vote_held = raft_node_->vote_hold() == consensus::VoteHold::held;
 }
 

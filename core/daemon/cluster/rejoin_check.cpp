@@ -14,8 +14,12 @@ namespace asio = boost::asio;
 namespace {
 
 MembershipSettings membership_settings(const config::Settings& settings, const peer_status::AddressBook& book) {
-    return {ServerId{settings.raft.server_id}, settings.raft.bootstrap,
-            settings.raft.join == config::Join::fresh, !book.listed().empty(), settings.peers.poll_interval};
+    return {ServerId{settings.raft.server_id},
+            settings.raft.bootstrap,
+            settings.raft.join == config::Join::fresh,
+            !book.listed().empty(),
+            settings.peers.poll_interval,
+            settings.compat_go};
 }
 
 // For the queries in which a slow conductor should not be taken for a silent one.
@@ -82,6 +86,12 @@ void RejoinCheck::begin(RaftAddress own, std::function<void()> bootstrap) {
     if (early_responses_) early_responses_ = query_.read_again(std::move(*early_responses_));
     sole_voter_.begin();
     rejoin_.begin(addresses, std::exchange(early_responses_, {}), std::move(bootstrap));
+}
+
+bool RejoinCheck::waive_awaited() {
+    if (!sole_voter_.waive()) return false;
+    hooks_.objection(sole_voter_.objection());
+    return true;
 }
 
 void RejoinCheck::ask(Purpose purpose, Answered done) {

@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "core/conductor/chain_log/chain_log.hpp"
 #include "core/conductor/config/settings.hpp"
@@ -39,6 +40,9 @@ public:
     void begin(RaftAddress own, std::function<void()> bootstrap);
     void allow_bootstrap(const control::OperatorDone& done) { rejoin_.allow_bootstrap(done); }
     [[nodiscard]] bool founding() const { return rejoin_.founding(); }
+    /// See SoleVoterWatch::awaited() and waive().
+    [[nodiscard]] std::vector<std::string> awaited() const { return sole_voter_.awaited(); }
+    bool waive_awaited();
     /// Call it before destruction.
     boost::asio::awaitable<void> stop();
 

@@ -100,9 +100,13 @@ void PersistentOverrides::override_leader(control::LeaderOverride request, contr
 }
 
 void PersistentOverrides::waive_peer_check(control::OperatorDone done) {
-    deps_.loop.waive_peer_check([this, done = std::move(done)](const std::string& error) {
-        if (error.empty()) deps_.waived();
-        done(error);
+    boost::asio::post(deps_.core, [this, alive = std::weak_ptr{timer_}, done = std::move(done)] {
+        if (alive.expired()) return;
+        if (deps_.sole_voter_waived()) return done({});
+        deps_.loop.waive_peer_check([this, done](const std::string& error) {
+            if (error.empty()) deps_.waived();
+            done(error);
+        });
     });
 }
 

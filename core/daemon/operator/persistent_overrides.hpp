@@ -45,6 +45,8 @@ public:
         std::function<void(std::function<void(bool overridden)>)> probe_node;
         std::function<void(const ServerId&)> transfer;
         std::function<void()> waived;  ///< the loop has accepted a waiver of the peer check
+        /// True if a sole voter took the waiver. It does not lead yet, so the loop would refuse.
+        std::function<bool()> sole_voter_waived{[] { return false; }};
     };
     /// All references in `deps` outlive this object.
     PersistentOverrides(Dependencies deps, control::OrderSettings settings);

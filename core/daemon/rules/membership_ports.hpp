@@ -22,6 +22,7 @@ struct MembershipSettings {
     bool join_new{false};   ///< `raft.join=new`
     bool has_peers{false};  ///< `peers.rpc` names another conductor
     Duration poll_interval{std::chrono::seconds{1}};
+    bool compat_go{false};
 };
 
 struct MembershipLine {

@@ -37,6 +37,15 @@ bool SoleVoterWatch::is_alone() const {
            consensus::is_only_voter(raft.latest_configuration(), settings_.self);
 }
 
+// Nothing in a directory shows that it is a copy, so silence counts as consent only where the operator has said
+// so: `recover` was told that the members it left behind are fenced. op-conductor asks nobody.
+bool SoleVoterWatch::may_stay_silent(const ServerId& peer) const {
+    if (settings_.compat_go) return true;
+    const auto& former = ports_.identity().former;
+    return std::ranges::find(former, peer) != former.end() &&
+           consensus::find_server(ports_.raft().latest_configuration(), peer) == nullptr;
+}
+
 void SoleVoterWatch::prepare() {
     bar(settings_.has_peers);
 }
@@ -52,6 +61,7 @@ void SoleVoterWatch::members_changed() {
     if (stopped_ || is_alone()) return;
     waiting_ = false;
     superseded_by_.clear();
+    awaited_.clear();
     bar(false);
 }
 
@@ -70,10 +80,12 @@ void SoleVoterWatch::responded(const PeerAnswers& responses) {
     if (!is_alone()) return ask();
     const bool objected = !superseded_by_.empty();
     std::set<ServerId> silent;
+    awaited_.clear();
     for (const auto& peer : responses) {
-        const bool complete = peer.membership != peer_status::MembershipAnswer::silent && !peer.status_missing;
-        if (complete) heard_.insert(peer.id);
-        if (!heard_.contains(peer.id)) silent.insert(peer.id);
+        const bool complete = peer.membership != peer_status::MembershipAnswer::silent &&
+                              !peer.status_missing && (peer.answers_as.empty() || peer.answers_as == peer.id);
+        if (!complete) silent.insert(peer.id);
+        if (!complete && !may_stay_silent(peer.id)) awaited_.insert(peer.id);
         if (supersedes(peer, ports_.identity(), ports_.raft().latest_configuration_index())) {
             superseded_by_.insert(peer.id);
         } else if (complete) {
@@ -87,15 +99,47 @@ void SoleVoterWatch::responded(const PeerAnswers& responses) {
                     "sole_voter_superseded", "why", objection()});
     if (objected && superseded_by_.empty())
         ports_.log({Level::info, "no conductor is in a later cluster any more", "sole_voter_free"});
-    if (waiting_ && (silent.empty() || ports_.now() >= wait_until_)) {
-        waiting_ = false;
-        if (!silent.empty() && superseded_by_.empty())
-            ports_.log({Level::warn, "this sole voter leads although conductors in peers.rpc do not respond",
-                        "sole_voter_free", "silent", ids_text(silent)});
+
+    const bool overdue = ports_.now() >= wait_until_;
+    if (!superseded_by_.empty()) {
+        waiting_ = true;  // the objector may be emptied while the rest of its cluster is silent
+    } else if (waiting_ && awaited_.empty() && (silent.empty() || overdue)) {
+        lead_despite(silent);
+    } else if (waiting_ && overdue && !std::exchange(wait_logged_, true)) {
+        ports_.log({Level::error, "this sole voter does not lead until the conductors in peers.rpc respond",
+                    "sole_voter_waits", "why", objection()});
     }
-    bar(waiting_ || !superseded_by_.empty());
-    const auto delay = waiting_ ? std::min(silent_peer_poll, settings_.poll_interval) : settings_.poll_interval;
+    bar(waiting_);
+    const auto delay =
+        waiting_ && !overdue ? std::min(silent_peer_poll, settings_.poll_interval) : settings_.poll_interval;
     ports_.after(delay, [this] { ask(); });
+}
+
+void SoleVoterWatch::lead_despite(const std::set<ServerId>& silent) {
+    using Level = MembershipLine::Level;
+    waiting_ = false;
+    const bool logged = std::exchange(wait_logged_, false);
+    if (!silent.empty()) {
+        ports_.log({Level::warn, "this sole voter leads although conductors in peers.rpc do not respond",
+                    "sole_voter_free", "silent", ids_text(silent)});
+    } else if (logged) {
+        ports_.log({Level::info, "all conductors in peers.rpc have responded", "sole_voter_free"});
+    }
+    bar(false);
+}
+
+bool SoleVoterWatch::waive() {
+    if (stopped_ || awaited().empty()) return false;
+    lead_despite(awaited_);
+    return true;
+}
+
+std::vector<std::string> SoleVoterWatch::awaited() const {
+    std::vector<std::string> out;
+    if (!waiting_ || !superseded_by_.empty()) return out;
+    out.reserve(awaited_.size());
+    for (const auto& id : awaited_) out.push_back(id.text());
+    return out;
 }
 
 void SoleVoterWatch::bar(bool barred) {
@@ -103,6 +147,10 @@ void SoleVoterWatch::bar(bool barred) {
 }
 
 std::string SoleVoterWatch::objection() const {
+    if (!awaited().empty())
+        return "the only voter in its own data, and a later cluster may run on " + ids_text(awaited_) +
+               ": let these conductors respond, or, if their sequencers are down for certain, run conductorctl "
+               "waive-peer-check";
     if (superseded_by_.empty()) return {};
     return "the only voter in its own data, but a later cluster runs on " + ids_text(superseded_by_) +
            ": stop this conductor, empty its data directory and start it again";

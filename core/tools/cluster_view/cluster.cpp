@@ -83,6 +83,12 @@ const Member* Cluster::leader() const {
     return all.size() == 1 ? all.front() : nullptr;
 }
 
+const Member* Cluster::waiting_sole_voter() const {
+    if (voters() != 1 || !leaders().empty()) return nullptr;
+    const auto& voter = *std::ranges::find_if(members, &Member::voter);
+    return voter.report && !voter.report->awaited_peers.empty() ? &voter : nullptr;
+}
+
 std::size_t Cluster::voters() const {
     return static_cast<std::size_t>(std::ranges::count_if(members, &Member::voter));
 }

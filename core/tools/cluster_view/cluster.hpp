@@ -39,6 +39,8 @@ struct Cluster {
     [[nodiscard]] std::vector<const Member*> leaders() const;
     /// Null unless exactly one member reports that it leads.
     [[nodiscard]] const Member* leader() const;
+    /// The only voter, if it does not lead because of `Report::awaited_peers`. Otherwise null.
+    [[nodiscard]] const Member* waiting_sole_voter() const;
     [[nodiscard]] std::size_t voters() const;
     [[nodiscard]] std::size_t responding_voters() const;
     [[nodiscard]] std::size_t quorum() const { return voters() / 2 + 1; }

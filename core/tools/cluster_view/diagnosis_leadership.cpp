@@ -1,6 +1,7 @@
 // The part of the diagnosis that explains why the cluster has no leader, or several.
 #include <algorithm>
 
+#include "core/lib/base/text.hpp"
 #include "core/tools/cluster_view/diagnosis_parts.hpp"
 #include "core/tools/cluster_view/progress.hpp"
 
@@ -61,6 +62,27 @@ bool report_hidden_leader(Diagnosis& d) {
         return true;
     }
     return false;
+}
+
+bool report_waiting_sole_voter(Diagnosis& d) {
+    const auto* member = d.cluster.waiting_sole_voter();
+    if (member == nullptr) return false;
+    const auto& awaited = member->report->awaited_peers;
+    Advice advice{Action::check_from_another_host,
+                  awaited,
+                  {},
+                  "If they run, repair the network. If they are down, start them."};
+    if (d.fed_from_outside().empty())
+        advice.remark += " If they are gone for good, remove them from peers.rpc and restart " + member->id +
+                         ". Only if their sequencers are certainly down, because otherwise the chain forks: "
+                         "conductorctl waive-peer-check";
+    d.add(Severity::critical, "sole_voter_waits", member,
+          member->id + " is the only voter in its own data, and does not lead until it has heard from " +
+              text::join(awaited) +
+              ". If its data is an old copy, the others may still be producing blocks. Otherwise the chain has "
+              "stopped.",
+          advice);
+    return true;
 }
 
 /// The member whose override would lose no block. Null if there is none.
@@ -144,7 +166,7 @@ void check_leadership(Diagnosis& d) {
             {Action::start_conductor, ids_of(all), {}, "Or ask another member: conductorctl status --rpc URL"});
     }
     if (d.cluster.voters() == 0) return report_no_cluster(d);
-    if (report_hidden_leader(d)) return;
+    if (report_hidden_leader(d) || report_waiting_sole_voter(d)) return;
 
     const bool produces =
         !d.select([](const Report& report) { return report.overridden && report.sequencing == true; }).empty();

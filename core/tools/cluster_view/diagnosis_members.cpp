@@ -105,7 +105,7 @@ void check_membership(Diagnosis& d, const Member& member, const Report& report) 
              d.leader != nullptr && !report.address.empty()
                  ? run_command({"member", "add", id, report.address})
                  : Advice{Action::configure, {id}, {}, "Give it the listed address again."});
-    } else if (!report.not_ready.empty()) {
+    } else if (!report.not_ready.empty() && !d.has("sole_voter_waits", id)) {
         warn("not_ready", id + " is not ready: " + report.not_ready, {.doctor = true});
     } else if (d.leader != nullptr && &member != d.leader && report.leader_id.empty() && !report.overridden) {
         warn("cut_off", id + " has no contact with the leader " + d.leader->id + ".",

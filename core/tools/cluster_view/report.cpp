@@ -121,6 +121,7 @@ std::string to_json(const Report& report) {
         .add("voteHeld", report.vote_held)
         .add("notReady", report.not_ready)
         .add("addressMoved", report.address_moved)
+        .add("awaitedPeers", report.awaited_peers)
         .add("health", report.health)
         .add("healthReason", report.health_reason)
         .add("paused", report.paused)
@@ -170,6 +171,8 @@ std::optional<Report> read_report(std::string_view text) {
     report.refused_leader = string_at(in, "refusedLeader");
     report.vote_held = in["voteHeld"].boolean().value_or(false);
     report.not_ready = string_at(in, "notReady");
+    for (const auto& id : in["awaitedPeers"].elements())
+        report.awaited_peers.push_back(id.string().value_or(""));
     report.health = string_at(in, "health");
     report.health_reason = string_at(in, "healthReason");
     report.paused = *paused;

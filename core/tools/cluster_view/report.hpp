@@ -73,6 +73,8 @@ struct Report {
     bool vote_held{false};         ///< it may have lost its data, and gives no vote
     std::string not_ready{};       ///< the reason that /readyz gives; empty: ready
     bool address_moved{false};     ///< it is not ready because the cluster lists it under another address
+    /// It is the only voter in its own data, and does not lead until these conductors of `peers.rpc` respond.
+    std::vector<std::string> awaited_peers{};
 
     std::string health{};         ///< healthy, degraded, stalled or unhealthy, as in `conductor_peerStatus`
     std::string health_reason{};  ///< the failing checks, each with its reason

@@ -110,8 +110,8 @@ class IdentityTest(HostsTest):
         eventually(lambda: False in paused().values())
         self.assert_stays(lambda: paused()[other.id] is None, 2)
 
-    def test_a_copy_from_the_founding_does_not_lead(self):
-        hosts = self.make_hosts()
+    def restore_the_founder(self, hosts):
+        """Leaves a running cluster whose founder is down and has its directory from the founding."""
         for host in hosts.all:
             host.start()
         hosts[1].call("conductor_bootstrap")
@@ -123,17 +123,64 @@ class IdentityTest(HostsTest):
         self.assert_one_growing_chain()
 
         hosts[1].restore_data(copy)
+        return hosts
+
+    def test_a_copy_from_the_founding_that_reaches_no_peer_does_not_lead(self):
+        hosts = self.restore_the_founder(self.make_hosts(network=True))
+        hosts.cut(hosts[1])
+        hosts[1].start()
+        eventually(lambda: "sole_voter_waits" in hosts[1].log() or hosts[1] in hosts.active())
+        self.assert_one_growing_chain()
+        self.assertFalse(hosts[1].call("conductor_leader"))
+        self.assert_prints(hosts[1].ctl("status", 4), "does not lead until it has heard from seq-2, seq-3")
+        self.assert_prints(hosts[1].ctl("waive-peer-check", 1), "gets new blocks")
+        hosts.heal()
+        eventually(lambda: "empty its data directory" in status(hosts[1])["notReady"])
+        self.assert_one_growing_chain()
+
+    def test_a_founder_without_its_peers_needs_a_waiver_only_after_a_restart(self):
+        hosts = self.make_hosts(RAFT_BOOTSTRAP="true")
+        hosts[1].start()
+        eventually(lambda: hosts[1].call("conductor_leader"))
+        hosts[1].ctl("resume seq-1")
+        self.assert_one_growing_chain()
+        hosts[1].crash()
+        hosts[1].start()
+        eventually(lambda: "sole_voter_waits" in hosts[1].log())
+        self.assert_prints(hosts[1].ctl("status", 4), "conductorctl waive-peer-check")
+        self.assert_prints(hosts[1].ctl("waive-peer-check"), "forks the chain if a sequencer runs on seq-2 or seq-3")
+        self.assert_one_growing_chain()
+
+    def test_a_survivor_restarts_without_the_members_that_were_fenced(self):
+        hosts = self.make_hosts().bootstrap()
+        for host in hosts.all:
+            host.call("conductor_pause")
+        for host in hosts.all:
+            host.crash()
+        hosts[3].ctl("recover --i-fenced-the-others")
+        hosts[3].start()
+        eventually(lambda: hosts[3].call("conductor_leader"))
+        hosts[3].call("conductor_resume")
+        self.assert_one_growing_chain()
+        hosts[3].crash()
+        hosts[3].start()
+        self.assert_one_growing_chain()
+
+    def test_a_copy_from_the_founding_does_not_lead(self):
+        hosts = self.restore_the_founder(self.make_hosts())
         hosts[1].start()
         self.assert_stays(lambda: not hosts[1].call("conductor_leader"))
         eventually(lambda: "empty its data directory" in status(hosts[1])["notReady"])
         self.assert_one_growing_chain()
 
-        # It starts while the others are silent, and gives way when they return.
+        # After a waiver it leads while the others are silent, and gives way when they return.
         hosts[1].stop()
         hosts[1].set(PAUSED="true")
         for host in hosts.all[1:]:
             host.freeze()
         hosts[1].start()
+        eventually(lambda: status(hosts[1])["awaitedPeers"])
+        hosts[1].call("conductor_waivePeerCheck")
         eventually(lambda: hosts[1].call("conductor_leader"))
         for host in hosts.all[1:]:
             host.thaw()

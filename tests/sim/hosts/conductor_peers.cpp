@@ -31,6 +31,7 @@ void Conductor::report(const Respond<cluster_view::Report>& respond) {
     out.publishes_unstored = reminders_.publishes_unstored();
     daemon::add_orders(out, orders_, table_);
     out.cluster_id = to_text(raft_.admission().mark(raft()));
+    out.awaited_peers = sole_voter_.awaited();
     out.vote_held = raft().vote_hold() == consensus::VoteHold::held;
     out.refused_leader = raft_.refused_leader();
     out.events = history_.events();

@@ -66,6 +66,7 @@ void Conductor::serve(const RpcRequest& request, const Respond<RpcAnswer>& respo
         if (const auto seconds = param(1).i64()) order.lasts = std::chrono::seconds{*seconds};
         return override_leader(order, done);
     }
+    if (method == "conductor_waivePeerCheck" && sole_voter_.waive()) return done({});
     if (method == "conductor_waivePeerCheck")
         return loop_.waive_peer_check([this, done](const std::string& error) {
             if (error.empty()) table_.waive_overrides(now());

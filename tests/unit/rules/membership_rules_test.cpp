@@ -109,12 +109,56 @@ TEST_CASE("only a later cluster supersedes a sole voter", "[identity]") {
     CHECK(daemon::supersedes(peer_listing(11, ClusterId{4, Term{2005}}), survivor, version));
 }
 
-TEST_CASE("a sole voter waits a while for silent peers, and silence does not withdraw an objection",
-          "[identity]") {
+TEST_CASE("a restarted sole voter leads only when every peer has responded, or after a waiver", "[identity]") {
     ScriptedPeers peers{stored("b")};
+    peers.own.former = {id_of('d')};
+    auto unknown = blank_peer('c', false);
+    const int cause = GENERATE(0, 1, 2);
+    if (cause == 0) unknown = {id_of('c')};
+    if (cause == 1) unknown.status_missing = true;
+    if (cause == 2) unknown.answers_as = id_of('z');
+    peers.answers = {blank_peer('a', false), unknown, {id_of('d')}};
+    daemon::SoleVoterWatch watch{{id_of('b'), false, false, true}, peers};
+    watch.prepare();
+    watch.begin();
+    peers.run_timers(100);
+    CHECK_FALSE(peers.leads());
+    CHECK(watch.awaited() == std::vector<std::string>{"c"});
+    CHECK_THAT(watch.objection(), Catch::Contains("waive-peer-check"));
+
+    SECTION("the last one responds") {
+        peers.answers[1] = blank_peer('c', false);
+        peers.run_timers();
+    }
+    SECTION("a waiver") {
+        CHECK(watch.waive());
+    }
+    CHECK(peers.leads());
+    CHECK(watch.objection().empty());
+    CHECK_FALSE(watch.waive());
+    peers.answers[1] = unknown;
+    peers.run_timers();
+    CHECK(peers.leads());
+
+    // No waiver covers an objection, and one that is withdrawn says nothing about the silent peer.
+    peers.answers[0] = peer_listing(5, peers.own.cluster);
+    peers.run_timers();
+    CHECK_FALSE(watch.waive());
+    CHECK_FALSE(peers.leads());
+    peers.answers[0] = blank_peer('a', false);
+    peers.run_timers();
+    CHECK_FALSE(peers.leads());
+}
+
+TEST_CASE(
+    "a sole voter waits only a while for fenced peers and with compat=go, and an objection outlasts silence",
+    "[identity]") {
+    const bool compat_go = GENERATE(false, true);
+    ScriptedPeers peers{stored("b")};
+    if (!compat_go) peers.own.former = {id_of('a')};
     const daemon::PeerAnswers silent{{id_of('a')}};
     peers.answers = silent;
-    daemon::SoleVoterWatch watch{{id_of('b'), false, false, true}, peers};
+    daemon::SoleVoterWatch watch{{.self = id_of('b'), .has_peers = true, .compat_go = compat_go}, peers};
     watch.prepare();
     CHECK_FALSE(peers.leads());
     watch.begin();

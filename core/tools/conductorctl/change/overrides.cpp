@@ -318,7 +318,24 @@ void plan_override_off(Change& change) {
     if (!next.empty()) plan_continuation(change, next);
 }
 
+void plan_sole_voter_waiver(Change& change, const std::string& id) {
+    const auto report = change.report(id);
+    change.note("The waiver forks the chain if a sequencer runs on " +
+                text::join(report.awaited_peers, " or ") + ". Make sure that none does.");
+    check_no_hidden_sequencer(change, id);
+    check_start(change, id);
+    change.step("let " + id + " lead without the missing responses", [&change, id] {
+        change.session.command(id, "conductor_waivePeerCheck");
+        change.wait(id, [](const Report& after) { return after.leader; }, "does not lead");
+    });
+    if (!report.paused) plan_wait_for_blocks(change);
+    change.goal(
+        id + " leads. It waits again after a restart, unless you remove the silent conductors from peers.rpc.");
+}
+
 void plan_waiver(Change& change) {
+    if (const auto* alone = change.cluster().waiting_sole_voter())
+        return plan_sole_voter_waiver(change, std::string{alone->id});
     const auto id = change.leader();
     const auto report = change.report(id);
     if (report.sequencing == true) return change.goal(id + " sequences.");

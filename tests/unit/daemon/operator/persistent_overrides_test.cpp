@@ -360,7 +360,7 @@ TEST_CASE("requests that save nothing are passed on", "[daemon][overrides]") {
     OverridesFixture fixture;
     PersistentOverrides overrides{fixture.deps(fixture.files), {.keep_pause = true}};
     overrides.open();
-    overrides.waive_peer_check([](const auto&) {});
+    CHECK(fixture.answered([&](auto done) { overrides.waive_peer_check(std::move(done)); }));
     overrides.stop([](const auto&) {});
     CHECK(fixture.loop.requests == std::vector<std::string>{"waive", "stop"});
     CHECK(fixture.waivers == 1);
