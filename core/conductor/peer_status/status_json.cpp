@@ -89,9 +89,12 @@ std::string status_json(const Status& status) {
 
 std::string seen_overrides_json(const std::vector<SeenOverride>& seen) {
     json::Array out;
-    for (const auto& one : seen)
-        out.add(
-            json::Object{}.add("id", one.id.text()).add("sinceMs", one.since_ms).add("changes", one.changes));
+    for (const auto& one : seen) {
+        json::Object entry;
+        entry.add("id", one.id.text()).add("sinceMs", one.since_ms).add("changes", one.changes);
+        if (one.unstored_head) entry.add("unstoredHead", nullable(one.unstored_head)).add("forked", one.forked);
+        out.add(entry);
+    }
     return out.text();
 }
 
@@ -101,7 +104,9 @@ std::vector<SeenOverride> read_seen_overrides(std::string_view text) {
         const auto id = one["id"].string();
         const auto since_ms = one["sinceMs"].u64();
         const auto changes = one["changes"].u64();
-        if (id && since_ms && changes) seen.push_back({ServerId{*id}, *since_ms, *changes});
+        if (id && since_ms && changes)
+            seen.push_back({ServerId{*id}, *since_ms, *changes, read_head(one["unstoredHead"]),
+                            one["forked"].boolean().value_or(false)});
     }
     return seen;
 }

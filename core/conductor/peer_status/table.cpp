@@ -1,6 +1,7 @@
 #include "core/conductor/peer_status/table.hpp"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 namespace conductor::peer_status {
@@ -16,11 +17,15 @@ std::string milliseconds(Duration duration) {
 
 // The blocks of an override may exist on one node only. If that node or its conductor falls silent, they are
 // still published, and a leader that forgot them would build their numbers again.
-void keep_unstored_head(const Status& last, Status& into) {
-    if (last.unstored != Tristate::yes || into.unstored == Tristate::no || into.head) return;
-    into.unstored = last.unstored;
-    into.head = last.head;
-    into.forked = last.forked;
+void keep_unstored_head(const std::optional<Head>& head, bool forked, Status& into) {
+    if (!head || into.head || into.unstored == Tristate::no) return;
+    into.unstored = Tristate::yes;
+    into.head = head;
+    into.forked = forked ? Tristate::yes : Tristate::unknown;
+}
+
+auto recency(const SeenOverride& entry) {
+    return std::tuple{entry.since_ms, entry.changes, entry.unstored_head.value_or(Head{}).number};
 }
 
 }  // namespace
@@ -56,7 +61,8 @@ void View::expire(Instant now) {
         row.known = false;
         const auto last = std::exchange(row.status, {});
         if (last.overridden == Tristate::yes) row.status.overridden = last.overridden;
-        keep_unstored_head(last, row.status);
+        if (last.unstored == Tristate::yes)
+            keep_unstored_head(last.head, last.forked == Tristate::yes, row.status);
         row.expires.reset();
     }
 }
@@ -128,7 +134,6 @@ std::vector<Note> Table::answered(Instant now, const ServerId& id, Status status
              milliseconds(*status.lease_timeout) + ", ours " + milliseconds(settings_.lease_timeout)});
     record.noted_lease = status.lease_timeout;
     record.heard = now;
-    keep_unstored_head(record.status, status);
     record.status = std::move(status);
     note_overrides(now, record);
     return notes;
@@ -155,16 +160,16 @@ View Table::view(Instant now) const {
         if (!record.heard) continue;
         row.age = now - *record.heard;
         row.known = known(now, record);
-        if (!row.known) {
-            keep_unstored_head(record.status, row.status);
-            continue;
-        }
+        if (!row.known) continue;
         row.status = record.status;
         row.expires = *record.heard + periods_an_answer_counts * settings_.poll_interval;
     }
     // Silence is no denial: the node of that member may go on publishing without its conductor.
-    for (auto& row : view.rows)
+    for (auto& row : view.rows) {
         if (held(row.member.id)) row.status.overridden = Tristate::yes;
+        const auto seen = std::ranges::find(seen_, row.member.id, &SeenOverride::id);
+        if (seen != seen_.end()) keep_unstored_head(seen->unstored_head, seen->forked, row.status);
+    }
     return view;
 }
 
@@ -182,7 +187,23 @@ void Table::set_held(const ServerId& id, bool on, std::uint64_t since_ms) {
 void Table::adopt(const SeenOverride& told) {
     const auto own = std::ranges::find(seen_, told.id, &SeenOverride::id);
     if (own == seen_.end()) return seen_.push_back(told);
-    if (std::pair{told.since_ms, told.changes} > std::pair{own->since_ms, own->changes}) *own = told;
+    if (recency(told) > recency(*own)) *own = told;
+}
+
+void Table::note_unstored(const ServerId& id, const Status& status) {
+    if (status.unstored == Tristate::no) forget_unstored(id);
+    if (status.unstored != Tristate::yes || !status.head) return;
+    adopt({id});
+    auto& entry = *std::ranges::find(seen_, id, &SeenOverride::id);
+    if (entry.unstored_head && entry.unstored_head->number > status.head->number) return;
+    entry.unstored_head = status.head;
+    entry.forked = status.forked == Tristate::yes;
+}
+
+// The count must grow, or another member would bring the head back. A step of two leaves the hold as it is.
+void Table::forget_unstored(const ServerId& id) {
+    const auto found = std::ranges::find(seen_, id, &SeenOverride::id);
+    if (found != seen_.end() && found->unstored_head) *found = {id, found->since_ms, found->changes + 2};
 }
 
 // Members pass on what they know, so that the next leader knows of an override, of its end and of a waiver.
@@ -200,6 +221,7 @@ void Table::note_overrides(Instant now, const Record& from) {
         (status.active == Tristate::yes || (status.active == Tristate::unknown && status.cluster_id.empty()));
     if (status.overridden != Tristate::unknown && !may_have_forgotten)
         set_held(from.member.id, status.overridden == Tristate::yes, status.override_since_ms);
+    if (!may_have_forgotten) note_unstored(from.member.id, status);
 }
 
 void Table::restore(const std::vector<SeenOverride>& saved) {
@@ -214,8 +236,11 @@ std::vector<ServerId> Table::held_overrides() const {
 }
 
 void Table::waive_overrides(Instant now) {
-    for (const auto& record : records_)
-        if (!known(now, record) || record.status.overridden != Tristate::yes) set_held(record.member.id, false);
+    for (const auto& record : records_) {
+        if (known(now, record) && record.status.overridden == Tristate::yes) continue;
+        set_held(record.member.id, false);
+        forget_unstored(record.member.id);
+    }
 }
 
 bool Table::known(Instant now, const Record& record) const {

@@ -46,7 +46,9 @@ struct Head {
 struct SeenOverride {
     ServerId id;
     std::uint64_t since_ms{0};  ///< its beginning on that member's clock; 0 if the member does not tell
-    std::uint64_t changes{0};   ///< how often it was seen, and then denied or waived
+    std::uint64_t changes{0};   ///< odd while it is held; it also grows when `unstored_head` is dropped
+    std::optional<Head> unstored_head{};  ///< the highest head of its node, until the log has passed that
+    bool forked{false};                   ///< that head was on another branch than the log
     [[nodiscard]] bool held() const { return changes % 2 == 1; }
     friend bool operator==(const SeenOverride&, const SeenOverride&) = default;
 };
@@ -183,6 +185,8 @@ private:
     [[nodiscard]] bool held(const ServerId& id) const;
     void set_held(const ServerId& id, bool on, std::uint64_t since_ms = 0);
     void adopt(const SeenOverride& told);
+    void note_unstored(const ServerId& id, const Status& status);
+    void forget_unstored(const ServerId& id);
     void note_overrides(Instant now, const Record& from);
 
     Settings settings_;

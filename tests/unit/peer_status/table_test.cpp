@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <catch2/catch.hpp>
 
+#include "core/conductor/peer_status/status_json.hpp"
+
 using namespace conductor;
 using namespace conductor::peer_status;
 using namespace std::chrono_literals;
@@ -269,4 +271,34 @@ TEST_CASE("members tell each other of an override and of its waiver, which cover
     (void)other.answered(start + 3min, a, telling(a, own));
     (void)own.answered(start + 3min, b, telling(b, other));
     CHECK((holds(own, start + 3min, c) && holds(other, start + 3min, c)));
+}
+
+TEST_CASE("the head of unstored blocks is saved and passed on, until the log has it or a waiver", "[peers]") {
+    Table other{{.self = b}};
+    other.set_members({{a}, {b}, {c}});
+    auto own = three();
+    auto ended = well(c);
+    ended.unstored = ended.forked = Tristate::yes;
+    for (const auto number : {8U, 9U}) {
+        ended.head = Head{BlockNumber{number}, {}};
+        (void)other.answered(start, c, ended);
+        (void)own.answered(start, b, telling(b, other));
+    }
+    auto restarted = three();
+    restarted.restore(read_seen_overrides(seen_overrides_json(own.seen_overrides())));
+    const auto kept = restarted.view(start).find(c)->status;
+    REQUIRE(kept.head == ended.head);
+    CHECK((kept.forked == Tristate::yes && kept.unstored == Tristate::yes));
+
+    ended.unstored = Tristate::no;
+    if (GENERATE(false, true)) {
+        restarted.waive_overrides(start);
+    } else {
+        (void)restarted.answered(start, c, ended);
+    }
+    (void)restarted.answered(start + 1h, b, telling(b, other));
+    (void)other.answered(start + 1h, a, telling(a, restarted));
+    CHECK_FALSE(
+        (restarted.view(start + 1h).find(c)->status.head || other.view(start + 1h).find(c)->status.head));
+    CHECK_FALSE(holds(restarted, start + 1h, c));
 }
