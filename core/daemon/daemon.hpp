@@ -3,6 +3,7 @@
 // of the store. Core thread.
 #pragma once
 
+#include <atomic>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/signal_set.hpp>
 #include <boost/asio/steady_timer.hpp>
@@ -130,6 +131,7 @@ private:
     bool thread_stuck_{false};  ///< a thread is stuck in a plugin or in a disk call
     StartContext context_;
 
+    std::atomic<int> node_probes_{0};  // under way; before core_, whose coroutines count in it
     storage::PosixFiles files_;        // before core_, whose handlers may own the open store
     boost::asio::io_context core_{1};  // one thread runs it
     IoThreads net_;

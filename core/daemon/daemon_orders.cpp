@@ -24,7 +24,7 @@ void Daemon::restore_override() {
     const auto probe_node = [this](std::function<void(bool)> done) {
         if (stopping_ || !opstack::can_probe_override(settings_)) return done(false);
         expiry_tasks_.spawn(core_.get_executor(),
-                            opstack::probe_override(control_->node_calls(), std::move(done)));
+                            opstack::probe_override(control_->node_calls(), node_probes_, std::move(done)));
     };
     const auto transfer = [this](const ServerId& target) {
         for (const auto& server : raft_gate_.membership().servers)
@@ -73,9 +73,11 @@ opstack::NodeAdmin Daemon::node_admin() {
                                       .override_ended = orders.state().ended.has_value(),
                                       .leads = raft_gate_.holds_lease(),
                                       .leader_known = !raft_gate_.leader().id.empty(),
-                                      .admin_enabled = settings_.values.flag("rpc.enable-admin")};
+                                      .admin_enabled = settings_.values.flag("rpc.enable-admin"),
+                                      .needs_probe = orders.needs_probe(control_->order_facts()) &&
+                                                     opstack::can_probe_override(settings_)};
     };
-    return {control_->node_calls(), facts};
+    return {control_->node_calls(), facts, node_probes_};
 }
 
 }  // namespace conductor::daemon

@@ -41,7 +41,7 @@ rpc::Answer bootstrap_response(const std::string& error) {
 
 Daemon::Started Daemon::start_rpc() {
     auto& loop = control_->control_loop();
-    rpc::add_read_methods(methods_, raft_gate_, loop);
+    rpc::add_read_methods(methods_, raft_gate_, loop, [this] { return node_probes_ > 0; });
     rpc::add_commit_method(methods_, commits_);
     rpc::add_control_methods(methods_, *overrides_);
     rpc::add_cluster_methods(methods_, control_->cluster_admin(), settings_.compat_go);

@@ -32,7 +32,9 @@ OrderFacts order_facts(Instant now, OrderRecord::Wall wall, const Situation& sit
     // kona-node moves its head before it commits.
     facts.commits = facts.leads && !facts.paused && facts.sequencing && !publishes_unstored && node_head &&
                     stored_head && node_head->number <= stored_head->number.next();
+    facts.sole_voter = facts.leads;
     for (const auto& row : situation.peers.rows) {
+        if (row.member.voter) facts.sole_voter = false;
         if (row.member.voter && row.status.paused != peer_status::Tristate::yes) facts.others_may_start = true;
         if (peer_status::eligible(row) && (facts.successor.empty() || row.status.head == node_head))
             facts.successor = row.member.id;
@@ -108,13 +110,19 @@ Orders::Effects Orders::loop_paused(const OrderFacts& facts, std::optional<Opera
     return advance(facts);
 }
 
+// No second sequencer can start beside a sole voter. A leader's node that runs already is left to advance().
+bool Orders::needs_probe(const OrderFacts& facts) const {
+    const bool exempt = facts.sole_voter || (facts.leads && facts.sequencing) || settings_.compat_go;
+    return state_.ended && state_.ended->needs_probe && !exempt;
+}
+
 Orders::Effects Orders::resume(const OrderFacts& facts, OperatorRequestId request) {
-    const auto& ended = state_.ended;
-    // The probe tells nothing on a leader, whose node may start with or without an override.
-    if (ended && ended->needs_probe && open_ && !facts.leads && !settings_.compat_go) {
+    if (!needs_probe(facts)) {
+        resume_loop(request);
+    } else if (open_) {
         out_.emplace_back(order::ProbeNode{request});
     } else {
-        resume_loop(request);
+        out_.emplace_back(Reply{request, "cannot resume because the conductor is still starting"});
     }
     return advance(facts);
 }
@@ -122,7 +130,7 @@ Orders::Effects Orders::resume(const OrderFacts& facts, OperatorRequestId reques
 Orders::Effects Orders::node_probed(const OrderFacts& facts, OperatorRequestId request, bool overridden) {
     // As leader this member would start a node that publishes without commits. If the conductor then failed,
     // the next leader would start a second sequencer.
-    if (overridden && !facts.leads && !state_.overridden) {
+    if (overridden && !state_.overridden) {
         out_.emplace_back(Reply{request, "cannot resume because op-node still has its override; restart it"});
     } else {
         resume_loop(request);

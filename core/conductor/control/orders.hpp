@@ -48,6 +48,7 @@ struct OrderFacts {
     bool others_may_start{false};  ///< another voter is not known to be paused
     ServerId successor{};          ///< a voter that could lead; empty if there is none
     bool node_met{true};           ///< the node has responded at some time since this process began
+    bool sole_voter{false};        ///< no other member votes
 };
 [[nodiscard]] OrderFacts order_facts(Instant now, OrderRecord::Wall wall, const Situation& situation,
                                      const std::optional<peer_status::Head>& node_head,
@@ -70,7 +71,8 @@ struct ResumeLoop {
 };
 /// Answer with Orders::node_stopped(), within a time limit.
 struct StopNode {};
-/// Find out whether the node still has its own override. Answer with Orders::node_probed().
+/// Find out whether the node still has its own override. Answer with Orders::node_probed(). Until then deny
+/// leadership to the node, because only a node that skips that question shows its override.
 struct ProbeNode {
     OperatorRequestId request;
 };
@@ -125,6 +127,8 @@ public:
     [[nodiscard]] const SavedOrders& state() const { return state_; }
     /// The override has expired or was ended, and the node has not confirmed its stop yet.
     [[nodiscard]] bool ending() const { return ending_.has_value(); }
+    /// The node must not be started before it was asked whether it has kept its override.
+    [[nodiscard]] bool needs_probe(const OrderFacts& facts) const;
 
 private:
     struct Ending {

@@ -22,8 +22,8 @@ json::Object membership_json(const control::MembershipView& view) {
 
 }  // namespace
 
-void add_read_methods(MethodTable& table, const control::RaftView& cluster,
-                      const control::ControlView& control) {
+void add_read_methods(MethodTable& table, const control::RaftView& cluster, const control::ControlView& control,
+                      const std::function<bool()>& probing) {
     const auto add = [&table](const char* name, auto value) {
         table.add<>(name, Access::read, [value]() -> Answer { return json::encode(value()); });
     };
@@ -32,7 +32,9 @@ void add_read_methods(MethodTable& table, const control::RaftView& cluster,
     add("conductor_stopped", [&] { return control.stopped(); });
     add("conductor_sequencerHealthy", [&] { return control.sequencer_healthy(); });
     add("conductor_leaderOverridden", [&] { return control.leader_overridden(); });
-    add("conductor_leader", [&] { return control.leader_overridden() || cluster.holds_lease(); });
+    add("conductor_leader", [&, probing] {
+        return control.leader_overridden() || (cluster.holds_lease() && !(probing && probing()));
+    });
     add("conductor_leaderWithID", [&] {
         if (control.leader_overridden()) return server_json("N/A (Leader overridden)", "N/A");
         const auto leader = cluster.leader();

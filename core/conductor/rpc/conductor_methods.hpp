@@ -2,6 +2,7 @@
 // (docs/design/rpc.md#methods). methods.hpp explains where a new method belongs.
 #pragma once
 
+#include <functional>
 #include <string>
 
 #include "core/conductor/control/interfaces.hpp"
@@ -11,9 +12,9 @@
 namespace conductor::rpc {
 
 /// All arguments must outlive the table. Call add_server_methods() last, because it records the namespaces that
-/// `rpc_modules` returns.
-void add_read_methods(MethodTable& table, const control::RaftView& cluster,
-                      const control::ControlView& control);
+/// `rpc_modules` returns. While `probing` is true, `conductor_leader` hides the lease (order::ProbeNode).
+void add_read_methods(MethodTable& table, const control::RaftView& cluster, const control::ControlView& control,
+                      const std::function<bool()>& probing = {});
 void add_commit_method(MethodTable& table, CommitHandler& commits);
 void add_server_methods(MethodTable& table, const std::string& version);
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/use_awaitable.hpp>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -112,11 +113,22 @@ NodeAnswer answer_override(NodeCalls& node) {
     co_return driver_error(overridden.error());
 }
 
+struct ProbeEnd {
+    void operator()(std::atomic<int>* probes) const { --*probes; }
+};
+
 NodeAnswer pass_to_node(NodeAdmin admin, std::string method, NodeArgument argument) {
     const auto facts = admin.facts();
     if (auto refusal = node_call_refusal(facts, method); !refusal.empty()) {
         if (node_call_forks(facts, method)) co_return rpc::application_error(std::move(refusal));
         co_return rpc::RpcError{rpc::code::application, std::move(refusal), json::quote("declined")};
+    }
+    if (method == "admin_startSequencer" && facts.needs_probe) {
+        bool overridden = false;
+        auto probing =
+            probe_override(admin.node, admin.probes, [&overridden](bool found) { overridden = found; });
+        co_await std::move(probing);
+        if (overridden) co_return rpc::application_error(override_kept);
     }
     if (method == "block_at") co_return co_await answer_block(admin.node, std::move(argument));
     if (method == "admin_startSequencer") co_return co_await answer_start(admin.node, std::move(argument));
@@ -158,7 +170,10 @@ bool can_probe_override(const config::Settings& settings) {
 
 // op-node checks leadership before the hash, so only a node that skips its conductor complains about the hash.
 // The call goes past the driver, which may compare the hash itself.
-boost::asio::awaitable<void> probe_override(NodeCalls& node, std::function<void(bool)> done) {
+boost::asio::awaitable<void> probe_override(NodeCalls& node, std::atomic<int>& probes,
+                                            std::function<void(bool)> done) {
+    ++probes;
+    const std::unique_ptr<std::atomic<int>, ProbeEnd> counted{&probes};  // also if the call is cancelled
     auto asking = node.ask_op_node("admin_startSequencer", json::Array{}.add(to_hex(BlockHash{})).text());
     const auto answer = co_await std::move(asking);
     if (!answer) co_return done(answer.error().message.find("block hash does not match") != std::string::npos);

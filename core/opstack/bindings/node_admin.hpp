@@ -4,6 +4,7 @@
 // under its own condition. The caller chooses no address and sees no credential.
 #pragma once
 
+#include <atomic>
 #include <boost/asio/awaitable.hpp>
 #include <functional>
 #include <string>
@@ -18,6 +19,7 @@ namespace conductor::opstack {
 struct NodeAdmin {
     NodeCalls& node;
     std::function<NodeCallFacts()> facts;  ///< called on the core thread
+    std::atomic<int>& probes;              ///< see probe_override()
 };
 
 /// Adds `conductor_callNode [method, block hash or number?]`.
@@ -30,7 +32,9 @@ boost::asio::awaitable<void> confirm_stop(NodeCalls& node, StopConfirmed done);
 
 /// The node is op-node, as far as the settings tell. Another node might start on any hash.
 [[nodiscard]] bool can_probe_override(const config::Settings& settings);
-/// Finds out whether op-node has an override of its own. Its conductor must not report leadership. Core thread.
-boost::asio::awaitable<void> probe_override(NodeCalls& node, std::function<void(bool overridden)> done);
+/// Finds out whether op-node has an override of its own. `probes` counts the probes under way; the conductor
+/// must deny leadership meanwhile. Core thread.
+boost::asio::awaitable<void> probe_override(NodeCalls& node, std::atomic<int>& probes,
+                                            std::function<void(bool overridden)> done);
 
 }  // namespace conductor::opstack

@@ -14,7 +14,11 @@ struct NodeCallFacts {
     bool leads{false};
     bool leader_known{false};
     bool admin_enabled{false};  ///< `rpc.enable-admin`
+    bool needs_probe{false};    ///< refuse a start if the node turns out to have kept its override
 };
+
+inline constexpr const char* override_kept{
+    "admin_startSequencer is refused, because op-node still has its override; restart it"};
 
 /// The call could start a node that has kept its own override, while no other member waits for it. A client
 /// must not make such a call directly either.

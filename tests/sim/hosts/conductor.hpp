@@ -45,7 +45,9 @@ public:
     void begin();
 
     // Calls of its node.
-    [[nodiscard]] bool claims_leadership() const { return raft_.holds_lease() || loop_.leader_overridden(); }
+    [[nodiscard]] bool claims_leadership() const {
+        return (raft_.holds_lease() && node_probes_ == 0) || loop_.leader_overridden();
+    }
     void commit(const payload::Envelope& block, const Respond<bool>& respond,
                 const std::optional<control::Head>& checked = {});
     /// `conductor_overrideLeader` without arguments.
@@ -124,6 +126,7 @@ private:
     void perform(const control::order::ResumeLoop& effect);
     void perform(const control::order::StopNode& effect);
     void perform(const control::order::ProbeNode& effect);
+    void probe_node(const std::function<void(bool overridden)>& done);
     void perform(const control::order::Transfer& effect);
     void perform(const control::Reply& reply);
     void perform(const control::Line& line) { write_log(line); }
@@ -161,6 +164,7 @@ private:
     std::uint64_t alarm_{0};
     std::uint64_t poll_{0};
     std::uint64_t order_tick_{0};
+    int node_probes_{0};
     std::uint64_t last_order_{0};
     std::map<control::OperatorRequestId, Done> open_orders_;
 };

@@ -73,13 +73,20 @@ void Conductor::perform(const control::order::StopNode& /*effect*/) {
 }
 
 void Conductor::perform(const control::order::ProbeNode& effect) {
-    const auto probed = [this, effect](const control::Answer& answer) {
-        const auto* failed = std::get_if<control::Failed>(&answer);
-        const bool overridden = failed != nullptr && failed->text.starts_with("block hash does not match");
+    probe_node([this, effect](bool overridden) {
         carry_out(orders_.node_probed(order_facts(), effect.request, overridden));
-    };
-    if (host.node.kind != NodeKind::op_node) return post([probed] { probed(control::Done{}); });
-    ask_node(control::StartSequencer{}, settings_.policy.node_limit, probed);
+    });
+}
+
+void Conductor::probe_node(const std::function<void(bool)>& done) {
+    if (host.node.kind != NodeKind::op_node) return post([done] { done(false); });
+    ++node_probes_;
+    ask_node(control::StartSequencer{}, settings_.policy.node_limit,
+             [this, done](const control::Answer& answer) {
+                 --node_probes_;
+                 const auto* failed = std::get_if<control::Failed>(&answer);
+                 done(failed != nullptr && failed->text.starts_with("block hash does not match"));
+             });
 }
 
 void Conductor::perform(const control::order::Transfer& effect) {

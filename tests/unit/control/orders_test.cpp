@@ -211,6 +211,7 @@ TEST_CASE("an override ends without a stop on a leader that commits, and with co
 
 TEST_CASE("a resume is refused while the node has kept its override", "[orders]") {
     OrderedMember member;
+    member.facts.leads = GENERATE(false, true);
     member.pause();
     (void)member.set({true});
     member.node_overridden = true;
@@ -223,6 +224,18 @@ TEST_CASE("a resume is refused while the node has kept its override", "[orders]"
     member.node_overridden = false;
     CHECK(member.resume() == order_accepted);
     CHECK_FALSE((member.disk.ended || member.disk.paused));
+}
+
+TEST_CASE("only a sole voter is resumed without asking its node, also during the start", "[orders]") {
+    OrderedMember member;
+    member.disk.ended = OrderRecord{.needs_probe = true};
+    member.node_overridden = true;
+    member.orders = Orders{member.settings};
+    member.take(member.orders.restore(member.facts, SavedOrders{member.disk}));
+    CHECK(order_refused(member.resume()));
+    member.take(member.orders.open(member.facts));
+    member.facts.leads = member.facts.sole_voter = true;
+    CHECK(member.resume() == order_accepted);
 }
 
 TEST_CASE("a leader stops a node that publishes unstored blocks, if another member could start", "[orders]") {
