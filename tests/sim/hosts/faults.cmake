@@ -57,3 +57,9 @@ plant(follows_another_cluster lib/raft/consensus/admission.cpp
   [[    if (auto refusal = wrong_responder(addressee, from)) return refusal;]]
   [[    if (PLANTED) return std::nullopt;
     if (auto refusal = wrong_responder(addressee, from)) return refusal;]])
+
+plant(fork_restart_forgets_unstored_blocks conductor/peer_status/table.cpp
+  [[    for (const auto& entry : saved) adopt(entry);]]
+  [[    for (const auto& entry : saved) adopt(PLANTED ? SeenOverride{entry.id, entry.since_ms, entry.changes} : entry);]])
+plant(fork_leader_resumes_an_overridden_node conductor/control/orders.cpp
+  [[state_.ended->needs_probe && !exempt;]] [[state_.ended->needs_probe && !exempt && !(PLANTED && facts.leads);]])

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 
+#include "conductor.hpp"
+#include "core/lib/base/json_write.hpp"
 #include "core/lib/base/text.hpp"
 #include "scene.hpp"
 
@@ -152,6 +154,49 @@ void overridden(World& world, Twists& twists) {
          [&] { survivor.node.restart(); }, [&] { world.actors.sleep(8s); },
          [&] { command(survivor, {"undrain", survivor.id, "--wait", "10s"}); },
          [&] { command(survivor, {"override", "off", "--wait", "10s"}, 1 + world.below(5)); }});
+    mend(hosts);
+}
+
+void call_by_hand(Host& host, const std::string& method, const std::string& params) {
+    host.say("is called with " + method);
+    host.conductor->serve({method, params, "", "operator:1"}, [](const RpcAnswer&) {});
+}
+
+// The override has ended, op-node was not restarted, and its last blocks may have reached no other node.
+void override_ended(World& world, Twists& twists) {
+    auto hosts = found_cluster(world, NodeKind::op_node);
+    std::swap(hosts[0], hosts[world.below(3)]);
+    auto& survivor = *hosts[0];
+    const Hosts others{hosts[1], hosts[2]};
+    std::ranges::for_each(others, &Host::kill);
+    world.actors.sleep(6s);
+    const bool gossips = world.one_in(2);
+    survivor.node.gossips = gossips;
+    if (!command(survivor, {"override", "on", survivor.id, "--wait", "10s"}).done()) return mend(hosts);
+    std::ranges::for_each(others, &Host::start);
+    world.actors.sleep(5s);
+    if (gossips) command(survivor, {"pause", "--all"});
+    call_by_hand(survivor, "conductor_overrideLeader", "[false]");
+    world.actors.sleep(3s);
+    if (gossips) {
+        for (auto* host : others)
+            call_by_hand(*host, "conductor_transferLeaderToServer",
+                         json::Array{}.add(survivor.id).add(survivor.raft_address()).text());
+        world.actors.sleep(2s);
+        if (world.one_in(3)) {
+            command(survivor, {"sequencer", "start", survivor.id, "--wait", "2s"});
+        } else {
+            call_by_hand(survivor, "conductor_resume", "[]");
+        }
+        world.actors.sleep(world.random.between(100ms, 2s));
+    }
+    survivor.kill();
+    twists.draw(1, 3,
+                {[&] { restart_conductor(any_of(others)); }, [&] { hang(any_of(others)); },
+                 [&] {
+                     for (auto* host : others) restart_conductor(*host);
+                 },
+                 [&] { command(*others[0], {"resume", others[0]->id, others[1]->id, "--wait", "10s"}); }});
     mend(hosts);
 }
 
@@ -378,8 +423,9 @@ void two_operators(World& world, Twists& /*twists*/) {
     mend(hosts);
 }
 
-constexpr std::array<Story, 12> all_stories{{{"storm", 5, storm},
+constexpr std::array<Story, 13> all_stories{{{"storm", 5, storm},
                                              {"override", 6, overridden},
+                                             {"override_ended", 2, override_ended},
                                              {"partition", 2, partition},
                                              {"power_cut", 2, power_cut},
                                              {"standby", 1, standby},
