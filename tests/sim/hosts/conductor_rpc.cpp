@@ -172,9 +172,13 @@ void Conductor::call_node(const std::string& method, const std::string& argument
     const auto* on = host.chain.find(argument);
     const auto task = starts ? control::Task{control::StartSequencer{on == nullptr ? BlockHash{} : on->hash}}
                              : control::Task{control::StopSequencer{}};
-    ask_node(task, settings_.policy.node_limit, [respond, starts](const control::Answer& answer) {
-        respond(node_result(answer, starts ? "sequencer already running" : "sequencer not running"));
-    });
+    const auto pass_on = [this, task, respond, starts](bool overridden) {
+        if (overridden) return respond({opstack::override_kept, application_error});
+        ask_node(task, settings_.policy.node_limit, [respond, starts](const control::Answer& answer) {
+            respond(node_result(answer, starts ? "sequencer already running" : "sequencer not running"));
+        });
+    };
+    starts&& orders_.needs_probe(order_facts()) ? probe_node(pass_on) : pass_on(false);
 }
 
 }  // namespace conductor::sim::hosts
