@@ -6,6 +6,8 @@
 #include <ctime>
 #include <set>
 
+#include "core/tools/cluster_view/progress.hpp"
+
 namespace conductor::cluster_view {
 
 namespace {
@@ -60,6 +62,15 @@ bool override_left_the_log(const Cluster& cluster) {
     return by_override && off_the_log >= std::min<std::size_t>(2, cluster.responding_voters());
 }
 
+// The only sequencer has the newest block of its chain, so a node that is ahead of it is on another branch.
+bool rivals_override(const Cluster& cluster, const Report& report) {
+    const auto* producer = cluster.override_producer();
+    if (producer == nullptr || !report.head || !above_the_log(report)) return false;
+    const auto newest = producer->report->head.value_or(*report.head);
+    return report.head->number == newest.number ? report.head->hash != newest.hash
+                                                : report.head->number > newest.number + tolerated_lag;
+}
+
 bool is_election(const Event& event) {
     return event.kind == "elected" || event.kind == "new_leader";
 }
@@ -104,9 +115,23 @@ std::size_t Cluster::electors() const {
     }));
 }
 
-bool Cluster::forked(const Member& member) const {
-    if (!member.report || override_left_the_log(*this)) return false;
+const Member* Cluster::override_producer() const {
+    const auto sequences = [](const Member& member) {
+        return member.report && member.report->sequencing == true;
+    };
+    if (std::ranges::count_if(members, sequences) != 1) return nullptr;
+    const auto& member = *std::ranges::find_if(members, sequences);
     const auto& report = *member.report;
+    // A node that builds nothing may have come back without its last blocks.
+    if (!report.overridden || !report.head || stands_still(report)) return nullptr;
+    return report.branch != Branch::forked || override_left_the_log(*this) ? &member : nullptr;
+}
+
+bool Cluster::forked(const Member& member) const {
+    if (!member.report) return false;
+    const auto& report = *member.report;
+    if (rivals_override(*this, report)) return true;
+    if (override_left_the_log(*this)) return false;
     // The leader's log is the newest. A member that is cut off judges by an old one, and 0.1 does not judge.
     const auto* leading = leader();
     const auto& best = leading != nullptr ? *leading->report : report;

@@ -46,7 +46,10 @@ struct Cluster {
     [[nodiscard]] std::size_t quorum() const { return voters() / 2 + 1; }
     /// The responding voters whose vote is not held. Only they can elect a leader.
     [[nodiscard]] std::size_t electors() const;
-    /// The member's node is on another branch than the replicated chain.
+    /// The overridden member whose node is the only one that sequences, and builds blocks. Its chain is the
+    /// chain, although the log lacks it. Null if there is none.
+    [[nodiscard]] const Member* override_producer() const;
+    /// The member's node is on another branch than the replicated chain, or than that of override_producer().
     [[nodiscard]] bool forked(const Member& member) const;
     /// The number of blocks by which the member's node is behind the leader's. If the leader does not sequence,
     /// the newest block of the chain counts. Empty for a forked node.

@@ -116,12 +116,17 @@ void check_membership(Diagnosis& d, const Member& member, const Report& report) 
 void check_node(Diagnosis& d, const Member& member, const Report& report) {
     const auto& id = member.id;
     if (d.has("forked", id) || d.has("offers_rival", id)) return;
+    const auto* producer = d.cluster.override_producer();
     if (d.cluster.forked(member))
-        return d.add(Severity::warning, "forked", &member,
-                     "The node of " + id + " is forked: " +
-                         (report.head ? "its block " + std::to_string(report.head->number) : "its head") +
-                         " is on another branch than the replicated chain. It cannot take over.",
-                     {Action::resync_node, {id}});
+        return d.add(
+            Severity::warning, "forked", &member,
+            "The node of " + id + " is forked: " +
+                (report.head ? "its block " + std::to_string(report.head->number) : "its head") +
+                " is on another branch than " +
+                (producer != nullptr && producer != &member ? "the chain of the overridden " + producer->id
+                                                            : "the replicated chain") +
+                ". It cannot take over.",
+            {Action::resync_node, {id}});
     if (report.offers_rival)
         return d.add(Severity::warning, "offers_rival", &member,
                      "The node of " + id + " keeps offering a rival of a stored block. It gets no leadership.",

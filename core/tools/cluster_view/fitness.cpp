@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <tuple>
 
+#include "core/tools/cluster_view/progress.hpp"
+
 namespace conductor::cluster_view {
 
 namespace {
@@ -72,8 +74,16 @@ const Member* best_successor(const Cluster& cluster, const std::string& leaving)
     return best;
 }
 
-// A leader gives up a replicated block that an override has replaced only if every voter reports the new head.
 std::optional<Hindrance> why_override_must_last(const Cluster& cluster, const Member& member) {
+    // A leader continues from the highest node above the replicated head, and cannot tell two such branches
+    // apart.
+    if (cluster.override_producer() == &member)
+        for (const auto& other : cluster.members)
+            if (other.voter && cluster.forked(other) && above_the_log(*other.report))
+                return Hindrance{"the node of " + other.id + " is on another branch than that of " + member.id,
+                                 {Action::resync_node, {other.id}}};
+    // A leader gives up a replicated block that an override has replaced only if every voter reports the new
+    // head.
     if (!member.report || member.report->branch != Branch::forked) return std::nullopt;
     for (const auto& other : cluster.members) {
         if (!other.voter || other.id == member.id) continue;

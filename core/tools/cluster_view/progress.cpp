@@ -43,6 +43,11 @@ bool stands_still(const Report& report) {
     return quiet >= unsafe_interval_ms(report);
 }
 
+bool above_the_log(const Report& report) {
+    return report.head && report.branch != Branch::forked &&
+           (!report.stored_head || report.head->number > report.stored_head->number);
+}
+
 bool gets_unstored_blocks(const Cluster& cluster, const Member& member) {
     if (!member.report || cluster.forked(member)) return false;
     const auto& report = *member.report;

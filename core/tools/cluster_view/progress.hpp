@@ -12,6 +12,9 @@ namespace conductor::cluster_view {
 /// The member has seen no block for longer than its health check allows.
 [[nodiscard]] bool stands_still(const Report& report);
 
+/// The member's node has blocks that its log lacks, and is not known to contradict the log.
+[[nodiscard]] bool above_the_log(const Report& report);
+
 /// The member's stopped node has lately received blocks that its log lacks, so some sequencer is producing.
 [[nodiscard]] bool gets_unstored_blocks(const Cluster& cluster, const Member& member);
 

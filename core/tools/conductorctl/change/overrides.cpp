@@ -242,7 +242,10 @@ std::string override_successor(Change& change, const std::string& id, bool produ
         hindrance && producing && has_majority())
         change.refuse("the chain would stop: " + hindrance->reason, to_text(hindrance->advice));
     const auto* next = candidate();
-    if (has_majority() && can_continue()) return next->id;
+    if (has_majority() && can_continue()) {
+        const auto preferred = next->id;  // a copy, because the reports are replaced
+        return successor_on_the_chain(change, id, preferred, producing);
+    }
     if (!producing) return {};
     if (next == nullptr) {
         change.refuse("no other voter can continue the chain",
@@ -309,7 +312,8 @@ void plan_override_off(Change& change) {
         // An interrupted command may have stopped the sequencer already.
         if (rival.empty()) next = override_successor(change, id, producing);
         if (producing && !report.paused) plan_pause(change, id);
-        if (producing) plan_stop_sequencer(change, id, next);
+        if (producing && next.empty()) plan_stop_sequencer(change, id);
+        if (producing && !next.empty()) plan_handover(change, id, next);
     }
     change.step("end the override on the conductor of " + id, [&change, id] {
         change.session.command(id, "conductor_overrideLeader", params_of(false));

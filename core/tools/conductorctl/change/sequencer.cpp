@@ -182,20 +182,27 @@ void plan_start_sequencer(Change& change, const std::string& id) {
     change.step("start the sequencer of " + id, [&change, id] { start_sequencer(change, id); });
 }
 
+std::string stop_sequencer(Change& change, const std::string& id) {
+    const auto stopped = change.session.call_node(id, "admin_stopSequencer");
+    check_node_response(id, stopped, "not running");
+    const auto returned = stopped ? json::View::parse(*stopped).string() : std::nullopt;
+    return returned ? *returned : head_hash(change, id);
+}
+
 void plan_stop_sequencer(Change& change, const std::string& id, const std::string& successor) {
     require_node(change, id);
     if (!successor.empty()) require_node(change, successor);
     const auto sequel = successor.empty() ? "" : ", and wait until " + successor + " has its last block";
     change.step("stop the sequencer of " + id + sequel, [&change, id, successor] {
-        const auto stopped = change.session.call_node(id, "admin_stopSequencer");
-        check_node_response(id, stopped, "not running");
         // A leader that is not paused starts its sequencer again at once.
         const auto is_stopped = [](const Report& report) {
             return report.sequencing == false || (report.leader && !report.paused);
         };
-        if (successor.empty()) return change.wait(id, is_stopped, "still sequences");
-        const auto returned = stopped ? json::View::parse(*stopped).string() : std::nullopt;
-        const auto last = returned ? *returned : head_hash(change, id);
+        if (successor.empty()) {
+            check_node_response(id, change.session.call_node(id, "admin_stopSequencer"), "not running");
+            return change.wait(id, is_stopped, "still sequences");
+        }
+        const auto last = stop_sequencer(change, id);
         change.poll([&] {
             const bool goes_on = change.report(successor).sequencing == true;
             return goes_on || head_hash(change, successor) == last

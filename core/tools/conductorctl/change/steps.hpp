@@ -26,6 +26,8 @@ void transfer_leadership(Change& change, const std::string& target);
 /// `healthcheck.interval` old. Replaces the reports.
 Report fresh_report(Change& change, const std::string& id);
 void start_sequencer(Change& change, const std::string& id);
+/// Returns the hash of the last block.
+std::string stop_sequencer(Change& change, const std::string& id);
 void plan_start_sequencer(Change& change, const std::string& id);
 /// Stops the sequencer. If `successor` is not empty, waits until that member's node has the last block.
 void plan_stop_sequencer(Change& change, const std::string& id, const std::string& successor = {});
@@ -39,6 +41,15 @@ void require_node(const Change& change, const std::string& id);
 /// Before a start on `id`: watches the stopped nodes for a few seconds, and refuses if they get new blocks.
 /// Replaces the reports.
 void check_no_hidden_sequencer(Change& change, const std::string& id);
+
+// override_handover.cpp
+
+/// A voter that can lead and whose node follows that of the overridden `id`; `preferred` if it is one. Refuses
+/// if the end of the override would stop or fork a running chain. Empty if there is none. Replaces the reports.
+std::string successor_on_the_chain(Change& change, const std::string& id, const std::string& preferred,
+                                   bool producing);
+/// Stops the sequencer of the overridden `id`. If no leader could go on from its last block, starts it again.
+void plan_handover(Change& change, const std::string& id, const std::string& next);
 
 // members.cpp
 
