@@ -39,6 +39,7 @@ void override_and_return(Host& host) {
     std::ranges::for_each(lost, &Host::start);
 }
 
+/// Add a new one at the end, and leave `first_ailments` as it is.
 constexpr std::array<Ailment, 19> ailments{{
     {"conductor killed", [](Host& host) { host.kill(); }},
     {"host off", [](Host& host) { host.power_off(); }},
@@ -62,18 +63,20 @@ constexpr std::array<Ailment, 19> ailments{{
     {"drained", [](Host& host) { try_command(host, {"drain", host.id}); }},
     {"demoted", [](Host& host) { try_command(host, {"member", "demote", host.id}); }},
     {"left overridden", override_and_return},
-    {"left overridden, last gossip lost",
-     [](Host& host) {
-         override_and_return(host);
-         host.node.loses_last_gossip = true;
-     }},
     {"all paused", [](Host& host) { try_command(host, {"pause", "--all"}); }, true},
     {"all nodes stalled",
      [](Host& host) {
          for (auto* each : host.peers) each->node.stalled = true;
      },
      true},
+    {"left overridden, last gossip lost",
+     [](Host& host) {
+         override_and_return(host);
+         host.node.loses_last_gossip = true;
+     }},
 }};
+
+constexpr std::size_t first_ailments = 18;
 
 struct Blow {
     const Ailment* ailment;
@@ -97,6 +100,10 @@ const std::vector<Case>& all_cases() {
             for (const auto& second : blows(first.host == 0 ? 2 : 3))
                 if (first.ailment != second.ailment || first.host != second.host)
                     out.push_back({first, second});
+        // Tests name cases by number, which is also the seed. So the cases of a later fault come last.
+        std::ranges::stable_sort(out, {}, [](const Case& struck) {
+            return std::max({struck.front().ailment, struck.back().ailment, &ailments[first_ailments - 1]});
+        });
         return out;
     }();
     return cases;

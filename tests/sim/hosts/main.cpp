@@ -26,6 +26,7 @@ struct Options {
     std::optional<std::uint64_t> seeds;
     std::uint64_t every{1};
     std::string story;
+    std::string fault;
     std::set<unsigned> skipped;
     bool trace{false}, shrink{false}, twice{false}, advice{false}, planted{false};
 };
@@ -79,16 +80,18 @@ std::string rule_of(const Run& run) {
 
 void shrink(Options options, std::uint64_t seed, const Run& whole) {
     options.trace = false;
-    std::vector<std::string> skipped;
     for (auto twist = whole.twists; twist-- > 0;) {
         auto smaller = options;
         smaller.skipped.insert(twist);
         if (rule_of(run_seed(smaller, seed)) != rule_of(whole)) continue;
         options = smaller;
-        skipped.push_back(std::to_string(twist));
     }
-    std::cout << "  smallest: --seed " << seed << (skipped.empty() ? "" : " --skip " + text::join(skipped, ","))
-              << " --trace\n";
+    std::vector<std::string> skipped;
+    skipped.reserve(options.skipped.size());
+    for (const auto twist : options.skipped) skipped.push_back(std::to_string(twist));
+    std::cout << "  smallest:" << (options.advice ? " --advice" : "")
+              << (options.fault.empty() ? "" : " --fault " + options.fault) << " --seed " << seed
+              << (skipped.empty() ? "" : " --skip " + text::join(skipped, ",")) << " --trace\n";
 }
 
 int run_seeds(const Options& options) {
@@ -157,6 +160,7 @@ bool read_option(Options& options, const std::string& name, const std::string& v
     } else if (const auto* fault = std::ranges::find(planted_names, value);
                name == "--fault" && fault != planted_names.end()) {
         planted_fault = static_cast<Fault>(fault - planted_names.begin() + 1);
+        options.fault = value;
     } else if (name == "--skip") {
         for (const auto& word : text::split(value, ',')) {
             const auto twist = text::to_integer<unsigned>(word);
