@@ -36,7 +36,8 @@ void Daemon::restore_override() {
         PersistentOverrides::Dependencies{
             core_, control_->control_loop(), files_, directory, [this] { return control_->order_facts(); },
             [this](const control::Line& line) { control_->write_log(line); }, stop_node, probe_node, transfer,
-            [this] { control_->peer_watch().waive_overrides(); }},
+            [this] { control_->peer_watch().waive_overrides(); },
+            [this] { return rejoin_check_ && rejoin_check_->waive_awaited(); }},
         control::OrderSettings{settings_.values.flag("paused.persist"), settings_.compat_go});
     control_->on_own_status([this](peer_status::Status& status) {
         add_identity(status);

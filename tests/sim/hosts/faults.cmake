@@ -27,6 +27,9 @@ plant(fork_rival_below_the_head conductor/control/ancestry.cpp
 plant(fork_sole_voter_asks_nobody daemon/rules/sole_voter_watch.cpp
   [[    if (!peer.other_voters) return false;]] [[    if (PLANTED || !peer.other_voters) return false;]])
 
+plant(fork_sole_voter_trusts_silence daemon/rules/sole_voter_watch.cpp
+  [[    if (settings_.compat_go) return true;]] [[    if (PLANTED || settings_.compat_go) return true;]])
+
 plant(fork_override_beside_a_live_chain tools/conductorctl/change/overrides.cpp
   [[std::string member_that_gets_blocks(Change& change) {]]
   [[std::string member_that_gets_blocks(Change& change) {

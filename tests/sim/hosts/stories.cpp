@@ -283,6 +283,7 @@ void founder_restored(World& world, Twists& twists) {
     world.actors.sleep(3s);
     founder.kill();
     founder.data = copy;
+    if (world.one_in(2)) world.isolate(founder);
     world.actors.sleep(world.random.between(0s, 5s));
     founder.start();
     world.actors.sleep(5s);
