@@ -84,7 +84,7 @@ boost::asio::awaitable<void> NodeWatch::read_ancestor(control::Head stored) {
 void NodeWatch::end_look() {
     if (stopping_) return;
     pass_on();
-    if (reading_head_) return;  // those who wait belong to a newer look
+    if (reading_head_) return;  // the waiting callers need that newer read
     alarm_.cancel_alarm();
     for (const auto& done : std::exchange(waiting_, {})) done();
 }

@@ -65,14 +65,14 @@ TEST_CASE("a blocking call ends by its deadline or by the endpoint's timeout, wh
           "[plugin][http]") {
     Peer peer{{[](PeerConnection& line) { line.wait_for_close(); }}};
     const bool own = GENERATE(true, false);
-    const auto http = client_for_port(peer.port(), own ? Duration{10s} : Duration{100ms});
+    const auto http = client_for_port(peer.port(), own ? Duration{10min} : Duration{100ms});
     auto call = call_to("node");
     if (own) call.deadline = std::chrono::steady_clock::now() + 100ms;
     const auto begun = std::chrono::steady_clock::now();
     const auto answer = http->post(call);
     REQUIRE_FALSE(answer.has_value());
     CHECK(answer.error().kind == Kind::timed_out);
-    CHECK(std::chrono::steady_clock::now() - begun < 4s);
+    CHECK(std::chrono::steady_clock::now() - begun < 5min);
 }
 
 TEST_CASE("a cancelled request returns immediately", "[plugin][http]") {

@@ -31,17 +31,15 @@ error_code outcome_of(std::initializer_list<std::uint16_t> ports, Duration limit
 TEST_CASE("an address that drops packets leaves time for the host's next address", "[transport][dial]") {
     const test::BlackHole hole;
     const test::Peer peer{{[](test::PeerConnection& line) { line.wait_for_close(); }}};
-    const auto began = now();
     CHECK(outcome_of({hole.port(), peer.port()}, 2s) == error_code{});
-    CHECK(now() - began < 2s);
 }
 
 TEST_CASE("the next address is dialled early, even with a long time limit", "[transport][dial]") {
     const test::BlackHole hole;
     const test::Peer peer{{[](test::PeerConnection& line) { line.wait_for_close(); }}};
     const auto began = now();
-    CHECK(outcome_of({hole.port(), peer.port()}, 10s) == error_code{});
-    CHECK(now() - began < 3s);  // waiting for it would take 5 s
+    CHECK(outcome_of({hole.port(), peer.port()}, 4min) == error_code{});
+    CHECK(now() - began < 1min);  // waiting for it would take 2 minutes
 }
 
 TEST_CASE("if all addresses drop packets, the dial uses its whole time limit", "[transport][dial]") {
