@@ -1,4 +1,5 @@
 """Overrides and pauses, judged by the blocks that the nodes publish."""
+import json
 import time
 import unittest
 
@@ -115,6 +116,18 @@ class Expiry(OrdersTest):
 
 
 class Holds(OrdersTest):
+    def test_an_overridden_leader_is_told_to_end_the_override_before_its_node_is_restarted(self):
+        hosts = self.lose_the_majority()
+        hosts[3].ctl("override on")
+        self.bring_back_the_others()
+
+        def advice():
+            self.transfer_to(hosts[3])
+            problems = json.loads(hosts[3].ctl("status -o json", None).stdout)["problems"]
+            return next((problem["fix"] for problem in problems if problem["code"] == "unstored_blocks"), None)
+        self.assertIn("conductorctl override off seq-3", eventually(advice))
+        self.assert_one_growing_chain()
+
     def test_a_silent_override_holds_across_restarts_until_one_waiver(self):
         hosts = self.lose_the_majority()
         hosts[3].ctl("override on")
