@@ -131,7 +131,8 @@ Orders::Effects Orders::node_probed(const OrderFacts& facts, OperatorRequestId r
     // As leader this member would start a node that publishes without commits. If the conductor then failed,
     // the next leader would start a second sequencer.
     if (overridden && !state_.overridden) {
-        out_.emplace_back(Reply{request, "cannot resume because op-node still has its override; restart it"});
+        out_.emplace_back(Reply{
+            request, "cannot resume because op-node still has its override or did not respond; restart it"});
     } else {
         resume_loop(request);
     }

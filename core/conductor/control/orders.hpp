@@ -120,7 +120,7 @@ public:
                                        const std::string& error);
     /// `error` is empty if the node has confirmed that it does not sequence.
     [[nodiscard]] Effects node_stopped(const OrderFacts& facts, bool was_running, const std::string& error);
-    /// `overridden` is false if that is unknown.
+    /// `overridden` is true also if the node has not responded, and false if it cannot be asked.
     [[nodiscard]] Effects node_probed(const OrderFacts& facts, OperatorRequestId request, bool overridden);
 
     /// What is in force, whether or not it is on disk.

@@ -176,7 +176,10 @@ boost::asio::awaitable<void> probe_override(NodeCalls& node, std::atomic<int>& p
     const std::unique_ptr<std::atomic<int>, ProbeEnd> counted{&probes};  // also if the call is cancelled
     auto asking = node.ask_op_node("admin_startSequencer", json::Array{}.add(to_hex(BlockHash{})).text());
     const auto answer = co_await std::move(asking);
-    if (!answer) co_return done(answer.error().message.find("block hash does not match") != std::string::npos);
+    if (!answer) {
+        const auto& error = answer.error();
+        co_return done(error.call_lost || error.message.find("block hash does not match") != std::string::npos);
+    }
     (void)co_await node.stop_sequencer();  // it has ignored the hash
     done(true);
 }

@@ -18,7 +18,7 @@ struct NodeCallFacts {
 };
 
 inline constexpr const char* override_kept{
-    "admin_startSequencer is refused, because op-node still has its override; restart it"};
+    "admin_startSequencer is refused, because op-node still has its override or did not respond; restart it"};
 
 /// The call could start a node that has kept its own override, while no other member waits for it. A client
 /// must not make such a call directly either.

@@ -154,6 +154,7 @@ asio::awaitable<rpc::Answer> NodeCalls::ask_op_node(std::string method, std::str
     const auto failure = reply.error();
     auto error =
         rpc::application_error(failure.message + " (asked node.rpc, because the driver cannot do this)");
+    error.call_lost = failure.kind != http::RpcFailure::Kind::remote;
     if (failure.kind == http::RpcFailure::Kind::remote && std::in_range<int>(failure.code)) {
         error.code = static_cast<int>(failure.code);
         error.data = failure.data;

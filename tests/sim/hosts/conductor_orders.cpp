@@ -85,7 +85,8 @@ void Conductor::probe_node(const std::function<void(bool)>& done) {
              [this, done](const control::Answer& answer) {
                  --node_probes_;
                  const auto* failed = std::get_if<control::Failed>(&answer);
-                 done(failed != nullptr && failed->text.starts_with("block hash does not match"));
+                 done(failed != nullptr && (failed->kind != control::FailureKind::remote_error ||
+                                            failed->text.starts_with("block hash does not match")));
              });
 }
 
