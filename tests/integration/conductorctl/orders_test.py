@@ -246,6 +246,22 @@ class Commands(OrdersTest):
         self.assert_prints(hosts[3].ctl("override off"), "conductorctl undrain seq-3")
         self.assert_one_growing_chain()
 
+    def test_an_override_goes_on_while_its_blocks_reach_no_successor(self):
+        hosts = self.lose_the_majority()
+        hosts[3].ctl("override on")
+        self.bring_back_the_others()
+        hosts.cut_gossip(hosts[3])
+        count = len(hosts.published())
+        eventually(lambda: len(hosts.published()) > count)
+        hosts[3].ctl("override off --wait 10s", 1)
+        self.assertTrue(active(hosts[3]) and overridden(hosts[3]))
+        hosts.heal()
+        count = len(hosts.published())
+        eventually(lambda: hosts[1].call("conductor_status")["head"]["hash"]
+                   in [block["hash"] for block in hosts.published()[count:]])
+        hosts[3].ctl("override off")
+        self.assert_one_growing_chain()
+
     def test_an_interrupted_move_is_finished_by_a_repeat(self):
         hosts = self.make_hosts().bootstrap()
         hosts[1].ctl("pause --all")
