@@ -28,9 +28,10 @@ add_test(NAME sim_hosts_replaced_block COMMAND sim_hosts --seed 456)
 add_test(NAME sim_hosts_replaced_block_beside_a_fork COMMAND sim_hosts --advice --seed 1283)
 add_test(NAME sim_hosts_rival_of_an_override COMMAND sim_hosts --advice --seed 1324)
 add_test(NAME sim_hosts_last_gossip_lost COMMAND sim_hosts --advice --first 1412 --seeds 2)
+add_test(NAME sim_hosts_override_of_a_short_node COMMAND sim_hosts --advice --seed 1467)
 add_test(NAME sim_hosts_advice COMMAND sim_hosts --advice --seeds 34)
 add_test(NAME sim_hosts_replay COMMAND sim_hosts --first 100 --seeds 25 --twice)
 add_test(NAME sim_hosts_ledger COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check_ledger.sh $<TARGET_FILE:ledger>)
 set_tests_properties(sim_hosts sim_hosts_stopped_override sim_hosts_forgotten_override sim_hosts_advice sim_hosts_replay
   sim_hosts_replaced_block sim_hosts_replaced_block_beside_a_fork sim_hosts_rival_of_an_override
-  sim_hosts_last_gossip_lost sim_hosts_ledger PROPERTIES TIMEOUT 900 LABELS sim)
+  sim_hosts_last_gossip_lost sim_hosts_override_of_a_short_node sim_hosts_ledger PROPERTIES TIMEOUT 900 LABELS sim)

@@ -94,6 +94,25 @@ void check_override_is_needed(Change& change, const std::string& id) {
     check_others_are_down(change);
 }
 
+// A node that is found sequencing has passed no check of a start. If it has come back without its last blocks,
+// only its failing commits keep it from publishing their numbers again, and the override ends that.
+void check_active_node_has_the_log(Change& change, const std::string& id) {
+    const auto contradicts = [&] {
+        const auto report = change.report(id);
+        if (report.sequencing != true) return false;
+        return report.offers_rival || std::ranges::any_of(change.cluster().members, [&](const Member& other) {
+                   return report.head && other.report && other.report->stored_head &&
+                          other.report->stored_head->number > report.head->number;
+               });
+    };
+    change.settle([&] { return !contradicts(); });
+    if (contradicts())
+        change.refuse("the sequencer of " + id +
+                          " builds rivals of replicated blocks, and an override would publish them",
+                      "Stop it, so that its node catches up, then repeat this command: " +
+                          command_for("sequencer stop", id));
+}
+
 /// An override without blocks only keeps a returning leader from starting. Throws `error`, with what was
 /// undone.
 [[noreturn]] void undo_override(Change& change, const std::string& id, bool resume, const CommandError& error) {
@@ -166,6 +185,7 @@ void plan_override_on(Change& change) {
     const bool running = report.overridden && report.paused && report.sequencing == true;
     if (!running) {
         check_override_is_needed(change, id);
+        check_active_node_has_the_log(change, id);
         check_start(change, id);
     }
     require_node(change, id);
