@@ -110,9 +110,9 @@ Orders::Effects Orders::loop_paused(const OrderFacts& facts, std::optional<Opera
     return advance(facts);
 }
 
-// No second sequencer can start beside a sole voter. A leader's node that runs already is left to advance().
+// No second sequencer can start beside a sole voter. `facts.sequencing` proves nothing: it lags behind a stop.
 bool Orders::needs_probe(const OrderFacts& facts) const {
-    const bool exempt = facts.sole_voter || (facts.leads && facts.sequencing) || settings_.compat_go;
+    const bool exempt = facts.sole_voter || settings_.compat_go;
     return state_.ended && state_.ended->needs_probe && !exempt;
 }
 

@@ -219,6 +219,7 @@ TEST_CASE("a resume is refused while the node has kept its override", "[orders]"
     member.node_stops();
     member.restart();
     member.pause();
+    member.facts.sequencing = GENERATE(false, true);  // the loop may not have noticed the stop yet
     CHECK(order_refused(member.resume()));
     CHECK(member.disk.ended.has_value());
     member.node_overridden = false;
