@@ -67,4 +67,17 @@ const peer_status::PeerEntry* voter_ahead(const peer_status::View& peers, const 
     return highest;
 }
 
+const peer_status::PeerEntry* voter_with_unstored(const peer_status::View& peers, BlockNumber above,
+                                                  BlockNumber up_to) {
+    const peer_status::PeerEntry* highest = nullptr;
+    for (const auto& row : peers.rows) {
+        const auto& status = row.status;
+        if (!row.member.voter || status.unstored != Tristate::yes || status.forked == Tristate::yes) continue;
+        if (!status.head || status.head->number <= above || status.head->number > up_to) continue;
+        highest = &row;
+        above = status.head->number;
+    }
+    return highest;
+}
+
 }  // namespace conductor::control

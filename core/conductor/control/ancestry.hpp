@@ -53,5 +53,9 @@ enum class Descent : std::uint8_t {
 /// there is none. `held_here`: this member's own node has the replicated head.
 [[nodiscard]] const peer_status::PeerEntry* voter_ahead(const peer_status::View& peers, const Head& replicated,
                                                         bool held_here);
+/// The voter with the highest node in (`above`, `up_to`] among those that report unstored blocks on top of the
+/// log; null if there is none.
+[[nodiscard]] const peer_status::PeerEntry* voter_with_unstored(const peer_status::View& peers,
+                                                                BlockNumber above, BlockNumber up_to);
 
 }  // namespace conductor::control

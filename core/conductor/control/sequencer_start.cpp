@@ -67,6 +67,8 @@ StartAction SequencerStart::next_step(Instant now, const Answer& answer, const S
             return head_read(now, answer, inputs);
         case Phase::reading_block:
             return block_read(answer, inputs);
+        case Phase::reading_unstored:
+            return unstored_read(answer);
         case Phase::posting:
             return posted(now, answer, inputs);
         case Phase::inserting:
@@ -310,6 +312,35 @@ StartAction SequencerStart::block_read(const Answer& answer, const StartInputs& 
                            {"node_hash", to_hex(node_.hash)},
                            {"node_num", node_.number.value()}}});
     }
+    return check_unstored(inputs);
+}
+
+// Two branches can both descend from the replicated head. The one of the override was published, so a longer
+// branch must not replace it.
+StartAction SequencerStart::check_unstored(const StartInputs& inputs) {
+    const auto* overrider = voter_with_unstored(inputs.peers, replicated_->number, node_.number);
+    if (overrider == nullptr || !settings_.waits_for_peers || inputs.waived) return fetch_head();
+    overrider_ = overrider->member.id;
+    unstored_ = *overrider->status.head;
+    if (unstored_.number == node_.number) return unstored_read(HeadIs{node_});
+    phase_ = Phase::reading_unstored;
+    return Task{AskBlock{unstored_.number}};
+}
+
+StartAction SequencerStart::unstored_read(const Answer& answer) {
+    if (const auto* failed = failure_in(answer))
+        return refuse({.why = StartRefusal::head_unreadable,
+                       .text = "failed to get the last block of an override from EL: " + failed->text});
+    if (result_in<HeadIs>(answer).head == unstored_) return fetch_head();
+    return refuse({.why = StartRefusal::rival_of_override,
+                   .text = "the node is on another branch than the blocks that " + overrider_.text() +
+                           " has published under its override",
+                   .blocked_by = {overrider_},
+                   .hold = true,
+                   .alarm = true});
+}
+
+StartAction SequencerStart::fetch_head() {
     phase_ = Phase::fetching;
     return Task{FetchPayload{node_}};
 }
@@ -476,10 +507,11 @@ StartAction SequencerStart::refuse(StartFailure refusal) {
 
 const char* name_of(StartRefusal why) noexcept {
     constexpr const char* names[] = {
-        "unconfirmed",  "no_first_poll",       "peer_overridden", "peer_active",
-        "peer_ahead",   "no_unsafe_head",      "head_unreadable", "behind",
-        "not_inserted", "post_failed",         "post_too_large",  "payload_corrupt",
-        "fork",         "payload_unavailable", "commit_failed",   "start_failed"};
+        "unconfirmed",  "no_first_poll",     "peer_overridden",     "peer_active",
+        "peer_ahead",   "no_unsafe_head",    "head_unreadable",     "behind",
+        "not_inserted", "post_failed",       "post_too_large",      "payload_corrupt",
+        "fork",         "rival_of_override", "payload_unavailable", "commit_failed",
+        "start_failed"};
     return names[static_cast<std::size_t>(why)];
 }
 

@@ -44,6 +44,7 @@ enum class StartRefusal : std::uint8_t {
     post_too_large,       ///< the node refuses the payload; only gossip or another leader helps
     payload_corrupt,      ///< the replicated payload has a wrong block hash; needs an operator
     fork,                 ///< the node is on another branch; never rolled back automatically
+    rival_of_override,    ///< the node is ahead, but lacks a block that an overridden node has published
     payload_unavailable,  ///< the node is ahead, and its payload cannot be read
     commit_failed,
     start_failed,
@@ -111,6 +112,7 @@ private:
         confirming,
         reading_head,
         reading_block,
+        reading_unstored,
         posting,
         inserting,
         fetching,
@@ -126,6 +128,9 @@ private:
     [[nodiscard]] StartAction from_empty(Instant now, const StartInputs& inputs);
     [[nodiscard]] StartAction repair_gap(Instant now, const StartInputs& inputs);
     [[nodiscard]] StartAction block_read(const Answer& answer, const StartInputs& inputs);
+    [[nodiscard]] StartAction check_unstored(const StartInputs& inputs);
+    [[nodiscard]] StartAction unstored_read(const Answer& answer);
+    [[nodiscard]] StartAction fetch_head();
     [[nodiscard]] bool override_replaced_head(const StartInputs& inputs) const;
     [[nodiscard]] StartAction posted(Instant now, const Answer& answer, const StartInputs& inputs);
     [[nodiscard]] StartAction inserted(Instant now, const Answer& answer, const StartInputs& inputs);
@@ -152,7 +157,9 @@ private:
     Phase phase_{Phase::idle};
     std::optional<Head> replicated_;  ///< as confirmed in this attempt
     std::optional<BlockNumber> postable_from_;
-    Head node_;  ///< the node's newest block
+    Head node_;      ///< the node's newest block
+    Head unstored_;  ///< the newest block of an override, on the node of `overrider_`
+    ServerId overrider_;
     BlockNumber posting_;
     Instant insert_until_{};
     // Kept across the attempts of one term:

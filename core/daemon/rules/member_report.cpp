@@ -56,6 +56,8 @@ cluster_view::StartReason reported_reason(control::StartRefusal why) {
             return To::payload_corrupt;
         case From::fork:
             return To::fork;
+        case From::rival_of_override:
+            return To::rival_of_override;
         case From::payload_unavailable:
             return To::payload_unavailable;
         case From::commit_failed:

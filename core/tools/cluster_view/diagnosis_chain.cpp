@@ -110,6 +110,12 @@ Advice advice_for_start(const Diagnosis& d) {
         case peer_active:
         case peer_ahead:
             return advice_for_peers(d, obstacle);
+        case rival_of_override:
+            return {Action::resync_node,
+                    {leader.id},
+                    {},
+                    "Compare the blocks with a public node first. If it has those of " + leader.id +
+                        ": conductorctl waive-peer-check --force"};
         case behind:
         case not_inserted:
         case post_failed:

@@ -75,8 +75,7 @@ const Member* best_successor(const Cluster& cluster, const std::string& leaving)
 }
 
 std::optional<Hindrance> why_override_must_last(const Cluster& cluster, const Member& member) {
-    // A leader continues from the highest node above the replicated head, and cannot tell two such branches
-    // apart.
+    // Leadership goes to the highest node above the replicated head, which must not start on a rival branch.
     if (cluster.override_producer() == &member)
         for (const auto& other : cluster.members)
             if (other.voter && cluster.forked(other) && above_the_log(*other.report))

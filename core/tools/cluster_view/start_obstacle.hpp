@@ -24,6 +24,7 @@ enum class StartReason : std::uint8_t {
     post_too_large,
     payload_corrupt,
     fork,
+    rival_of_override,
     payload_unavailable,
     commit_failed,
     start_failed,

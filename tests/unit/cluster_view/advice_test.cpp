@@ -152,7 +152,7 @@ TEST_CASE_METHOD(Three, "under an override the chain is that of the overridden n
     c.paused = c.overridden = true;
     c.sequencing = true;
     a.head = b.head = c.head = Block{110, "0x6e"};
-    SECTION("a node on a rival branch must be repaired first, because a leader would continue from it") {
+    SECTION("a node on a rival branch must be repaired first, because it would get leadership") {
         b.head = GENERATE(Block{200, "0xff"}, Block{110, "0xff"});
         const auto seen = cluster();
         CHECK(seen.forked(*seen.find("b")));

@@ -95,6 +95,25 @@ TEST_CASE("the replicated head is superseded only after an override", "[control]
     CHECK(attempt.asks<FetchPayload>() == (here || there));
 }
 
+TEST_CASE("a node above the log starts only if it has the last block of an override", "[control][ancestry]") {
+    const bool has_it = GENERATE(true, false);
+    StartAttempt attempt{{}, {judged(peer_b, block(15), Tristate::yes)}};
+    SECTION("the node is higher") {
+        attempt.compare(block(10), has_it ? block(20) : rival(20));
+        attempt.answer(HeadIs{block(10)});
+        REQUIRE(attempt.asks<AskBlock>());
+        attempt.answer(HeadIs{has_it ? block(15) : rival(15)});
+    }
+    SECTION("the node is as high") {
+        attempt.compare(block(10), has_it ? block(15) : rival(15));
+        attempt.answer(HeadIs{block(10)});
+    }
+    REQUIRE(attempt.asks<FetchPayload>() == has_it);
+    if (has_it) return;
+    CHECK(attempt.refusal().why == StartRefusal::rival_of_override);
+    CHECK(attempt.refusal().blocked_by == std::vector<ServerId>{peer_b});
+}
+
 TEST_CASE("a leader whose node keeps offering a rival hands over, unless it acts as op-conductor",
           "[control][ancestry]") {
     const bool go = GENERATE(true, false);

@@ -30,7 +30,7 @@ bool branches_differ(Change& change, const Member& one, const Member& other) {
     return hash && *hash != lower.hash;
 }
 
-// A leader continues from the highest node above the replicated head. On a rival branch that forks the chain.
+// Leadership goes to the highest node above the replicated head. On a rival branch that stops the chain.
 void check_no_rival_ahead(Change& change, const std::string& id) {
     const auto& overridden = change.session.member(id);
     const auto own = reported_head(overridden);
@@ -40,7 +40,7 @@ void check_no_rival_ahead(Change& change, const std::string& id) {
         if (!other.voter || other.id == id || !head || head->number < own->number) continue;
         if (cluster_view::above_the_log(*other.report) && branches_differ(change, overridden, other))
             change.refuse("the node of " + other.id + " is on another branch than that of " + id +
-                              ", and a leader would continue from it",
+                              ", and would get leadership",
                           to_text(cluster_view::Advice{cluster_view::Action::resync_node, {other.id}}));
     }
 }
