@@ -228,7 +228,7 @@ void Orders::begin_end(const OrderFacts& facts, Ending ending) {
     if (ending.on_request) record.until = std::min(record.since.value_or(facts.wall), facts.wall);
     record.sequenced = record.sequenced || facts.sequencing;
     // A script that has never paused the member will not resume it.
-    if (!ending.on_request || record.sequenced) hold_back_node(facts);
+    if (!ending.on_request || record.sequenced || facts.paused) hold_back_node(facts);
     save(&SavedOrders::overridden, std::move(record));  // a restart continues here
     stop_errors_.reset();
     ending_ = std::move(ending);

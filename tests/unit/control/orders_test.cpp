@@ -198,6 +198,16 @@ TEST_CASE("a node that was never met need not confirm, unless it has sequenced b
     CHECK(member.reported == sequenced);
 }
 
+TEST_CASE("a pause under an override outlasts a restart, also if the node never sequenced", "[orders]") {
+    OrderedMember member;
+    member.pause();
+    (void)member.set({true});
+    (void)member.set({false});
+    member.node_stops();
+    member.restart();
+    CHECK(member.facts.paused);
+}
+
 TEST_CASE("an override ends without a stop on a leader that commits, and with compat=go", "[orders]") {
     const bool go = GENERATE(false, true);
     OrderedMember member{{.compat_go = go}};
