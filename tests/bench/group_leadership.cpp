@@ -147,52 +147,60 @@ void await_production(Cluster& cluster, std::size_t dead = ~std::size_t{0}) {
     if (!produces) fail("the leader does not produce");
 }
 
+double killed_ms(Cluster& cluster) {
+    std::this_thread::sleep_for(random_delay(300, 800));
+    const auto old = cluster.leader();
+    Production production{cluster};
+    const auto start = wall_ms();
+    cluster.kill(old);
+    const auto took = production.time_to_other_block(old, start);
+    cluster.start(old);
+    if (!cluster.ready(old)) fail("the member does not become ready");
+    return took;
+}
+
+double frozen_ms(Cluster& cluster) {
+    std::this_thread::sleep_for(random_delay(1200, 1700));  // longer than peers.poll-interval
+    const auto old = cluster.leader();
+    Production production{cluster};
+    const auto start = wall_ms();
+    cluster.daemon(old).process().signal(SIGSTOP);
+    const auto took = production.time_to_other_block(old, start);
+    cluster.daemon(old).process().signal(SIGCONT);
+    if (!cluster.ready(old)) fail("the member does not become ready");
+    return took;
+}
+
+/// Strikes the leader of each build in turn. The row is that of this build.
+Row time_without_blocks(const std::string& name, double (*strike)(Cluster&), int repetitions,
+                        const CaseOptions& options, Results& results) {
+    ClusterPlan plan;
+    plan.node_flags = {"--block-time-ms=50"};
+    auto clusters = one_per_build(name, plan, options.against);
+    for (auto& cluster : clusters) cluster.sequence();
+    if (options.repetitions > 0) repetitions = options.repetitions;
+    std::vector<Series> took(clusters.size());
+    for (int i = 0; i < repetitions; ++i) {
+        for (std::size_t build = 0; build < clusters.size(); ++build) {
+            await_production(clusters[build]);
+            took[build].all.push_back(strike(clusters[build]));
+        }
+        show_progress(i + 1, repetitions);
+    }
+    results.compare(name + " to next block", "ms", medians(took));
+    return row_of(name + " to next block", took[0].all);
+}
+
 }  // namespace
 
 void production_case(const CaseOptions& options, Results& results) {
-    const int repetitions = options.repetitions > 0 ? options.repetitions : 60;
-    ClusterPlan plan;
-    plan.node_flags = {"--block-time-ms=50"};
-    Cluster cluster{"production", plan};
-    cluster.sequence();
-    std::vector<double> took;
-    for (int i = 0; i < repetitions; ++i) {
-        await_production(cluster);
-        const auto old = cluster.leader();
-        std::this_thread::sleep_for(random_delay(300, 800));
-        Production production{cluster};
-        const auto start = wall_ms();
-        cluster.kill(old);
-        took.push_back(production.time_to_other_block(old, start));
-        cluster.start(old);
-        if (!cluster.ready(old)) fail("the member does not become ready");
-        show_progress(i + 1, repetitions);
-    }
-    const auto row = row_of("killed to next block", took);
+    const auto row = time_without_blocks("killed", killed_ms, 60, options, results);
     results.add({"leader killed to a block elsewhere, p50", "ms", row.subject.p50(), 730, 570});
     results.add({"leader killed to a block elsewhere, p99", "ms", row.subject.p99(), 1200, 860});
 }
 
 void frozen_case(const CaseOptions& options, Results& results) {
-    const int repetitions = options.repetitions > 0 ? options.repetitions : 40;
-    ClusterPlan plan;
-    plan.node_flags = {"--block-time-ms=50"};
-    Cluster cluster{"frozen", plan};
-    cluster.sequence();
-    std::vector<double> took;
-    for (int i = 0; i < repetitions; ++i) {
-        await_production(cluster);
-        std::this_thread::sleep_for(random_delay(1200, 1700));  // longer than peers.poll-interval
-        const auto old = cluster.leader();
-        Production production{cluster};
-        const auto start = wall_ms();
-        cluster.daemon(old).process().signal(SIGSTOP);
-        took.push_back(production.time_to_other_block(old, start));
-        cluster.daemon(old).process().signal(SIGCONT);
-        if (!cluster.ready(old)) fail("the member does not become ready");
-        show_progress(i + 1, repetitions);
-    }
-    const auto row = row_of("frozen to next block", took);
+    const auto row = time_without_blocks("frozen", frozen_ms, 40, options, results);
     results.add({"leader frozen to a block elsewhere, p50", "ms", row.subject.p50(), 1000, 750});
 }
 
