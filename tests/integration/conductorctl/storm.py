@@ -88,7 +88,7 @@ class Storm:
             first = problems and (problems[0]["code"], problems[0]["member"], problems[0]["fix"])
             if problems and first != previous:
                 self.say(f"status: {problems[0]['text']} -> {problems[0]['fix']}")
-            elif problems and self.act(operator, problems[0]["advice"]):
+            elif problems and self.act(operator, problems[0]):
                 followed[first] += 1
                 assert followed[first] <= MOST_REPEATS, f"the advice goes round in a circle: {first}"
                 first = None
@@ -96,11 +96,14 @@ class Storm:
             assert time.monotonic() < deadline, f"the cluster has not recovered within {LONGEST_CALM} s: {problems}"
             time.sleep(1.5 if problems else 0.5)
 
-    def act(self, operator: Host, advice: dict) -> bool:
+    def act(self, operator: Host, problem: dict) -> bool:
         """False if the advice is to wait, or asks for something that the calm has done already."""
+        advice = problem["advice"]
         members = [host for host in self.hosts.all if host.id in advice["members"]]
         deed = {"run": None, "finish_maintenance": None, "restart_node": Host.restart_node, "resync_node": self.resync,
                 "empty_member": empty}
+        if problem["code"] == "vote_held":  # one of two voters has lost its data; the other has every block
+            deed["decide"] = join_as_new
         if advice["action"] not in deed:
             return False
         for host in members if deed[advice["action"]] else ():
@@ -131,6 +134,13 @@ def empty(host: Host) -> None:
     host.crash()
     host.wipe()
     host.start()
+
+
+def join_as_new(host: Host) -> None:
+    host.stop()
+    host.set(RAFT_JOIN="new")
+    host.start()
+    host.set(RAFT_JOIN="auto")
 
 
 def main() -> int:
