@@ -10,9 +10,9 @@
 
 #include "core/conductor/peer_status/table.hpp"
 #include "core/lib/http/jsonrpc_client.hpp"
-#include "core/lib/http/tls_session.hpp"
 #include "core/lib/http/url.hpp"
 #include "core/lib/raft/consensus/types.hpp"
+#include "core/lib/tls/session.hpp"
 
 namespace conductor::peer_status {
 

@@ -19,9 +19,10 @@
 #include "core/lib/base/clock.hpp"
 #include "core/lib/base/result.hpp"
 #include "core/lib/http/answer.hpp"
-#include "core/lib/http/tls_session.hpp"
+#include "core/lib/http/member_access.hpp"
 #include "core/lib/http/url.hpp"
 #include "core/lib/runtime/resolver.hpp"
+#include "core/lib/tls/session.hpp"
 
 namespace conductor::http {
 
@@ -56,6 +57,7 @@ struct CallOptions {
     std::size_t answer_limit{std::size_t{4} << 20U};
     Repeat repeat{Repeat::never};
     std::shared_ptr<const TlsTrust> trust;  ///< the trusted certificate authorities; null for plain HTTP
+    MemberAccess member;                    ///< for a conductor
 };
 
 struct Call : CallOptions {

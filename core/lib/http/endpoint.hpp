@@ -4,14 +4,16 @@
 #include <memory>
 #include <string>
 
-#include "core/lib/http/tls_session.hpp"
+#include "core/lib/http/member_access.hpp"
 #include "core/lib/http/url.hpp"
+#include "core/lib/tls/session.hpp"
 
 namespace conductor::http {
 
 struct Endpoint {
     Url url;
     std::shared_ptr<const TlsTrust> trust{};  ///< null for plain HTTP
+    MemberAccess member{};                    ///< for a conductor
 
     /// `https://host:port` for messages. The path is omitted, because it may contain a provider's key.
     [[nodiscard]] std::string shown() const;

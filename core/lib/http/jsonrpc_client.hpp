@@ -16,6 +16,7 @@ struct RpcCall : CallOptions {
     RpcCall(Endpoint server, std::string name, std::string arguments = "[]")
         : RpcCall{std::move(server.url), std::move(name), std::move(arguments)} {
         trust = std::move(server.trust);
+        member = std::move(server.member);
     }
     Url url;
     std::string method;

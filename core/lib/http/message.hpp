@@ -9,7 +9,17 @@
 #include <utility>
 #include <vector>
 
+#include "core/lib/tls/certificate.hpp"
+
 namespace conductor::http {
+
+/// What the connection tells about a client.
+struct ClientInfo {
+    std::string address;  ///< without the port
+    bool loopback{false};
+    bool tls{false};
+    std::optional<tls::Certificate> certificate;  ///< verified, and still trusted
+};
 
 /// The parts of a request head that the server and its routes use. Other fields are dropped.
 struct RequestHead {
@@ -29,6 +39,8 @@ struct RequestHead {
     std::string cors_method;   ///< Access-Control-Request-Method
     std::string cors_headers;  ///< Access-Control-Request-Headers
     std::string accept_encoding;
+    std::string authorization;  ///< never logged
+    ClientInfo client;
 
     [[nodiscard]] bool has_body() const noexcept { return chunked || content_length > 0; }
 };

@@ -16,6 +16,7 @@
 #include "core/lib/http/body_pool.hpp"
 #include "core/lib/http/handler.hpp"
 #include "core/lib/http/server_observer.hpp"
+#include "core/lib/tls/policy.hpp"
 
 namespace conductor::http {
 
@@ -33,6 +34,8 @@ struct HttpServerOptions {
     std::size_t head_limit{(std::size_t{1} << 20U) + 4096};
     std::size_t max_connections{1024};
     BodyPoolLimits bodies;
+    /// Unless it is `off`, the port also accepts TLS. The handler decides what a plain client may do.
+    tls::LivePolicy tls;
 };
 
 class HttpServer {

@@ -12,7 +12,7 @@
 #include <span>
 #include <string>
 
-#include "core/lib/http/tls_session.hpp"
+#include "core/lib/tls/session.hpp"
 #include "core/opstack/relay/message.hpp"
 #include "core/opstack/relay/options.hpp"
 

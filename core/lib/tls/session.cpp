@@ -1,4 +1,4 @@
-#include "core/lib/http/tls_session.hpp"
+#include "core/lib/tls/session.hpp"
 
 #include <openssl/err.h>
 #include <openssl/ssl.h>
