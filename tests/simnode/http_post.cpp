@@ -8,10 +8,10 @@
 #include <boost/beast/http/read.hpp>
 #include <boost/beast/http/string_body.hpp>
 #include <boost/beast/http/write.hpp>
-#include <charconv>
 #include <optional>
 
 #include "core/lib/base/json_scan.hpp"
+#include "core/lib/http/url.hpp"
 #include "tests/simnode/gunzip.hpp"
 
 namespace conductor::simnode {
@@ -43,6 +43,7 @@ beast_http::request<beast_http::string_body> request_to(const Endpoint& to, std:
     beast_http::request<beast_http::string_body> request{beast_http::verb::post, to.target, 11};
     request.set(beast_http::field::host, address_text(to.address));
     request.set(beast_http::field::user_agent, "Go-http-client/1.1");
+    if (!to.authorization.empty()) request.set(beast_http::field::authorization, to.authorization);
     request.body() = std::move(body);
     request.prepare_payload();
     if (kind == BodyKind::json) request.set(beast_http::field::accept, "application/json");
@@ -65,25 +66,16 @@ std::optional<json::RawValue> member_of(const json::RawValue& object, std::strin
 
 Result<Endpoint, ErrorText> parse_endpoint(const std::string& url) {
     const ErrorText bad{"not a URL of the form http://127.0.0.1:8547: " + url};
-    constexpr std::string_view scheme{"http://"};
-    if (!url.starts_with(scheme)) return bad;
-    const auto slash = url.find('/', scheme.size());
-    const auto authority =
-        url.substr(scheme.size(), slash == std::string::npos ? slash : slash - scheme.size());
-    const auto colon = authority.rfind(':');
-    if (colon == std::string::npos) return bad;
-    auto host = authority.substr(0, colon);
-    if (host == "localhost") host = "127.0.0.1";
-    std::uint16_t port = 0;
-    const auto* const end = authority.data() + authority.size();
-    const auto [used, fault] = std::from_chars(authority.data() + colon + 1, end, port);
+    const auto parts = http::read_url(url);
+    if (!parts) return bad;
     error_code error;
-    const auto address = asio::ip::make_address(host, error);
-    if (error || fault != std::errc{} || used != end || port == 0) return bad;
+    const auto address = asio::ip::make_address(parts->host == "localhost" ? "127.0.0.1" : parts->host, error);
+    if (error || url.find(":" + std::to_string(parts->port)) == std::string::npos) return bad;
     Endpoint endpoint;
     endpoint.url = url;
-    endpoint.address = {address, port};
-    if (slash != std::string::npos) endpoint.target = url.substr(slash);
+    endpoint.address = {address, parts->port};
+    endpoint.target = parts->target;
+    endpoint.authorization = parts->authorization;
     return endpoint;
 }
 

@@ -15,8 +15,10 @@ struct Endpoint {
     std::string url;  ///< as it was given, for messages
     boost::asio::ip::tcp::endpoint address;
     std::string target{"/"};
+    std::string authorization;  ///< from the URL's user and password, as Go sends them
 };
-/// `http://127.0.0.1:8547/path`: a literal address or `localhost`, because names would have to be resolved.
+/// `http://[user:password@]127.0.0.1:8547/path`: a literal address or `localhost`, because names would have to
+/// be resolved.
 [[nodiscard]] Result<Endpoint, ErrorText> parse_endpoint(const std::string& url);
 
 struct HttpReply {
