@@ -18,7 +18,7 @@ boost::asio::awaitable<std::string> LivePage::html() {
         co_await timer.async_wait(boost::asio::use_awaitable);
     }
     http::Client client;
-    SurveyPlan plan{.contacts = contacts_, .timeout = 1s};
+    SurveyPlan plan{.contacts = contacts_, .timeout = 1s, .credentials = credentials_};
     auto found = co_await survey(client, std::move(plan));
     // `peers.rpc` may still name members that were removed.
     std::erase_if(found.cluster.members, [](const Member& member) { return !member.listed && !member.report; });

@@ -11,8 +11,10 @@ namespace conductor::cluster_view {
 
 class LivePage {
 public:
-    /// The first contact is the member that serves the page.
-    explicit LivePage(std::vector<Contact> contacts) : contacts_{std::move(contacts)} {}
+    /// The first contact is the member that serves the page. For `credentials` see SurveyPlan.
+    explicit LivePage(std::vector<Contact> contacts,
+                      std::shared_ptr<const Live<http::OwnCredentials>> credentials = {})
+        : contacts_{std::move(contacts)}, credentials_{std::move(credentials)} {}
 
     boost::asio::awaitable<std::string> html();
 
@@ -24,6 +26,7 @@ private:
     void keep(const std::string& page);
 
     const std::vector<Contact> contacts_;
+    const std::shared_ptr<const Live<http::OwnCredentials>> credentials_;
     std::mutex mutex_;
     std::string page_;
     Time valid_until_;  ///< of the page, or of the claim to make it, since that request may be cancelled

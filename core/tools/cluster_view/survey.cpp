@@ -44,7 +44,7 @@ std::string raft_host(const Server& server) {
 }
 
 // If no member reports the URL, the server is assumed to use the RPC port of `source` on its Raft host. That
-// cannot hold for two servers on one host. Credentials never go to such an address.
+// cannot hold for two servers on one host. The credentials in a URL never go to such an address.
 std::string rpc_url(const Server& server, const Query& source, const Queries& queries) {
     for (const auto& query : queries) {
         if (!query.member.report) continue;
@@ -71,6 +71,7 @@ void add_listed_members(Queries& queries, const SurveyPlan& plan) {
         auto endpoint = http::read_endpoint(rpc_url(server, source, kin), "");
         if (!endpoint) continue;
         if (endpoint->trust && plan.trust) endpoint->trust = plan.trust;
+        endpoint->member = {.credentials = plan.credentials, .id = server.id, .named = false};
         // A follower that runs op-conductor does not tell its id. Its address does.
         const auto same = std::ranges::find_if(queries, [&](const Query& query) {
             return query.contact.id.empty() && query.contact.conductor.shown() == endpoint->shown();

@@ -24,6 +24,9 @@ struct SurveyPlan {
     std::shared_ptr<const TlsTrust> trust{};    ///< for reported https addresses; null: the system's
     bool discover{true};                        ///< false: only `contacts` are asked
     std::string cluster_id{};                   ///< of an earlier survey; the others are strangers
+    /// For the members that the survey discovers: each gets the token only after it has shown its certificate.
+    /// A contact brings its own in `conductor.member`.
+    std::shared_ptr<const Live<http::OwnCredentials>> credentials{};
 };
 
 struct Survey {
