@@ -1,25 +1,35 @@
 // The credentials of `auth.file`, and `auth.mode` (docs/security.md#credentials). Pure.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "core/lib/auth/role.hpp"
 #include "core/lib/base/live.hpp"
 #include "core/lib/base/result.hpp"
 
 namespace conductor::auth {
 
 enum class Mode : std::uint8_t { off, warn, enforce };
-/// `admin` is written `operator`, which is a keyword here.
-enum class Role : std::uint8_t { node, batcher, monitor, member, admin };
+
+using Digest = std::array<std::uint8_t, 32>;
+/// SHA-256. Tokens are compared by their digests, so that the time shows neither their bytes nor their length.
+[[nodiscard]] Digest digest_of(std::string_view token);
+
+inline constexpr std::size_t shortest_token = 16;
+inline constexpr std::size_t longest_token = 512;
+inline constexpr std::size_t longest_name = 64;
+inline constexpr std::size_t most_credentials = 1024;
 
 struct Credential {
     std::string name;  ///< two lines may share it during a rotation
     Role role{};
     std::string token;
+    Digest digest{};  ///< of `token`; read_credentials() sets it
 };
 
 /// Each error begins with `PATH:LINE: `, and none shows a token.
