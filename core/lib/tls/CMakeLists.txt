@@ -1,4 +1,4 @@
 # TLS for all ports and clients: OpenSSL on Asio's sockets.
 conductor_module(tls
-  SOURCES session.cpp
+  SOURCES pem.cpp record_socket.cpp session.cpp stream.cpp trust.cpp x509.cpp
   LINK conductor_runtime OpenSSL::SSL)

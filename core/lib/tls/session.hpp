@@ -1,8 +1,8 @@
-// A TLS client session on a non-blocking socket, and the certificate authorities that it trusts. No session
-// function blocks: it reports that it needs to read or write, and the caller waits for the socket and repeats
-// the call. A session is not thread-safe.
+// Either side of a TLS session on a non-blocking socket. No function blocks: it reports that it needs to read
+// or write, and the caller waits for the socket and repeats the call. A session is not thread-safe.
 #pragma once
 
+#include <boost/system/error_code.hpp>
 #include <chrono>
 #include <cstdint>
 #include <memory>
@@ -11,45 +11,17 @@
 #include <string>
 #include <string_view>
 
-#include "core/lib/base/result.hpp"
 #include "core/lib/tls/certificate.hpp"
+#include "core/lib/tls/trust.hpp"
 
-struct ssl_ctx_st;
 struct ssl_st;
+struct x509_store_ctx_st;
 
 namespace conductor {
 
-/// A PEM file, and the option that names it in errors.
-struct PemFile {
-    std::string path;
-    std::string option;
-};
-
-/// A set of trusted certificate authorities, and perhaps a certificate of our own. Any thread.
-class TlsTrust {
-public:
-    /// Trusts only the certificates in the PEM file, or the system's if `ca_file` is empty. The system's are
-    /// loaded once and shared. Fails if the file is unreadable or contains no certificate.
-    [[nodiscard]] static Result<std::shared_ptr<const TlsTrust>, ErrorText> make(const std::string& ca_file);
-    /// Trusts only the authorities in `ca`, and presents `cert`. The paths of `cert` and `key` may both be
-    /// empty. Fails if a file is unreadable, if the key does not match, or if `cert` has expired.
-    [[nodiscard]] static Result<std::shared_ptr<const TlsTrust>, ErrorText> load(const PemFile& ca,
-                                                                                 const PemFile& cert,
-                                                                                 const PemFile& key);
-    [[nodiscard]] std::optional<tls::Certificate> own() const;
-    /// Why these authorities would refuse own(); empty if they accept it.
-    [[nodiscard]] std::string why_own_distrusted() const;
-    /// The first expiry among the authorities from which own() descends.
-    [[nodiscard]] std::optional<std::chrono::system_clock::time_point> authority_expires() const;
-    ~TlsTrust();
-    TlsTrust(const TlsTrust&) = delete;
-    TlsTrust& operator=(const TlsTrust&) = delete;
-
-private:
-    friend class TlsSession;
-    TlsTrust();
-    ssl_ctx_st* context_;
-};
+namespace tls {
+class RecordSocket;
+}
 
 class TlsSession {
 public:
@@ -66,25 +38,67 @@ public:
     TlsSession(const TlsSession&) = delete;
     TlsSession& operator=(const TlsSession&) = delete;
 
-    /// Call first. `socket` must be connected and non-blocking, and must outlive the session. The certificate
-    /// must be valid for `host` without its IPv6 zone or final dot. handshake() then performs the handshake.
+    /// Call one of the three first, and then handshake(). `socket` must be connected, and open in every later
+    /// call. The server's certificate must be valid for `host` without its IPv6 zone or final dot.
     void begin(int socket, const std::string& host);
+    /// The server's certificate must be that of the member `id`, or of any member if `id` is empty.
+    void begin_to_member(int socket, std::string id);
+    /// A client's certificate is optional, but one that is sent must be valid.
+    void begin_as_server(int socket);
     [[nodiscard]] Step handshake();
-    /// Removes the sent bytes from the front of `bytes`. Returns `done` when none is left.
-    [[nodiscard]] Step send(std::string_view& bytes);
+
+    /// Removes the accepted bytes from the front of `bytes`. Repeat the call until it returns `done`, also if
+    /// `bytes` is empty by then.
+    [[nodiscard]] Step send(std::string_view& bytes) { return send(std::span{&bytes, 1}); }
+    [[nodiscard]] Step send(std::span<std::string_view> parts);
     /// Sets `got` to the number of bytes read. `done` with 0 bytes is the end of the stream.
     [[nodiscard]] Step receive(std::span<char> space, std::size_t& got);
+    /// Announces the end of the stream, if the socket takes that at once.
+    void end_sending();
+
     [[nodiscard]] const std::string& why() const noexcept { return why_; }
-    /// True if OpenSSL has read bytes from the socket that receive() has not returned yet.
+    /// Set if the last `broken` came from the socket and not from TLS.
+    [[nodiscard]] boost::system::error_code socket_error() const noexcept { return socket_error_; }
+    /// The handshake has failed because the peer closed the connection or answered in another protocol.
+    [[nodiscard]] bool peer_lacks_tls() const noexcept { return peer_lacks_tls_; }
+    /// The peer has refused our certificate. With TLS 1.3 a client learns that only after the handshake.
+    [[nodiscard]] bool refused_by_peer() const noexcept { return refused_by_peer_; }
+    /// The stream has ended unannounced, so anyone on the path may have cut it.
+    [[nodiscard]] bool cut_off() const;
+    /// True if bytes have left the socket that receive() has not returned yet.
     [[nodiscard]] bool has_buffered_input() const;
+
+    /// Empty before the handshake has succeeded, and if a client has sent no certificate.
+    [[nodiscard]] const std::optional<tls::Certificate>& peer() const noexcept { return peer_; }
     /// After the handshake: the time until the first certificate of the verified chain expires.
     [[nodiscard]] std::optional<std::chrono::seconds> expires_in() const;
+    /// Why `trust` would refuse the peer's certificate now; empty if it would not, or if there is none. A null
+    /// `trust` refuses every certificate. Cheap while `trust` is the same as before.
+    [[nodiscard]] std::string why_distrusted(const std::shared_ptr<const TlsTrust>& trust);
 
 private:
+    friend class TlsTrust;
+    static int check_certificate(x509_store_ctx_st* check, void* unused);
+
+    bool attach(int socket);
+    [[nodiscard]] std::string why_not_wanted(const tls::Certificate& holder) const;
     Step step_after(int done);
+    Step fail(std::string why);
+    Step fail_on_socket(int error);
+    Step after_write_error();
 
     ssl_st* ssl_;
+    std::unique_ptr<tls::RecordSocket> socket_;
+    std::optional<std::string> wanted_member_;
+    std::optional<tls::Certificate> presented_;
+    std::optional<tls::Certificate> peer_;
+    std::chrono::system_clock::time_point chain_expires_{};
+    std::weak_ptr<const TlsTrust> trusted_by_;
     std::string why_;
+    boost::system::error_code socket_error_;
+    bool failed_{false};  ///< in both directions
+    bool peer_lacks_tls_{false};
+    bool refused_by_peer_{false};
 };
 
 }  // namespace conductor

@@ -54,17 +54,27 @@ public:
     /// Bytes have left the socket that read_some() has not returned yet.
     [[nodiscard]] bool has_buffered_input() const;
 
+    /// The TLS stream has ended unannounced. That matters only if the end of the stream ends a message.
+    [[nodiscard]] bool cut_off() const;
+
+    /// True from the start of a handshake. After a failed one, the stream is useless.
     [[nodiscard]] bool is_tls() const noexcept;
     /// Empty if the connection is plain, or the client has sent no certificate.
     [[nodiscard]] const std::optional<Certificate>& peer() const;
     /// Why `trust` would refuse the peer's certificate now, after a reload or an expiry; empty if it would not,
-    /// or if there is none. Cheap while `trust` is the same as before.
+    /// or if there is none. A null `trust` refuses every certificate. Cheap while `trust` is the same as
+    /// before.
     [[nodiscard]] std::string why_distrusted(const std::shared_ptr<const TlsTrust>& trust);
     /// The cause of a TLS failure in a read or write; otherwise empty. With TLS 1.3 a client learns only in its
     /// first read that the server has refused its certificate.
     [[nodiscard]] const std::string& why() const noexcept;
+    /// why() is such a refusal, so the peer has read nothing that was written.
+    [[nodiscard]] bool refused_by_peer() const noexcept { return tls_ && tls_->refused_by_peer(); }
 
 private:
+    boost::asio::awaitable<Handshake> handshake();
+    boost::asio::awaitable<boost::system::error_code> ready_for(TlsSession::Step step);
+
     boost::asio::ip::tcp::socket socket_;
     std::unique_ptr<TlsSession> tls_;
 };

@@ -44,7 +44,8 @@ Result<relay::BuilderOptions, ErrorText> relay_builder_options(const config::Set
 
 Result<std::unique_ptr<relay::Relay>, ErrorText> start_flashblocks_relay(const config::Settings& settings,
                                                                          const relay::IsLeader& is_leader,
-                                                                         metrics::Metrics& metrics) {
+                                                                         metrics::Metrics& metrics,
+                                                                         tls::LivePolicy tls) {
     if (settings.relay.urls.empty()) {
         logging::info("flashblocks handler disabled, no rollup boost URL configured");
         return std::unique_ptr<relay::Relay>{};
@@ -52,8 +53,9 @@ Result<std::unique_ptr<relay::Relay>, ErrorText> start_flashblocks_relay(const c
     logging::info("starting flashblocks handler");
     auto builder = relay_builder_options(settings);
     if (!builder) return builder.error();
-    auto running =
-        std::make_unique<relay::Relay>(std::move(*builder), relay_server_options(settings), is_leader, metrics);
+    auto server = relay_server_options(settings);
+    server.tls = std::move(tls);
+    auto running = std::make_unique<relay::Relay>(std::move(*builder), std::move(server), is_leader, metrics);
     const auto port = running->start();
     if (!port)
         return ErrorText{"cannot listen on " + settings.relay.addr + ":" + std::to_string(settings.relay.port) +

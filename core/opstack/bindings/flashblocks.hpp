@@ -15,6 +15,7 @@ namespace conductor::opstack {
 /// Returns null if no URL is set. The relay's thread uses `is_leader` and `metrics` until the relay is
 /// destroyed.
 [[nodiscard]] Result<std::unique_ptr<relay::Relay>, ErrorText> start_flashblocks_relay(
-    const config::Settings& settings, const relay::IsLeader& is_leader, metrics::Metrics& metrics);
+    const config::Settings& settings, const relay::IsLeader& is_leader, metrics::Metrics& metrics,
+    tls::LivePolicy tls = {});
 
 }  // namespace conductor::opstack

@@ -153,7 +153,7 @@ Channel::Step Channel::write_step() {
 
 void Channel::flush() {
     if (blocked_ || !socket_.is_open()) return;
-    while (!unwritten_.empty() || begin_next_frame()) {
+    while (writing_.frame || begin_next_frame()) {
         const auto step = write_step();
         if (step == Step::broken) return;
         if (step != Step::done) {

@@ -8,6 +8,7 @@
 
 #include "core/lib/base/clock.hpp"
 #include "core/lib/http/endpoint.hpp"
+#include "core/lib/tls/policy.hpp"
 
 namespace conductor::relay {
 
@@ -34,6 +35,7 @@ struct ServerOptions {
     std::size_t max_clients{4096};
     std::size_t max_clients_per_address{0};  ///< 0: no limit
     KeepAlive keep_alive{};
+    tls::LivePolicy tls{};
 };
 
 }  // namespace conductor::relay
