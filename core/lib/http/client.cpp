@@ -1,20 +1,17 @@
 #include "core/lib/http/client.hpp"
 
-#include <sys/socket.h>
-
 #include <algorithm>
-#include <boost/asio/as_tuple.hpp>
+#include <array>
 #include <boost/asio/buffer.hpp>
-#include <boost/asio/use_awaitable.hpp>
-#include <boost/asio/write.hpp>
-#include <cerrno>
 #include <optional>
-#include <tuple>
 
+#include "core/lib/http/client_connection.hpp"
+#include "core/lib/http/fallbacks.hpp"
 #include "core/lib/runtime/clock.hpp"
 #include "core/lib/runtime/connect.hpp"
 #include "core/lib/runtime/deadline.hpp"
 #include "core/lib/runtime/errno_text.hpp"
+#include "core/lib/runtime/logging.hpp"
 
 namespace conductor::http {
 
@@ -41,167 +38,201 @@ Failure lookup_failure(const std::string& host, const error_code& error) {
     return {Errc::no_address, "dial tcp: lookup " + host + ": " + why};
 }
 
-std::string request_text(const Call& call) {
+std::string request_text(const Call& call, std::string_view token) {
     // The zone of an IPv6 address has a meaning only on this machine, so it is not sent.
     const auto host = host_and_port(call.url.host.substr(0, call.url.host.find('%')), call.url.port);
     std::string text = call.method + " " + call.url.target + " HTTP/1.1\r\nHost: " + host +
                        "\r\nUser-Agent: conductord\r\nAccept-Encoding: identity\r\n";
     if (call.method != "GET") text += "Content-Length: " + std::to_string(call.body.size()) + "\r\n";
-    bool authorized = call.url.authorization.empty();
+    bool authorized = false;
     for (const auto& [name, value] : call.fields) {
         text.append(name).append(": ").append(value).append("\r\n");
         authorized = authorized || name == "Authorization";
     }
-    if (!authorized) text += "Authorization: " + call.url.authorization + "\r\n";
+    if (!authorized && !call.url.authorization.empty()) {
+        text += "Authorization: " + call.url.authorization + "\r\n";
+    } else if (!authorized && !token.empty()) {
+        text.append("Authorization: Bearer ").append(token).append("\r\n");
+    }
     return text + "\r\n" + call.body;
 }
 
 // A line break in a field would allow header injection.
-bool is_sendable(const Call& call) noexcept {
+bool is_sendable(const Call& call, const OwnCredentials* own) noexcept {
     const auto has_control = [](std::string_view text) {
         return std::ranges::any_of(text,
                                    [](char c) { return static_cast<unsigned char>(c) < ' ' || c == '\x7f'; });
     };
+    if (own != nullptr && has_control(own->token)) return false;
     return std::ranges::none_of(call.fields, [&](const auto& field) {
         return field.first.empty() || has_control(field.first) || has_control(field.second);
     });
 }
 
+// Only such an answer shows that the server has begun to require TLS. It has not run the request.
+bool demands_tls(const Answer& answer) {
+    return answer.status == 403 && answer.body.find("TLS required") != std::string::npos;
+}
+
+// The proof that is enough if the server gives none of a member. An https URL may lead to an ordinary proxy.
+std::optional<Proof> lesser_proof(const Call& call, const OwnCredentials& own) {
+    if (call.trust) return Proof::host;
+    if (own.tls.mode == tls::Mode::prefer) return Proof::none;
+    return std::nullopt;
+}
+
+// Returns the error, because within() cannot return a Result.
+asio::awaitable<std::optional<std::string>> error_of(asio::awaitable<tls::Handshake> handshake) {
+    const auto outcome = co_await std::move(handshake);
+    if (outcome) co_return std::nullopt;
+    co_return outcome.error().text;
+}
+
+constexpr const char* stalled_handshake =
+    "tls: the handshake stalled: the server accepted the connection and did not respond";
+
 }  // namespace
 
-// A plain or TLS connection to one server.
-class Client::Connection {
-public:
-    Connection(tcp::socket socket, const Call& call)
-        : socket_{std::move(socket)}, server_{call.url.place()}, trust_{call.trust} {}
-
-    /// A call that trusts other certificate authorities must not use this connection.
-    [[nodiscard]] bool serves(const Call& call) const {
-        return trust_ == call.trust && server_ == call.url.place();
-    }
-
-    asio::awaitable<error_code> handshake(const std::string& host) {
-        error_code error;
-        socket_.native_non_blocking(true, error);
-        if (error) co_return error;
-        tls_.emplace(*trust_).begin(socket_.native_handle(), host);
-        TlsStep step = [this] { return tls_->handshake(); };
-        co_return co_await complete(std::move(step));
-    }
-
-    asio::awaitable<error_code> write(std::string_view bytes) {
-        TlsStep step = [&] { return tls_->send(bytes); };
-        if (tls_) co_return co_await complete(std::move(step));
-        const auto [error, size] =
-            co_await asio::async_write(socket_, asio::buffer(bytes), asio::as_tuple(asio::use_awaitable));
-        co_return error;
-    }
-
-    asio::awaitable<std::tuple<error_code, std::size_t>> read_some(std::string& buffer) {
-        if (!tls_)
-            co_return co_await socket_.async_read_some(asio::buffer(buffer),
-                                                       asio::as_tuple(asio::use_awaitable));
-        std::size_t size = 0;
-        TlsStep step = [&] { return tls_->receive(buffer, size); };
-        auto error = co_await complete(std::move(step));
-        if (!error && size == 0) error = asio::error::eof;
-        co_return std::tuple{error, size};
-    }
-
-    /// As Go's net.OpError: `read tcp 10.0.0.1:4000->10.0.0.2:8545: read: connection reset by peer`.
-    [[nodiscard]] std::string describe(const std::string& operation, const error_code& error) const {
-        if (tls_ && !tls_->why().empty()) return tls_->why();
-        error_code ignored;
-        return operation + " tcp " + shown(socket_.local_endpoint(ignored)) + "->" +
-               shown(socket_.remote_endpoint(ignored)) + ": " + operation + ": " + errno_text(error);
-    }
-
-    /// An idle connection is usable if the server has neither closed it nor sent unexpected bytes.
-    [[nodiscard]] bool usable() noexcept {
-        if (tls_ && tls_->has_buffered_input()) return false;
-        char byte = 0;
-        return ::recv(socket_.native_handle(), &byte, 1, MSG_PEEK | MSG_DONTWAIT) < 0 && errno == EAGAIN;
-    }
-
-    Instant idle_since;
-
-private:
-    using TlsStep = std::function<TlsSession::Step()>;
-
-    // Repeats a TLS operation until it ends, and waits for the socket in between.
-    asio::awaitable<error_code> complete(TlsStep operation) {
-        using Step = TlsSession::Step;
-        for (auto step = operation(); step != Step::done; step = operation()) {
-            if (step == Step::broken) co_return make_error_code(boost::system::errc::protocol_error);
-            const auto event = step == Step::wants_read ? tcp::socket::wait_read : tcp::socket::wait_write;
-            const auto [error] = co_await socket_.async_wait(event, asio::as_tuple(asio::use_awaitable));
-            if (error) co_return error;
-        }
-        co_return error_code{};
-    }
-
-    tcp::socket socket_;
-    std::string server_;
-    std::shared_ptr<const TlsTrust> trust_;
-    std::optional<TlsSession> tls_;
+struct Client::Exchange {
+    const Call& call;
+    Instant until;
+    std::shared_ptr<const OwnCredentials> own;  ///< null for an ordinary call
+    Proof proof{Proof::none};
+    bool in_handshake{false};
+    bool tls_failed{false};  ///< before the server could see the request
 };
 
 Client::Client() : Client{resolve} {}
-Client::Client(Resolve resolve) : resolve_{std::move(resolve)} {}
+Client::Client(Resolve resolve) : resolve_{std::move(resolve)}, fallbacks_{std::make_unique<Fallbacks>()} {}
 Client::~Client() = default;
 
 asio::awaitable<Result<Answer, Failure>> Client::exchange(Call call) {
-    if (!is_sendable(call)) co_return Failure{Errc::unreachable, "a header field contains a control character"};
-    auto outcome = co_await within(call.limit, attempts(call, now() + call.limit));
-    if (!outcome) co_return deadline_exceeded();
-    co_return std::move(*outcome);
+    Exchange exchange{call, now() + call.limit,
+                      call.member.credentials ? call.member.credentials->get() : nullptr};
+    if (!is_sendable(call, exchange.own.get()))
+        co_return Failure{Errc::unreachable, "a header field contains a control character"};
+    auto outcome = co_await within(call.limit, choose_route(exchange));
+    if (outcome) co_return std::move(*outcome);
+    auto late = deadline_exceeded();
+    if (exchange.in_handshake) late.text.append(" (").append(stalled_handshake).append(")");
+    co_return late;
 }
 
-asio::awaitable<Result<Answer, Failure>> Client::attempts(const Call& call, Instant until) {
-    if (auto idle = take_idle(call)) {
-        auto outcome = co_await attempt(std::move(idle), call);
+asio::awaitable<Result<Answer, Failure>> Client::choose_route(Exchange& exchange) {
+    const auto& call = exchange.call;
+    const auto& own = exchange.own;
+    // Authorities that the operator has named for this server replace those of the cluster.
+    if (!own || own->tls.mode == tls::Mode::off || (call.trust && !call.trust->is_system())) {
+        exchange.proof = call.trust ? Proof::host : Proof::none;
+        co_return co_await attempts(exchange);
+    }
+    const auto lesser = lesser_proof(call, *own);
+    const auto server = call.url.place() + " " + call.member.id;
+    if (lesser && fallbacks_->pauses(server, own, now())) {
+        exchange.proof = *lesser;
+        auto outcome = co_await attempts(exchange);
+        if (outcome ? !demands_tls(*outcome) : !exchange.tls_failed) co_return outcome;
+    }
+
+    exchange.proof = Proof::member;
+    auto as_member = co_await attempts(exchange);
+    if (as_member) fallbacks_->succeeded(server);
+    if (!lesser || !exchange.tls_failed) co_return as_member;
+
+    const auto cause = as_member.error().text;
+    if (fallbacks_->failed(server, own, now()) && *lesser == Proof::none && own->logs_fallback)
+        logging::warn("calling a member without TLS", {{"peer", call.member.id},
+                                                       {"addr", call.url.place()},
+                                                       {"err", cause},
+                                                       {"event", "rpc_tls_fallback"}});
+    exchange.proof = *lesser;
+    auto outcome = co_await attempts(exchange);
+    if (outcome && demands_tls(*outcome))
+        co_return Failure{Errc::unreachable, cause + "; the server requires TLS"};
+    if (exchange.tls_failed && outcome.error().text != cause)
+        co_return Failure{Errc::unreachable,
+                          cause + "; with the system's authorities: " + outcome.error().text};
+    co_return outcome;
+}
+
+asio::awaitable<Result<Answer, Failure>> Client::attempts(Exchange& exchange) {
+    exchange.tls_failed = false;
+    if (auto idle = take_idle(exchange)) {
+        auto outcome = co_await attempt(std::move(idle), exchange);
         if (outcome || !outcome.error().may_repeat) co_return outcome;
     }
-    auto connection = co_await dial(call, until);  // other idle connections are probably closed too
+    auto connection = co_await dial(exchange);  // other idle connections are probably closed too
     if (!connection) co_return connection.error();
-    co_return co_await attempt(std::move(*connection), call);
+    co_return co_await attempt(std::move(*connection), exchange);
 }
 
-asio::awaitable<Result<Client::ConnectionPtr, Failure>> Client::dial(const Call& call, Instant until) {
+asio::awaitable<Result<Client::ConnectionPtr, Failure>> Client::dial(Exchange& exchange) {
+    const auto& call = exchange.call;
     const auto endpoints = co_await resolve_(call.url.host, call.url.port);
     if (!endpoints || endpoints->empty()) co_return lookup_failure(call.url.host, endpoints.error());
-    auto socket = co_await connect_any(*endpoints, until - now());
+    auto socket = co_await connect_any(*endpoints, exchange.until - now());
     if (!socket) {
-        if (now() >= until) co_return deadline_exceeded();
+        if (now() >= exchange.until) co_return deadline_exceeded();
         const auto failed = socket.error();
         co_return Failure{failed.code == asio::error::connection_refused ? Errc::refused : Errc::unreachable,
                           "dial tcp " + shown(failed.endpoint) + ": connect: " + errno_text(failed.code)};
     }
-    auto connection = std::make_unique<Connection>(std::move(*socket), call);
-    if (call.trust) {
-        const auto error = co_await connection->handshake(call.url.host);
-        if (error) co_return Failure{Errc::unreachable, connection->describe("read", error)};
+    auto connection =
+        std::make_unique<ClientConnection>(std::move(*socket), call, exchange.proof, exchange.own);
+    if (exchange.proof == Proof::none) co_return std::move(connection);
+
+    auto& stream = connection->stream();
+    const bool to_member = exchange.proof == Proof::member;
+    auto handshake = error_of(to_member ? stream.connect_to_member(exchange.own->tls.trust, call.member.id)
+                                        : stream.connect_to_host(call.trust, call.url.host));
+    exchange.in_handshake = true;
+    std::optional<std::string> error;
+    if (to_member && lesser_proof(call, *exchange.own)) {  // the fallback needs time too
+        auto in_time = co_await within((exchange.until - now()) / 2, std::move(handshake));
+        error = in_time ? std::move(*in_time) : stalled_handshake;
+    } else {
+        error = co_await std::move(handshake);
     }
-    co_return std::move(connection);
+    if (!error) {
+        exchange.in_handshake = false;
+        co_return std::move(connection);
+    }
+    // A cancelled handshake says nothing about the server.
+    const auto state = co_await asio::this_coro::cancellation_state;
+    if (state.cancelled() != asio::cancellation_type::none || now() >= exchange.until)
+        co_return deadline_exceeded();
+    exchange.in_handshake = false;
+    exchange.tls_failed = true;
+    co_return Failure{Errc::unreachable, std::move(*error)};
 }
 
-asio::awaitable<Result<Answer, Failure>> Client::attempt(ConnectionPtr connection, const Call& call) {
-    const auto request = request_text(call);
-    const auto write_error = co_await connection->write(request);
+asio::awaitable<Result<Answer, Failure>> Client::attempt(ConnectionPtr connection, Exchange& exchange) {
+    const auto& call = exchange.call;
+    auto& stream = connection->stream();
+    // Any member may report an address, so a token would otherwise go wherever a report sends it.
+    const bool may_see_token = exchange.own && (call.member.named || exchange.proof == Proof::member);
+    const auto request = request_text(call, may_see_token ? std::string_view{exchange.own->token} : "");
+    const std::array<asio::const_buffer, 1> buffers{asio::buffer(request)};
+    const auto written = co_await stream.write(buffers);
     // Read even after a write error: a server may respond and close before it has read the whole request.
     ResponseReader reader{call.answer_limit};
     std::string buffer(read_size, '\0');
     auto progress = Progress::more;
     for (bool first_read = true; progress == Progress::more; first_read = false) {
-        const auto [error, size] = co_await connection->read_some(buffer);
-        if (!error) progress = reader.take(std::string_view{buffer}.substr(0, size));
-        if (error == asio::error::eof) progress = reader.peer_closed();
-        if (!error || progress == Progress::done) continue;
+        const auto size = co_await stream.read_some(buffer);
+        const auto error = size.error();
+        if (size) progress = reader.take(std::string_view{buffer}.substr(0, *size));
+        if (error == asio::error::eof && !stream.cut_off()) progress = reader.peer_closed();
+        if (size || progress == Progress::done) continue;
 
+        if (first_read && stream.refused_by_peer()) {
+            exchange.tls_failed = true;
+            co_return Failure{Errc::unreachable, stream.why()};
+        }
         Failure closed{Errc::closed, first_read ? "EOF" : "unexpected EOF"};
         if (error != asio::error::eof) closed.text = connection->describe("read", error);
-        if (write_error) closed.text = connection->describe("write", write_error);
-        closed.may_repeat = first_read && (write_error || call.repeat == Repeat::once);
+        if (!written) closed.text = connection->describe("write", written.error());
+        closed.may_repeat = first_read && (!written || call.repeat == Repeat::once);
         co_return closed;
     }
     if (progress == Progress::malformed) co_return Failure{Errc::bad_response, reader.error()};
@@ -209,8 +240,9 @@ asio::awaitable<Result<Answer, Failure>> Client::attempt(ConnectionPtr connectio
         co_return Failure{Errc::too_large,
                           "answer of more than " + std::to_string(call.answer_limit) + " bytes"};
 
-    const auto same_server = std::ranges::count_if(pool_, [&](const auto& idle) { return idle->serves(call); });
-    if (reader.reusable() && !write_error && pool_.size() < max_idle_connections &&
+    const auto same_server = std::ranges::count_if(
+        pool_, [&](const auto& idle) { return idle->serves(call, exchange.proof, exchange.own); });
+    if (reader.reusable() && written && pool_.size() < max_idle_connections &&
         std::cmp_less(same_server, max_idle_per_server)) {
         connection->idle_since = now();
         pool_.push_back(std::move(connection));
@@ -218,13 +250,20 @@ asio::awaitable<Result<Answer, Failure>> Client::attempt(ConnectionPtr connectio
     co_return std::move(reader.answer());
 }
 
-Client::ConnectionPtr Client::take_idle(const Call& call) {
+Client::ConnectionPtr Client::take_idle(const Exchange& exchange) {
+    const auto fits = [&](const auto& idle) {
+        return idle->serves(exchange.call, exchange.proof, exchange.own);
+    };
+    // A plain connection that stayed beside one with TLS would count as a caller that `require` locks out.
+    const auto superseded = [&](const auto& idle) {
+        return exchange.proof == Proof::member && idle->serves(exchange.call, Proof::none, exchange.own);
+    };
     std::erase_if(pool_, [&](const auto& idle) {
-        return now() - idle->idle_since >= idle_limit || (idle->serves(call) && !idle->usable());
+        return now() - idle->idle_since >= idle_limit || idle->outdated() || superseded(idle) ||
+               (fits(idle) && !idle->usable());
     });
     // Take the newest one, because the server is least likely to close it.
-    const auto found =
-        std::find_if(pool_.rbegin(), pool_.rend(), [&](const auto& idle) { return idle->serves(call); });
+    const auto found = std::find_if(pool_.rbegin(), pool_.rend(), fits);
     if (found == pool_.rend()) return nullptr;
     auto connection = std::move(*found);
     std::erase(pool_, nullptr);

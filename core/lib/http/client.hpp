@@ -38,7 +38,7 @@ enum class Errc : std::uint8_t {
 
 struct Failure {
     Errc code{Errc::unreachable};
-    std::string text;        ///< in the format of Go's HTTP client
+    std::string text;        ///< in the format of Go's HTTP client; contains `tls: ` if TLS has failed
     bool may_repeat{false};  ///< the connection closed before any response, and Repeat allows a retry
 };
 
@@ -71,6 +71,9 @@ struct Call : CallOptions {
 
 using Resolve = std::function<boost::asio::awaitable<Result<Endpoints>>(std::string, std::uint16_t)>;
 
+class ClientConnection;
+class Fallbacks;
+
 class Client {
 public:
     static constexpr std::size_t max_idle_per_server = 4;
@@ -90,15 +93,17 @@ public:
     [[nodiscard]] std::size_t idle_connections() const noexcept { return pool_.size(); }
 
 private:
-    class Connection;
-    using ConnectionPtr = std::unique_ptr<Connection>;
+    using ConnectionPtr = std::unique_ptr<ClientConnection>;
+    struct Exchange;
 
-    boost::asio::awaitable<Result<Answer, Failure>> attempts(const Call& call, Instant until);
-    boost::asio::awaitable<Result<Answer, Failure>> attempt(ConnectionPtr connection, const Call& call);
-    boost::asio::awaitable<Result<ConnectionPtr, Failure>> dial(const Call& call, Instant until);
-    [[nodiscard]] ConnectionPtr take_idle(const Call& call);
+    boost::asio::awaitable<Result<Answer, Failure>> choose_route(Exchange& exchange);
+    boost::asio::awaitable<Result<Answer, Failure>> attempts(Exchange& exchange);
+    boost::asio::awaitable<Result<Answer, Failure>> attempt(ConnectionPtr connection, Exchange& exchange);
+    boost::asio::awaitable<Result<ConnectionPtr, Failure>> dial(Exchange& exchange);
+    [[nodiscard]] ConnectionPtr take_idle(const Exchange& exchange);
 
     Resolve resolve_;
+    std::unique_ptr<Fallbacks> fallbacks_;
     std::vector<ConnectionPtr> pool_;  ///< idle connections, oldest first
 };
 

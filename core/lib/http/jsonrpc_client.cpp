@@ -30,6 +30,18 @@ RpcFailure remote(const json::View& error) {
     return failure;
 }
 
+// A refusal says what is missing, as text or as a JSON-RPC error.
+std::string stated_reason(const Answer& answer) {
+    std::string reason{text::trim(answer.body)};
+    if (answer.status == 401 || answer.status == 403) {
+        if (const auto value = json::first_value(answer.body); value && value->kind == json::Kind::object)
+            reason = json::View{*value}["error"]["message"].string().value_or(reason);
+        if (reason.empty())
+            reason = answer.status == 401 ? "the server needs a credential" : "the server denies access";
+    }
+    return reason.substr(0, quoted_body);
+}
+
 }  // namespace
 
 Result<std::string, RpcFailure> read_rpc_answer(std::string_view body, std::uint64_t id) {
@@ -62,7 +74,7 @@ boost::asio::awaitable<Result<std::string, RpcFailure>> JsonRpcClient::call(RpcC
     if (answer->status < 200 || answer->status > 299) {
         failure.kind = RpcFailure::Kind::status;
         failure.code = answer->status;
-        const auto reason = std::string{text::trim(answer->body).substr(0, quoted_body)};
+        const auto reason = stated_reason(*answer);
         failure.message = "HTTP status " + std::to_string(answer->status) + ": " + reason;
         if (answer->status == 403 && reason == "invalid host specified")
             failure.message += " (add " + call.url.host + " to op-geth's --http.vhosts or --authrpc.vhosts)";

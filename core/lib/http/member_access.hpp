@@ -12,6 +12,8 @@ namespace conductor::http {
 struct OwnCredentials {
     tls::Policy tls{};    ///< also applies to an `http` URL
     std::string token{};  ///< sent as a bearer token, unless the call has a credential of its own; never logged
+    bool logs_fallback{
+        false};  ///< warn if `prefer` falls back to plain; not for a tool, whose output is no log
 };
 
 struct MemberAccess {
