@@ -9,6 +9,12 @@ constexpr std::string_view one_store = "there is only one log store";
 
 // Name, type, default, help text, traits.
 constexpr Option conductord_table[]{
+    Option("auth.file", Type::text, "",
+           "File with the credentials for the RPC port: NAME ROLE TOKEN on each line."),
+    Option("auth.mode", Type::choice, "off",
+           "Who may use the RPC port. off: everybody. warn: everybody, but log and count the calls that "
+           "enforce would refuse. enforce: only callers with the role that the method needs.",
+           {.choices = "off warn enforce"}),
     Option("beta.extra-networks", Type::boolean, "false", "Deprecated: all networks are known.",
            {.no_effect = "all networks are known"}),
     Option("check-config", Type::boolean, "false",
@@ -159,6 +165,14 @@ constexpr Option conductord_table[]{
            "Largest size of the log that is kept after a snapshot. raft.trailing-logs limits it too."),
     Option("storage.stall-timeout", Type::duration, "2s",
            "If a disk write takes longer, the leader steps down until the disk responds.", {.positive = true}),
+    Option("tls.ca", Type::text, "",
+           "PEM file with the authorities that issue the certificates of members and clients."),
+    Option("tls.cert", Type::text, "", "PEM file with this member's certificate, which names raft.server.id."),
+    Option("tls.key", Type::text, "", "PEM file with the private key of tls.cert."),
+    Option("tls.mode", Type::choice, "off",
+           "TLS on all ports. off: none. prefer: accept both, and use TLS towards every member that accepts "
+           "it. require: only RPC from loopback and the probes may stay plain.",
+           {.choices = "off prefer require"}),
     Option("unsafe-repair-depth", Type::count, "32",
            "How many payloads a leader posts to its node if the node lags behind the replicated head.",
            {.go_default = "1"}),
