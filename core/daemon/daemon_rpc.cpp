@@ -43,7 +43,7 @@ Daemon::Started Daemon::start_rpc() {
     auto& loop = control_->control_loop();
     rpc::add_read_methods(methods_, raft_gate_, loop, [this] { return node_probes_ > 0; });
     rpc::add_commit_method(methods_, commits_);
-    rpc::add_control_methods(methods_, *overrides_);
+    rpc::add_control_methods(methods_, *overrides_, loop);
     rpc::add_cluster_methods(methods_, control_->cluster_admin(), settings_.compat_go);
     rpc::add_status_methods(methods_, *control_);
     add_conductorctl_methods();
@@ -92,12 +92,12 @@ void Daemon::add_conductorctl_methods() {
             done(std::move(state));
         });
     };
-    methods_.add<>("conductor_status", rpc::Access::read,
+    methods_.add<>("conductor_status", rpc::Access::read(auth::Role::monitor | auth::Role::member),
                    [report] { return rpc::answer_from_callback(report, &cluster_view::to_json); });
     const auto bootstrap = [this](const control::OperatorDone& done) {
         boost::asio::post(core_, [this, done] { bootstrap_on_request(done); });
     };
-    methods_.add<>("conductor_bootstrap", rpc::Access::write,
+    methods_.add<>("conductor_bootstrap", rpc::operator_only,
                    [bootstrap] { return rpc::answer_from_callback(bootstrap, &bootstrap_response); });
 }
 

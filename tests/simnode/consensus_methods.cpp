@@ -161,7 +161,7 @@ asio::awaitable<Answer> post_payload(Node& node, std::optional<json::RawValue> p
 
 void add_consensus_methods(RpcPort& rpc_port, Node& node) {
     auto& table = rpc_port.methods;
-    const auto write = Access::write;
+    const auto write = Access::write(auth::any_role);
     table.add<>("admin_sequencerActive", write,
                 [&node]() -> Answer { return std::string{node.active() ? "true" : "false"}; });
     table.add<>("admin_conductorEnabled", write, [&node]() -> Answer {

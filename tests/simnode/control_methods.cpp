@@ -264,15 +264,16 @@ void add_node_commands(rpc::MethodTable& table, Node& node, Access write) {
 void add_control_methods(RpcPort& rpc_port, ControlTargets& all) {
     auto& table = rpc_port.methods;
     auto& node = all.node;
-    add_faults(table, all, Access::write);
-    add_node_commands(table, node, Access::write);
-    table.add<>("sim_status", Access::read, [&all]() -> Answer { return status(all); });
-    table.add<std::uint64_t>("sim_produced", Access::read,
+    add_faults(table, all, Access::write(auth::any_role));
+    add_node_commands(table, node, Access::write(auth::any_role));
+    table.add<>("sim_status", Access::read(auth::any_role), [&all]() -> Answer { return status(all); });
+    table.add<std::uint64_t>("sim_produced", Access::read(auth::any_role),
                              [&node](std::uint64_t after) -> Answer { return produced(node, after); });
-    table.add<std::uint64_t>("sim_payload", Access::read, [&node](std::uint64_t number) -> Answer {
-        const auto* const block = node.chain().at(number);
-        return block == nullptr ? std::string{"null"} : payload::envelope_to_json(*block);
-    });
+    table.add<std::uint64_t>(
+        "sim_payload", Access::read(auth::any_role), [&node](std::uint64_t number) -> Answer {
+            const auto* const block = node.chain().at(number);
+            return block == nullptr ? std::string{"null"} : payload::envelope_to_json(*block);
+        });
     rpc_port.posts.emplace("/gossip", [&node](std::string_view body) { return gossip(node, body); });
 }
 

@@ -80,7 +80,7 @@ std::string peers_json(const Node& node) {
 
 void add_execution_methods(RpcPort& rpc_port, Node& node) {
     auto& table = rpc_port.methods;
-    const auto read = Access::read;
+    const auto read = Access::read(auth::any_role);
     table.add<json::RawValue, bool>("eth_getBlockByNumber", read,
                                     [&node](const json::RawValue& which, bool full) {
                                         return block_answer(node, block_of(node, which), full);

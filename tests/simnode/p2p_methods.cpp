@@ -67,9 +67,12 @@ std::string peers_info(const Node& node) {
 
 void add_p2p_methods(RpcPort& rpc_port, Node& node) {
     auto& table = rpc_port.methods;
-    table.add<>("opp2p_peerStats", Access::read, [&node]() -> Answer { return peer_stats(node); });
-    table.add<>("opp2p_self", Access::read, []() -> Answer { return peer_info({"16Uiu2SimSelf", true}); });
-    table.add<bool>("opp2p_peers", Access::read, [&node](bool) -> Answer { return peers_info(node); });
+    table.add<>("opp2p_peerStats", Access::read(auth::any_role),
+                [&node]() -> Answer { return peer_stats(node); });
+    table.add<>("opp2p_self", Access::read(auth::any_role),
+                []() -> Answer { return peer_info({"16Uiu2SimSelf", true}); });
+    table.add<bool>("opp2p_peers", Access::read(auth::any_role),
+                    [&node](bool) -> Answer { return peers_info(node); });
 }
 
 }  // namespace conductor::simnode

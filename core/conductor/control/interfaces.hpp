@@ -79,8 +79,9 @@ inline constexpr const char* not_leader_error = "node is not the leader";
 struct LeaderOverride {
     bool on{false};
     std::optional<std::chrono::seconds> lasts{};  ///< empty: it does not expire
-    std::string by{};                             ///< the caller, as `host:port`
-    bool from_node{false};  ///< the call had no arguments, as that of kona-node and Base's node
+    std::string by{};                             ///< the caller, as `host:port` or `name@host:port`
+    bool from_node{false};     ///< the call had no arguments, as that of kona-node and Base's node
+    bool only_repeats{false};  ///< the caller may not begin an override
 };
 
 struct PauseOrder {

@@ -188,6 +188,10 @@ void Orders::begin_override(const OrderFacts& facts, OperatorRequestId request, 
         return;
     }
     const bool repeated = state_.overridden && !ending_ && !order.lasts;
+    if (order.only_repeats && !repeated) {
+        out_.emplace_back(Reply{request, "the override has ended, and only an operator may begin one"});
+        return;
+    }
     const auto before = state_.overridden.value_or(state_.ended.value_or(OrderRecord{}));
     auto record = repeated ? before : OrderRecord{facts.wall, std::nullopt, order.by};
     if (order.lasts) record.until = facts.wall + *order.lasts;

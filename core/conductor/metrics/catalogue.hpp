@@ -132,6 +132,8 @@ struct Catalogue {
                             "Request bodies beyond a limit of the RPC server"};
     Counters connections_refused{registry, "op_conductor_rpc_server_connections_refused_total",
                                  "Connections beyond the limit of the RPC server"};
+    Counters access_refusals{registry, "op_conductor_access_refusals_total",
+                             "Calls that tls.mode=require or auth.mode=enforce refuses, or would refuse"};
     Counters relay_drops{registry, "op_conductor_ws_slow_client_drops_total",
                          "Relay clients dropped for being too slow"};
     Gauges builder_connected{registry, "op_conductor_ws_upstream_connected",

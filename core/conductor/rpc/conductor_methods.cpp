@@ -24,33 +24,37 @@ json::Object membership_json(const control::MembershipView& view) {
 
 void add_read_methods(MethodTable& table, const control::RaftView& cluster, const control::ControlView& control,
                       const std::function<bool()>& probing) {
-    const auto add = [&table](const char* name, auto value) {
-        table.add<>(name, Access::read, [value]() -> Answer { return json::encode(value()); });
+    const auto watchers = auth::Role::monitor | auth::Role::member;
+    const auto add = [&table](const char* name, auth::Roles roles, auto value) {
+        table.add<>(name, Access::read(roles), [value]() -> Answer { return json::encode(value()); });
     };
-    add("conductor_active", [&] { return !control.paused() && !control.stopped(); });
-    add("conductor_paused", [&] { return control.paused(); });
-    add("conductor_stopped", [&] { return control.stopped(); });
-    add("conductor_sequencerHealthy", [&] { return control.sequencer_healthy(); });
-    add("conductor_leaderOverridden", [&] { return control.leader_overridden(); });
-    add("conductor_leader", [&, probing] {
+    add("conductor_active", watchers | auth::Role::node,
+        [&] { return !control.paused() && !control.stopped(); });
+    add("conductor_paused", watchers, [&] { return control.paused(); });
+    add("conductor_stopped", auth::Role::monitor, [&] { return control.stopped(); });
+    add("conductor_sequencerHealthy", watchers, [&] { return control.sequencer_healthy(); });
+    add("conductor_leaderOverridden", watchers, [&] { return control.leader_overridden(); });
+    add("conductor_leader", watchers | auth::Role::node, [&, probing] {
         return control.leader_overridden() || (cluster.holds_lease() && !(probing && probing()));
     });
-    add("conductor_leaderWithID", [&] {
+    add("conductor_leaderWithID", watchers, [&] {
         if (control.leader_overridden()) return server_json("N/A (Leader overridden)", "N/A");
         const auto leader = cluster.leader();
         return server_json(leader.id.text(), leader.address);
     });
-    add("conductor_clusterMembership", [&] { return membership_json(cluster.membership()); });
+    add("conductor_clusterMembership", watchers, [&] { return membership_json(cluster.membership()); });
 }
 
 void add_commit_method(MethodTable& table, CommitHandler& commits) {
-    table.add_raw("conductor_commitUnsafePayload", Access::write,
+    table.add_raw("conductor_commitUnsafePayload", Access::write(auth::Role::node),
                   [&commits](const Params& params) { return commits.commit_json(params); });
 }
 
 void add_server_methods(MethodTable& table, const std::string& version) {
-    table.add<>("health_status", Access::read, [text = json::quote(version)]() -> Answer { return text; });
-    table.add<>("rpc_modules", Access::read, [text = table.modules()]() -> Answer { return text; });
+    table.add<>("health_status", Access::read(auth::any_role),
+                [text = json::quote(version)]() -> Answer { return text; });
+    table.add<>("rpc_modules", Access::read(auth::any_role),
+                [text = table.modules()]() -> Answer { return text; });
 }
 
 }  // namespace conductor::rpc

@@ -58,10 +58,12 @@ asio::awaitable<Result<Answer>> Dispatcher::call(const Message& message, const C
     const auto* const method = methods_.find(message.method);
     if (auto error = unavailable(message, method)) co_return Answer{std::move(*error)};
     record.method = message.method;
-    record.is_write = method->access == Access::write;
+    record.is_write = method->access.writes;
+    if (auto refusal = caller.pass.refusal(message.method, method->access.roles); !refusal.empty())
+        co_return Answer{RpcError{code::denied, std::move(refusal), {}}};
     if (record.is_write && !caller.trusted) co_return Answer{application_error("origin not allowed")};
     if (method->run_sync) co_return method->run_sync(message.params);
-    auto running = method->run_async(message.params, caller.peer);
+    auto running = method->run_async(message.params, caller);
     co_return co_await within(caller.answer_by - now(), std::move(running));
 }
 
@@ -71,6 +73,7 @@ asio::awaitable<RpcResponse> Dispatcher::handle(const Message& message, const Ca
     record.id = message.response_id();
     record.method_as_sent = message.method;
     record.peer = caller.peer;
+    record.caller = caller.pass.name();
     if (message.params) record.params = message.params->raw;
     record.params_bytes = record.params.size();
     record.notification = message.is_notification();

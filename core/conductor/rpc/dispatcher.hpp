@@ -18,15 +18,6 @@ struct BatchLimits {
     std::size_t answer_bytes{std::size_t{512} << 20U};  ///< as for one proxied response
 };
 
-/// The client of a request.
-struct Caller {
-    Caller(bool may_write, Instant until, std::string_view from)
-        : trusted{may_write}, answer_by{until}, peer{from} {}
-    bool trusted{true};  ///< false for a web page of an unlisted origin, which may call only read methods
-    Instant answer_by;
-    std::string_view peer;  ///< `host:port`; outlives the call
-};
-
 struct RpcResponse {
     std::string body;
     /// An error of the server rather than of a method. As in Go, it has no final newline and is not compressed.

@@ -27,6 +27,7 @@ constexpr int invalid_request = -32600;
 constexpr int method_not_found = -32601;
 constexpr int invalid_params = -32602;
 constexpr int internal = -32603;
+constexpr int denied = -32001;
 constexpr int timeout = -32002;
 constexpr int too_large = -32003;
 constexpr int application = -32000;

@@ -8,7 +8,7 @@
 namespace conductor::rpc {
 
 void MethodTable::insert(std::string name, Method method) {
-    CONDUCTOR_CHECK(name.find('_') != std::string::npos);
+    CONDUCTOR_CHECK(name.find('_') != std::string::npos && !method.access.roles.empty());
     const bool added = methods_.emplace(std::move(name), std::move(method)).second;
     CONDUCTOR_CHECK(added);
 }

@@ -1,7 +1,7 @@
 // The table of JSON-RPC methods. A method takes typed positional parameters and returns JSON text or an error,
 // directly or as a coroutine. It runs on a network thread. The table must not change once the server listens.
 //
-// To add a method, call MethodTable::add, and list the method in docs/design/rpc.md#methods. Call it in
+// To add a method, call MethodTable::add, and list the method and its roles in docs/design/rpc.md. Call it in
 // - conductor_methods.cpp if it reads state that any thread may read,
 // - status_methods.cpp if it reads state of the core thread,
 // - operator_methods.cpp if it changes state,
@@ -21,21 +21,44 @@
 
 #include "core/conductor/rpc/params.hpp"
 #include "core/conductor/rpc/pending.hpp"
+#include "core/lib/http/gate.hpp"
 
 namespace conductor::rpc {
 
 /// The JSON text of `result`, or the error.
 using Answer = Result<std::string, RpcError>;
 
-/// Any web page may call a `read` method (docs/design/rpc.md#requests-from-web-pages).
-enum class Access : std::uint8_t { read, write };
+/// Who may call a method: one of `roles`, or an operator (docs/design/rpc.md#roles). It has no default.
+class Access {
+public:
+    /// The origin rule lets any web page call such a method (docs/design/rpc.md#requests-from-web-pages).
+    static constexpr Access read(auth::Roles callers) { return {false, callers}; }
+    static constexpr Access write(auth::Roles callers) { return {true, callers}; }
+    bool writes;
+    auth::Roles roles;
+
+private:
+    constexpr Access(bool changes, auth::Roles callers) : writes{changes}, roles{callers} {}
+};
+
+inline constexpr Access operator_only = Access::write(auth::Role::admin);
+
+/// The client of a request.
+struct Caller {
+    Caller(bool may_write, Instant until, std::string_view from, http::Pass rights = {})
+        : trusted{may_write}, answer_by{until}, peer{from}, pass{std::move(rights)} {}
+    bool trusted{true};  ///< false for a web page of an unlisted origin, which may call only read methods
+    Instant answer_by;
+    std::string_view peer;  ///< `host:port`; outlives the call
+    http::Pass pass;
+};
 
 struct Method {
     /// Takes `Params` by value, because a coroutine starts after the caller's temporaries are destroyed.
-    using Coroutine = std::function<boost::asio::awaitable<Answer>(Params, std::string_view peer)>;
-    Access access{Access::write};
-    std::function<Answer(const Params&)> run_sync;
-    Coroutine run_async;  ///< used if `run_sync` is empty
+    using Coroutine = std::function<boost::asio::awaitable<Answer>(Params, const Caller&)>;
+    Access access;
+    std::function<Answer(const Params&)> run_sync{};
+    Coroutine run_async{};  ///< used if `run_sync` is empty
 };
 
 /// An error with the general code −32000.
@@ -56,13 +79,12 @@ boost::asio::awaitable<Answer> answer_from_callback(Start start, Converted (*con
 
 class MethodTable {
 public:
-    /// Example: `add<std::string, std::optional<std::uint64_t>>("conductor_x", Access::write, f)`.
+    /// Example: `add<std::string, std::optional<std::uint64_t>>("conductor_x", operator_only, f)`.
     /// `f` receives the decoded arguments and returns Answer or awaitable<Answer>. It is called concurrently. A
     /// coroutine is cancelled at the request's deadline, and its result is then discarded.
     template <class... Args, class F>
     void add(std::string name, Access access, F f) {
-        Method method;
-        method.access = access;
+        Method method{access};
         if constexpr (std::is_same_v<std::invoke_result_t<F, Args...>, Answer>) {
             method.run_sync = [f = std::move(f)](const Params& params) -> Answer {
                 auto arguments = decode_params<Args...>(params);
@@ -71,7 +93,7 @@ public:
             };
         } else {
             method.run_async = [f = std::move(f)](Params params,
-                                                  std::string_view /*peer*/) -> boost::asio::awaitable<Answer> {
+                                                  const Caller&) -> boost::asio::awaitable<Answer> {
                 auto arguments = decode_params<Args...>(params);
                 if (!arguments) co_return arguments.error();
                 auto running = std::apply(f, std::move(*arguments));
@@ -83,13 +105,12 @@ public:
 
     /// For a method that reads its parameters itself.
     void add_raw(std::string name, Access access, std::function<boost::asio::awaitable<Answer>(Params)> f) {
-        add_with_peer(
-            std::move(name), access,
-            [f = std::move(f)](const Params& params, std::string_view /*peer*/) { return f(params); });
+        add_with_caller(std::move(name), access,
+                        [f = std::move(f)](const Params& params, const Caller&) { return f(params); });
     }
 
-    /// For a method that needs the client's address. `peer` is `host:port` and valid until the method returns.
-    void add_with_peer(std::string name, Access access, Method::Coroutine f) {
+    /// For a method that needs to know its caller, which is valid until the method returns.
+    void add_with_caller(std::string name, Access access, Method::Coroutine f) {
         insert(std::move(name), {access, {}, std::move(f)});
     }
 

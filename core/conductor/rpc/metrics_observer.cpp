@@ -15,6 +15,13 @@ metrics::Labels response_labels(metrics::Labels labels, const std::optional<int>
 
 }  // namespace
 
+void count_refusal(metrics::Metrics& metrics, const http::Refusal& refusal) {
+    metrics.access_refusals.add({{"port", std::string{refusal.port}},
+                                 {"caller", std::string{refusal.caller}},
+                                 {"missing", std::string{refusal.missing}},
+                                 {"enforced", refusal.enforced ? "true" : "false"}});
+}
+
 void MetricsObserver::create_series(const std::vector<std::string>& methods) {
     for (const auto& method : methods) {
         const auto labels = method_labels(method);

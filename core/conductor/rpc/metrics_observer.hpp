@@ -6,6 +6,8 @@
 
 namespace conductor::rpc {
 
+void count_refusal(metrics::Metrics& metrics, const http::Refusal& refusal);
+
 class MetricsObserver final : public RpcObserver {
 public:
     /// Both outlive the observer.
@@ -14,6 +16,7 @@ public:
     void create_series(const std::vector<std::string>& methods);
 
     void call_answered(const CallRecord& record) override;
+    void caller_refused(const http::Refusal& refusal) override { count_refusal(metrics_, refusal); }
     void payload_transcoded(Duration took) override;
     void commit_begins(BlockNumber number, const BlockHash& hash) override {
         next_.commit_begins(number, hash);

@@ -4,6 +4,7 @@
 #include <cstdlib>
 #include <string_view>
 
+#include "core/conductor/rpc/metrics_observer.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/lib/http/gzip.hpp"
 
@@ -28,8 +29,17 @@ double weight_of(std::string_view accepted, std::string_view coding) {
 
 }  // namespace
 
+MetricsRoute::MetricsRoute(metrics::Metrics& metrics, tls::LivePolicy tls,
+                           std::shared_ptr<auth::CallerBook> callers)
+    : metrics_{metrics},
+      gate_{{.port = "metrics",
+             .tls = std::move(tls),
+             .callers = std::move(callers),
+             .count = [&metrics](const http::Refusal& refusal) { count_refusal(metrics, refusal); }}} {}
+
 // Responds from the head alone. A body is discarded.
 http::Admission MetricsRoute::admit(const http::RequestHead& head) {
+    if (auto refusal = gate_.refuse_plain(head.client)) return {std::move(refusal)};
     http::HttpResponse response;
     response.fields.emplace_back("Content-Type",
                                  "text/plain; version=0.0.4; charset=utf-8; escaping=underscores");

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "core/conductor/metrics/metrics.hpp"
+#include "core/lib/http/gate.hpp"
 #include "core/lib/http/handler.hpp"
 
 namespace conductor::rpc {
@@ -10,13 +11,15 @@ namespace conductor::rpc {
 class MetricsRoute final : public http::HttpHandler {
 public:
     /// `metrics` outlives the route.
-    explicit MetricsRoute(metrics::Metrics& metrics) : metrics_{metrics} {}
+    explicit MetricsRoute(metrics::Metrics& metrics, tls::LivePolicy tls = {},
+                          std::shared_ptr<auth::CallerBook> callers = {});
 
     http::Admission admit(const http::RequestHead& head) override;
     boost::asio::awaitable<http::HttpResponse> answer(http::HttpRequest& request) override;
 
 private:
     metrics::Metrics& metrics_;
+    http::Gate gate_;
 };
 
 }  // namespace conductor::rpc

@@ -8,6 +8,7 @@
 
 #include "core/lib/base/clock.hpp"
 #include "core/lib/base/ordinal.hpp"
+#include "core/lib/http/gate.hpp"
 #include "core/lib/http/server_observer.hpp"
 
 namespace conductor::rpc {
@@ -22,6 +23,7 @@ struct CallRecord {
     std::string_view params;          ///< JSON as it was sent; empty if absent or for a commit
     std::string_view error;           ///< empty on success
     std::string_view peer;            ///< `host:port` of the client
+    std::string_view caller;          ///< the name of its credential; may be empty
     bool is_write{false};             ///< the method has Access::write
     Duration took{};
     std::size_t params_bytes{0};
@@ -46,6 +48,7 @@ struct CommitRecord {
 class RpcObserver : public http::ServerObserver {
 public:
     virtual void call_answered(const CallRecord&) {}
+    virtual void caller_refused(const http::Refusal&) {}
     /// The time that the conversion of a payload to SSZ took; zero if it arrived as SSZ.
     virtual void payload_transcoded(Duration) {}
     virtual void commit_begins(BlockNumber, const BlockHash&) {}

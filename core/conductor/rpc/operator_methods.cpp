@@ -38,18 +38,23 @@ asio::awaitable<Answer> run_operation(Operation start) {
     return answer_from_callback(std::move(start), &null_or_error);
 }
 
+std::string by_text(const Caller& caller) {
+    return text::concat(caller.pass.name(), caller.pass.name().empty() ? "" : "@", caller.peer);
+}
+
 /// One year: longer than any intended override, and far from an overflow.
 constexpr std::uint64_t longest_override_s = 31'536'000;
 
 // No argument means true, because kona-node sends none. `null` means false, as in Go. The second argument, a
 // time to live, does not exist in op-conductor.
-asio::awaitable<Answer> override_leader(ControlOperator& control, Params params, std::string_view peer) {
+asio::awaitable<Answer> override_leader(ControlOperator& control, const control::ControlView& state,
+                                        Params params, const Caller& caller) {
     const auto arguments = decode_params<std::optional<bool>, std::optional<std::uint64_t>>(params);
     if (!arguments) co_return arguments.error();
     LeaderOverride request;
     request.from_node = positional(params, 0)->empty();
     request.on = std::get<0>(*arguments).value_or(request.from_node);
-    request.by = peer;
+    request.by = by_text(caller);
     if (const auto seconds = std::get<1>(*arguments)) {
         if (!request.on) co_return invalid_argument(1, "only an override that is set has a time to live");
         if (*seconds == 0 || *seconds > longest_override_s)
@@ -57,6 +62,13 @@ asio::awaitable<Answer> override_leader(ControlOperator& control, Params params,
                 1, "the time to live is 1 to " + std::to_string(longest_override_s) + " seconds");
         request.lasts = std::chrono::seconds{*seconds};
     }
+    // kona-node and Base's node call back when an operator overrides them. A node that could begin an override
+    // could fork the chain. The core thread checks again, because the override may end meanwhile.
+    if (!request.on || request.lasts || !state.leader_overridden())
+        if (auto refusal = caller.pass.refusal("beginning or ending an override", auth::Role::admin);
+            !refusal.empty())
+            co_return RpcError{code::denied, std::move(refusal), {}};
+    request.only_repeats = !caller.pass.allows(auth::Role::admin);
     Operation start = std::bind_front(&ControlOperator::override_leader, &control, request);
     co_return co_await run_operation(std::move(start));
 }
@@ -83,11 +95,11 @@ std::string read_pause_order(const json::View& object, control::PauseOrder& orde
 }
 
 // op-conductor takes no argument. Anything but one object gets its error.
-asio::awaitable<Answer> pause(ControlOperator& control, Params params, std::string_view peer) {
+asio::awaitable<Answer> pause(ControlOperator& control, Params params, const Caller& caller) {
     const auto arguments = positional(params, 1);
     if (!arguments) co_return arguments.error();
     control::PauseOrder order;
-    order.by = peer;
+    order.by = by_text(caller);
     if (!arguments->empty()) {
         const json::View object{arguments->front()};
         if (arguments->size() > 1 || !object.is_object()) co_return too_many_arguments(0);
@@ -144,11 +156,11 @@ asio::awaitable<Answer> change(ClusterOperator& cluster, MemberChange kind, std:
 
 }  // namespace
 
-void add_control_methods(MethodTable& table, ControlOperator& control) {
-    const auto write = Access::write;
-    table.add_with_peer("conductor_pause", write, std::bind_front(&pause, std::ref(control)));
-    table.add_with_peer("conductor_overrideLeader", write,
-                        std::bind_front(&override_leader, std::ref(control)));
+void add_control_methods(MethodTable& table, ControlOperator& control, const control::ControlView& state) {
+    const auto write = operator_only;
+    table.add_with_caller("conductor_pause", write, std::bind_front(&pause, std::ref(control)));
+    table.add_with_caller("conductor_overrideLeader", Access::write(auth::Role::node),
+                          std::bind_front(&override_leader, std::ref(control), std::cref(state)));
     const auto add = [&](const char* name, auto operation) {
         table.add<>(name, write,
                     [&control, operation] { return run_operation(std::bind_front(operation, &control)); });
@@ -159,25 +171,25 @@ void add_control_methods(MethodTable& table, ControlOperator& control) {
 }
 
 void add_reload_method(MethodTable& table, control::ConfigReloader& reloader) {
-    table.add<>("conductor_reload", Access::write, [&reloader] {
+    table.add<>("conductor_reload", operator_only, [&reloader] {
         return answer_from_callback([&reloader](auto done) { reloader.reload(std::move(done)); },
                                     &reload_answer);
     });
 }
 
 void add_config_method(MethodTable& table, std::string effective) {
-    table.add<>("conductor_effectiveConfig", Access::write,
+    table.add<>("conductor_effectiveConfig", operator_only,
                 [effective = std::move(effective)]() -> Answer { return effective; });
 }
 
 void add_reset_method(MethodTable& table, ClusterOperator& cluster, ResetGate gate) {
-    table.add<std::string>("conductor_resetUnsafeHead", Access::write,
+    table.add<std::string>("conductor_resetUnsafeHead", operator_only,
                            std::bind_front(&reset_head, std::ref(cluster), std::move(gate)));
 }
 
 void add_cluster_methods(MethodTable& table, ClusterOperator& cluster, bool compat_go) {
     using Text = std::string;
-    const auto write = Access::write;
+    const auto write = operator_only;
     for (const auto& [name, kind] : {std::pair{"conductor_addServerAsVoter", MemberChange::add_voter},
                                      std::pair{"conductor_addServerAsNonvoter", MemberChange::add_nonvoter}})
         table.add<Text, Text, Version>(

@@ -11,7 +11,8 @@
 namespace conductor::rpc {
 
 /// All arguments must outlive the table. Call these functions before add_server_methods().
-void add_control_methods(MethodTable& table, control::ControlOperator& control);
+void add_control_methods(MethodTable& table, control::ControlOperator& control,
+                         const control::ControlView& state);
 /// With `compat_go`, `conductor_transferLeader` succeeds on a follower, and responses contain no `warning`.
 void add_cluster_methods(MethodTable& table, control::ClusterOperator& cluster, bool compat_go = false);
 /// `conductor_reload`. This method and the next are registered only with `rpc.enable-admin`.

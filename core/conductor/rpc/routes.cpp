@@ -19,6 +19,8 @@ namespace asio = boost::asio;
 namespace {
 
 constexpr std::string_view binary_path{"/commit-unsafe-payload"};
+/// Only a commit needs more.
+constexpr std::size_t body_of_any_role = std::size_t{1} << 20U;
 
 bool is_json(const std::optional<std::string>& content_type) {
     const auto type = http::media_type(content_type.value_or(""));
@@ -81,6 +83,11 @@ http::Admission up_to(std::size_t limit) {
     return {std::nullopt, limit};
 }
 
+// The probe of go-ethereum's server.
+bool is_empty_get(const http::RequestHead& head) {
+    return head.method == "GET" && !head.has_body() && head.query.empty();
+}
+
 // A trailing slash is allowed.
 bool has_path(const http::RequestHead& head, std::string_view path) {
     return head.path.starts_with(path) && (head.path == path || head.path.substr(path.size()) == "/");
@@ -97,7 +104,9 @@ http::Admission method_not_allowed(const char* allowed) {
 Routes::Routes(Parts parts, RouteOptions options)
     : parts_{parts},
       options_{std::move(options)},
-      dispatcher_{parts.methods, parts.observer, options_.batches} {}
+      dispatcher_{parts.methods, parts.observer, options_.batches},
+      gate_{{"rpc", options_.tls, options_.auth, options_.callers, /*plain_from_loopback=*/true,
+             [this](const http::Refusal& refusal) { parts_.observer.caller_refused(refusal); }}} {}
 
 bool Routes::leads() const {
     return parts_.control.leader_overridden() || parts_.cluster.holds_lease();
@@ -109,12 +118,17 @@ http::Admission Routes::admit(const http::RequestHead& head) {
         if (auto clean = http::clean_path(head.escaped_path); clean != head.escaped_path)
             return at_once(redirect(head, clean));
     }
-    if (head.path == binary_path) return admit_binary(head);
     for (const auto* path : {"/healthz", "/livez", "/readyz", "/leaderz"})
         if (has_path(head, path)) return at_once(probe(head));
+    if (head.path == "/" && is_empty_get(head)) return admit_rpc(head);
+    if (auto refusal = gate_.refuse_plain(head.client)) return at_once(std::move(*refusal));
+    if (head.path == binary_path) return admit_binary(head);
     if (head.path == "/") return admit_rpc(head);
-    if (options_.status_page && has_path(head, "/status"))
+    if (options_.status_page && has_path(head, "/status")) {
+        if (auto refusal = gate_.pass(head).refuse("/status", auth::Role::monitor))
+            return at_once(std::move(*refusal));
         return head.method == "GET" || head.method == "HEAD" ? up_to(0) : method_not_allowed("GET, HEAD");
+    }
     return at_once(http::text_response(404, "404 page not found"));
 }
 
@@ -142,7 +156,13 @@ http::Admission Routes::admit_rpc(const http::RequestHead& head) {
         return respond(http::text_response(status, text));
     };
     if (auto preflight = http::preflight_answer(head)) return at_once(std::move(*preflight));
-    if (head.method == "GET" && !head.has_body() && head.query.empty()) return respond({});
+    if (is_empty_get(head)) return respond({});
+    // `warn` records a stranger later, with the method that it calls.
+    const auto pass = gate_.pass(head);
+    if (!pass.allows(auth::any_role)) return respond(*pass.refuse("a request", auth::any_role));
+    if (head.content_length > body_of_any_role && !pass.name().empty())
+        if (auto refusal = pass.refuse("a body above 1 MiB", auth::Role::node))
+            return respond(std::move(*refusal));
     if (http::is_for_another(head.query, options_.server_id))
         return refuse(http::misdirected_request, "this call is meant for another member");
     if (head.method == "PUT" || head.method == "DELETE") return refuse(405, "method not allowed");
@@ -153,10 +173,13 @@ http::Admission Routes::admit_rpc(const http::RequestHead& head) {
     }
     if (head.method != "OPTIONS" && !is_json(head.content_type))
         return refuse(415, "invalid content type, only application/json is supported");
-    return up_to(options_.json_body_limit);
+    return up_to(
+        std::min(options_.json_body_limit, pass.allows(auth::Role::node) ? SIZE_MAX : body_of_any_role));
 }
 
 http::Admission Routes::admit_binary(const http::RequestHead& head) {
+    if (auto refusal = gate_.pass(head).refuse(binary_path, auth::Role::node))
+        return at_once(std::move(*refusal));
     if (head.method != "POST") return method_not_allowed("POST");
     const auto type = head.content_type.value_or("");
     if (!type.empty() && type != "application/octet-stream")
@@ -200,19 +223,18 @@ asio::awaitable<http::HttpResponse> Routes::answer_status(Instant deadline) cons
 
 asio::awaitable<RpcResponse> Routes::answer_rpc(http::HttpRequest& request) {
     const auto started = now();
-    const bool trusted = http::may_write(request.head, options_.cors_origins);
-    if (trusted && request.body_end == http::BodyEnd::complete) {
+    const Caller caller{http::may_write(request.head, options_.cors_origins), request.answer_by, request.peer,
+                        gate_.pass(request.head)};
+    if (caller.trusted && caller.pass.allows(auth::Role::node) && request.body_end == http::BodyEnd::complete) {
         if (auto fast = payload::fast_commit_call(request.body.buffer(), ssz_pool_)) {
             parts_.observer.payload_transcoded(now() - started);
+            (void)caller.pass.refusal("conductor_commitUnsafePayload", auth::Role::node);  // `warn` records it
             std::string id{fast->id};
             co_return co_await answer_fast_commit(std::move(id), std::move(fast->envelope), request, started);
         }
     }
     const auto frame = json::first_value(request.body.buffer().text());
-    if (frame) {
-        const Caller caller{trusted, request.answer_by, request.peer};
-        co_return co_await dispatcher_.dispatch(*frame, caller);
-    }
+    if (frame) co_return co_await dispatcher_.dispatch(*frame, caller);
     if (request.body_end == http::BodyEnd::timed_out)
         co_return transport_error(code::parse_error, "read timeout");
     if (frame.error().code == json::ScanErrc::empty && request.body_end == http::BodyEnd::complete)

@@ -23,6 +23,9 @@ struct RouteOptions {
     std::string server_id;  ///< a call that names another addressee is refused
     /// Renders the HTML for `GET /status`, on a network thread. If it is not set, the path does not exist.
     std::function<boost::asio::awaitable<std::string>()> status_page;
+    auth::LivePolicy auth;
+    tls::LivePolicy tls;
+    std::shared_ptr<auth::CallerBook> callers;
 };
 
 class Routes final : public http::HttpHandler {
@@ -54,6 +57,7 @@ private:
     Parts parts_;
     RouteOptions options_;
     Dispatcher dispatcher_;
+    http::Gate gate_;
     payload::SszPool ssz_pool_;
 };
 

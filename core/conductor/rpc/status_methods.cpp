@@ -91,15 +91,16 @@ std::string report_json(const HealthReport& report) {
 }
 
 void add_status_methods(MethodTable& table, control::StatusProvider& node_status) {
-    const auto add = [&](const char* name, auto query, auto to_json) {
-        table.add<>(name, Access::read, [start = std::bind_front(query, &node_status), to_json] {
+    const auto add = [&](const char* name, auth::Roles roles, auto query, auto to_json) {
+        table.add<>(name, Access::read(roles), [start = std::bind_front(query, &node_status), to_json] {
             return answer_from_callback(start, to_json);
         });
     };
-    add("conductor_peerStatus", &control::StatusProvider::own_status, &peer_status::status_json);
-    add("conductor_peers", &control::StatusProvider::peers, &peer_status::table_json);
-    add("conductor_healthReport", &control::StatusProvider::health, &report_json);
-    add("conductor_plugins", &control::StatusProvider::plugins, &plugins_json);
+    add("conductor_peerStatus", auth::Role::monitor | auth::Role::member, &control::StatusProvider::own_status,
+        &peer_status::status_json);
+    add("conductor_peers", auth::Role::monitor, &control::StatusProvider::peers, &peer_status::table_json);
+    add("conductor_healthReport", auth::Role::monitor, &control::StatusProvider::health, &report_json);
+    add("conductor_plugins", auth::Role::monitor, &control::StatusProvider::plugins, &plugins_json);
 }
 
 }  // namespace conductor::rpc

@@ -149,7 +149,7 @@ NodeAnswer pass_on_core_thread(NodeAdmin admin, std::string method, NodeArgument
 
 void add_node_admin_method(rpc::MethodTable& table, const NodeAdmin& admin) {
     table.add<std::string, NodeArgument>(
-        "conductor_callNode", rpc::Access::write, [admin](std::string method, NodeArgument argument) {
+        "conductor_callNode", rpc::operator_only, [admin](std::string method, NodeArgument argument) {
             return pass_on_core_thread(admin, std::move(method), std::move(argument));
         });
 }

@@ -71,21 +71,25 @@ ValidationError check_output_at_block(const Params& params) {
 
 enum class ServedBy : std::uint8_t { leader, any_member };
 
+constexpr Access batcher_reads = Access::read(auth::Role::batcher);
+constexpr Access batcher_writes = Access::write(auth::Role::batcher);
+
 struct Route {
     Backend backend{Backend::execution};
     ServedBy served_by{ServedBy::leader};
-    Access access{Access::write};
+    Access access{batcher_writes};
     ValidationError (*validate)(const Params&){nullptr};
 };
 
 const std::map<std::string_view, Route> go_routes{
-    {"eth_getBlockByNumber", {Backend::execution, ServedBy::leader, Access::read, check<BlockReference, bool>}},
+    {"eth_getBlockByNumber",
+     {Backend::execution, ServedBy::leader, batcher_reads, check<BlockReference, bool>}},
     {"miner_setMaxDASize",
-     {Backend::execution, ServedBy::any_member, Access::write, check<BigNumber, BigNumber>}},
-    {"optimism_syncStatus", {Backend::consensus, ServedBy::leader, Access::read, check<>}},
-    {"optimism_outputAtBlock", {Backend::consensus, ServedBy::leader, Access::read, check_output_at_block}},
-    {"optimism_rollupConfig", {Backend::consensus, ServedBy::leader, Access::read, check<>}},
-    {"admin_sequencerActive", {Backend::consensus, ServedBy::leader, Access::read, check<>}},
+     {Backend::execution, ServedBy::any_member, batcher_writes, check<BigNumber, BigNumber>}},
+    {"optimism_syncStatus", {Backend::consensus, ServedBy::leader, batcher_reads, check<>}},
+    {"optimism_outputAtBlock", {Backend::consensus, ServedBy::leader, batcher_reads, check_output_at_block}},
+    {"optimism_rollupConfig", {Backend::consensus, ServedBy::leader, batcher_reads, check<>}},
+    {"admin_sequencerActive", {Backend::consensus, ServedBy::leader, batcher_reads, check<>}},
 };
 
 std::optional<Route> route_of(std::string_view method) {

@@ -84,7 +84,7 @@ boost::asio::awaitable<rpc::Answer> run_diagnostics(DiagnosticsState& state, con
 
 void add_diagnostics_method(rpc::MethodTable& table, const control::RaftView& cluster, ProbeTargets targets) {
     const auto state = std::make_shared<DiagnosticsState>(std::move(targets));
-    table.add<>("conductor_diagnostics", rpc::Access::read,
+    table.add<>("conductor_diagnostics", rpc::Access::read(auth::Role::monitor),
                 [state, &cluster] { return run_diagnostics(*state, cluster); });
 }
 

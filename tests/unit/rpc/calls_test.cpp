@@ -328,12 +328,13 @@ TEST_CASE("additional methods are proxied unchecked, except those that control t
     REQUIRE(add_proxied_methods(table, {"net_version", "opp2p_peers", "net_version"}, deps).has_value());
     boost::asio::io_context context;
     const std::string params{R"({"any":"thing"})"};
-    auto task = table.find("net_version")->run_async(*json::first_value(params), {});
+    const Caller caller{true, Instant::max(), {}};
+    auto task = table.find("net_version")->run_async(*json::first_value(params), caller);
     auto answer = boost::asio::co_spawn(context, std::move(task), boost::asio::use_future);
     context.run();
     CHECK(*answer.get() == "\"10\"");
     CHECK(upstream.calls().at(0).params == params);
-    CHECK(table.find("net_version")->access == Access::write);
+    CHECK(table.find("net_version")->access.writes);
 
     const std::string forbidden = GENERATE("admin_startSequencer", "admin_stopSequencer", "miner_start",
                                            "conductor_pause", "eth", "eth_", "debug_setHead", "");

@@ -151,7 +151,7 @@ RpcFixture::RpcFixture(FixtureOptions options)
     : commits_{committer, observer, {options.strictness, options.refuse_bad_hash}} {
     add_read_methods(methods_, state, state);
     add_commit_method(methods_, commits_);
-    add_control_methods(methods_, operators);
+    add_control_methods(methods_, operators, state);
     add_cluster_methods(methods_, operators, options.compat_go);
     if (options.admin) {
         add_config_method(methods_, R"({"options":{}})");

@@ -31,8 +31,8 @@ public:
     void call(const std::string& name) {
         const auto* method = table_.find(name);
         REQUIRE(method != nullptr);
-        CHECK(method->access == Access::read);
-        boost::asio::co_spawn(context, method->run_async(std::nullopt, {}),
+        CHECK_FALSE(method->access.writes);
+        boost::asio::co_spawn(context, method->run_async(std::nullopt, caller),
                               [this](const std::exception_ptr&, const Answer& answer) { result = *answer; });
         poll();
     }
@@ -41,6 +41,7 @@ public:
         context.poll();
     }
 
+    const Caller caller{true, Instant::max(), {}};
     boost::asio::io_context context;  // outlives the stored callbacks, which own timers
     FakeStatusProvider provider;
     std::string result;

@@ -20,11 +20,11 @@ RpcPortTraits traits() {
 }  // namespace
 
 ConductorDouble::ConductorDouble(Role role) : rpc_port_{net_, 0, traits()} {
-    rpc_port_.methods.add<>("conductor_leader", rpc::Access::read, [role]() -> rpc::Answer {
+    rpc_port_.methods.add<>("conductor_leader", rpc::Access::read(auth::any_role), [role]() -> rpc::Answer {
         return std::string{role == Role::leader ? "true" : "false"};
     });
     rpc_port_.methods.add<json::RawValue>(
-        "conductor_commitUnsafePayload", rpc::Access::write,
+        "conductor_commitUnsafePayload", rpc::Access::write(auth::any_role),
         [this](const json::RawValue& envelope) -> rpc::Answer { return commit(envelope.raw); });
     rpc_port_.posts.emplace("/commit-unsafe-payload",
                             [this](std::string_view bytes) { return commit_ssz(bytes); });

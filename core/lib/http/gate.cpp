@@ -1,0 +1,114 @@
+#include "core/lib/http/gate.hpp"
+
+#include <mutex>
+#include <set>
+
+#include "core/lib/runtime/log_allowance.hpp"
+
+namespace conductor::http {
+
+namespace {
+
+// A series of a metric stays for ever, so only the first callers get their own.
+class CallerLabels {
+public:
+    std::string_view of(std::string_view caller) {
+        constexpr std::size_t most_labels = 64;
+        const std::lock_guard lock{mutex_};
+        if (const auto known = labels_.find(caller); known != labels_.end()) return *known;
+        if (labels_.size() == most_labels) return "other";
+        return *labels_.emplace(caller).first;
+    }
+
+private:
+    std::mutex mutex_;
+    std::set<std::string, std::less<>> labels_;
+};
+
+}  // namespace
+
+struct Gate::State {
+    GateOptions options;
+    CallerLabels names;
+    CallerLabels addresses;  ///< apart, so that strangers cannot use up the labels of known callers
+    LogAllowance plain_lines;
+    LogAllowance refusal_lines;
+
+    void count(std::string_view name, std::string_view address, std::string_view missing, bool enforced) {
+        if (options.count)
+            options.count(
+                {options.port, name.empty() ? addresses.of(address) : names.of(name), missing, enforced});
+    }
+};
+
+Gate::Gate(GateOptions options) : state_{std::make_unique<State>()} {
+    if (!options.callers) options.callers = std::make_shared<auth::CallerBook>();
+    state_->options = std::move(options);
+}
+
+Gate::~Gate() = default;
+
+std::optional<HttpResponse> Gate::refuse_plain(const ClientInfo& client) const {
+    const auto& options = state_->options;
+    if (client.tls || (client.loopback && options.plain_from_loopback)) return std::nullopt;
+    const auto mode = tls::current(options.tls).mode;
+    if (mode == tls::Mode::off) return std::nullopt;
+    const bool enforced = mode == tls::Mode::require;
+    state_->count({}, client.address, "tls", enforced);
+    if (options.callers->note_plain(options.port, client.address, now()))
+        state_->plain_lines.warn(
+            enforced ? "refused a client without TLS" : "tls.mode=require would refuse this client",
+            {{"port", options.port}, {"address", client.address}, {"event", "plain_client"}});
+    if (!enforced) return std::nullopt;
+    auto response = text_response(403,
+                                  "TLS required: this member has tls.mode=require; use https:// on the same "
+                                  "port, and trust the authority of its tls.ca");
+    response.last = true;
+    return response;
+}
+
+Pass Gate::pass(const RequestHead& head) const {
+    Pass pass;
+    if (!state_->options.auth) return pass;
+    const auto policy = state_->options.auth->get();
+    if (policy->mode == auth::Mode::off) return pass;
+    auth::Proof proof{head.authorization};
+    if (const auto& certificate = head.client.certificate) {
+        proof.certificate = certificate->name;
+        proof.member = certificate->member;
+    }
+    pass.gate_ = state_.get();
+    pass.mode_ = policy->mode;
+    pass.identity_ = auth::identify(policy->credentials, proof);
+    pass.address_ = head.client.address;
+    return pass;
+}
+
+std::string Pass::refusal(std::string_view what, auth::Roles needed) const {
+    if (mode_ == auth::Mode::off || identity_.roles.satisfy(needed)) return {};
+    const bool enforced = mode_ == auth::Mode::enforce;
+    auto why = auth::refusal_text(identity_, what, needed);
+    gate_->count(name(), address_, identity_.roles.empty() ? "credential" : "role", enforced);
+    if (gate_->options.callers->note_refused(name(), address_, what, needed, now()))
+        gate_->refusal_lines.warn(enforced ? "refused a call" : "auth.mode=enforce would refuse this call",
+                                  {{"caller", name()},
+                                   {"address", address_},
+                                   {"method", what},
+                                   {"needs", needed.text()},
+                                   {"err", why},
+                                   {"event", "auth_refused"}});
+    if (!enforced) why.clear();
+    return why;
+}
+
+std::optional<HttpResponse> Pass::refuse(std::string_view what, auth::Roles needed) const {
+    const auto why = refusal(what, needed);
+    if (why.empty()) return std::nullopt;
+    if (!identity_.roles.empty()) return text_response(403, why);
+    auto response = text_response(401, why);
+    // A browser asks for a password only after a challenge for Basic.
+    response.fields.emplace_back("Www-Authenticate", R"(Basic realm="conductord")");
+    return response;
+}
+
+}  // namespace conductor::http

@@ -1,0 +1,78 @@
+// Applies `tls.mode` and `auth.mode` to the requests of one port (docs/design/rpc.md#roles). It logs and
+// records every refusal, also one that `prefer` or `warn` does not carry out. Any thread.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "core/lib/auth/caller_book.hpp"
+#include "core/lib/auth/identity.hpp"
+#include "core/lib/http/message.hpp"
+#include "core/lib/tls/policy.hpp"
+
+namespace conductor::http {
+
+/// A refusal as labels of a metric: each field has a bounded number of values.
+struct Refusal {
+    std::string_view port;
+    std::string_view caller;   ///< a name, else an address; `other` once there are too many
+    std::string_view missing;  ///< `tls`, `credential` or `role`
+    bool enforced{false};
+};
+
+struct GateOptions {
+    std::string port;  ///< its name, such as `rpc`
+    tls::LivePolicy tls{};
+    auth::LivePolicy auth{};
+    std::shared_ptr<auth::CallerBook> callers{};  ///< null: the gate keeps its own
+    bool plain_from_loopback{false};              ///< also under `require`
+    std::function<void(const Refusal&)> count{};
+};
+
+class Pass;
+
+class Gate {
+public:
+    explicit Gate(GateOptions options);
+    ~Gate();
+
+    /// The response to a plain request under `require`. It ends the connection.
+    [[nodiscard]] std::optional<HttpResponse> refuse_plain(const ClientInfo& client) const;
+    /// Uses the credentials of this moment, so a reload also affects open connections. The gate and `head`
+    /// outlive the result.
+    [[nodiscard]] Pass pass(const RequestHead& head) const;
+
+private:
+    friend class Pass;
+    struct State;
+    std::unique_ptr<State> state_;
+};
+
+/// What the caller of one request may do. A default one allows everything, as `auth.mode=off` does.
+class Pass {
+public:
+    Pass() = default;
+
+    /// Empty without a valid credential.
+    [[nodiscard]] const std::string& name() const { return identity_.name; }
+    /// False only if refusal() would return a text. Records nothing.
+    [[nodiscard]] bool allows(auth::Roles needed) const {
+        return mode_ != auth::Mode::enforce || identity_.roles.satisfy(needed);
+    }
+    /// Why the caller may not use `what`; empty if it is served. `what` must not be text of the client.
+    [[nodiscard]] std::string refusal(std::string_view what, auth::Roles needed) const;
+    /// The same as a response: 401 without a valid credential, else 403.
+    [[nodiscard]] std::optional<HttpResponse> refuse(std::string_view what, auth::Roles needed) const;
+
+private:
+    friend class Gate;
+    Gate::State* gate_{nullptr};
+    auth::Mode mode_{auth::Mode::off};
+    auth::Identity identity_;
+    std::string_view address_;
+};
+
+}  // namespace conductor::http
