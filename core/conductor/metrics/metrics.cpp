@@ -119,7 +119,8 @@ void Metrics::relay_started() {
     builder_connected.set(false);
     for (const auto* result : {"forwarded", "not_leader", "too_large"})
         relay_messages.add({{"result", result}}, 0);
-    for (const auto* reason : {"max_clients", "max_clients_per_address", "origin", "not_leader", "bad_request"})
+    for (const auto* reason :
+         {"max_clients", "max_clients_per_address", "origin", "not_leader", "bad_request", "tls_required"})
         relay_refused.add({{"reason", reason}}, 0);
     for (auto* counter : {&relay_received, &relay_sent, &relay_skipped}) counter->add({}, 0);
     relay_delivery.create();

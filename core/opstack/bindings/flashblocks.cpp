@@ -1,6 +1,7 @@
 #include "core/opstack/bindings/flashblocks.hpp"
 
 #include "core/lib/base/text.hpp"
+#include "core/lib/runtime/clock.hpp"
 #include "core/lib/runtime/logging.hpp"
 
 namespace conductor::opstack {
@@ -42,10 +43,9 @@ Result<relay::BuilderOptions, ErrorText> relay_builder_options(const config::Set
     return options;
 }
 
-Result<std::unique_ptr<relay::Relay>, ErrorText> start_flashblocks_relay(const config::Settings& settings,
-                                                                         const relay::IsLeader& is_leader,
-                                                                         metrics::Metrics& metrics,
-                                                                         tls::LivePolicy tls) {
+Result<std::unique_ptr<relay::Relay>, ErrorText> start_flashblocks_relay(
+    const config::Settings& settings, const relay::IsLeader& is_leader, metrics::Metrics& metrics,
+    tls::LivePolicy tls, std::shared_ptr<auth::CallerBook> callers) {
     if (settings.relay.urls.empty()) {
         logging::info("flashblocks handler disabled, no rollup boost URL configured");
         return std::unique_ptr<relay::Relay>{};
@@ -55,6 +55,10 @@ Result<std::unique_ptr<relay::Relay>, ErrorText> start_flashblocks_relay(const c
     if (!builder) return builder.error();
     auto server = relay_server_options(settings);
     server.tls = std::move(tls);
+    if (callers)
+        server.on_plain_client = [book = std::move(callers)](const std::string& address) {
+            book->note_plain("relay", address, now());
+        };
     auto running = std::make_unique<relay::Relay>(std::move(*builder), std::move(server), is_leader, metrics);
     const auto port = running->start();
     if (!port)

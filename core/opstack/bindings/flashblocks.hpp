@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "core/conductor/config/settings.hpp"
+#include "core/lib/auth/caller_book.hpp"
 #include "core/lib/base/result.hpp"
 #include "core/opstack/relay/relay.hpp"
 
@@ -16,6 +17,6 @@ namespace conductor::opstack {
 /// destroyed.
 [[nodiscard]] Result<std::unique_ptr<relay::Relay>, ErrorText> start_flashblocks_relay(
     const config::Settings& settings, const relay::IsLeader& is_leader, metrics::Metrics& metrics,
-    tls::LivePolicy tls = {});
+    tls::LivePolicy tls = {}, std::shared_ptr<auth::CallerBook> callers = {});
 
 }  // namespace conductor::opstack

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "core/lib/runtime/clock.hpp"
+#include "core/lib/tls/stream.hpp"
 
 namespace conductor::relay {
 
@@ -46,6 +47,25 @@ Channel::Channel(tcp::socket socket)
 asio::awaitable<void> Channel::start_tls(const http::Endpoint& server) {
     tls_ = std::make_unique<TlsSession>(*server.trust);
     tls_->begin(socket_.native_handle(), server.url.host);
+    co_await finish_handshake();
+}
+
+asio::awaitable<void> Channel::accept_tls(std::shared_ptr<const TlsTrust> trust) {
+    unsigned char first = 0;
+    error_code error;
+    co_await socket_.async_receive(asio::buffer(&first, 1), tcp::socket::message_peek,
+                                   asio::redirect_error(asio::use_awaitable, error));
+    if (error || !socket_.is_open() || !tls::begins_handshake(first)) co_return;
+    tls_ = std::make_unique<TlsSession>(*trust);
+    tls_->begin_as_server(socket_.native_handle());
+    co_await finish_handshake();
+}
+
+std::string Channel::why_distrusted(const std::shared_ptr<const TlsTrust>& trust) {
+    return tls_ ? tls_->why_distrusted(trust) : "";
+}
+
+asio::awaitable<void> Channel::finish_handshake() {
     while (socket_.is_open()) {
         const auto step = tls_->handshake();
         if (step == Step::done) co_return;
@@ -139,7 +159,7 @@ bool Channel::begin_next_frame() {
 Channel::Step Channel::write_step() {
     if (tls_) {
         const auto step = tls_->send(unwritten_);
-        if (step == Step::broken) close(tls_->why());
+        if (step == Step::broken) close(tls_->why(), CloseCause::write_failed);
         return step;
     }
     error_code error;
@@ -171,8 +191,10 @@ void Channel::flush() {
         }
         writing_ = {};
     }
+    if (!lingering_) return;
+    if (tls_) tls_->end_sending();
     error_code ignored;
-    if (lingering_) socket_.shutdown(tcp::socket::shutdown_send, ignored);
+    socket_.shutdown(tcp::socket::shutdown_send, ignored);
 }
 
 void Channel::close_after(Duration limit, const char* why, CloseCause cause) {

@@ -37,6 +37,11 @@ public:
 
     /// The client's side of the TLS handshake. If it fails, the channel is closed.
     boost::asio::awaitable<void> start_tls(const http::Endpoint& server);
+    /// The server's side, if the client's first byte begins a handshake. If it fails, the channel is closed.
+    boost::asio::awaitable<void> accept_tls(std::shared_ptr<const TlsTrust> trust);
+    [[nodiscard]] bool is_tls() const { return tls_ != nullptr; }
+    /// As TlsSession::why_distrusted().
+    [[nodiscard]] std::string why_distrusted(const std::shared_ptr<const TlsTrust>& trust);
     /// `done` is called after read() has returned.
     void read(std::span<char> space, ReadDone done);
 
@@ -73,6 +78,7 @@ private:
         std::shared_ptr<Delivery> delivery{};
     };
 
+    boost::asio::awaitable<void> finish_handshake();
     [[nodiscard]] Step read_step(std::span<char> space, std::size_t& got);
     [[nodiscard]] Step write_step();
     [[nodiscard]] bool begin_next_frame();

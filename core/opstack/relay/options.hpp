@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -36,6 +37,9 @@ struct ServerOptions {
     std::size_t max_clients_per_address{0};  ///< 0: no limit
     KeepAlive keep_alive{};
     tls::LivePolicy tls{};
+    /// Gets the address of each client that `tls.mode=require` refuses or would refuse, and again every minute
+    /// while it stays. Called on the relay's thread; may be empty.
+    std::function<void(const std::string&)> on_plain_client{};
 };
 
 }  // namespace conductor::relay

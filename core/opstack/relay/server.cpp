@@ -25,6 +25,7 @@ namespace {
 constexpr Duration request_limit = 5s;
 constexpr Duration shutdown_limit = 1s;
 constexpr Duration leadership_poll = 50ms;
+constexpr Duration tls_policy_poll = 1s;
 /// If the builder is silent for this long, its last block is no longer the current one.
 constexpr Duration replay_lifetime = 15s;
 /// The queues share their frames, so this also limits the memory of all queues together.
@@ -113,8 +114,10 @@ asio::awaitable<void> Server::accept_clients() {
 
 asio::awaitable<void> Server::serve(std::list<Connection>::iterator connection) {
     auto& channel = connection->socket.channel();
+    co_await accept_tls(*connection);
     channel.close_after(request_limit, "no HTTP request within 5s");
     const auto request = co_await connection->socket.read_request();
+    if (request != WebSocket::Request::malformed) note_plain(*connection);
     const auto refusal = refusal_for(*connection, request);
     if (!refusal) {
         co_await stream_to(*connection);
@@ -125,9 +128,48 @@ asio::awaitable<void> Server::serve(std::list<Connection>::iterator connection) 
     connections_.erase(connection);
 }
 
+asio::awaitable<void> Server::accept_tls(Connection& client) {
+    const auto policy = tls::current(options_.tls);
+    if (policy.mode == tls::Mode::off) co_return;
+    auto& channel = client.socket.channel();
+    channel.close_after(request_limit, "tls: the handshake stalled, and was not finished within 5s");
+    co_await channel.accept_tls(policy.trust);
+    if (channel.is_tls() && channel.ending() && tls_log_.due(now()))
+        logging::warn("TLS handshake with a WebSocket client failed", {{"remote", remote_text(client.remote)},
+                                                                       {"err", channel.close_reason()},
+                                                                       {"event", "ws_tls_failed"}});
+}
+
+void Server::note_plain(const Connection& client) const {
+    if (options_.on_plain_client && !client.socket.channel().is_tls())
+        options_.on_plain_client(client.remote.address().to_string());
+}
+
+// A reload has no event on this thread, and a certificate expires without one.
+asio::awaitable<void> Server::poll_tls_policy() {
+    for (unsigned round = 1; clients_ > 0; ++round) {
+        co_await pause_for(tls_policy_poll);
+        const auto policy = tls::current(options_.tls);
+        for (auto& client : connections_) {
+            if (!client.subscribed) continue;
+            if (round % 60 == 0) note_plain(client);
+            auto& channel = client.socket.channel();
+            const bool too_plain = policy.mode == tls::Mode::require && !channel.is_tls();
+            // A client's certificate grants nothing here, so `off` need not end its connection.
+            if (!too_plain && (!policy.trust || channel.why_distrusted(policy.trust).empty())) continue;
+            client.socket.close(CloseCode::policy_violation,
+                                too_plain ? "TLS required" : "certificate no longer trusted");
+            release(client);
+        }
+    }
+    polls_tls_policy_ = false;
+}
+
 std::optional<Server::Refusal> Server::refusal_for(const Connection& client, WebSocket::Request request) const {
     using Request = WebSocket::Request;
     if (request == Request::malformed) return Refusal{400, "bad_request", "malformed HTTP request"};
+    if (!client.socket.channel().is_tls() && tls::current(options_.tls).mode == tls::Mode::require)
+        return Refusal{403, "tls_required", "TLS required: connect with wss:// (tls.mode is require)"};
     if (options_.leader_only && !is_leader_())
         return Refusal{503, "not_leader", "this conductor is not the leader (websocket.leader-only)"};
     if (request == Request::plain_http)
@@ -189,6 +231,8 @@ void Server::subscribe(Connection& client) {
     for (auto& flashblock : block_.flashblocks())
         client.socket.channel().send(flashblock.frame(client.socket.window_bits()), nullptr);
     if (options_.leader_only) watch_leadership();
+    if (options_.tls && !std::exchange(polls_tls_policy_, true))
+        tasks_.spawn(acceptor_.get_executor(), poll_tls_policy());
 }
 
 void Server::release(Connection& client) {

@@ -53,6 +53,7 @@ private:
     void limit_descriptors();
     boost::asio::awaitable<void> accept_clients();
     boost::asio::awaitable<void> serve(std::list<Connection>::iterator connection);
+    boost::asio::awaitable<void> accept_tls(Connection& client);
     boost::asio::awaitable<void> stream_to(Connection& client);
     [[nodiscard]] std::optional<Refusal> refusal_for(const Connection& client,
                                                      WebSocket::Request request) const;
@@ -62,6 +63,8 @@ private:
     [[nodiscard]] bool apply_queue_limit(Connection& client);
     void watch_leadership();
     boost::asio::awaitable<void> poll_leadership();
+    boost::asio::awaitable<void> poll_tls_policy();
+    void note_plain(const Connection& client) const;
 
     ServerOptions options_;
     IsLeader is_leader_;
@@ -74,6 +77,8 @@ private:
     CurrentBlock block_;
     Instant last_message_{};
     bool watching_{false};
+    bool polls_tls_policy_{false};
+    LogRateLimiter tls_log_;
     LogRateLimiter refusal_log_;
     LogRateLimiter accept_log_;
     TaskGroup tasks_;

@@ -14,7 +14,12 @@
 
 namespace conductor::relay {
 
-enum class CloseCode : std::uint16_t { normal = 1000, going_away = 1001, try_again_later = 1013 };
+enum class CloseCode : std::uint16_t {
+    normal = 1000,
+    going_away = 1001,
+    policy_violation = 1008,
+    try_again_later = 1013
+};
 
 /// An operation that fails returns false or nothing, and error() has the reason.
 class WebSocket {
@@ -47,6 +52,7 @@ public:
     void close(CloseCode code, std::string_view reason);
 
     [[nodiscard]] Channel& channel() { return *channel_; }
+    [[nodiscard]] const Channel& channel() const { return *channel_; }
     [[nodiscard]] std::string error() const;
 
 private:
