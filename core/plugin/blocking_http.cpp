@@ -18,8 +18,10 @@
 #include <optional>
 #include <thread>
 
+#include "core/lib/base/json_view.hpp"
 #include "core/lib/http/client.hpp"
 #include "core/lib/http/endpoint.hpp"
+#include "core/lib/http/url_secrets.hpp"
 
 namespace conductor::plugin {
 
@@ -109,6 +111,17 @@ Result<HttpTarget, ErrorText> target_of(const std::string& name, const HttpEndpo
     if (!parsed->trust && !endpoint.ca.empty())
         return ErrorText{table + ".ca: the url is http, so there is no certificate to verify"};
     return HttpTarget{endpoint, parsed->trust};
+}
+
+// False if a plugin may quote the reply in an error. Anything else must reach the plugin unchanged.
+bool is_success(std::string_view method, const HttpReply& reply) {
+    if (reply.status < 200 || reply.status > 299) return false;
+    if (method == "GET") return true;
+    const auto json = json::View::parse(reply.body);
+    const auto has_result = [](const json::View& one) {
+        return one["error"].is_null() && one["result"].exists();
+    };
+    return json.is_array() ? std::ranges::all_of(json.elements(), has_result) : has_result(json);
 }
 
 }  // namespace
@@ -215,7 +228,7 @@ Result<HttpReply, HttpError> BlockingHttp::exchange(std::string_view method, con
     auto url = url_of(target->endpoint.url + std::string{call.path});
     if (!url) return HttpError{HttpError::Kind::unreachable, url.error().text};
 
-    http::Call request{std::move(*url), std::string{call.body}};
+    http::Call request{*url, std::string{call.body}};
     request.method = method;
     if (call.body.empty()) request.fields.clear();
     request.fields.insert(request.fields.end(), target->endpoint.fields.begin(), target->endpoint.fields.end());
@@ -223,7 +236,19 @@ Result<HttpReply, HttpError> BlockingHttp::exchange(std::string_view method, con
     request.answer_limit = call.limit;
     request.trust = target->trust;
     if (method == "GET") request.repeat = http::Repeat::once;
-    return worker_->send(std::move(request), call.cancel_fd, until);
+    auto reply = worker_->send(std::move(request), call.cancel_fd, until);
+    for (const auto& [name, value] : target->endpoint.fields)
+        if (name == "Authorization") url->authorization = value;
+    if (!reply) {
+        auto error = reply.error();
+        if (error.text.ends_with('"'))
+            error.text = http::without_secrets(error.text, *url);  // quotes the server
+        return error;
+    }
+    // Most URLs have no secret, and a block is too large to be scanned without need.
+    if ((url->target != "/" || !url->authorization.empty()) && !is_success(method, *reply))
+        reply->body = http::without_secrets(std::move(reply->body), *url);
+    return reply;
 }
 
 }  // namespace conductor::plugin

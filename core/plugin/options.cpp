@@ -10,6 +10,7 @@
 #include "core/conductor/config/go_values.hpp"
 #include "core/conductor/config/tables.hpp"
 #include "core/lib/base/go_duration.hpp"
+#include "core/lib/base/masked_url.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/plugin/text.hpp"
 
@@ -27,7 +28,7 @@ ErrorText bad_value(const TomlNode& node, const std::string& problem) {
     std::string shown;
     if (const auto* flag = node.as<bool>()) shown = *flag ? "true" : "false";
     if (const auto* integer = node.as<std::int64_t>()) shown = std::to_string(*integer);
-    if (const auto* string = node.as<std::string>()) shown = '"' + sanitize_text(*string) + '"';
+    if (const auto* string = node.as<std::string>()) shown = '"' + sanitize_text(masked_urls(*string)) + '"';
     if (const auto* real = node.as<double>()) {
         char digits[32];
         shown.assign(digits, std::to_chars(digits, digits + sizeof digits, *real).ptr);
@@ -96,7 +97,7 @@ Converted convert_text(const OptionSpec& spec, const TomlNode& node,
     const auto* string = node.as<std::string>();
     if (string == nullptr) return bad_value(node, "is not text; write it in quotes");
     if (spec.type == OptionType::string)
-        return of_valid_length(spec, *string, '"' + sanitize_text(*string) + '"');
+        return of_valid_length(spec, *string, '"' + sanitize_text(masked_urls(*string)) + '"');
     const bool choice = spec.type == OptionType::choice;
     const auto& names = choice ? spec.choices : endpoints;
     if (std::ranges::find(names, *string) != names.end()) return OptionValue{*string};

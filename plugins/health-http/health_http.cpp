@@ -32,8 +32,7 @@ public:
           degraded_{host.integers("degraded")},
           contains_{host.string("contains")} {
         if (!path_.empty() && path_.front() != '/' && path_.front() != '?')
-            throw conductor::Failure(CONDUCTOR_BAD_CONFIG,
-                                     "path: \"" + path_ + "\" begins neither with / nor with ?");
+            throw conductor::Failure(CONDUCTOR_BAD_CONFIG, "path: begins neither with / nor with ?");
     }
 
     Finding judge(const conductor_call& call) override {

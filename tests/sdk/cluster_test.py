@@ -56,7 +56,7 @@ class ForeignNodes(Case):
 
     def ctl(self, member, line, codes=(0,)):
         """Runs conductorctl as on the host of `member`."""
-        environment = SANITIZERS | member.environment | {"CONDUCTORCTL_ENV_FILE": "/nonexistent"}
+        environment = SANITIZERS | member.environment | {"CONDUCTORCTL_ENV_FILE": "/dev/null"}
         done = subprocess.run([BIN / "conductorctl", *line.split()], env=environment, stdin=subprocess.DEVNULL,
                               capture_output=True, text=True, timeout=200, check=False)
         self.assertIn(done.returncode, codes, f"conductorctl {line}\n{done.stdout}{done.stderr}")

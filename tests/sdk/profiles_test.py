@@ -38,7 +38,7 @@ class Profiles(Case):
         self.file.write_text(f'network.profile = "{network}"\n[plugins]\ndirectories = ["{self.plugins}"]\ntrust = "{trust}"\n{rest}\n')
 
     def program(self, name, *words, **variables):
-        environment = SANITIZERS | self.member.environment | {"CONDUCTORCTL_ENV_FILE": "/nonexistent"} | variables
+        environment = SANITIZERS | self.member.environment | {"CONDUCTORCTL_ENV_FILE": "/dev/null"} | variables
         return subprocess.run([BIN / name, *words], env=environment, capture_output=True, text=True, timeout=120, check=False)
 
     def expect(self, done, code, *parts):

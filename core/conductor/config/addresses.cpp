@@ -29,8 +29,8 @@ bool is_host(std::string_view host) {
 
 // The faults that the form `HOST:PORT` does not explain.
 std::string explanation(UrlFault fault) {
-    const bool hidden =
-        fault == UrlFault::ambiguous || fault == UrlFault::bad_escape || fault == UrlFault::not_ascii;
+    const bool hidden = fault == UrlFault::ambiguous || fault == UrlFault::bad_escape ||
+                        fault == UrlFault::not_ascii || fault == UrlFault::control_character;
     return hidden ? text::concat(": ", conductor::to_text(fault)) : "";
 }
 
@@ -48,7 +48,7 @@ std::string url_error(std::string_view url, const std::string& scheme) {
     const auto corrected = text::concat(correct, rest);
     const auto parts = parse_url(corrected);
     const auto masked = masked_url(corrected).substr(correct.size());
-    const auto quoted = go_quote(text::concat(url.substr(0, written.size()), masked));
+    const auto quoted = go_quote(masked_url(url));
     // A second `://` before the query means that a list was given.
     const bool valid = parts.fault == UrlFault::none && is_host(parts.host) &&
                        rest.substr(0, rest.find('?')).find("://") == std::string_view::npos;
@@ -58,7 +58,7 @@ std::string url_error(std::string_view url, const std::string& scheme) {
     const bool tls = written.starts_with("https") || written.starts_with("wss");
     const auto meant = go_quote(scheme + (tls ? "s://" : "://") + masked);
     return quoted + " must begin with " + scheme + ":// or " + scheme + "s://" +
-           (valid && !text::to_integer<int>(rest)
+           (valid && !text::to_integer<int>(rest) && quoted.ends_with(masked + '"')
                 ? text::concat("; did you mean ", text::trim(meant, "\""), "?")
                 : "");
 }
@@ -70,8 +70,12 @@ std::string host_error(std::string_view host) {
 
 Result<PeerRpc, ErrorText> parse_peer(std::string_view item) {
     const auto equals = item.find('=');
-    if (equals == std::string_view::npos || equals == 0)
-        return ErrorText{quoted_value(item) + " is not of the form ID=http://HOST:PORT"};
+    // Without an id, the first `=` may belong to a secret.
+    const bool in_url = item.find_first_of("/?") < equals ||
+                        (item.find(':') < equals && item.find('@') != std::string_view::npos);
+    if (equals == std::string_view::npos || equals == 0 ||
+        (in_url && !url_error(item.substr(equals + 1)).empty()))
+        return ErrorText{go_quote(masked_url(item)) + " is not of the form ID=http://HOST:PORT"};
     PeerRpc out{std::string{text::trim(item.substr(0, equals))},
                 std::string{text::trim(item.substr(equals + 1))},
                 {},

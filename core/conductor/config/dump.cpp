@@ -1,5 +1,6 @@
 #include "core/conductor/config/dump.hpp"
 
+#include "core/conductor/config/raw_value.hpp"
 #include "core/lib/base/json_write.hpp"
 #include "core/lib/base/masked_url.hpp"
 
@@ -17,7 +18,7 @@ std::string effective_json(const Resolved& values, const FileContents& file,
     json::Object by_name;
     for (const auto& option : options()) {
         if (!option.alias_of.empty()) continue;
-        const auto value = masked_urls(write_value(option, values.value(option.name)));
+        const auto value = masked_value(option, write_value(option, values.value(option.name)));
         const auto source = source_name(values.source(option.name));
         by_name.add(option.name, json::Object{}.add("value", value).add("from", source));
     }

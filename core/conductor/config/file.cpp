@@ -2,8 +2,10 @@
 
 #include <algorithm>
 
+#include "core/conductor/config/raw_value.hpp"
 #include "core/conductor/config/tables.hpp"
 #include "core/lib/base/go_text.hpp"
+#include "core/lib/base/masked_url.hpp"
 #include "core/lib/base/near_name.hpp"
 
 namespace conductor::config {
@@ -93,8 +95,12 @@ private:
     void read_option(const Option& option, const TomlEntry& entry) {
         const auto& node = entry.node;
         const auto keep = [&](Value value) {
-            into_.options.push_back(
-                {&option, std::move(value), Source::file, to_string(node.place) + ": " + file_key_of(option)});
+            const auto origin = to_string(node.place) + ": " + file_key_of(option);
+            const auto* items = std::get_if<std::vector<std::string>>(&value);
+            for (const auto& item : items != nullptr ? *items : std::vector{write_value(option, value)})
+                if (auto problem = file_value_problem(option, origin, item); !problem.empty())
+                    into_.doubts.push_back({origin, std::move(problem)});
+            into_.options.push_back({&option, std::move(value), Source::file, origin});
         };
         const auto wrong = [&](const TomlNode& at) {
             report(option, at.place, "expected " + expected_value(option) + ", got " + std::string{at.kind()});
@@ -115,7 +121,7 @@ private:
         if (const auto* number = node.as<std::int64_t>(); number != nullptr && takes_integer(option.type))
             text = std::to_string(*number);
         else if (const auto* written = node.as<std::string>(); written != nullptr && takes_text(option.type))
-            text = *written;
+            text = option.type == Type::text || option.type == Type::list ? *written : masked_urls(*written);
         else
             return wrong(node);
         auto value = parse_value(option, text);

@@ -59,7 +59,14 @@ struct PluginTables {
     std::vector<Endpoint> endpoints;
 };
 
+/// A value that probably is a mistake, but with which a daemon can run.
+struct Doubt {
+    std::string origin;  ///< as in an Assignment; empty if the value is no option
+    std::string problem;
+};
+
 struct FileContents : PluginTables {
+    std::vector<Doubt> doubts;
     std::vector<Assignment> options;  ///< in the order of the files; the last one counts
     std::vector<PeerRpc> peers;
     std::vector<std::string> problems;            ///< each with file, line and column

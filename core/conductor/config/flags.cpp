@@ -4,6 +4,7 @@
 
 #include "core/conductor/config/raw_value.hpp"
 #include "core/lib/base/go_text.hpp"
+#include "core/lib/base/masked_url.hpp"
 #include "core/lib/base/text.hpp"
 
 namespace conductor::config {
@@ -29,10 +30,10 @@ std::optional<std::string> take_flag(std::span<const std::string>& arguments, Fl
     arguments = arguments.subspan(1);
     const auto equals = argument.find('=');
     const auto name = argument.substr(0, equals).substr(argument[1] == '-' ? 2 : 1);
-    if (name.empty() || name.front() == '-') return "bad flag syntax: " + argument;
+    if (name.empty() || name.front() == '-') return "bad flag syntax: " + masked_urls(argument);
     const bool help = name == "help" || name == "h";
     const auto* option = help || name == "version" || name == "v" ? &plain_switch : find_option(name);
-    if (option == nullptr) return "flag provided but not defined: -" + name;
+    if (option == nullptr) return "flag provided but not defined: -" + masked_urls(name);
 
     const bool boolean = option->type == Type::boolean;
     std::string written = equals == std::string::npos ? "true" : argument.substr(equals + 1);
@@ -42,6 +43,7 @@ std::optional<std::string> take_flag(std::span<const std::string>& arguments, Fl
         arguments = arguments.subspan(1);
     }
     auto value = parse_value(*option, check_raw_value(*option, "--" + name, written, out.malformed));
+    written = masked_urls(written);
     if (!value && boolean)
         return "invalid boolean value " + go_quote(written) + " for -" + name + ": parse error";
     if (!value) return "invalid value " + go_quote(written) + " for flag -" + name + ": " + value.error().brief;

@@ -10,7 +10,9 @@
 #include "core/conductor/config/validate.hpp"
 #include "core/lib/base/go_text.hpp"
 #include "core/lib/base/json_view.hpp"
+#include "core/lib/base/masked_url.hpp"
 #include "core/lib/base/text.hpp"
+#include "core/lib/base/text_file.hpp"
 
 namespace conductor::config {
 namespace {
@@ -23,6 +25,12 @@ DeferredLine application_failed(const std::string& message) {
 }
 
 constexpr const char* read_error_prefix = "failed to read config: ";
+
+// The files of editors, macOS and Kubernetes.
+bool is_left_by_a_tool(std::string_view name) {
+    return name.starts_with(".#") || name.starts_with("._") || name.ends_with('~') ||
+           (name.starts_with('.') && !name.ends_with(".toml"));
+}
 
 class Loader {
 public:
@@ -132,7 +140,11 @@ private:
         auto names = deps_.files.list(directory);
         std::ranges::sort(names);
         for (const auto& name : names)
-            if (name.ends_with(".toml")) read_one((directory + "/").append(name));
+            if (name.ends_with(".toml") && !name.starts_with('.'))
+                read_one((directory + "/").append(name));
+            else if (!is_left_by_a_tool(name))
+                warn("ignoring a file whose name begins with a dot or does not end with .toml",
+                     {{"path", text::concat(directory, "/", name)}});
         for (const auto& problem : file_.problems) problems_.push_back({read_error_prefix, problem});
     }
 
@@ -147,7 +159,7 @@ private:
 
     void cannot_open(const std::string& path, const ErrorText& error) {
         file_.incomplete = true;
-        file_.problems.push_back("open " + path + ": " + error.text);
+        file_.problems.push_back("open " + masked_urls(path) + ": " + error.text);
     }
 
     // op-conductor's runbook sets this variable, although op-conductor does not read it.
@@ -221,6 +233,7 @@ private:
                 found.push_back(
                     {"failed to read config: missing required flags: ", "flag " + name + " is required"});
         for (auto& problem : validate(values_, settings.peers.rpc)) found.push_back(std::move(problem));
+        weigh_doubts(found);
 
         // op-conductor starts despite a stray argument if the options before it suffice.
         if (flags_.flags_ignored && (!found.empty() || values_.flag("check-config")))
@@ -230,7 +243,35 @@ private:
         if (!file_.incomplete) problems_.insert(problems_.end(), found.begin(), found.end());
     }
 
+    // A member that already has data may have run with such a value, and the value may name that data. It must
+    // still start after an upgrade.
+    void weigh_doubts(std::vector<Problem>& found) {
+        const auto& id = values_.text("raft.server.id");
+        if (const auto& origin = values_.origin("raft.server.id"); id.starts_with('-'))
+            file_.doubts.push_back(
+                {origin, origin + ": must not begin with \"-\", which conductorctl reads as an option"});
+        const bool has_data = !id.empty() && deps_.files.exists(values_.text("raft.storage.dir") + "/" + id);
+        for (const auto& doubt : file_.doubts) {
+            const auto sets = [&](const Option& option) { return values_.origin(option.name) == doubt.origin; };
+            if (has_data || (!doubt.origin.empty() && std::ranges::none_of(options(), sets))) {
+                warn("a value is probably a mistake", {{"err", doubt.problem}, {"event", "doubtful_value"}});
+                continue;
+            }
+            std::erase_if(found,
+                          [&](const Problem& other) { return other.text.starts_with(doubt.origin + ": "); });
+            problems_.push_back({read_error_prefix, doubt.problem});
+        }
+    }
+
+    void check_token_file(const std::string& path) {
+        const auto file = path.empty() ? FileText{} : deps_.files.read(path);
+        if (file && text::trim(file->text).find('\n') != std::string_view::npos)
+            warn("only the first line of a token file is used", {{"path", path}});
+    }
+
     void log_notes() {
+        for (const auto& peer : file_.peers) check_token_file(peer.token_file);
+        for (const auto& endpoint : file_.endpoints) check_token_file(endpoint.token_file);
         if (!variables_.services.empty())
             warn(
                 "ignoring the variables that Kubernetes sets for Services; enableServiceLinks: false removes "
@@ -262,14 +303,17 @@ private:
                 {Level::error,
                  "Cannot configure network and rollup-config at the same time, the rollup config is "
                  "ignored",
-                 {{"network", values_.text("network")}, {"rollup_config", path}}});
+                 {{"network", values_.text("network")}, {"rollup_config", masked_urls(path)}}});
             return {};
         }
-        auto content = deps_.files.read(path);
-        if (content && json::View::parse(content->text).is_object()) return std::move(content->text);
-        const auto error = content ? "failed to decode rollup config: not a JSON object"
-                                   : "failed to read rollup config: open " + path + ": " + content.error().text;
-        warn("rollup config is not used", {{"path", path}, {"err", error}});
+        const auto content = deps_.files.read(path);
+        const auto json = content ? text::without_byte_order_mark(content->text) : "";
+        if (json::View::parse(json).is_object()) return std::string{json};
+        const auto error =
+            content
+                ? "failed to decode rollup config: " + text::json_problem(json).value_or("not a JSON object")
+                : "failed to read rollup config: open " + masked_urls(path) + ": " + content.error().text;
+        warn("rollup config is not used", {{"path", masked_urls(path)}, {"err", error}});
         return {};
     }
 

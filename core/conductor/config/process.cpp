@@ -7,6 +7,7 @@
 
 #include "core/conductor/config/load.hpp"
 #include "core/lib/base/text.hpp"
+#include "core/lib/base/text_file.hpp"
 
 extern "C" char** environ;
 
@@ -57,9 +58,7 @@ Files disk_files() {
 std::string read_token(const std::string& path) {
     const auto file = read_disk(path);
     if (!file) return {};
-    std::string_view content = file->text;
-    constexpr std::string_view byte_order_mark = "\xEF\xBB\xBF";
-    if (content.starts_with(byte_order_mark)) content.remove_prefix(byte_order_mark.size());
+    const auto content = text::without_byte_order_mark(file->text);
     return std::string{text::trim(content.substr(0, content.find('\n')))};
 }
 

@@ -5,6 +5,7 @@
 #include "core/lib/base/go_text.hpp"
 #include "core/lib/base/masked_url.hpp"
 #include "core/lib/base/text.hpp"
+#include "core/lib/base/url.hpp"
 
 namespace conductor::config {
 namespace {
@@ -37,23 +38,13 @@ std::string_view without_quotes(std::string_view value) {
     return value;
 }
 
-}  // namespace
+struct CleanValue {
+    std::string value;
+    std::string problem;  ///< empty if there is none
+    std::string advice;   ///< the masked value to write instead, in quotes; empty if it is unknown
+};
 
-bool has_placeholder(std::string_view value) {
-    const auto rest = masked_urls(value);
-    const auto dollar = rest.find('$');
-    const char next = dollar == std::string::npos ? ' ' : rest[dollar + 1];
-    return next == '{' || next == '(' || (next >= 'A' && next <= 'Z') || rest.find("{{") != std::string::npos ||
-           rest.find('>', rest.find('<')) != std::string::npos;
-}
-
-std::string quoted_value(std::string_view value) {
-    const std::string scheme = value.find("://") == std::string_view::npos ? "http://" : "";
-    return go_quote(masked_urls(scheme + std::string{value}).substr(scheme.size()));
-}
-
-std::string check_raw_value(const Option& option, const std::string& origin, std::string_view raw,
-                            std::vector<std::string>& problems) {
+CleanValue clean_value(const Option& option, std::string_view raw) {
     std::string value{raw};
     std::vector<std::string_view> reasons;
     const auto strip = [&](std::string_view rest, std::string_view reason) {
@@ -71,15 +62,50 @@ std::string check_raw_value(const Option& option, const std::string& origin, std
     strip(without_comment(value), "a trailing comment");
     strip(without_quotes(value), "quotes");
 
-    const auto subject = origin + ": the value " + quoted_value(raw) + " contains ";
-    if (has_placeholder(value))
-        problems.push_back(subject + "a placeholder that was not replaced");
-    else if (!reasons.empty()) {
-        const auto shown = quoted_value(value);
-        problems.push_back(subject + text::join(reasons, " and ") + "; write " + origin + "=" +
-                           shown.substr(1, shown.size() - 2));
+    const auto subject = ": the value " + go_quote(masked_value(option, raw)) + " contains ";
+    if (has_placeholder(value)) return {value, subject + "a placeholder that was not replaced", {}};
+    if (reasons.empty()) return {value, {}, {}};
+    return {value, subject + text::join(reasons, " and "), go_quote(masked_value(option, value))};
+}
+
+}  // namespace
+
+bool has_placeholder(std::string_view value) {
+    std::string rest;
+    for (const auto item : split_before_urls(value)) {
+        const auto url = parse_url(item);
+        rest += url.fault == UrlFault::no_scheme ? std::string{item}
+                                                 : text::concat(url.scheme, url.place, url.path);
     }
-    return value;
+    const auto dollar = rest.find('$');
+    const char next = dollar == std::string::npos ? ' ' : rest[dollar + 1];
+    return next == '{' || next == '(' || (next >= 'A' && next <= 'Z') || rest.find("{{") != std::string::npos ||
+           rest.find('>', rest.find('<')) != std::string::npos;
+}
+
+std::string masked_value(const Option& option, std::string_view value) {
+    const bool one_url = (option.name.ends_with(".rpc") || option.name.ends_with("url")) &&
+                         (option.type != Type::list || value.find("://") == std::string_view::npos);
+    return one_url ? masked_url(value) : masked_urls(value);
+}
+
+std::string quoted_value(std::string_view value) {
+    const bool url = value.find_first_of("@?") != std::string_view::npos ||
+                     value.find('/', value.find_first_of(".:")) != std::string_view::npos;
+    return go_quote(url ? masked_url(value) : std::string{value});
+}
+
+std::string check_raw_value(const Option& option, const std::string& origin, std::string_view raw,
+                            std::vector<std::string>& problems) {
+    const auto [value, problem, advice] = clean_value(option, raw);
+    const auto fix = advice.empty() ? "" : "; write " + origin + "=" + advice.substr(1, advice.size() - 2);
+    if (!problem.empty()) problems.push_back(origin + problem + fix);
+    return option.type == Type::text || option.type == Type::list ? value : masked_urls(value);
+}
+
+std::string file_value_problem(const Option& option, const std::string& origin, std::string_view raw) {
+    const auto [value, problem, advice] = clean_value(option, raw);
+    return problem.empty() ? "" : origin + problem + (advice.empty() ? "" : "; write " + advice);
 }
 
 }  // namespace conductor::config

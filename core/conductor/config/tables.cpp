@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/conductor/config/addresses.hpp"
+#include "core/conductor/config/raw_value.hpp"
 #include "core/lib/base/go_duration.hpp"
 #include "core/lib/base/go_text.hpp"
 #include "core/lib/base/near_name.hpp"
@@ -46,6 +47,9 @@ public:
         const auto* value = take<std::string>(key, "a string");
         if (value == nullptr) return {};
         if (required && value->empty()) report(table_.find(key)->node.place, key + ": must not be empty");
+        const auto origin = to_string(table_.find(key)->node.place) + ": " + subject_ + ": " + key;
+        if (auto problem = file_value_problem({key, Type::text, "", ""}, origin, *value); !problem.empty())
+            into_.doubts.push_back({{}, std::move(problem)});
         return *value;
     }
 

@@ -24,6 +24,8 @@ namespace conductor::config {
 #include <tuple>
 #include <vector>
 
+#include "core/lib/base/text_file.hpp"
+
 namespace conductor::config {
 namespace {
 
@@ -107,6 +109,7 @@ std::string_view TomlNode::kind() const noexcept {
 }
 
 Result<TomlTable, ErrorText> parse_toml(std::string_view text, const std::string& file) {
+    if (const auto problem = text::toml_problem(text)) return ErrorText{file + ":" + *problem};
     try {
         const auto parsed = toml::parse(text, std::string_view{file});
         if (!parsed)

@@ -7,6 +7,8 @@
 #include "core/lib/base/go_duration.hpp"
 #include "core/lib/base/go_text.hpp"
 #include "core/lib/base/ip_network.hpp"
+#include "core/lib/base/masked_url.hpp"
+#include "core/lib/base/text.hpp"
 
 namespace conductor::config {
 namespace {
@@ -125,10 +127,10 @@ public:
         if (values_.flag("rollup-boost.next-enabled")) urls.emplace_back("rollup-boost.next-healthcheck-url");
         for (const auto name : urls)
             if (!values_.text(name).empty()) add_as_written(name, url_error(values_.text(name)));
-        for (const auto& url : builder_urls(values_))
-            add_as_written("rollupboost.ws-url", url_error(url, "ws"));
-        for (const auto& item : values_.list("peers.rpc"))
-            if (const auto peer = parse_peer(item); !peer) add_as_written("peers.rpc", peer.error().text);
+        url_list("rollupboost.ws-url", builder_urls(values_),
+                 [](const auto& url) { return url_error(url, "ws"); });
+        url_list("peers.rpc", values_.list("peers.rpc"),
+                 [](const auto& item) { return parse_peer(item).error().text; });
         for (const auto name : listen_options(values_)) add_as_written(name, host_error(values_.text(name)));
         if (const auto& address = values_.text("consensus.advertised");
             address.find_first_of("/, ") != std::string::npos)
@@ -189,6 +191,19 @@ private:
             problems_.push_back({std::string{config_prefix}, values_.origin(name) + ": " + error});
     }
 
+    // An item without a scheme may be the rest of a secret that contains a comma. Then no item is quoted alone.
+    void url_list(std::string_view name, const std::vector<std::string>& items,
+                  std::string (*error_of)(const std::string&)) {
+        const auto list = text::join(items, ",");
+        if (split_before_urls(list).size() < items.size() &&
+            std::ranges::any_of(items, [](const auto& item) { return masked_url(item) != item; }) &&
+            std::ranges::any_of(items, [&](const auto& item) { return !error_of(item).empty(); }))
+            return add_as_written(name, go_quote(masked_urls(list)) +
+                                            ": each URL needs a scheme; inside a URL write a comma as %2C");
+        for (const auto& item : items) add_as_written(name, error_of(item));
+    }
+
+    // The loader handles a placeholder in a file, which may be only a warning.
     [[nodiscard]] bool was_reported_as_placeholder(std::string_view name) const {
         if (values_.source(name) < Source::variable) return false;
         if (const auto* text = std::get_if<std::string>(&values_.value(name))) return has_placeholder(*text);

@@ -4,6 +4,7 @@
 
 #include "core/conductor/config/load.hpp"
 #include "core/lib/base/go_text.hpp"
+#include "core/lib/base/masked_url.hpp"
 #include "core/lib/http/endpoint.hpp"
 #include "core/lib/runtime/clock.hpp"
 #include "core/lib/runtime/logging.hpp"
@@ -101,8 +102,10 @@ std::vector<metrics::PeerRpc> PeerWatch::rpc_gauges() const {
 std::string PeerWatch::rpc_url(const ServerId& id) const {
     for (const auto& contact : contacts_) {
         if (contact.member.id != id || contact.member.reach == Reach::none) continue;
+        // Every caller gets this URL, and a path may contain a key.
         const auto path = contact.url.target.substr(0, contact.url.target.find('?'));
-        return (contact.trust ? "https://" : "http://") + contact.url.place() + (path == "/" ? "" : path);
+        return masked_url((contact.trust ? "https://" : "http://") + contact.url.place() +
+                          (path == "/" ? "" : path));
     }
     return {};
 }

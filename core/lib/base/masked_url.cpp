@@ -1,7 +1,6 @@
 #include "core/lib/base/masked_url.hpp"
 
 #include <algorithm>
-#include <vector>
 
 #include "core/lib/base/text.hpp"
 #include "core/lib/base/url.hpp"
@@ -9,61 +8,56 @@
 namespace conductor {
 namespace {
 
-constexpr std::string_view mask = "xxxxx";
-
-std::string masked_query(std::string_view query) {
-    std::vector<std::string> pairs;
-    for (const auto pair : text::split(query, '&')) {
-        const auto name = pair.substr(0, pair.find('=') + 1);  // empty without `=`: the whole may be the secret
-        pairs.emplace_back(name).append(name == pair ? "" : mask);
-    }
-    return text::join(pairs, "&");
+// The length of the scheme with its separator, which may be mistyped as in `http:/host`. 0 if there is none.
+std::size_t scheme_length(std::string_view url) {
+    const auto end = std::min(url.find_first_of(":/?@#"), url.size());
+    const auto rest = url.substr(end);
+    if (rest.starts_with("://")) return end + 3;
+    const auto name = text::lower(url.substr(0, end));
+    const bool known = name == "http" || name == "https" || name == "ws" || name == "wss";
+    return known && (rest.starts_with(":/") || rest.starts_with("//")) ? end + 2 : 0;
 }
 
-// The first word of a list or message. A password may contain a delimiter, so a URL extends to the last `@`
-// before the next URL.
-std::string_view first_word(std::string_view text) {
-    constexpr std::string_view delimiters = " ,\"'\t\n";
-    const auto word = text.substr(0, text.find_first_of(delimiters));
-    if (word.find("://") == std::string_view::npos) return word;
-    const auto next = text.find("://", word.size());
-    const auto own =
-        next == std::string_view::npos ? text : text.substr(0, text.find_last_of(delimiters, next));
-    const auto at = own.rfind('@');
-    return at == std::string_view::npos ? word : text.substr(0, text.find_first_of(delimiters, at));
+// False for `user:password` without a host, and for a path or query behind a wrong separator.
+bool is_public_place(const UrlParts& url) {
+    if (url.fault == UrlFault::ambiguous || url.place.find_first_of("&;\\") != std::string_view::npos)
+        return false;
+    const auto port = text::trim(url.place.substr(url.host.size()), ": \t\r\n\"'");
+    return std::ranges::all_of(port, text::is_digit);
 }
 
 }  // namespace
 
 std::string masked_url(std::string_view url) {
-    const auto parts = parse_url(url);
-    if (parts.fault == UrlFault::no_scheme) return std::string{url};
-    auto out = text::concat(parts.scheme, "://");
-    if (parts.fault == UrlFault::ambiguous) return text::concat(out, mask);
-    if (parts.user_info) out.append(mask).append("@");
-    out.append(parts.place).append(parts.path);
-    if (parts.query) out.append("?").append(masked_query(*parts.query));
-    out.append(parts.fragment);
+    std::string out{url.substr(0, scheme_length(url))};
+    const auto corrected = text::concat("http://", url.substr(out.size()));
+    const auto parts = parse_url(corrected);
+    if (!is_public_place(parts)) return text::concat(out, url_mask);
+    if (parts.user_info) out.append(url_mask).append("@");
+    out.append(parts.place).append(parts.path.substr(0, 1));
+    if (parts.path.size() > 1) out.append(url_mask);
+    if (parts.query) out.append("?").append(url_mask);
+    if (!parts.fragment.empty()) out.append("#").append(url_mask);
     return out;
 }
 
-std::string masked_urls(std::string_view text) {
-    std::string out;
-    while (!text.empty()) {
-        const auto word = first_word(text);
-        const auto scheme = word.find("://");
-        // In `id=http://…`, the text before the scheme is a name and is kept.
-        const auto start =
-            scheme == std::string_view::npos ? std::string_view::npos : word.find_last_of("=(<", scheme);
-        const auto name = start == std::string_view::npos ? std::size_t{0} : start + 1;
-        out += word.substr(0, name);
-        out += masked_url(word.substr(name));
-        text.remove_prefix(word.size());
-        if (text.empty()) break;
-        out += text.front();
-        text.remove_prefix(1);
+std::vector<std::string_view> split_before_urls(std::string_view list) {
+    std::vector<std::string_view> urls;
+    for (const auto part : text::split(list, ',')) {
+        const auto scheme = part.find("://");
+        if (urls.empty() || (scheme != std::string_view::npos && scheme == part.find_first_of(":/?@#")))
+            urls.push_back(part);
+        else
+            urls.back() = {urls.back().data(), urls.back().size() + 1 + part.size()};
     }
-    return out;
+    return urls;
+}
+
+std::string masked_urls(std::string_view value) {
+    if (value.find("://") == std::string_view::npos) return std::string{value};
+    std::vector<std::string> urls;
+    for (const auto url : split_before_urls(value)) urls.push_back(masked_url(url));
+    return text::join(urls, ",");
 }
 
 }  // namespace conductor

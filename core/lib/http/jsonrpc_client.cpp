@@ -6,6 +6,7 @@
 #include "core/lib/base/json_view.hpp"
 #include "core/lib/base/json_write.hpp"
 #include "core/lib/base/text.hpp"
+#include "core/lib/http/url_secrets.hpp"
 
 namespace conductor::http {
 
@@ -64,23 +65,27 @@ boost::asio::awaitable<Result<std::string, RpcFailure>> JsonRpcClient::call(RpcC
     Call request{call.url, body.text()};
     static_cast<CallOptions&>(request) = static_cast<const CallOptions&>(call);
 
-    const auto answer = co_await http_.exchange(std::move(request));
+    auto answer = co_await http_.exchange(std::move(request));
     RpcFailure failure;
     if (!answer) {
         failure.cause = answer.error().code;
         failure.message = answer.error().text;
+        if (failure.cause == Errc::bad_response) failure.message = without_secrets(failure.message, call.url);
         co_return failure;
     }
     if (answer->status < 200 || answer->status > 299) {
         failure.kind = RpcFailure::Kind::status;
         failure.code = answer->status;
+        answer->body = without_secrets(std::move(answer->body), call.url);
         const auto reason = stated_reason(*answer);
         failure.message = "HTTP status " + std::to_string(answer->status) + ": " + reason;
         if (answer->status == 403 && reason == "invalid host specified")
             failure.message += " (add " + call.url.host + " to op-geth's --http.vhosts or --authrpc.vhosts)";
         co_return failure;
     }
-    co_return read_rpc_answer(answer->body, id);
+    auto result = read_rpc_answer(answer->body, id);
+    if (!result) result = read_rpc_answer(without_secrets(answer->body, call.url), id);
+    co_return result;
 }
 
 }  // namespace conductor::http

@@ -23,28 +23,61 @@ std::string normalized(std::string_view name) {
     return out;
 }
 
+// `null` means "not set": op-node writes it for a fork that is not scheduled.
+ChainFacts read_rollup_facts(const json::View& rollup, std::vector<std::string>& problems) {
+    ChainFacts out;
+    const auto wrong = [&problems](std::string_view key, const json::View& value, std::string_view wanted) {
+        if (!value.is_null())
+            problems.push_back(text::concat(key, " must be ", wanted, ", not ",
+                                            plugin::sanitize_text(value.raw().substr(0, 40))));
+    };
+    const auto add = [&](const std::string& fact, std::string_view key, const json::View& value) {
+        if (const auto number = value.u64())
+            out[fact] = std::to_string(*number);
+        else
+            wrong(key, value, "a whole number without quotes");
+    };
+    const auto object = [&](std::string_view key, const json::View& value) {
+        if (!value.is_object()) wrong(key, value, "an object");
+        return value;
+    };
+    const auto genesis = object("genesis", rollup["genesis"]);
+    const auto l2 = object("genesis.l2", genesis["l2"]);
+    add("chain_id", "l2_chain_id", rollup["l2_chain_id"]);
+    add("l1_chain_id", "l1_chain_id", rollup["l1_chain_id"]);
+    add("block_time_s", "block_time", rollup["block_time"]);
+    add("max_sequencer_drift_s", "max_sequencer_drift", rollup["max_sequencer_drift"]);
+    add("seq_window_l1_blocks", "seq_window_size", rollup["seq_window_size"]);
+    add("genesis_l2_time", "genesis.l2_time", genesis["l2_time"]);
+    add("genesis_l2_number", "genesis.l2.number", l2["number"]);
+    add("genesis_l1_number", "genesis.l1.number", object("genesis.l1", genesis["l1"])["number"]);
+    if (const auto hash = l2["hash"].string())
+        out["genesis_l2_hash"] = normalized(*hash);
+    else
+        wrong("genesis.l2.hash", l2["hash"], "a string");
+    for (const auto& [key, value] : rollup.members())
+        if (key.ends_with(time_suffix) && key != "block_time")
+            add(std::string{fork_prefix} + normalized(key.substr(0, key.size() - time_suffix.size())), key,
+                value);
+    return out;
+}
+
 }  // namespace
 
 ChainFacts facts_in_rollup_config(std::string_view json) {
-    ChainFacts out;
-    const auto add = [&out](const std::string& fact, const json::View& value) {
-        if (const auto number = value.u64()) out[fact] = std::to_string(*number);
-    };
+    std::vector<std::string> ignored;
+    return read_rollup_facts(json::View::parse(json), ignored);
+}
+
+std::vector<std::string> rollup_config_problems(std::string_view json) {
+    std::vector<std::string> problems;
     const auto rollup = json::View::parse(json);
-    const auto genesis = rollup["genesis"];
-    add("chain_id", rollup["l2_chain_id"]);
-    add("l1_chain_id", rollup["l1_chain_id"]);
-    add("block_time_s", rollup["block_time"]);
-    add("max_sequencer_drift_s", rollup["max_sequencer_drift"]);
-    add("seq_window_l1_blocks", rollup["seq_window_size"]);
-    add("genesis_l2_time", genesis["l2_time"]);
-    add("genesis_l2_number", genesis["l2"]["number"]);
-    add("genesis_l1_number", genesis["l1"]["number"]);
-    if (const auto hash = genesis["l2"]["hash"].string()) out["genesis_l2_hash"] = normalized(*hash);
-    for (const auto& [key, value] : rollup.members())
-        if (key.ends_with(time_suffix) && key != "block_time")
-            add(std::string{fork_prefix} + normalized(key.substr(0, key.size() - time_suffix.size())), value);
-    return out;
+    const auto facts = read_rollup_facts(rollup, problems);
+    if (rollup["result"].is_object() && facts.empty())
+        problems.emplace_back("it is a whole RPC response; save only its result, as with `jq .result`");
+    else if (rollup["l2_chain_id"].is_null())
+        problems.emplace_back("it has no l2_chain_id; is it op-node's rollup.json?");
+    return problems;
 }
 
 ChainFacts facts_in_chain_id(std::string_view json) {

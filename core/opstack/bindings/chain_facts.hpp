@@ -15,6 +15,8 @@ using ChainFacts = std::map<std::string, std::string, std::less<>>;
 
 /// From a result of `optimism_rollupConfig` or a rollup.json. Empty for any other text.
 [[nodiscard]] ChainFacts facts_in_rollup_config(std::string_view json);
+/// Why facts of a rollup.json are not compared: it has none, or a known key has another type.
+[[nodiscard]] std::vector<std::string> rollup_config_problems(std::string_view json);
 /// From a result of `eth_chainId`.
 [[nodiscard]] ChainFacts facts_in_chain_id(std::string_view json);
 

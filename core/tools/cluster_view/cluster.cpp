@@ -250,6 +250,16 @@ std::string shell_word(const std::string& word) {
                std::string_view{"-_.:@/,"}.find(c) != std::string_view::npos;
     };
     if (!word.empty() && std::ranges::all_of(word, plain)) return word;
+    if (printable(word) != word) {  // a terminal would not show it as it is
+        std::string escaped{"$'"};
+        for (const char c : word) {
+            constexpr std::string_view digits = "0123456789abcdef";
+            const auto byte = static_cast<unsigned char>(c);
+            escaped +=
+                plain(c) ? std::string{c} : std::string{'\\', 'x', digits[byte >> 4U], digits[byte & 15U]};
+        }
+        return escaped + "'";
+    }
     std::string out{"'"};
     for (const char c : word) out += c == '\'' ? std::string{R"('\'')"} : std::string{c};
     return out + "'";

@@ -12,7 +12,12 @@ enum class NoReport : std::uint8_t {
     no_conductor,   ///< another kind of server responds at its address
     other_id,       ///< a conductor with another id responds at its address
     other_cluster,  ///< its conductor belongs to another cluster
+    secret_path,    ///< it was not asked, because the members do not tell the path of its URL
 };
+
+/// For NoReport::secret_path.
+inline constexpr const char* secret_path_remedy =
+    "Run the command on a member's host without --rpc, so that it reads peers.rpc, or add --cluster FILE.";
 
 struct Member {
     std::string id{};

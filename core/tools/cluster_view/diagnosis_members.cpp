@@ -50,7 +50,9 @@ void check_silent(Diagnosis& d, const Member& member) {
     auto advice = advice_for_silence(member);
     if (member.rpc.empty())
         return d.add(Severity::warning, "no_address", &member,
-                     "The RPC address of " + member.id + " is unknown.", advice);
+                     "The RPC address of " + member.id + " is unknown" +
+                         (member.cause == NoReport::secret_path ? ": " + member.error : "") + ".",
+                     advice);
     if (!member.listed && d.cluster.voters() > 0) {
         advice = {Action::configure,
                   {member.id},

@@ -112,12 +112,14 @@ bool is_drained(const Member& member) {
 
 Advice advice_for_silence(const Member& member) {
     const auto& id = member.id;
-    if (member.rpc.empty())
+    if (member.rpc.empty() && member.cause != NoReport::secret_path)
         return {Action::configure,
                 {id},
                 {},
                 "Set peers.rpc on every member, or: conductorctl status --cluster FILE"};
     switch (member.cause) {
+        case NoReport::secret_path:
+            return {Action::configure, {id}, {}, secret_path_remedy};
         case NoReport::timed_out:
             return {Action::check_host, {id}};
         case NoReport::no_conductor:

@@ -8,6 +8,7 @@
 #include <boost/asio/use_awaitable.hpp>
 #include <span>
 
+#include "core/lib/base/masked_url.hpp"
 #include "core/tools/cluster_view/kinship.hpp"
 #include "core/tools/cluster_view/member_query.hpp"
 
@@ -43,14 +44,22 @@ std::string raft_host(const Server& server) {
     return server.address.substr(0, server.address.rfind(':'));
 }
 
-// If no member reports the URL, the server is assumed to use the RPC port of `source` on its Raft host. That
-// cannot hold for two servers on one host. The credentials in a URL never go to such an address.
-std::string rpc_url(const Server& server, const Query& source, const Queries& queries) {
+// The URL that the members report for `id`. It ends with the mask if none of them has one without a path.
+std::string listed_url(const std::string& id, const Queries& queries) {
+    std::string url;
     for (const auto& query : queries) {
         if (!query.member.report) continue;
         for (const auto& listed : query.member.report->servers)
-            if (listed.id == server.id && !listed.rpc.empty()) return listed.rpc;
+            if (listed.id == id && !listed.rpc.empty() && (url.empty() || url.ends_with(url_mask)))
+                url = listed.rpc;
     }
+    return url;
+}
+
+// If no member reports the URL, the server is assumed to use the RPC port of `source` on its Raft host. That
+// cannot hold for two servers on one host. The credentials in a URL never go to such an address.
+std::string rpc_url(const Server& server, const Query& source, const Queries& queries) {
+    if (auto url = listed_url(server.id, queries); !url.empty()) return url;
     if (std::ranges::count(source.member.report->servers, raft_host(server), raft_host) > 1) return {};
     const auto& known = source.contact.conductor;
     return (known.trust ? "https://" : "http://") + raft_host(server) + ":" + std::to_string(known.url.port);
@@ -78,7 +87,7 @@ void add_listed_members(Queries& queries, const SurveyPlan& plan) {
         });
         if (same != queries.end()) {
             same->contact.id = server.id;
-        } else {
+        } else if (!endpoint->url.target.ends_with(url_mask)) {
             queries.push_back({{server.id, std::move(*endpoint), std::nullopt}});
         }
     }
@@ -101,6 +110,10 @@ Survey assemble(Queries& queries) {
             const auto query = find_query(queries, server.id);
             auto& member = query != queries.end() ? add_row(out, *query) : out.cluster.members.emplace_back();
             if (query == queries.end()) member.error = "its RPC address is unknown";
+            if (query == queries.end() && listed_url(server.id, queries).ends_with(url_mask)) {
+                member.error = "its URL has a path, which members do not tell because it may be secret";
+                member.cause = NoReport::secret_path;
+            }
             member.id = server.id;
             member.address = server.address;
             member.listed = true;

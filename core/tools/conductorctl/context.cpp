@@ -11,6 +11,7 @@
 #include "core/lib/base/near_name.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/tools/cluster_view/cluster.hpp"
+#include "core/tools/conductorctl/cluster/cluster_file.hpp"
 #include "core/tools/conductorctl/cluster/surroundings.hpp"
 #include "core/tools/local_daemon/local_daemon.hpp"
 
@@ -39,9 +40,16 @@ config::LocalDaemon Context::local_daemon() const {
     return real_surroundings()->local_daemon(*this);
 }
 
+void Context::warn(const std::string& text) const {
+    if (warned.insert(text).second) err << "conductorctl: warning: " << cluster_view::printable(text) << '\n';
+}
+
 void Context::repeat_in_fixes(const std::string& option, const std::vector<std::string>& typed) {
-    for (const auto& word : typed)
-        address_options += " " + option + " " + cluster_view::shell_word(masked_urls(word));
+    for (const auto& word : typed) {
+        auto urls = option == "--rpc" ? urls_in_list(word) : std::vector{word};
+        for (auto& url : urls) url = option == "--rpc" ? masked_url(url) : masked_urls(url);
+        address_options += " " + option + " " + cluster_view::shell_word(text::join(urls, ","));
+    }
 }
 
 std::string Context::ready_to_paste(std::string fix) const {

@@ -4,6 +4,7 @@
 
 #include <iosfwd>
 #include <map>
+#include <set>
 #include <stdexcept>
 #include <string>
 #include <string_view>
@@ -53,6 +54,7 @@ struct Context {
     std::map<std::string, std::vector<std::string>, std::less<>> values{};
     std::string address_options{};        ///< ` --rpc URL` and the like, as the user typed them
     Surroundings* surroundings{nullptr};  ///< null: the real clock, network and host
+    mutable std::set<std::string> warned{};
 
     [[nodiscard]] bool json() const { return format == Format::json; }
     [[nodiscard]] bool has(std::string_view name) const { return values.contains(name); }
@@ -62,13 +64,16 @@ struct Context {
     /// For a parameter of type `Value::duration` that is present.
     [[nodiscard]] Duration duration(std::string_view name) const;
     [[nodiscard]] std::string paint(const std::string& text, Color tint) const;
-    /// The configuration of the daemon on this host, as far as it can be read.
+    /// The configuration of the daemon on this host, as far as it can be read. Throws if a file that the user
+    /// has named cannot be read: the command would otherwise reach another daemon.
     [[nodiscard]] config::LocalDaemon local_daemon() const;
 
     void repeat_in_fixes(const std::string& option, const std::vector<std::string>& typed);
     /// Appends `address_options` to each command in `fix`, so that it can be pasted. A command ends at a
     /// semicolon or at the end of the text.
     [[nodiscard]] std::string ready_to_paste(std::string fix) const;
+    /// Prints a line on standard error, once.
+    void warn(const std::string& text) const;
     /// Prints the error and returns its exit code.
     [[nodiscard]] int report(const CommandError& error) const;
     /// If standard input is a terminal and `--yes` is absent: prints `plan`, asks, throws unless the user

@@ -8,7 +8,7 @@
 #include <iostream>
 #include <sstream>
 
-#include "core/lib/base/go_text.hpp"
+#include "core/conductor/config/raw_value.hpp"
 #include "core/lib/base/json_write.hpp"
 #include "core/lib/base/masked_url.hpp"
 #include "core/tools/conductorctl/cli/command_table.hpp"
@@ -49,9 +49,17 @@ void declare_commands(CLI::App& root) {
     }
 }
 
+// For a message of another component. The end of a URL in it is unknown, so the rest of the message is masked.
+std::string with_masked_url(const std::string& message) {
+    const auto scheme = message.find("://");
+    if (scheme == std::string::npos) return message;
+    const auto begin = message.rfind(' ', scheme) + 1;  // npos + 1 is 0
+    return message.substr(0, begin) + masked_urls(message.substr(begin));
+}
+
 CommandError usage_error(const Context& context, const std::string& text) {
     const auto topic = context.command.empty() ? "" : context.command + " ";
-    return CommandError{masked_urls(text), "conductorctl " + topic + "--help", exit_usage};
+    return CommandError{text, "conductorctl " + topic + "--help", exit_usage};
 }
 
 void read_values(const CLI::App& app, const std::vector<Parameter>& parameters, Context& context) {
@@ -71,7 +79,7 @@ void read_values(const CLI::App& app, const std::vector<Parameter>& parameters, 
             throw usage_error(context, parameter.name + " is given more than once");
         for (const auto& value : values)
             if (const auto problem = parameter.check(value); !problem.empty())
-                throw usage_error(context, source.append(": ").append(problem));
+                throw usage_error(context, source.append(": ").append(with_masked_url(problem)));
         if (!values.empty()) context.values[parameter.name] = std::move(values);
     }
 }
@@ -83,13 +91,14 @@ CommandError unexpected_word(const Context& context, const std::string& word, co
         std::vector<std::string> names;
         for (const auto& option : options)
             if (option.is_option()) names.push_back(option.name);
-        const auto name = word.substr(0, word.find('='));
+        const auto name = masked_urls(word.substr(0, word.find('=')));
         return usage_error(context, "unknown option " + name + "; " + suggestion(name, names));
     }
     if (command != nullptr)
-        return usage_error(context, "unexpected argument " + go_quote(word) + "; usage: " + command->usage());
-    return usage_error(
-        context, "unknown command " + go_quote(word) + "; " + suggestion(word, words_after(context.command)));
+        return usage_error(
+            context, "unexpected argument " + config::quoted_value(word) + "; usage: " + command->usage());
+    return usage_error(context, "unknown command " + config::quoted_value(word) + "; " +
+                                    suggestion(word, words_after(context.command)));
 }
 
 int run_command_line(Context& context, std::vector<std::string> words) {
@@ -100,7 +109,7 @@ int run_command_line(Context& context, std::vector<std::string> words) {
         std::ranges::reverse(words);
         root.parse(words);
     } catch (const CLI::ParseError& error) {
-        throw usage_error(context, error.what());
+        throw usage_error(context, with_masked_url(error.what()));
     }
     const CLI::App* chosen = &root;
     while (!chosen->get_subcommands().empty()) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/lib/base/text.hpp"
+#include "core/lib/base/text_file.hpp"
 
 namespace conductor::config {
 namespace {
@@ -33,17 +34,53 @@ std::string take_value(std::string_view& rest) {
     return value.append(text::trim(take_until(rest, '\n')));
 }
 
+// Empty for a valid name. The line is not quoted, because it may contain a secret.
+std::string_view name_problem(std::string_view name) {
+    if (text::without_byte_order_mark(name) != name) return "it begins with a byte order mark";
+    if (name.starts_with("export ")) return "systemd does not accept `export`";
+    const auto valid = [](char c) { return text::is_letter(c) || text::is_digit(c) || c == '_'; };
+    if (name.empty() || text::is_digit(name.front()) || !std::ranges::all_of(name, valid))
+        return "it is not of the form NAME=VALUE";
+    return {};
+}
+
+void read_env_file(const std::string& path, std::string_view content, Environment& into,
+                   std::vector<std::string>& problems) {
+    if (const auto problem = text::encoding_problem(content)) problems.push_back(path + ":" + *problem);
+    if (content.find('\0') != std::string_view::npos) return;  // UTF-16: no line can be read
+    std::vector<std::string> ignored;
+    auto variables = parse_environment_file(content, &ignored);
+    for (const auto& line : ignored) problems.push_back(text::concat(path, ":", line));
+    for (const auto& name : read_environment(variables).unknown)
+        problems.push_back(text::concat(path, ": unknown variable ", name));
+    into.merge(variables);
+}
+
 }  // namespace
 
-Environment parse_environment_file(std::string_view content) {
+Environment parse_environment_file(std::string_view content, std::vector<std::string>* ignored) {
     Environment out;
-    while (!content.empty()) {
+    for (std::ptrdiff_t number = 1; !content.empty();) {
+        const auto report = [&](std::string_view reason) {
+            if (ignored != nullptr) ignored->push_back(text::concat(std::to_string(number), ": ", reason));
+        };
+        const auto before = content;
         const auto line = content.substr(0, content.find('\n'));
         const auto equals = line.find('=');
-        const std::string name{text::trim(line.substr(0, equals))};
-        const bool assigns = equals != std::string_view::npos && name.find_first_of("#;") != 0;
+        const auto visible = text::trim(text::without_byte_order_mark(line));
+        const bool comment = visible.empty() || visible.find_first_of("#;") == 0;
+        const bool assigns = equals != std::string_view::npos && !comment;
         content.remove_prefix(std::min(content.size(), (assigns ? equals : line.size()) + 1));
-        if (assigns) out[name] = take_value(content);
+        auto value = assigns ? take_value(content) : "";
+        const auto name = assigns ? text::trim(line.substr(0, equals)) : "";
+        if (const auto problem = name_problem(name); problem.empty()) {
+            if (value.find("\nOP_CONDUCTOR_") != std::string::npos)
+                report("a quote is not closed, so the next lines belong to this value");
+            out[std::string{name}] = std::move(value);
+        } else if (!comment) {
+            report(text::concat("the line is ignored: ", problem));
+        }
+        number += std::ranges::count(before.substr(0, before.size() - content.size()), '\n');
     }
     return out;
 }
@@ -56,7 +93,7 @@ LocalDaemon find_local_daemon(Environment environment, const Files& files, const
     deps.environment = std::move(environment);
     deps.files = files;
     if (const auto content = files.read(env_file))
-        deps.environment.merge(parse_environment_file(content->text));
+        read_env_file(env_file, content->text, deps.environment, out.problems);
     else if (files.exists(env_file))
         out.problems.push_back("open " + env_file + ": " + content.error().text);
     out.settings = load_unchecked(deps, out.problems);

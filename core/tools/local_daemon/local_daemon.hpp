@@ -10,18 +10,22 @@
 
 namespace conductor::config {
 
+inline constexpr const char* packaged_env_file = "/etc/conductord/conductord.env";
+
 struct LocalDaemon {
     Settings settings;                  ///< not validated; required options may be empty
     std::string rpc_url;                ///< with a loopback address if the daemon listens on all addresses
     std::string rpc_source;             ///< the variable or file that sets the port; empty for the default
-    std::vector<std::string> problems;  ///< files and values that could not be read
+    std::vector<std::string> problems;  ///< files, lines and values that could not be read
 };
 
 /// A variable in `environment` takes precedence over the same one in `env_file`, which may be absent.
 [[nodiscard]] LocalDaemon find_local_daemon(Environment environment, const Files& files,
-                                            const std::string& env_file = "/etc/conductord/conductord.env");
+                                            const std::string& env_file = packaged_env_file);
 
-/// Parses a file as systemd's `EnvironmentFile=` does; see systemd.exec(5).
-[[nodiscard]] Environment parse_environment_file(std::string_view content);
+/// Parses a file as systemd's `EnvironmentFile=` does; see systemd.exec(5). Adds `LINE: reason` to `ignored`
+/// for each line that sets no variable, or that swallows the following ones.
+[[nodiscard]] Environment parse_environment_file(std::string_view content,
+                                                 std::vector<std::string>* ignored = nullptr);
 
 }  // namespace conductor::config

@@ -29,7 +29,7 @@ PRODUCT = Path(os.environ.get("CONDUCTOR_PRODUCT_BIN", BIN)).resolve()
 ENVIRONMENT = {
     "PATH": f"{PRODUCT}:{os.environ['PATH']}",
     "OP_CONDUCTOR_CONFIG": "",
-    "CONDUCTORCTL_ENV_FILE": "/nonexistent",
+    "CONDUCTORCTL_ENV_FILE": "/dev/null",
     **SANITIZERS,
 }
 

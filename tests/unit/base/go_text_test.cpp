@@ -84,17 +84,19 @@ TEST_CASE("text is quoted as Go quotes it", "[base][go]") {
     CHECK(go_quote("\u200b\u00ad") == R"("\u200b\u00ad")");
 }
 
-TEST_CASE("credentials in a URL are masked, the rest stays", "[base]") {
+TEST_CASE("only scheme, host and port of a URL are shown", "[base]") {
     CHECK(masked_url("http://127.0.0.1:8545") == "http://127.0.0.1:8545");
-    CHECK(masked_url("http://user:pa55@host:1/p") == "http://xxxxx@host:1/p");
-    CHECK(masked_url("https://token@host/p?x=1&key=secret&") == "https://xxxxx@host/p?x=xxxxx&key=xxxxx&");
-    CHECK(masked_url("https://u:p/a?b#c@host/p") == "https://xxxxx@host/p");
-    CHECK(masked_url("https://host/p?secret#frag") == "https://host/p?xxxxx#frag");
-    CHECK(masked_url("https://host/a@b") == "https://host/a@b");
-    CHECK(masked_url("https://token@host/a@b") == "https://xxxxx@host/a@b");
+    CHECK(masked_url("http://user:pa55@host:1/") == "http://xxxxx@host:1/");
+    CHECK(masked_url("https://token@host/p?x=1&key=secret&") == "https://xxxxx@host/xxxxx?xxxxx");
+    CHECK(masked_url("https://u:p/a?b#c@host/p") == "https://xxxxx@host/xxxxx");
+    CHECK(masked_url("https://host?c2VjcmV0==#frag") == "https://host?xxxxx#xxxxx");
+    CHECK(masked_url("https://token@host/a@b") == "https://xxxxx@host/xxxxx");
+    CHECK(masked_url("http://user:password") == "http://xxxxx");
+    CHECK(masked_url("u:p@host/key?next=http://other") == "xxxxx@host/xxxxx?xxxxx");
     CHECK(masked_url("http://user:123/x@node:8545") == "http://xxxxx");
     CHECK(masked_urls("a=http://u:p,a's s@h:1,b=http://h:2") == "a=http://xxxxx@h:1,b=http://h:2");
     CHECK(masked_url("seq-1:50050") == "seq-1:50050");
     CHECK(masked_urls("a=http://u:p@h:1,b=http://h:2") == "a=http://xxxxx@h:1,b=http://h:2");
-    CHECK(masked_urls("dial \"http://u:p@h:1\": refused") == "dial \"http://xxxxx@h:1\": refused");
+    CHECK(masked_urls("a=http://h:1/k,e y,b=http://h:2") == "a=http://h:1/xxxxx,b=http://h:2");
+    CHECK(masked_urls("/var/lib/a@b") == "/var/lib/a@b");
 }

@@ -237,8 +237,7 @@ TEST_CASE("the effective configuration is JSON without credentials", "[config][l
                "options = { password = \"s3cret\" }\n");
     const auto loaded = start.load();
     CHECK_FALSE(contains(loaded.effective, "s3cret"));
-    CHECK(
-        contains(loaded.effective, R"("node.rpc":{"value":"http://xxxxx@h:1/?key=xxxxx","from":"variable"})"));
+    CHECK(contains(loaded.effective, R"("node.rpc":{"value":"http://xxxxx@h:1/?xxxxx","from":"variable"})"));
     const auto value = json::first_value(loaded.effective);
     REQUIRE(value.has_value());
     CHECK(value->raw.size() == loaded.effective.size());

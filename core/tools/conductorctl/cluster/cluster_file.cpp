@@ -5,10 +5,13 @@
 #include <filesystem>
 
 #include "core/conductor/config/load.hpp"
+#include "core/conductor/config/raw_value.hpp"
 #include "core/conductor/config/toml.hpp"
 #include "core/lib/base/go_text.hpp"
+#include "core/lib/base/masked_url.hpp"
 #include "core/lib/base/near_name.hpp"
 #include "core/lib/base/text.hpp"
+#include "core/lib/base/url.hpp"
 #include "core/lib/raft/transport/dial.hpp"
 
 namespace conductor::conductorctl {
@@ -43,13 +46,14 @@ std::vector<std::string> keys_of(const TomlTable& table) {
     return out;
 }
 
-// Other tools keep their own keys in this file. Only a key that resembles an absent one is a mistake.
-void reject_misspelt_keys(const TomlTable& table, const std::vector<std::string>& known) {
+// Other tools keep their own keys in this file. Only a key that resembles an absent one is an error.
+void check_keys(const Context& context, const TomlTable& table, const std::vector<std::string>& known) {
     for (const auto& entry : table.entries) {
         if (std::ranges::count(known, entry.key) > 0) continue;
         const auto near = near_name(text::lower(entry.key), known);
         if (near && table.find(*near) == nullptr && text::lower(entry.key).front() == near->front())
             throw file_error(entry, "unknown key; did you mean " + go_quote(*near) + "?");
+        context.warn(place_of(entry) + ": unknown key, ignored");
     }
 }
 
@@ -63,13 +67,14 @@ std::string chosen_path(const Context& context) {
     return of_ops == nullptr || context.has("--rpc") ? "" : of_ops;
 }
 
-TomlTable parse_cluster_file(const std::string& path) {
+TomlTable parse_cluster_file(const Context& context, const std::string& path) {
     const auto file = config::disk_files().read(path);
-    if (!file) throw CommandError{"cluster file " + path + ": " + file.error().text, {}, exit_usage};
+    if (!file)
+        throw CommandError{"cluster file " + masked_urls(path) + ": " + file.error().text, {}, exit_usage};
     if (file->text.find('\0') != std::string::npos)
         throw CommandError{path + " is not UTF-8 text", "Save it as UTF-8.", exit_usage};
     auto root = value_or_fail(config::parse_toml(file->text, path), exit_usage);
-    reject_misspelt_keys(root, {"cert_path", "networks", "sequencers"});
+    check_keys(context, root, {"cert_path", "networks", "sequencers"});
     const auto* sequencers = root.find("sequencers");
     if (sequencers == nullptr || typed_value<TomlTable>(*sequencers, "tables [sequencers.ID]").entries.empty())
         throw CommandError{path + " has no table [sequencers.ID]", {}, exit_usage};
@@ -80,13 +85,14 @@ const TomlTable& sequencer_tables(const TomlTable& root) {
     return *root.find("sequencers")->node.as<TomlTable>();
 }
 
-std::vector<FileNetwork> networks_in(const TomlTable& root) {
+std::vector<FileNetwork> networks_in(const Context& context, const TomlTable& root) {
     std::vector<FileNetwork> out;
     const auto* networks = root.find("networks");
     if (networks == nullptr) return out;
     for (const auto& entry : typed_value<TomlTable>(*networks, "tables [networks.NAME]").entries) {
         const auto* list = typed_value<TomlTable>(entry, "a table").find("sequencers");
         if (list == nullptr) throw file_error(entry, "the key sequencers is missing");
+        check_keys(context, *entry.node.as<TomlTable>(), {"sequencers"});
         FileNetwork network{entry.key};
         for (const auto& item : typed_value<config::TomlArray>(*list, "a list of ids")) {
             const auto* id = item.as<std::string>();
@@ -99,9 +105,9 @@ std::vector<FileNetwork> networks_in(const TomlTable& root) {
     return out;
 }
 
-std::vector<std::string> ids_of_network(const TomlTable& root, const std::string& path,
+std::vector<std::string> ids_of_network(const Context& context, const TomlTable& root, const std::string& path,
                                         const std::string& wanted) {
-    const auto networks = networks_in(root);
+    const auto networks = networks_in(context, root);
     auto defined = keys_of(sequencer_tables(root));
     if (networks.empty() && wanted.empty()) return defined;
     const auto* tables = networks.empty() ? nullptr : root.find("networks")->node.as<TomlTable>();
@@ -125,15 +131,19 @@ std::vector<std::string> ids_of_network(const TomlTable& root, const std::string
     return network->ids;
 }
 
-FileMember read_file_member(const TomlEntry& entry, const std::string& certificates) {
+FileMember read_file_member(const Context& context, const TomlEntry& entry, const std::string& certificates) {
     const auto& table = typed_value<TomlTable>(entry, "a table");
-    reject_misspelt_keys(table, {"raft_addr", "conductor_rpc_url", "node_rpc_url", "voting", "builder_rpc_url",
-                                 "rollup_boost_rpc_url", "rollup_boost_debug_rpc_url"});
+    check_keys(context, table,
+               {"raft_addr", "conductor_rpc_url", "node_rpc_url", "voting", "builder_rpc_url",
+                "rollup_boost_rpc_url", "rollup_boost_debug_rpc_url"});
     const auto endpoint = [&](std::string_view key) -> std::optional<http::Endpoint> {
         const auto url = string_at(table, key);
         if (url.empty()) return std::nullopt;
         return endpoint_of(url, certificates, place_of(*table.find(key)));
     };
+    for (const auto& [key, place, node] : table.entries)
+        if (const auto* value = node.as<std::string>(); value != nullptr && config::has_placeholder(*value))
+            context.warn(text::concat(to_string(place), ": ", key, ": a placeholder was not replaced"));
     const auto rpc = endpoint("conductor_rpc_url");
     if (!rpc) throw file_error(entry, "the key conductor_rpc_url is missing");
     const auto address = string_at(table, "raft_addr");
@@ -161,12 +171,12 @@ ClusterFile read_cluster_file(const Context& context) {
         if (!context.has("--network")) return file;
         throw CommandError{"--network needs a cluster file", "Add --cluster FILE.", exit_usage};
     }
-    const auto root = parse_cluster_file(file.path);
+    const auto root = parse_cluster_file(context, file.path);
     if (const auto pem = string_at(root, "cert_path"); file.certificates.empty() && !pem.empty())
         file.certificates = (std::filesystem::path{file.path}.parent_path() / pem).lexically_normal();
-    for (const auto& id : ids_of_network(root, file.path, context.value("--network"))) {
+    for (const auto& id : ids_of_network(context, root, file.path, context.value("--network"))) {
         const auto& entry = *sequencer_tables(root).find(id);
-        auto member = read_file_member(entry, file.certificates);
+        auto member = read_file_member(context, entry, file.certificates);
         for (const auto& other : file.members) {
             if (other.conductor.url == member.conductor.url)
                 throw file_error(entry, "it has the same conductor_rpc_url as " + other.id);
@@ -175,6 +185,9 @@ ClusterFile read_cluster_file(const Context& context) {
         }
         file.members.push_back(std::move(member));
     }
+    // With an https URL this was an error already.
+    if (!context.has("--cert") && !file.certificates.empty() && !config::disk_files().exists(file.certificates))
+        context.warn(place_of(*root.find("cert_path")) + ": " + file.certificates + " does not exist");
     return file;
 }
 
@@ -182,7 +195,38 @@ std::vector<FileNetwork> read_networks(const Context& context) {
     const auto path = chosen_path(context);
     if (path.empty())
         throw CommandError{"no cluster file is given", "conductorctl networks --cluster FILE", exit_usage};
-    return networks_in(parse_cluster_file(path));
+    return networks_in(context, parse_cluster_file(context, path));
+}
+
+std::vector<std::string> urls_in_list(std::string_view list) {
+    const auto parsed = [](std::string_view url, std::string& whole) {
+        whole = text::concat(url.find("://") == std::string_view::npos ? "http://" : "", text::trim(url));
+        return parse_url(whole);
+    };
+    std::vector<std::string> urls;
+    for (const auto group : split_before_urls(list)) {
+        const auto first = urls.size();
+        for (const auto part : text::split(group, ',')) {
+            if (urls.size() > first) {
+                std::string left_text;
+                std::string right_text;
+                const auto left = parsed(urls.back(), left_text);
+                const auto right = parsed(part, right_text);
+                // In doubt the parts are joined: a part of a secret must not be looked up as a host.
+                const auto rest = group.substr(static_cast<std::size_t>(part.data() - group.data()));
+                const bool in_password = !left.user_info && rest.find('@') != std::string_view::npos;
+                const bool in_target = (left.path.size() > 1 || left.query) && !right.port;
+                if (in_password || in_target || left.fault != UrlFault::none) {
+                    urls.back().append(",").append(part);
+                    continue;
+                }
+            }
+            urls.emplace_back(part);
+        }
+        if (group.empty()) urls.emplace_back();
+    }
+    for (auto& url : urls) url = std::string{text::trim(url)};
+    return urls;
 }
 
 http::Endpoint endpoint_of(const std::string& url, const std::string& certificates, const std::string& source) {
@@ -194,9 +238,11 @@ http::Endpoint endpoint_of(const std::string& url, const std::string& certificat
 
 void check_raft_address(const std::string& address, const std::string& source) {
     const auto parts = transport::split_address(address);
-    if (!parts || address.find_first_of("/ ") != std::string::npos)
+    if (!parts || address.find_first_of("/ @") != std::string::npos)
         throw CommandError{
-            source + ": " + go_quote(address) + " is not host:port, such as 10.0.0.4:50050", {}, exit_usage};
+            source + ": " + config::quoted_value(address) + " is not host:port, such as 10.0.0.4:50050",
+            {},
+            exit_usage};
     if (parts->host == "0.0.0.0" || parts->host == "::")
         throw CommandError{source + ": other members cannot connect to " + address,
                            "Use the host's own address.", exit_usage};

@@ -38,6 +38,8 @@ struct FileNetwork {
 [[nodiscard]] ClusterFile read_cluster_file(const Context& context);
 [[nodiscard]] std::vector<FileNetwork> read_networks(const Context& context);
 
+/// The URLs of `--rpc`. A comma in a password, path or query does not split a URL.
+[[nodiscard]] std::vector<std::string> urls_in_list(std::string_view list);
 /// A URL, or `host:port` for plain HTTP. `source` names the option or the place in a file for the error.
 [[nodiscard]] http::Endpoint endpoint_of(const std::string& url, const std::string& certificates,
                                          const std::string& source);

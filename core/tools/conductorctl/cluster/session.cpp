@@ -5,6 +5,7 @@
 
 #include "core/conductor/config/load.hpp"
 #include "core/lib/base/go_text.hpp"
+#include "core/lib/base/masked_url.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/lib/http/addressee.hpp"
 #include "core/tools/local_daemon/local_daemon.hpp"
@@ -35,7 +36,7 @@ std::optional<http::Endpoint> listed_endpoint(const Cluster& cluster, const std:
     for (const auto& member : cluster.members) {
         if (!member.report) continue;
         for (const auto& server : member.report->servers) {
-            if (server.id != id) continue;
+            if (server.id != id || server.rpc.ends_with(url_mask)) continue;
             if (auto endpoint = http::read_endpoint(server.rpc, "")) return std::move(*endpoint);
         }
     }
@@ -65,14 +66,14 @@ Session::Session(const Context& context)
     const auto lists = context.has("CLUSTER_FILE") ? std::vector<std::string>{} : context.list("--rpc");
     for (const auto& list : lists) {
         if (list.empty()) throw CommandError{"--rpc is empty", {}, exit_usage};
-        for (const auto& url : text::split(list, ','))
-            include({"", endpoint_of(std::string{text::trim(url)}, file_.certificates, "--rpc")});
+        for (const auto& url : urls_in_list(list)) include({"", endpoint_of(url, file_.certificates, "--rpc")});
     }
     for (const auto& listed : file_.members) {
         include({listed.id, listed.conductor, listed.node});
         if (listed.conductor.trust) trust_ = listed.conductor.trust;
     }
     if (given_.empty()) read_local_daemon();
+    if (const auto problem = named_file_problem(context); real_ && !problem.empty()) context.warn(problem);
 }
 
 // The local peers.rpc lets the tool work while the local daemon is down.
@@ -223,6 +224,9 @@ std::string Session::chosen_id() const {
 
 const Contact& Session::contact(const std::string& id) const {
     if (const auto found = survey_.contacts.find(id); found != survey_.contacts.end()) return found->second;
+    if (const auto* row = cluster().find(id);
+        row != nullptr && row->cause == cluster_view::NoReport::secret_path)
+        throw CommandError{id + ": " + row->error, cluster_view::secret_path_remedy};
     throw CommandError{"the RPC address of " + id + " is unknown",
                        "Set peers.rpc on every member, or use --cluster FILE."};
 }

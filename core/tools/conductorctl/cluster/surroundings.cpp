@@ -1,10 +1,15 @@
 #include "core/tools/conductorctl/cluster/surroundings.hpp"
 
+#include <unistd.h>
+
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/io_context.hpp>
+#include <cerrno>
+#include <filesystem>
 #include <thread>
 
 #include "core/conductor/config/load.hpp"
+#include "core/lib/base/masked_url.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/lib/raft/transport/dial.hpp"
 #include "core/lib/runtime/clock.hpp"
@@ -67,8 +72,14 @@ public:
     [[nodiscard]] config::LocalDaemon local_daemon(const Context& context) const override {
         auto environment = config::process_environment();
         if (context.has("--config")) environment["OP_CONDUCTOR_CONFIG"] = context.value("--config");
-        return config::find_local_daemon(std::move(environment), config::disk_files(),
-                                         context.value("--env-file"));
+        if (const auto problem = named_file_problem(context); !problem.empty())
+            throw CommandError{problem, {}, exit_usage};
+        auto local = config::find_local_daemon(std::move(environment), config::disk_files(),
+                                               context.value("--env-file"));
+        // The packaged files are closed to ordinary users. An error names them if no conductor responds.
+        for (const auto& problem : local.problems)
+            if (!problem.ends_with("permission denied")) context.warn(problem);
+        return local;
     }
 
 private:
@@ -77,6 +88,20 @@ private:
 };
 
 }  // namespace
+
+std::string named_file_problem(const Context& context) {
+    for (const std::string option : {"--config", "--env-file"}) {
+        const auto path = context.value(option);
+        if (!context.has(option) || path == config::packaged_env_file) continue;
+        // Not read here, because a pipe can be read only once.
+        if (::access(path.c_str(), R_OK) != 0)
+            return text::concat(option, " ", masked_urls(path), ": ",
+                                text::lower(std::generic_category().message(errno)));
+        if (std::error_code ignored; std::filesystem::is_directory(path, ignored))
+            return text::concat(option, " ", path, ": is a directory");
+    }
+    return {};
+}
 
 std::unique_ptr<Surroundings> real_surroundings() {
     return std::make_unique<RealSurroundings>();

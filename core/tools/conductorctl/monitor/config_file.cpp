@@ -7,7 +7,10 @@
 #include <fstream>
 #include <system_error>
 
+#include "core/conductor/config/raw_value.hpp"
+#include "core/lib/base/masked_url.hpp"
 #include "core/lib/base/text.hpp"
+#include "core/lib/base/text_file.hpp"
 #include "core/tools/conductorctl/context.hpp"
 
 namespace conductor::conductorctl::monitor {
@@ -19,24 +22,50 @@ std::string file_text(const std::string& path) {
     std::ifstream file{path, std::ios::binary};
     file.read(content.data(), static_cast<std::streamsize>(content.size()));
     if (file.good()) throw CommandError{path + ": the file is larger than 256 KiB", {}, exit_usage};
-    if (!file.eof()) throw CommandError{path + ": " + std::generic_category().message(errno), {}, exit_usage};
+    if (!file.eof())
+        throw CommandError{masked_urls(path) + ": " + std::generic_category().message(errno), {}, exit_usage};
     content.resize(static_cast<std::size_t>(file.gcount()));
     return content;
 }
+
+class YamlParser {
+public:
+    explicit YamlParser(const std::string& content) : content_{content} {
+        if (::yaml_parser_initialize(&parser_) == 0) throw std::bad_alloc{};
+        ::yaml_parser_set_input_string(&parser_, reinterpret_cast<const unsigned char*>(content.data()),
+                                       content.size());
+    }
+    ~YamlParser() { ::yaml_parser_delete(&parser_); }
+    YamlParser(const YamlParser&) = delete;
+    YamlParser& operator=(const YamlParser&) = delete;
+
+    [[nodiscard]] yaml_parser_t* get() { return &parser_; }
+    [[nodiscard]] std::string problem() const {
+        return parser_.problem != nullptr ? parser_.problem : "out of memory";
+    }
+    [[nodiscard]] bool cannot_decode() const { return parser_.error == YAML_READER_ERROR; }
+    /// For an error in the encoding, libyaml gives only the offset.
+    [[nodiscard]] std::size_t problem_line() const {
+        if (!cannot_decode()) return parser_.problem_mark.line + 1;
+        return static_cast<std::size_t>(std::ranges::count(content_.substr(0, parser_.problem_offset), '\n')) +
+               1;
+    }
+
+private:
+    std::string_view content_;
+    yaml_parser_t parser_{};
+};
 
 class ConfigReader {
 public:
     explicit ConfigReader(std::string path) : path_{std::move(path)} {
         const auto content = file_text(path_);
-        yaml_parser_t parser{};
-        if (::yaml_parser_initialize(&parser) == 0) throw std::bad_alloc{};
-        ::yaml_parser_set_input_string(&parser, reinterpret_cast<const unsigned char*>(content.data()),
-                                       content.size());
-        const bool loaded = ::yaml_parser_load(&parser, &document_) != 0;
-        const std::string problem = parser.problem != nullptr ? parser.problem : "out of memory";
-        const Entry place{.line = parser.problem_mark.line + 1};
-        ::yaml_parser_delete(&parser);
-        if (!loaded) fail(place, "invalid YAML: " + problem);
+        check_structure(content);
+        YamlParser parser{content};
+        if (::yaml_parser_load(parser.get(), &document_) == 0)
+            fail({.line = parser.problem_line()},
+                 "invalid YAML: " + parser.problem() +
+                     (parser.cannot_decode() ? "; save the file as UTF-8" : ""));
     }
     ~ConfigReader() { ::yaml_document_delete(&document_); }
     ConfigReader(const ConfigReader&) = delete;
@@ -57,6 +86,8 @@ public:
             if (scalar(address).empty()) fail(node, "node [" + name + "] rpc address is missing");
             const auto endpoint = http::read_endpoint(scalar(address), ca);
             if (!endpoint) fail(address, address.key + ": " + endpoint.error().text);
+            if (config::has_placeholder(scalar(address)))
+                config_.placeholders.push_back(place_of(address) + address.key);
             config_.nodes.emplace(name, *endpoint);
         }
         if (config_.nodes.empty()) fail(top["nodes"], "no nodes configured");
@@ -76,6 +107,25 @@ private:
     }
     [[noreturn]] void fail(const Entry& entry, const std::string& why) const {
         throw CommandError{place_of(entry) + why, {}, exit_usage};
+    }
+
+    // The time that libyaml needs grows with the square of the depth. Syntax errors are left to the loader.
+    void check_structure(const std::string& content) {
+        constexpr int deepest = 64;
+        YamlParser parser{content};
+        int depth = 0;
+        int documents = 0;
+        for (yaml_event_t event{}; ::yaml_parser_parse(parser.get(), &event) != 0;) {
+            const auto type = event.type;
+            const Entry place{.line = event.start_mark.line + 1};
+            ::yaml_event_delete(&event);
+            if (type == YAML_STREAM_END_EVENT) return;
+            if (type == YAML_DOCUMENT_START_EVENT) ++documents;
+            if (type == YAML_MAPPING_END_EVENT || type == YAML_SEQUENCE_END_EVENT) --depth;
+            if (type != YAML_MAPPING_START_EVENT && type != YAML_SEQUENCE_START_EVENT) continue;
+            if (documents > 1) return config_.unknown_keys.push_back(place_of(place) + "all keys after `---`");
+            if (++depth > deepest) fail(place, "nested more than 64 levels deep");
+        }
     }
 
     /// Empty for an absent key and for null.
@@ -148,7 +198,7 @@ private:
     void read_time(const Entry& entry, Duration& time) const {
         const auto value = scalar(entry);
         if (value.empty() || value == "0" || value == "0s") return;
-        const auto parsed = read_duration(value);
+        const auto parsed = read_duration(masked_urls(value));
         if (!parsed) fail(entry, entry.key + ": " + parsed.error().text);
         time = *parsed;
     }

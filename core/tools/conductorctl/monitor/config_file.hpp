@@ -28,6 +28,7 @@ struct Config {
     Duration rpc_timeout{std::chrono::seconds{10}};
     std::map<std::string, http::Endpoint> nodes{};
     std::vector<std::string> unknown_keys{};  ///< each with file and line
+    std::vector<std::string> placeholders{};  ///< the same for keys whose value is like `${HOST}`
 };
 
 /// `ca` is for https addresses. Throws a CommandError that names the line and the key.

@@ -92,6 +92,7 @@ int run_monitor(const Context& context) {
                         .format = context.json() ? logging::Format::json : logging::Format::text,
                         .color = context.color});
     for (const auto& key : config.unknown_keys) logging::warn("ignoring an unknown key", {{"key", key}});
+    for (const auto& key : config.placeholders) logging::warn("a placeholder was not replaced", {{"key", key}});
     if (!config.metrics) logging::warn("metrics.enabled is not true, so no metrics are served");
     monitor::Exporter{std::move(config)}.run();
     return exit_ok;
