@@ -44,4 +44,5 @@ conductor_fuzz(rpc_frame SOURCES rpc_frame.cpp LINK conductor_fuzz_bounds conduc
 conductor_fuzz(segment_recovery SOURCES segment_recovery.cpp LINK conductor_fuzz_crash_files)
 conductor_fuzz(ssz_envelope SOURCES ssz_envelope.cpp LINK conductor_payload)
 conductor_fuzz(url SOURCES url.cpp LINK conductor_config conductor_http)
+conductor_fuzz(user_files SOURCES user_files.cpp LINK conductor_bindings conductor_ctl)
 conductor_fuzz(vote_file SOURCES vote_file.cpp LINK conductor_fuzz_crash_files)

@@ -1,10 +1,13 @@
 // Reads arbitrary bytes as a URL, and as the password of a URL. Validation, masking and the client must agree
-// on the host, and the password must reach nothing but the `Authorization` field.
+// on the host, and the password must reach nothing but the `Authorization` field. No message may show a secret
+// of the path or the query either.
 #include "core/lib/http/url.hpp"
 
 #include "core/conductor/config/addresses.hpp"
 #include "core/lib/base/check.hpp"
 #include "core/lib/base/masked_url.hpp"
+#include "core/lib/base/text.hpp"
+#include "core/lib/http/url_secrets.hpp"
 
 using namespace conductor;
 
@@ -18,6 +21,7 @@ void check_agreement(const std::string& url) {
     const auto used = as_client(url);
     if (config::url_error(url).empty()) CONDUCTOR_CHECK(used.has_value());
     if (!used) return;
+    if (masked_url(url).ends_with("//xxxxx")) return;  // the host could be a part of a secret
     const auto logged = as_client(masked_url(url));
     CONDUCTOR_CHECK(logged.has_value());
     CONDUCTOR_CHECK(logged->place() == used->place());
@@ -43,11 +47,32 @@ void check_password(const std::string& middle) {
     CONDUCTOR_CHECK(used->target == "/rpc");
 }
 
+void check_target(const std::string& middle) {
+    const std::string mark = "4711Key";
+    const auto secret = text::concat(mark, middle, mark);
+    const auto hides = [&](const std::string& text) { return text.find(mark) == std::string::npos; };
+    // An `@` makes all before it a user name, if a colon precedes it.
+    if (middle.find('@') != std::string::npos) return;
+    for (const auto* begin :
+         {"http://node:8545/v2/", "http://node?key=", "http:/node/", "node:1/", "http://node:0?"}) {
+        const auto url = begin + secret;
+        CONDUCTOR_CHECK(hides(masked_url(url)));
+        CONDUCTOR_CHECK(hides(config::url_error(url)));
+        const auto peer = config::parse_peer("a=" + url);
+        CONDUCTOR_CHECK(hides(peer.error().text));
+        if (middle.find("://") == std::string::npos) CONDUCTOR_CHECK(hides(masked_urls("a=http://h,b=" + url)));
+        const auto used = as_client(url);
+        CONDUCTOR_CHECK(
+            hides(used ? http::without_secrets("Cannot POST " + used->target, *used) : used.error().text));
+    }
+}
+
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     const std::string input(data, data + size);
     check_agreement(input);
     check_password(input);
+    check_target(input);
     return 0;
 }
