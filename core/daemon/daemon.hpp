@@ -24,6 +24,7 @@
 #include "core/daemon/cluster/raft_port.hpp"
 #include "core/daemon/cluster/rejoin_check.hpp"
 #include "core/daemon/control/control_runtime.hpp"
+#include "core/daemon/locks/locks.hpp"
 #include "core/daemon/operator/persistent_overrides.hpp"
 #include "core/daemon/plugins/plugin_manager.hpp"
 #include "core/daemon/plugins/reloader.hpp"
@@ -37,6 +38,10 @@
 #include "core/opstack/bindings/node_admin.hpp"
 #include "core/opstack/proxy/node_upstream.hpp"
 #include "core/tools/cluster_view/live_page.hpp"
+
+namespace conductor::diagnostics {
+struct LockState;
+}
 
 namespace conductor::daemon {
 
@@ -102,6 +107,11 @@ private:
     void add_identity(peer_status::Status& status) const;
     void add_identity(cluster_view::Report& report) const;
 
+    // daemon_locks.cpp
+    [[nodiscard]] Started load_locks();
+    std::vector<std::string> apply_locks(LockFiles files);
+    [[nodiscard]] diagnostics::LockState lock_state() const;
+
     // daemon_orders.cpp
     void restore_override();
     void restore_pause();
@@ -145,6 +155,7 @@ private:
 
     std::optional<raft_node::RaftLinks> links_;
     std::shared_ptr<metrics::Metrics> metrics_;
+    Locks locks_{core_, *metrics_};
     std::unique_ptr<PluginManager> plugins_;
     std::optional<StoreOpener> opener_;
     std::optional<raft_node::IdentityGuard> identity_;

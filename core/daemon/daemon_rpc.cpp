@@ -19,15 +19,16 @@ namespace {
 
 /// This member first, then the conductors of `peers.rpc`.
 std::vector<cluster_view::Contact> page_contacts(const config::Settings& settings, std::uint16_t port,
-                                                 const peer_status::AddressBook& book) {
+                                                 const peer_status::AddressBook& book, const Locks& locks) {
     http::Url own{settings.rpc.addr, port, "/", {}};
     if (own.host.empty() || own.host == "0.0.0.0") own.host = "127.0.0.1";
     if (own.host == "::") own.host = "::1";
     std::vector<cluster_view::Contact> contacts;
-    contacts.push_back({settings.raft.server_id, {own}});
+    contacts.push_back(
+        {settings.raft.server_id, {own, nullptr, {locks.credentials(), settings.raft.server_id, true}}});
     for (auto& peer : book.listed()) {
         if (!peer.token.empty()) peer.url.authorization = "Bearer " + peer.token;
-        contacts.push_back({peer.member.id.text(), {peer.url, peer.trust}});
+        contacts.push_back({peer.member.id.text(), {peer.url, peer.trust, peer.access}});
     }
     return contacts;
 }
@@ -65,16 +66,21 @@ Daemon::Started Daemon::start_rpc() {
     opstack::log_namespaces(methods_.names());
 
     auto options = route_options(settings_, version_);
+    options.auth = locks_.auth();
+    options.tls = locks_.tls();
+    options.callers = locks_.callers();
     if (settings_.values.flag("rpc.status-page")) options.status_page = [this] { return page_->html(); };
     routes_.emplace(rpc::Routes::Parts{methods_, commits_, control_->readiness(), loop, rpc_observer_},
                     std::move(options));
     logging::info("starting JSON-RPC server");
-    server_.emplace([this] { return net_.next(); }, *routes_, rpc_observer_, rpc_server_options(settings_.rpc));
+    auto server_options = rpc_server_options(settings_.rpc);
+    server_options.tls = locks_.tls();
+    server_.emplace([this] { return net_.next(); }, *routes_, rpc_observer_, std::move(server_options));
     const auto port = server_->bind();
     if (!port) return ErrorText{"failed to start: failed to start JSON-RPC server: " + port.error().text};
     logging::info("Started RPC server",
                   {{"endpoint", "http://" + settings_.rpc.addr + ":" + std::to_string(*port)}});
-    page_.emplace(page_contacts(settings_, *port, control_->peer_addresses()));
+    page_.emplace(page_contacts(settings_, *port, control_->peer_addresses(), locks_), locks_.credentials());
     std::error_code ignored;
     admit_clients_after(std::filesystem::exists(settings_.raft.data_directory(), ignored) ? recovery_wait
                                                                                           : first_start_wait);

@@ -51,6 +51,7 @@ asio::awaitable<void> Daemon::start() {
     wait_for_signal();
     service_manager_.open([this] { return status(); });
 
+    if (const auto locked = load_locks(); !locked) exit_at_once(locked.error());
     if (const auto loaded = load_plugins(); !loaded) exit_at_once(loaded.error());
     if (const auto created = create_control(); !created) exit_at_once(created.error());
 
@@ -93,15 +94,17 @@ Daemon::Started Daemon::load_plugins() {
         return ErrorText{"failed to load plugins: " + plugins.error().front()};
     }
     plugins_ = std::move(*plugins);
-    reloader_.emplace(DaemonReloader::Dependencies{core_, *plugins_, context_.read, context_.effective,
-                                                   [this] { service_manager_.reloading(); },
-                                                   [this] { service_manager_.reloaded(); }});
+    reloader_.emplace(DaemonReloader::Dependencies{
+        core_, *plugins_, context_.read, context_.effective, [this] { service_manager_.reloading(); },
+        [this] { service_manager_.reloaded(); },
+        [this](LockFiles files) { return apply_locks(std::move(files)); }});
     return {};
 }
 
 Daemon::Started Daemon::create_control() {
     auto peers = address_book(settings_);
     if (!peers) return peers.error();
+    peers->present(locks_.credentials());
     const auto chain = facts_for(settings_.network, settings_.network.facts);
     const auto read_chain = [this](Duration limit, std::function<void(opstack::ChainReport)> done) {
         control_->node_calls().read_chain(limit, std::move(done));
@@ -118,7 +121,8 @@ Daemon::Started Daemon::create_control() {
 }
 
 Daemon::Started Daemon::start_flashblocks() {
-    auto started = opstack::start_flashblocks_relay(settings_, [this] { return acts_as_leader(); }, *metrics_);
+    auto started = opstack::start_flashblocks_relay(
+        settings_, [this] { return acts_as_leader(); }, *metrics_, locks_.tls());
     if (!started)
         return ErrorText{"failed to start: failed to start flashblocks handler: " + started.error().text};
     relay_ = std::move(*started);
@@ -129,9 +133,10 @@ Daemon::Started Daemon::start_metrics() {
     if (!settings_.values.flag("metrics.enabled")) return {};
     logging::info("starting metrics server",
                   {{"addr", settings_.metrics.addr}, {"port", settings_.metrics.port}});
-    metrics_route_.emplace(*metrics_);
-    metrics_server_.emplace([this] { return net_.next(); }, *metrics_route_, rpc_log_,
-                            metrics_server_options(settings_.metrics));
+    metrics_route_.emplace(*metrics_, locks_.tls(), locks_.callers());
+    auto options = metrics_server_options(settings_.metrics);
+    options.tls = locks_.tls();
+    metrics_server_.emplace([this] { return net_.next(); }, *metrics_route_, rpc_log_, std::move(options));
     const auto port = metrics_server_->listen();
     if (!port) return ErrorText{"failed to start: failed to start metrics server: " + port.error().text};
     logging::info("started metrics server",

@@ -15,6 +15,7 @@ struct ReloadReport {
     std::vector<std::string> kept;           ///< the new instance failed and the old one runs; see the log
     std::vector<std::string> needs_restart;  ///< changed in a way that cannot be applied at run time
     std::vector<std::string> options;        ///< changed options of the daemon, which need a restart
+    std::vector<std::string> applied;        ///< options of the daemon whose new value or file is in effect
 };
 
 class ConfigReloader {

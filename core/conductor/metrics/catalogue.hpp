@@ -134,6 +134,10 @@ struct Catalogue {
                                  "Connections beyond the limit of the RPC server"};
     Counters access_refusals{registry, "op_conductor_access_refusals_total",
                              "Calls that tls.mode=require or auth.mode=enforce refuses, or would refuse"};
+    Gauges certificate_expiry{registry, "op_conductor_tls_certificate_expiry_timestamp_seconds",
+                              "When this member's certificate or its authority expires"};
+    Gauges lock_mode{registry, "op_conductor_lock_mode",
+                     "1 for the current value of tls.mode and of auth.mode"};
     Counters relay_drops{registry, "op_conductor_ws_slow_client_drops_total",
                          "Relay clients dropped for being too slow"};
     Gauges builder_connected{registry, "op_conductor_ws_upstream_connected",

@@ -23,6 +23,7 @@ http::RpcCall Contact::query(std::string method, Duration limit, std::size_t ans
     call.answer_limit = answer_limit;
     call.repeat = http::Repeat::once;
     call.trust = trust;
+    call.member = access;
     if (!token.empty()) call.fields.emplace_back("Authorization", "Bearer " + token);
     return call;
 }
@@ -39,8 +40,7 @@ std::vector<Contact> AddressBook::contacts(const std::vector<consensus::Server>&
 std::vector<Contact> AddressBook::listed() const {
     std::vector<Contact> out;
     for (const auto& entry : listed_)
-        if (entry.id != self_)
-            out.push_back({{entry.id, true, Reach::configured}, entry.url, entry.token, entry.trust});
+        if (entry.id != self_) out.push_back(contact(entry, true));
     return out;
 }
 
@@ -51,12 +51,19 @@ std::optional<Contact> AddressBook::guess(const consensus::Server& server,
     return out;
 }
 
+Contact AddressBook::contact(const Listed& entry, bool voter) const {
+    return {{entry.id, voter, Reach::configured},
+            entry.url,
+            entry.token,
+            entry.trust,
+            {own_, entry.id.text(), true}};
+}
+
 Contact AddressBook::contact(const consensus::Server& server, const std::string& own_host) const {
     Contact out;
     out.member = {server.id, server.suffrage == consensus::Suffrage::voter, Reach::none};
     const auto named = std::ranges::find(listed_, server.id, &Listed::id);
-    if (named != listed_.end())
-        return {{server.id, out.member.voter, Reach::configured}, named->url, named->token, named->trust};
+    if (named != listed_.end()) return contact(*named, out.member.voter);
     const auto host = host_of(server.address);
     if (rpc_port_ == 0 || host.empty() || host == own_host) return out;
     // The URL parser decides whether the host is valid.
@@ -66,6 +73,7 @@ Contact AddressBook::contact(const consensus::Server& server, const std::string&
     if (!url) return out;
     out.member.reach = Reach::guessed;
     out.url = *url;
+    out.access = {own_, server.id.text(), false};
     return out;
 }
 

@@ -30,6 +30,7 @@ struct Contact {
     http::Url url;  ///< unused if `member.reach` is none
     std::string token;
     std::shared_ptr<const TlsTrust> trust{};
+    http::MemberAccess access{};
 
     /// A call without parameters to this member. It may be repeated, so `method` must only read.
     [[nodiscard]] http::RpcCall query(std::string method, Duration limit, std::size_t answer_limit) const;
@@ -41,8 +42,12 @@ public:
     AddressBook(ServerId self, std::uint16_t rpc_port, std::vector<Listed> listed)
         : self_{std::move(self)}, rpc_port_{rpc_port}, listed_{std::move(listed)} {}
 
+    /// Every contact from now on carries these credentials of this member.
+    void present(std::shared_ptr<const Live<http::OwnCredentials>> own) { own_ = std::move(own); }
+
     /// All other members, in the order of `servers`. No address is guessed on this member's own host, because
-    /// it would lead back here. A guessed address gets no token.
+    /// it would lead back here. A guessed address gets a token only after its certificate has proved the
+    /// member.
     [[nodiscard]] std::vector<Contact> contacts(const std::vector<consensus::Server>& servers) const;
     /// The other conductors in `peers.rpc`. A member without a Raft configuration can ask these.
     [[nodiscard]] std::vector<Contact> listed() const;
@@ -52,11 +57,13 @@ public:
                                                const std::string& own_address) const;
 
 private:
+    [[nodiscard]] Contact contact(const Listed& entry, bool voter) const;
     [[nodiscard]] Contact contact(const consensus::Server& server, const std::string& own_host) const;
 
     ServerId self_;
     std::uint16_t rpc_port_;
     std::vector<Listed> listed_;
+    std::shared_ptr<const Live<http::OwnCredentials>> own_;
 };
 
 }  // namespace conductor::peer_status

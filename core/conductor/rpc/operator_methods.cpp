@@ -133,8 +133,9 @@ asio::awaitable<Answer> reset_head(ClusterOperator& cluster, ResetGate gate, std
 Answer reload_answer(const control::ReloadReport& report) {
     if (!report.problems.empty())
         return application_error("reload refused: " + text::join(report.problems, "; "));
-    return json::Object{}
-        .add("reloaded", report.reloaded)
+    json::Object out;
+    if (!report.applied.empty()) out.add("applied", report.applied);
+    return out.add("reloaded", report.reloaded)
         .add("kept", report.kept)
         .add("needsRestart", report.needs_restart)
         .add("options", report.options)

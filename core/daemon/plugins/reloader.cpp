@@ -22,6 +22,7 @@ void log_report(const control::ReloadReport& report) {
     logging::info("configuration read again", {{"reloaded", text::join(report.reloaded, ",")},
                                                {"kept", text::join(report.kept, ",")},
                                                {"needs_restart", text::join(report.needs_restart, ",")},
+                                               {"applied", text::join(report.applied, ",")},
                                                {"options", text::join(report.options, ",")},
                                                {"event", "reloaded"}});
 }
@@ -35,9 +36,20 @@ struct DaemonReloader::Read {
         if (core != nullptr) boost::asio::post(*core, std::move(work));
     }
 
+    void take(Result<LockFiles, Problems> files) {
+        if (files) {
+            locks = std::move(*files);
+            return;
+        }
+        auto problems = *plan ? Problems{} : plan->error();
+        for (const auto& problem : files.error()) problems.push_back(problem);
+        plan.emplace(std::move(problems));
+    }
+
     std::mutex mutex;
     boost::asio::io_context* core{nullptr};  ///< null once the reloader is destroyed
     std::optional<Result<PluginPlan, Problems>> plan;
+    LockFiles locks;  ///< valid if `plan` is
     std::vector<std::string> options;
 };
 
@@ -73,6 +85,7 @@ void DaemonReloader::begin() {
         if (reloaded) {
             read->options = changed_options(previous, reloaded->effective);
             read->plan.emplace(resolve_for_reload(reloaded->settings, running));
+            read->take(read_lock_files(reloaded->settings.values));
         } else {
             read->plan.emplace(reloaded.error());
         }
@@ -91,6 +104,8 @@ void DaemonReloader::apply(const std::shared_ptr<Read>& read) {
     }
     deps_.plugins.apply_reload(std::move(*plan), [this, read](control::ReloadReport report) {
         report.options = read->options;
+        // Last, because the plugins may still refuse the reload.
+        if (report.problems.empty() && !stopped_) report.applied = deps_.apply_locks(std::move(read->locks));
         end(std::move(report));
     });
 }
@@ -107,7 +122,8 @@ std::vector<std::string> changed_options(std::string_view previous, std::string_
     const auto before = json::View::parse(previous)["options"];
     std::vector<std::string> out;
     for (const auto& [name, option] : json::View::parse(updated)["options"].members())
-        if (option["value"].raw() != before[name]["value"].raw() && !opstack::is_live_plugin_flag(name))
+        if (option["value"].raw() != before[name]["value"].raw() && !opstack::is_live_plugin_flag(name) &&
+            !is_lock_option(name))
             out.push_back(name);
     std::ranges::sort(out);
     return out;

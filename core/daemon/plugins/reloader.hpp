@@ -12,6 +12,7 @@
 
 #include "core/conductor/config/settings.hpp"
 #include "core/conductor/control/reload.hpp"
+#include "core/daemon/locks/lock_files.hpp"
 #include "core/daemon/plugins/plugin_manager.hpp"
 
 namespace conductor::daemon {
@@ -33,6 +34,8 @@ public:
         std::string effective;        ///< of the configuration at the start
         std::function<void()> began;  ///< notifies the service manager
         std::function<void()> ended;
+        /// Returns the options that have changed.
+        std::function<std::vector<std::string>(LockFiles)> apply_locks;
     };
     explicit DaemonReloader(Dependencies deps) : deps_{std::move(deps)} {}
     ~DaemonReloader() override;

@@ -7,6 +7,7 @@
 #include "core/conductor/config/validate.hpp"
 #include "core/daemon/cluster/peer_watch.hpp"
 #include "core/daemon/cluster/raft_port.hpp"
+#include "core/daemon/locks/lock_files.hpp"
 #include "core/daemon/plugins/plugin_manager.hpp"
 #include "core/daemon/startup/part_options.hpp"
 #include "core/lib/base/text.hpp"
@@ -67,6 +68,10 @@ std::vector<std::string> startup_problems(const config::Settings& settings) {
                                              PluginManager::Purpose::check);
     if (!manager)
         for (const auto& problem : manager.error()) problems.push_back("failed to load plugins: " + problem);
+    if (const auto locks = read_lock_files(settings.values))
+        log_warnings(*locks);
+    else
+        for (const auto& problem : locks.error()) problems.push_back(problem);
     if (const auto peers = address_book(settings); !peers) problems.push_back(peers.error().text);
     if (const auto fault = fault_of_advertised(settings.consensus.advertised); !fault.empty())
         problems.push_back("failed to initialize consensus: consensus.advertised: " + fault);

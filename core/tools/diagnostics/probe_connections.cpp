@@ -99,7 +99,7 @@ private:
     asio::awaitable<void> call_conductor(const peer_status::Contact& contact) {
         const auto& id = contact.member.id;
         if (contact.member.reach == peer_status::Reach::none) co_return add_link(id, "rpc", "", "no_address");
-        Target peer = http::Endpoint{contact.url, contact.trust};
+        Target peer = http::Endpoint{contact.url, contact.trust, contact.access};
         if (!contact.token.empty()) peer->url.authorization = "Bearer " + contact.token;
         auto reply = co_await call(peer, "conductor_peerStatus", "[]");
         // op-conductor does not have that method.

@@ -3,14 +3,26 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <string>
 #include <vector>
 
 #include "core/conductor/config/settings.hpp"
 #include "core/conductor/peer_status/address_book.hpp"
+#include "core/lib/auth/caller_book.hpp"
 #include "core/opstack/bindings/chain_facts.hpp"
 
 namespace conductor::diagnostics {
+
+/// What the daemon knows about its locks at one moment.
+struct LockState {
+    config::Resolved values;  ///< of the last reload
+    tls::Policy tls;
+    std::shared_ptr<const auth::CallerBook> callers;
+    Instant applied{};  ///< the time of the start or of the last reload
+    /// The members with a plain Raft connection, each with the reason why TLS has failed.
+    std::map<std::string, std::string> plain_peers{};
+};
 
 struct ProbeTargets {
     config::Settings settings;

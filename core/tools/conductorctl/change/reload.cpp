@@ -24,9 +24,10 @@ std::string reload_outcomes(const json::View& result) {
         throw CommandError{"the response is not a list of instances: " + std::string{result.raw()}};
     Table table{{"instance", "outcome"}};
     bool changed = false;
-    for (const auto& [key, outcome] : {std::pair{"reloaded", "reloaded"}, std::pair{"kept", "kept"},
-                                       std::pair{"needsRestart", "needs a restart"},
-                                       std::pair{"options", "option of the program, needs a restart"}}) {
+    for (const auto& [key, outcome] :
+         {std::pair{"reloaded", "reloaded"}, std::pair{"kept", "kept"},
+          std::pair{"applied", "option of the program, applied"}, std::pair{"needsRestart", "needs a restart"},
+          std::pair{"options", "option of the program, needs a restart"}}) {
         for (const auto& name : result[key].elements()) {
             table.add({name.string().value_or(""), outcome});
             changed = true;
