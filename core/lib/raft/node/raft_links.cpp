@@ -22,6 +22,12 @@ namespace {
 // hashicorp/raft starts an election at least every 2 s.
 constexpr std::chrono::seconds remembered_candidacy{10};
 
+transport::AcceptorOptions inbound_options(const RaftLinks::Options& options) {
+    auto inbound = options.inbound;
+    inbound.tls = options.tls;
+    return inbound;
+}
+
 }  // namespace
 
 RaftLinks::RaftLinks(asio::io_context& core, ServerId self, Options options)
@@ -29,7 +35,7 @@ RaftLinks::RaftLinks(asio::io_context& core, ServerId self, Options options)
       self_{std::move(self), {}},
       options_{std::move(options)},
       watch_{core_, watch_deps()},
-      acceptor_{core_.get_executor(), self_, options_.inbound, acceptor_events()} {}
+      acceptor_{core_.get_executor(), self_, inbound_options(options_), acceptor_events()} {}
 
 Result<void> RaftLinks::listen(const std::string& host, std::uint16_t port) {
     return acceptor_.listen(host, port);
@@ -49,6 +55,26 @@ asio::awaitable<void> RaftLinks::stop() {
     peers_.clear();
 }
 
+void RaftLinks::tls_changed() {
+    if (stopped_) return;
+    acceptor_.tls_changed();
+    for (auto& [id, peer] : peers_) peer.link->review_tls();
+}
+
+std::vector<RaftLinks::PlainPeer> RaftLinks::plain_peers() const {
+    const bool off = tls::current(options_.tls).mode == tls::Mode::off;
+    std::vector<PlainPeer> plain;
+    for (const auto& [id, peer] : peers_) {
+        if (peer.removal) continue;
+        if (!off && !peer.link->why_no_tls().empty()) {
+            plain.push_back({id, peer.link->why_no_tls()});
+        } else if (peer.link->has_plain_connection() || acceptor_.has_plain_connection(id)) {
+            plain.push_back({id, off ? "tls.mode is off" : "a connection without TLS is still open"});
+        }
+    }
+    return plain;
+}
+
 // ---- incoming requests ----
 
 transport::AcceptorEvents RaftLinks::acceptor_events() {
@@ -64,6 +90,10 @@ transport::AcceptorEvents RaftLinks::acceptor_events() {
     };
     events.on_left = [this](const ServerId& member) {
         if (options_.fast_failover && !stopped_) watch_.left(member);
+    };
+    events.on_certified = [this](const ServerId& member) {
+        if (const auto peer = peers_.find(member); peer != peers_.end() && !stopped_)
+            peer->second.link->review_tls();
     };
     events.knows = [this](const std::string& id, const std::string& address) {
         return is_known_sender(id, address);
@@ -123,9 +153,9 @@ void RaftLinks::set_members(const consensus::Configuration& members) {
         if (peer.link) {
             peer.link->set_address(server.address);
         } else {
-            peer.link = std::make_unique<transport::PeerLink>(core_.get_executor(), self_,
-                                                              consensus::Sender{server.id, server.address},
-                                                              options_.connections, link_events(server.id));
+            peer.link = std::make_unique<transport::PeerLink>(
+                core_.get_executor(), self_, consensus::Sender{server.id, server.address}, options_.connections,
+                link_events(server.id), options_.tls);
         }
     }
     for (auto& [id, peer] : peers_) {

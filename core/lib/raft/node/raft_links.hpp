@@ -10,6 +10,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "core/lib/base/clock.hpp"
 #include "core/lib/raft/node/identity_guard.hpp"
@@ -32,6 +33,12 @@ public:
         std::chrono::milliseconds removal_grace{1000};
         /// `raft.fast-failover`: report a leader whose host refuses connections.
         bool fast_failover{true};
+        /// For both directions; it replaces `inbound.tls`.
+        tls::LivePolicy tls;
+    };
+    struct PlainPeer {
+        ServerId id;
+        std::string why;
     };
     RaftLinks(boost::asio::io_context& core, ServerId self, Options options);
 
@@ -49,6 +56,11 @@ public:
     }
     /// Closes the port and all links, and drops later messages. Must finish before destruction.
     boost::asio::awaitable<void> stop();
+
+    /// Call after the policy has changed. Connections that it no longer allows end, and are replaced.
+    void tls_changed();
+    /// The members with a plain connection in either direction, and those to which the last handshake failed.
+    [[nodiscard]] std::vector<PlainPeer> plain_peers() const;
 
     void set_members(const consensus::Configuration& members) override;
     void post(consensus::OutgoingMessage outgoing, RequestBody body) override;

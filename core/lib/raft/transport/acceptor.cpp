@@ -44,6 +44,15 @@ bool transfer_has_expired(Inbound& connection, std::chrono::milliseconds max_age
     }
 }
 
+UnidentifiedPeerLimits unidentified_share(const AcceptorOptions& options) {
+    return {std::min(options.unidentified.sockets, options.max_connections / 2), options.unidentified.bytes};
+}
+
+// The first buffer is not charged: the limit on connections bounds it, and heartbeats need no more.
+std::size_t charge_for(std::size_t capacity) {
+    return capacity > ReceiveBuffer::first_capacity ? capacity : 0;
+}
+
 }  // namespace
 
 Acceptor::Acceptor(asio::any_io_executor executor, consensus::Sender self, AcceptorOptions options,
@@ -53,7 +62,9 @@ Acceptor::Acceptor(asio::any_io_executor executor, consensus::Sender self, Accep
       options_{std::move(options)},
       events_{std::move(events)},
       listener_{executor_},
-      unidentified_{options_.unidentified} {}
+      unidentified_{unidentified_share(options_)},
+      identified_{options_.max_connections - unidentified_share(options_).sockets,
+                  options_.shared_message_bytes} {}
 
 Result<void> Acceptor::listen(const std::string& host, std::uint16_t port) {
     error_code error;
@@ -103,10 +114,10 @@ asio::awaitable<void> Acceptor::accept() {
         }
         ++stats_.accepted;
         tune(socket);
-        auto peer = std::make_shared<Inbound>(Connection{++last_connection_}, std::move(socket));
+        auto peer = std::make_shared<Inbound>(Connection{++last_connection_}, std::move(socket),
+                                              unmap_ipv4(from.address()));
         inbound_.emplace(peer->id(), peer);
         if (const auto oldest = unidentified_.enter(peer->id())) evict(*oldest);
-        identify(peer, {}, {});
         tasks_.spawn(executor_, peer->send_answers());
         tasks_.spawn(executor_, serve(peer));
     }
@@ -120,7 +131,9 @@ void Acceptor::refused(const asio::ip::address& from) {
 }
 
 asio::awaitable<void> Acceptor::serve(Peer peer) {
-    while (co_await peer->wait_until_below(options_.max_pending_requests, options_.max_pending_bytes)) {
+    const bool admitted = co_await admit(peer);
+    while (admitted) {
+        if (!co_await peer->wait_until_below(options_.max_pending_requests, options_.max_pending_bytes)) break;
         const auto whole = co_await next_request(peer);
         if (!whole) break;
         auto request = wire::decode_request(*whole);
@@ -134,6 +147,10 @@ asio::awaitable<void> Acceptor::serve(Peer peer) {
             undecodable(peer, decoded.error().text);
             break;
         }
+        if (!may_send_as(peer, decoded->from.id)) {
+            peer->ended = true;
+            break;
+        }
         identify(peer, decoded->from.id.text(), decoded->from.address);
         peer->sender = decoded->from.id;
         auto bytes = whole->size();
@@ -144,6 +161,7 @@ asio::awaitable<void> Acceptor::serve(Peer peer) {
             if (auto* snapshot = std::get_if<consensus::SnapshotRequest>(&decoded->message))
                 snapshot->payload = std::move(*payload);
         }
+        identified_.completed(peer->id(), charge_for(peer->received.capacity()), now());
         deliver(peer, rpc, std::move(*decoded), bytes);
     }
     left(peer);
@@ -196,10 +214,13 @@ asio::awaitable<bool> Acceptor::read_inside_message(Peer peer) {
     co_return co_await peer->read_more();
 }
 
-// Whether the receive buffer may grow. Unidentified peers share one memory limit.
+// Whether the receive buffer may grow. Identified peers share one memory limit, and the others another.
 bool Acceptor::make_room(const Peer& peer) {
-    if (!peer->unidentified) return true;
     const auto wanted = peer->received.capacity() + peer->received.growth();
+    while (const auto least = identified_.holds(peer->id(), charge_for(wanted), now())) {
+        evict_identified(*least, "incomplete messages take too much memory");
+        if (peer->closed()) return false;
+    }
     while (const auto biggest = unidentified_.holds(peer->id(), wanted)) {
         evict(*biggest);
         if (peer->closed()) return false;
@@ -229,11 +250,19 @@ asio::awaitable<std::optional<Bytes>> Acceptor::read_snapshot(Peer peer, std::ui
 }
 
 void Acceptor::identify(const Peer& peer, const std::string& id, const std::string& address) {
-    const auto known = events_.knows(id, address);
-    if (known == !peer->unidentified) return;
+    const auto& certificate = peer->stream().peer();
+    const auto known = certificate ? events_.knows(certificate->name, {}) : events_.knows(id, address);
+    if (known == !peer->unidentified || peer->closed()) return;
     peer->unidentified = !known;
-    if (known) return unidentified_.leave(peer->id());
-    if (const auto oldest = unidentified_.enter(peer->id())) evict(*oldest);
+    if (known) {
+        unidentified_.leave(peer->id());
+        if (const auto least = identified_.enter(peer->id(), now()))
+            evict_identified(*least, "too many connections");
+        if (certificate) identified_.prove(peer->id());
+    } else {
+        identified_.leave(peer->id());
+        if (const auto oldest = unidentified_.enter(peer->id())) evict(*oldest);
+    }
 }
 
 void Acceptor::deliver(const Peer& peer, wire::Rpc rpc, wire::DecodedRequest decoded, std::size_t bytes) {
@@ -256,6 +285,9 @@ void Acceptor::reply(Exchange exchange, const Message& message) {
     const auto peer = owner_of(exchange);
     connection_of_.erase(exchange);
     if (!peer) return;
+    if (const auto* append = std::get_if<consensus::AppendReply>(&message);
+        append != nullptr && append->success)
+        identified_.prove(peer->id());
     const auto* pending = peer->find(exchange);
     if (pending != nullptr) peer->answer(exchange, wire::encode(wire::reply_of(self_, pending->rpc, message)));
 }
@@ -290,6 +322,17 @@ void Acceptor::evict(Connection id) {
     if (const auto place = inbound_.find(id); place != inbound_.end()) place->second->close();
 }
 
+void Acceptor::evict_identified(Connection id, const char* why) {
+    identified_.leave(id);
+    const auto place = inbound_.find(id);
+    if (place == inbound_.end()) return;
+    place->second->close();
+    const auto from = place->second->from().to_string();
+    if (eviction_lines_.due(from + why, now()))
+        logging::warn("closed a raft connection that named a member, to make room",
+                      {{"from", from}, {"why", why}, {"event", "raft_overloaded"}});
+}
+
 void Acceptor::left(const Peer& peer) {
     const auto sender = std::exchange(peer->sender, {});
     const auto same = [&](const auto& other) {
@@ -300,6 +343,7 @@ void Acceptor::left(const Peer& peer) {
 
 void Acceptor::forget(const Peer& peer) {
     unidentified_.leave(peer->id());
+    identified_.leave(peer->id());
     for (const auto& pending : peer->pending()) connection_of_.erase(pending.exchange);
     inbound_.erase(peer->id());
 }

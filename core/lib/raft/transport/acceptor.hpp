@@ -1,6 +1,7 @@
 // The server side of the Raft port. It decodes requests, passes them on, and sends the responses in request
 // order. It accepts any mix of requests on any number of connections. Idle connections stay open, because
 // hashicorp/raft pools them for hours. An undecodable request closes its connection without a response.
+// With TLS it demands a member's certificate (docs/formats/wire.md#tls).
 //
 // All calls and callbacks run on one thread or strand.
 #pragma once
@@ -18,17 +19,27 @@
 
 #include "core/lib/raft/consensus/raft.hpp"
 #include "core/lib/raft/transport/allow_list.hpp"
+#include "core/lib/raft/transport/distinct_lines.hpp"
+#include "core/lib/raft/transport/handshake_pace.hpp"
+#include "core/lib/raft/transport/identified_peers.hpp"
 #include "core/lib/raft/transport/inbound.hpp"
 #include "core/lib/raft/transport/unidentified_peers.hpp"
 #include "core/lib/raft/wire/protocol.hpp"
 #include "core/lib/runtime/task_group.hpp"
+#include "core/lib/tls/policy.hpp"
 
 namespace conductor::transport {
 
 struct AcceptorOptions {
     std::size_t max_message_bytes{1 << 30};  ///< of one request or snapshot
+    /// For the incomplete messages of all identified senders, apart from the largest one.
+    std::size_t shared_message_bytes{64 << 20};
+    /// Of all senders together. Unidentified ones get at most half.
+    std::size_t max_connections{512};
     UnidentifiedPeerLimits unidentified;
     AllowList allowed;
+    tls::LivePolicy tls;
+    std::chrono::milliseconds handshake_limit{5000};
     std::chrono::milliseconds unidentified_timeout{30000};  ///< for one whole message
     std::chrono::milliseconds member_time_limit{30000};     ///< between two reads inside a message
     std::size_t max_pending_requests{64};                   ///< reading pauses at this many pending responses
@@ -49,6 +60,8 @@ struct AcceptorEvents {
     std::function<bool(const std::string& id, const std::string& address)> knows;
     /// The last connection on which this server sent requests has closed. The server may reconnect at any time.
     std::function<void(const ServerId&)> on_left;
+    /// Optional. This server has connected with its certificate.
+    std::function<void(const ServerId&)> on_certified;
 };
 
 struct AcceptorStats {
@@ -76,6 +89,10 @@ public:
     /// Closes the request's connection and drops its pending responses.
     void close_connection(consensus::Exchange exchange);
 
+    /// Ends the connections that the policy no longer allows.
+    void tls_changed();
+    [[nodiscard]] bool has_plain_connection(const ServerId& sender) const;
+
     [[nodiscard]] std::size_t connections() const noexcept { return inbound_.size(); }
     [[nodiscard]] const UnidentifiedPeers& unidentified() const noexcept { return unidentified_; }
     [[nodiscard]] const AcceptorStats& stats() const noexcept { return stats_; }
@@ -87,6 +104,11 @@ private:
     using Peer = std::shared_ptr<Inbound>;
     boost::asio::awaitable<void> accept();
     void refused(const boost::asio::ip::address& from);
+    boost::asio::awaitable<bool> admit(Peer peer);
+    boost::asio::awaitable<std::string> handshake(Peer peer);
+    [[nodiscard]] bool may_stay(const Peer& peer);
+    [[nodiscard]] bool may_send_as(const Peer& peer, const ServerId& id);
+    void refuse(const Peer& peer, const std::string& why);
     boost::asio::awaitable<void> serve(Peer peer);
     boost::asio::awaitable<std::optional<Bytes>> next_request(Peer peer);
     boost::asio::awaitable<std::optional<Bytes>> read_snapshot(Peer peer, std::uint64_t bytes, bool keep);
@@ -96,6 +118,7 @@ private:
     void deliver(const Peer& peer, wire::Rpc rpc, wire::DecodedRequest decoded, std::size_t bytes);
     void undecodable(const Peer& peer, const std::string& why);
     void evict(consensus::Connection id);
+    void evict_identified(consensus::Connection id, const char* why);
     void left(const Peer& peer);
     void forget(const Peer& peer);
     [[nodiscard]] Peer owner_of(consensus::Exchange exchange) const;
@@ -108,6 +131,12 @@ private:
     std::map<consensus::Connection, Peer> inbound_;
     std::map<consensus::Exchange, consensus::Connection> connection_of_;
     UnidentifiedPeers unidentified_;
+    IdentifiedPeers identified_;
+    std::set<boost::asio::ip::address> member_hosts_;  ///< from which a member's certificate has come
+    HandshakePace member_pace_;
+    HandshakePace stranger_pace_;
+    DistinctLines refusal_lines_;
+    DistinctLines eviction_lines_;
     AcceptorStats stats_;
     std::set<boost::asio::ip::address> refused_;  ///< already logged
     std::string last_decode_error_;               ///< the last logged decoding error of a member's request

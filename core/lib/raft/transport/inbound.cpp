@@ -7,7 +7,6 @@
 #include <boost/asio/as_tuple.hpp>
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/use_awaitable.hpp>
-#include <boost/asio/write.hpp>
 #include <utility>
 #include <vector>
 
@@ -18,12 +17,13 @@ using asio::ip::tcp;
 using boost::system::error_code;
 using consensus::Exchange;
 
-Inbound::Inbound(consensus::Connection id, tcp::socket socket)
+Inbound::Inbound(consensus::Connection id, tcp::socket socket, asio::ip::address from)
     : id_{id},
-      socket_{std::move(socket)},
-      time_limit_{socket_.get_executor()},
-      answers_{socket_.get_executor()},
-      room_{socket_.get_executor()} {}
+      from_{std::move(from)},
+      stream_{std::move(socket)},
+      time_limit_{stream_.socket().get_executor()},
+      answers_{stream_.socket().get_executor()},
+      room_{stream_.socket().get_executor()} {}
 
 void Inbound::close() {
     if (closed_) return;
@@ -32,41 +32,48 @@ void Inbound::close() {
     time_limit_.cancel();
     answers_.cancel();
     room_.cancel();
-    socket_.close(ignored);
+    stream_.socket().close(ignored);
+}
+
+void Inbound::end_within(std::chrono::milliseconds limit) {
+    ended = true;
+    error_code ignored;
+    stream_.socket().shutdown(tcp::socket::shutdown_receive, ignored);  // wakes the reader
+    expect_bytes_within(limit);
 }
 
 void Inbound::expect_bytes_within(std::chrono::milliseconds limit) {
     time_limit_.expires_after(limit);
     time_limit_.async_wait([weak = weak_from_this()](const error_code& error) {
-        if (error) return;
-        if (const auto self = weak.lock()) self->close();
+        const auto self = weak.lock();
+        if (error || !self || self->closed_) return;
+        self->timed_out_ = true;
+        self->close();
     });
 }
 
 asio::awaitable<bool> Inbound::read_more() {
-    if (closed_) co_return false;
-    const auto room = received.room();
-    const auto [error, bytes] = co_await socket_.async_read_some(asio::buffer(room.data(), room.size()),
-                                                                 asio::as_tuple(asio::use_awaitable));
-    if (closed_) co_return false;
-    if (!error) {
-        received.grew(bytes);
+    if (closed_ || ended) co_return false;
+    const auto bytes = co_await stream_.read_some(received.room_as_text());
+    if (closed_ || ended) co_return false;
+    if (bytes) {
+        received.grew(*bytes);
         co_return true;
     }
-    ended = error == asio::error::eof;
+    ended = bytes.error() == asio::error::eof;
     if (!ended) close();
     co_return false;
 }
 
 bool Inbound::left() {
-    pollfd state{socket_.native_handle(), POLLRDHUP, 0};
+    pollfd state{stream_.socket().native_handle(), POLLRDHUP, 0};
     return closed_ || (::poll(&state, 1, 0) == 1 && (state.revents & (POLLRDHUP | POLLHUP | POLLERR)) != 0);
 }
 
 std::chrono::milliseconds Inbound::since_last_byte() {
     tcp_info info{};
     socklen_t size = sizeof info;
-    if (::getsockopt(socket_.native_handle(), IPPROTO_TCP, TCP_INFO, &info, &size) != 0) return {};
+    if (::getsockopt(stream_.socket().native_handle(), IPPROTO_TCP, TCP_INFO, &info, &size) != 0) return {};
     return std::chrono::milliseconds{info.tcpi_last_data_recv};
 }
 
@@ -96,9 +103,8 @@ asio::awaitable<void> Inbound::send_answers() {
             co_await sleep(answers_);
             continue;
         }
-        const auto [error, written] =
-            co_await asio::async_write(socket_, buffers, asio::as_tuple(asio::use_awaitable));
-        if (error) close();
+        const auto written = co_await stream_.write(buffers);
+        if (!written) close();
         room_.cancel();
     }
 }

@@ -13,6 +13,7 @@
 #include "core/lib/raft/consensus/raft.hpp"
 #include "core/lib/raft/transport/receive_buffer.hpp"
 #include "core/lib/raft/wire/message.hpp"
+#include "core/lib/tls/stream.hpp"
 
 namespace conductor::transport {
 
@@ -26,11 +27,16 @@ public:
         std::optional<Bytes> answer;
     };
 
-    Inbound(consensus::Connection id, boost::asio::ip::tcp::socket socket);
+    Inbound(consensus::Connection id, boost::asio::ip::tcp::socket socket, boost::asio::ip::address from);
 
     [[nodiscard]] consensus::Connection id() const noexcept { return id_; }
     [[nodiscard]] bool closed() const noexcept { return closed_; }
+    [[nodiscard]] bool timed_out() const noexcept { return timed_out_; }
+    [[nodiscard]] const boost::asio::ip::address& from() const noexcept { return from_; }
+    [[nodiscard]] tls::Stream& stream() noexcept { return stream_; }
     void close();
+    /// Stops reading. Pending responses have `limit` to be sent.
+    void end_within(std::chrono::milliseconds limit);
     /// Closes the connection after `limit`, unless this function or clear_time_limit() is called before.
     void expect_bytes_within(std::chrono::milliseconds limit);
     void clear_time_limit() { time_limit_.cancel(); }
@@ -53,7 +59,8 @@ public:
     [[nodiscard]] const std::deque<PendingResponse>& pending() const noexcept { return pending_; }
 
     ReceiveBuffer received;
-    ServerId sender;  ///< of its last request
+    ServerId sender;       ///< of its last request
+    bool admitted{false};  ///< it is plain, or its handshake is over
     bool unidentified{true};
     bool ended{false};  ///< no further request will be read
 
@@ -61,13 +68,15 @@ private:
     boost::asio::awaitable<void> sleep(boost::asio::steady_timer& timer);
 
     consensus::Connection id_;
-    boost::asio::ip::tcp::socket socket_;
+    boost::asio::ip::address from_;
+    tls::Stream stream_;
     boost::asio::steady_timer time_limit_;
     boost::asio::steady_timer answers_;  // wakes the writer
     boost::asio::steady_timer room_;     // wakes the reader
     std::deque<PendingResponse> pending_;
     std::size_t pending_bytes_{0};
     bool closed_{false};
+    bool timed_out_{false};
 };
 
 }  // namespace conductor::transport

@@ -1,26 +1,22 @@
 #include "core/lib/raft/transport/peer_link.hpp"
 
 #include <algorithm>
-#include <boost/asio/as_tuple.hpp>
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/this_coro.hpp>
 #include <boost/asio/use_awaitable.hpp>
-#include <boost/asio/write.hpp>
 #include <utility>
 #include <variant>
 
 #include "core/lib/base/check.hpp"
-#include "core/lib/raft/transport/dial.hpp"
-#include "core/lib/raft/transport/dial_errors.hpp"
 #include "core/lib/raft/transport/receive_buffer.hpp"
 #include "core/lib/raft/wire/protocol.hpp"
+#include "core/lib/runtime/clock.hpp"
 #include "core/lib/runtime/deadline.hpp"
 
 namespace conductor::transport {
 
 namespace asio = boost::asio;
-using asio::ip::tcp;
 using consensus::Exchange;
 using consensus::Message;
 
@@ -29,6 +25,10 @@ namespace {
 // One in flight, and one more if the leader was re-elected meanwhile.
 constexpr std::size_t max_snapshots = 2;
 constexpr std::size_t snapshot_time_scale = 262144;  // hashicorp/raft allows one timeout per 256 KiB
+
+// The target judges the age of a TimeoutNow by its arrival. It cannot see the time that the request has waited
+// here, for example for the handshake with a frozen process.
+constexpr std::chrono::milliseconds timeout_now_max_wait{900};
 
 // The lease depends on heartbeats, so a late response must not delay the next one. A hashicorp/raft peer reads
 // ahead and responds in order.
@@ -49,22 +49,19 @@ RpcConnectionOptions for_elections(RpcConnectionOptions options) {
 
 using Outcome = Result<Message, std::string>;  // the response, or the reason why there is none
 
-asio::awaitable<Outcome> exchange_once(tcp::socket& socket, const OutgoingRequest& outgoing,
+asio::awaitable<Outcome> exchange_once(tls::Stream& stream, const OutgoingRequest& outgoing,
                                        const ServerId& peer, const LinkEvents& events) {
     std::vector<asio::const_buffer> buffers;
     for (const auto& piece : outgoing.bytes) buffers.emplace_back(piece.data(), piece.size());
-    const auto [error, written] =
-        co_await asio::async_write(socket, buffers, asio::as_tuple(asio::use_awaitable));
+    const auto written = co_await stream.write(buffers);
 
     ReceiveBuffer received;
     wire::ReplyDecoder decoder;
     // A peer that refuses may answer and close before it has read everything.
     while (received.size() <= max_answer_bytes) {
-        const auto room = received.room();
-        const auto [failure, bytes] = co_await socket.async_read_some(asio::buffer(room.data(), room.size()),
-                                                                      asio::as_tuple(asio::use_awaitable));
-        if (failure) co_return (error ? error : failure).message();
-        received.grew(bytes);
+        const auto bytes = co_await stream.read_some(received.room_as_text());
+        if (!bytes) co_return (written ? bytes.error() : written.error()).message();
+        received.grew(*bytes);
         const auto framed = decoder.advance(outgoing.rpc, Bytes{nullptr, received.span()});
         if (!framed) co_return "answer: " + framed.error().text;
         if (*framed) co_return decode_reply(peer, outgoing.rpc, (*framed)->message, events).message;
@@ -75,15 +72,16 @@ asio::awaitable<Outcome> exchange_once(tcp::socket& socket, const OutgoingReques
 }  // namespace
 
 PeerLink::PeerLink(asio::any_io_executor executor, consensus::Sender self, consensus::Sender peer,
-                   RpcConnectionOptions options, LinkEvents events)
+                   RpcConnectionOptions options, LinkEvents events, tls::LivePolicy tls)
     : executor_{std::move(executor)},
       self_{std::move(self)},
       peer_{std::move(peer)},
       options_{options},
       events_{std::move(events)},
-      heartbeats_{executor_, tasks_, peer_, for_heartbeats(options_), events_},
-      elections_{executor_, tasks_, peer_, for_elections(options_), events_},
-      bulk_{executor_, tasks_, peer_, options_, events_} {
+      dialler_{executor_, tasks_, self_.id, peer_, std::move(tls), [this] { renew_outdated(); }},
+      heartbeats_{executor_, tasks_, peer_, dialler_, for_heartbeats(options_), events_},
+      elections_{executor_, tasks_, peer_, dialler_, for_elections(options_), events_},
+      bulk_{executor_, tasks_, peer_, dialler_, options_, events_} {
     // If one connection breaks, the peer's process has probably ended. Close the idle ones too, or each would
     // cost a failed request.
     const auto close_idle = [this] {
@@ -94,6 +92,27 @@ PeerLink::PeerLink(asio::any_io_executor executor, consensus::Sender self, conse
     heartbeats_.on_broken(close_idle);
     elections_.on_broken(close_idle);
     bulk_.on_broken(close_idle);
+}
+
+void PeerLink::set_address(std::string address) {
+    if (address == peer_.address) return;
+    peer_.address = std::move(address);
+    dialler_.start_over();
+}
+
+void PeerLink::review_tls() {
+    dialler_.try_tls_now();
+    renew_outdated();
+}
+
+void PeerLink::renew_outdated() {
+    heartbeats_.renew_if_outdated();
+    elections_.renew_if_outdated();
+    bulk_.renew_if_outdated();
+}
+
+bool PeerLink::has_plain_connection() const {
+    return heartbeats_.is_plain() || elections_.is_plain() || bulk_.is_plain();
 }
 
 void PeerLink::send(Exchange exchange, const Message& request, std::span<const wire::EncodedEntry> entries,
@@ -115,6 +134,7 @@ void PeerLink::send(Exchange exchange, const Message& request, std::span<const w
 
     if (append != nullptr) return ask(append->entries_are_nil ? heartbeats_ : bulk_, std::move(outgoing));
     if (outgoing.rpc == wire::Rpc::timeout_now) {
+        outgoing.send_before = now() + timeout_now_max_wait;
         outgoing.repeatable = false;             // would start two elections
         return ask(bulk_, std::move(outgoing));  // later entries must not overtake it
     }
@@ -142,14 +162,14 @@ void PeerLink::fail_later(Exchange exchange, std::string why) {
 
 asio::awaitable<void> PeerLink::send_snapshot(OutgoingRequest outgoing) {
     Outcome outcome = std::string{"no answer in time"};
-    auto socket = co_await dial(peer_.address, options_.dial_limit);
-    if (!socket) {
-        outcome = failed_dial(peer_.address, socket.error());
+    auto line = co_await dialler_.open(options_.dial_limit);
+    if (!line) {
+        outcome = line.error().text;
     } else {
         outgoing.sent = Sent::perhaps;
         const auto scale = static_cast<int>(std::max<std::size_t>(1, outgoing.size / snapshot_time_scale));
-        auto finished =
-            co_await within(options_.answer_limit * scale, exchange_once(*socket, outgoing, peer_.id, events_));
+        auto finished = co_await within(options_.answer_limit * scale,
+                                        exchange_once(line->stream, outgoing, peer_.id, events_));
         if (finished) outcome = std::move(*finished);
     }
     --snapshots_under_way_;

@@ -22,7 +22,7 @@ class PeerLink {
 public:
     /// `self` is the header of all requests; the address of `peer` is resolved at every dial.
     PeerLink(boost::asio::any_io_executor executor, consensus::Sender self, consensus::Sender peer,
-             RpcConnectionOptions options, LinkEvents events);
+             RpcConnectionOptions options, LinkEvents events, tls::LivePolicy tls = {});
 
     /// Each request ends in one on_reply or on_unanswered, unless stop() comes first.
     /// `request` must be a request. `entries` belong to an append, `payload` to a snapshot.
@@ -31,10 +31,14 @@ public:
     /// Applies to the next request.
     void introduce(consensus::Sender self) { self_ = std::move(self); }
     /// Applies to the next dial. An open connection stays until it breaks or returns an error.
-    void set_address(std::string address) { peer_.address = std::move(address); }
+    void set_address(std::string address);
     [[nodiscard]] const std::string& address() const noexcept { return peer_.address; }
     /// Closes the connection that carries appends.
     void reopen_bulk() { bulk_.reopen(); }
+    /// The policy has changed, or the peer has shown that it speaks TLS. No request fails by this call.
+    void review_tls();
+    [[nodiscard]] bool has_plain_connection() const;
+    [[nodiscard]] const std::string& why_no_tls() const noexcept { return dialler_.why_no_tls(); }
 
     /// Ends all connections. Nothing may be sent any more.
     boost::asio::awaitable<void> stop() { return tasks_.stop(); }
@@ -42,6 +46,7 @@ public:
 private:
     boost::asio::awaitable<void> send_snapshot(OutgoingRequest outgoing);
     void ask(RpcConnection& connection, OutgoingRequest outgoing);
+    void renew_outdated();
     /// Fails a request that was never sent.
     void fail_later(consensus::Exchange exchange, std::string why);
 
@@ -52,6 +57,7 @@ private:
     LinkEvents events_;
     std::size_t snapshots_under_way_{0};
     TaskGroup tasks_;
+    Dialler dialler_;
     RpcConnection heartbeats_;
     RpcConnection elections_;
     RpcConnection bulk_;

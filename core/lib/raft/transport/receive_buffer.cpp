@@ -10,15 +10,15 @@ namespace conductor::transport {
 
 namespace {
 
-// Enough for any message without a payload. An idle connection holds no more than this.
-constexpr std::size_t first_capacity = 16 << 10;
+// Keeps the reserved memory close to the bytes that have arrived.
+constexpr std::size_t largest_growth = 16 << 20;
 
 }  // namespace
 
 std::size_t ReceiveBuffer::growth() const noexcept {
     if (size_ < capacity_) return 0;
     if (capacity_ == 0) return first_capacity;
-    return std::max(capacity_, large_ > capacity_ ? large_ - capacity_ : 0);
+    return std::min(largest_growth, std::max(capacity_, large_ > capacity_ ? large_ - capacity_ : 0));
 }
 
 // realloc() remaps large blocks instead of copying them, so a message of 100 MB does not delay heartbeats.
@@ -33,6 +33,11 @@ void ReceiveBuffer::reallocate(std::size_t capacity) {
 std::span<std::uint8_t> ReceiveBuffer::room() {
     if (const auto more = growth(); more != 0) reallocate(capacity_ + more);
     return {memory_.get() + size_, capacity_ - size_};
+}
+
+std::span<char> ReceiveBuffer::room_as_text() {
+    const auto space = room();
+    return {reinterpret_cast<char*>(space.data()), space.size()};
 }
 
 void ReceiveBuffer::grew(std::size_t bytes) {

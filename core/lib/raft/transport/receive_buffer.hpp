@@ -13,12 +13,17 @@ namespace conductor::transport {
 
 class ReceiveBuffer {
 public:
+    /// Enough for any message without a payload. An idle connection holds no more than this.
+    static constexpr std::size_t first_capacity = 16 << 10;
+
     /// Space for at least one byte. A full buffer doubles, or grows at once to the size of the last large
-    /// message, so that blocks are not copied while they arrive.
+    /// message, so that blocks are not copied while they arrive. One step adds at most 16 MiB.
     [[nodiscard]] std::span<std::uint8_t> room();
     /// Bytes that room() would add to capacity().
     [[nodiscard]] std::size_t growth() const noexcept;
     void grew(std::size_t bytes);
+    /// The same space as room(), as a stream takes it.
+    [[nodiscard]] std::span<char> room_as_text();
 
     [[nodiscard]] ByteSpan span() const noexcept { return {memory_.get(), size_}; }
     [[nodiscard]] std::size_t size() const noexcept { return size_; }

@@ -3,18 +3,15 @@
 #include <boost/asio/as_tuple.hpp>
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/use_awaitable.hpp>
-#include <boost/asio/write.hpp>
 #include <utility>
 
-#include "core/lib/raft/transport/dial.hpp"
-#include "core/lib/raft/transport/dial_errors.hpp"
 #include "core/lib/raft/transport/receive_buffer.hpp"
 #include "core/lib/raft/wire/protocol.hpp"
+#include "core/lib/runtime/clock.hpp"
 
 namespace conductor::transport {
 
 namespace asio = boost::asio;
-using asio::ip::tcp;
 using boost::system::error_code;
 
 namespace {
@@ -22,11 +19,6 @@ namespace {
 // The slowest supported link, 1 MB/s. With a fixed time limit a large entry would be aborted and resent
 // forever.
 constexpr std::size_t bytes_per_ms = 1000;
-
-// By default Asio writes at most 64 KiB per system call.
-std::size_t next_write_size(const error_code& error, std::size_t /*written*/) {
-    return error ? 0 : std::size_t{1} << 20U;
-}
 
 }  // namespace
 
@@ -43,8 +35,8 @@ DecodedReply decode_reply(const ServerId& peer, wire::Rpc rpc, const wire::Reply
 }
 
 struct RpcConnection::Connection : std::enable_shared_from_this<Connection> {
-    Connection(tcp::socket opened, std::string dialled)
-        : address{std::move(dialled)}, socket{std::move(opened)}, deadline{socket.get_executor()} {}
+    Connection(Dialled opened, std::string dialled)
+        : address{std::move(dialled)}, line{std::move(opened)}, deadline{line.stream.socket().get_executor()} {}
 
     void close(const std::string& reason) {
         if (closed) return;
@@ -52,7 +44,12 @@ struct RpcConnection::Connection : std::enable_shared_from_this<Connection> {
         why = reason;
         error_code ignored;
         deadline.cancel();
-        socket.close(ignored);
+        line.stream.socket().close(ignored);
+    }
+
+    void close_after(const error_code& error) {
+        if (error == asio::error::eof) return close("closed by the peer");
+        close(line.stream.why().empty() ? error.message() : line.stream.why());
     }
 
     // Closes the connection. Its requests in flight are not retried.
@@ -71,7 +68,7 @@ struct RpcConnection::Connection : std::enable_shared_from_this<Connection> {
     }
 
     const std::string address;
-    tcp::socket socket;
+    Dialled line;
     asio::steady_timer deadline;
     ReceiveBuffer received;
     wire::ReplyDecoder decoder;
@@ -84,10 +81,11 @@ struct RpcConnection::Connection : std::enable_shared_from_this<Connection> {
 };
 
 RpcConnection::RpcConnection(asio::any_io_executor executor, TaskGroup& tasks, const consensus::Sender& peer,
-                             RpcConnectionOptions options, LinkEvents events)
+                             Dialler& dialler, RpcConnectionOptions options, LinkEvents events)
     : executor_{std::move(executor)},
       tasks_{tasks},
       peer_{peer},
+      dialler_{dialler},
       options_{options},
       events_{std::move(events)},
       wake_{executor_} {
@@ -114,6 +112,10 @@ void RpcConnection::close_if_idle() {
     wake_.cancel();
 }
 
+bool RpcConnection::is_plain() const {
+    return connection_ && !connection_->closed && !connection_->line.stream.is_tls();
+}
+
 asio::awaitable<void> RpcConnection::sleep() {
     wake_.expires_at(std::chrono::steady_clock::time_point::max());
     co_await wake_.async_wait(asio::as_tuple(asio::use_awaitable));
@@ -124,16 +126,16 @@ asio::awaitable<void> RpcConnection::work() {
         while (queue_.empty()) co_await sleep();
 
         const auto address = peer_.address;
-        auto socket = co_await dial(address, options_.dial_limit);
-        if (!socket) {
-            const auto why = failed_dial(address, socket.error());
+        auto line = co_await dialler_.open(options_.dial_limit);
+        if (!line) {
+            const auto why = line.error().text;
             queued_bytes_ = 0;
             for (const auto& outgoing : std::exchange(queue_, {}))
                 events_.on_unanswered(outgoing.exchange, why, outgoing.sent);
             continue;
         }
         if (address != peer_.address) continue;  // changed during the dial
-        connection_ = std::make_shared<Connection>(std::move(*socket), address);
+        connection_ = std::make_shared<Connection>(std::move(*line), address);
         tasks_.spawn(executor_, read(connection_));
         co_await write(connection_);
         settle(*std::exchange(connection_, nullptr));
@@ -146,8 +148,18 @@ asio::awaitable<void> RpcConnection::write(std::shared_ptr<Connection> connectio
         // The process at the old address may return errors, or respond as another member, forever.
         const bool moved = connection->wrong_peer && connection->address != peer_.address;
         if (moved && connection->in_flight.empty()) co_return connection->close("its address has changed");
-        if (queue_.empty() || moved || connection->in_flight.size() >= options_.in_flight) {
+        const bool outdated = dialler_.is_outdated(connection->line);
+        if (outdated && connection->in_flight.empty())
+            co_return connection->close("the TLS settings have changed");
+        if (queue_.empty() || moved || outdated || connection->in_flight.size() >= options_.in_flight) {
             co_await sleep();
+            continue;
+        }
+        if (const auto limit = queue_.front().send_before; limit && now() >= *limit) {
+            const auto late = std::move(queue_.front());
+            queue_.pop_front();
+            queued_bytes_ -= late.size;
+            events_.on_unanswered(late.exchange, "no connection in time", late.sent);
             continue;
         }
         auto& outgoing = connection->in_flight.emplace_back(std::move(queue_.front()));
@@ -161,26 +173,27 @@ asio::awaitable<void> RpcConnection::write(std::shared_ptr<Connection> connectio
         for (const auto& piece : outgoing.bytes) buffers.emplace_back(piece.data(), piece.size());
         // An early response may destroy the request while it is still being written.
         const auto kept = outgoing.bytes;
-        const auto [error, written] = co_await asio::async_write(connection->socket, buffers, &next_write_size,
-                                                                 asio::as_tuple(asio::use_awaitable));
-        if (error) connection->close(error.message());
+        const auto written = co_await connection->line.stream.write(buffers);
+        if (written || connection->closed) continue;
+        connection->close_after(written.error());
+        if (!connection->line.stream.is_tls()) dialler_.plain_was_closed();
     }
 }
 
 asio::awaitable<void> RpcConnection::read(std::shared_ptr<Connection> connection) {
     while (!connection->closed) {
-        const auto room = connection->received.room();
-        const auto [error, bytes] = co_await connection->socket.async_read_some(
-            asio::buffer(room.data(), room.size()), asio::as_tuple(asio::use_awaitable));
+        const auto bytes = co_await connection->line.stream.read_some(connection->received.room_as_text());
         if (connection->closed) break;
-        if (error) {
+        if (!bytes) {
+            const auto error = bytes.error();
             // A peer that closes with unread data resets the connection.
             connection->hung_up = error == asio::error::eof || error == asio::error::connection_reset;
-            connection->close(error == asio::error::eof ? "closed by the peer" : error.message());
+            connection->close_after(error);
+            if (!connection->line.stream.is_tls()) dialler_.plain_was_closed();
             if (broke_) broke_();
             break;
         }
-        connection->received.grew(bytes);
+        connection->received.grew(*bytes);
         take_answers(*connection);
     }
     wake_.cancel();
@@ -230,9 +243,9 @@ void RpcConnection::settle(Connection& connection) {
         queued_bytes_ += outgoing->size;
         queue_.push_front(std::move(*outgoing));
     }
+    const bool hung_up = connection.hung_up && !connection.line.stream.is_tls();
     for (const auto& outgoing : lost)
-        events_.on_unanswered(outgoing.exchange, connection.why,
-                              connection.hung_up ? Sent::hung_up : outgoing.sent);
+        events_.on_unanswered(outgoing.exchange, connection.why, hung_up ? Sent::hung_up : outgoing.sent);
 }
 
 }  // namespace conductor::transport

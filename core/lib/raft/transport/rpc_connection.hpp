@@ -17,6 +17,7 @@
 #include <string>
 
 #include "core/lib/raft/consensus/message.hpp"
+#include "core/lib/raft/transport/dialler.hpp"
 #include "core/lib/raft/wire/message.hpp"
 #include "core/lib/runtime/task_group.hpp"
 
@@ -26,7 +27,7 @@ namespace conductor::transport {
 enum class Sent {
     never,    ///< no byte of it can have reached the peer
     perhaps,  ///< it may have been obeyed
-    hung_up,  ///< the same, and the peer then closed the connection
+    hung_up,  ///< the same, and the peer then closed a plain connection, as hashicorp/raft does
 };
 
 struct LinkEvents {
@@ -64,6 +65,7 @@ struct OutgoingRequest {
     wire::Pieces bytes;
     std::size_t size{0};
     bool repeatable{true};
+    std::optional<Instant> send_before;  ///< later it fails unsent
     Sent sent{Sent::never};
 };
 
@@ -72,7 +74,7 @@ public:
     /// The address of `peer` may change at any time. An open connection stays until it breaks or returns an
     /// error.
     RpcConnection(boost::asio::any_io_executor executor, TaskGroup& tasks, const consensus::Sender& peer,
-                  RpcConnectionOptions options, LinkEvents events);
+                  Dialler& dialler, RpcConnectionOptions options, LinkEvents events);
     RpcConnection(const RpcConnection&) = delete;
     RpcConnection& operator=(const RpcConnection&) = delete;
 
@@ -82,6 +84,9 @@ public:
     void reopen();
     /// Closes the connection if it is idle. Called when another connection to this peer has broken.
     void close_if_idle();
+    /// If the connection is outdated, closes it once its requests are answered. Later ones wait for a new one.
+    void renew_if_outdated() { wake_.cancel(); }
+    [[nodiscard]] bool is_plain() const;
     /// `broke` runs when the peer or the network ends the connection.
     void on_broken(std::function<void()> broke) { broke_ = std::move(broke); }
 
@@ -97,6 +102,7 @@ private:
     boost::asio::any_io_executor executor_;
     TaskGroup& tasks_;
     const consensus::Sender& peer_;
+    Dialler& dialler_;
     RpcConnectionOptions options_;
     LinkEvents events_;
     std::function<void()> broke_;
