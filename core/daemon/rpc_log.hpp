@@ -1,13 +1,11 @@
 // Logs the events of the RPC server, including an audit line for each call that changes the conductor's state.
-// Any thread.
+// Warnings are limited in rate, and text from a client in length. Any thread.
 #pragma once
 
 #include <cstdint>
-#include <mutex>
-#include <optional>
 
 #include "core/conductor/rpc/observer.hpp"
-#include "core/lib/base/clock.hpp"
+#include "core/lib/runtime/log_allowance.hpp"
 
 namespace conductor::daemon {
 
@@ -20,20 +18,16 @@ public:
     void connection_refused() override;
 
 private:
-    /// Limits one line about failed commits. A node may repeat such a commit a thousand times a second.
-    class Allowance {
-    public:
-        /// The number of lines that were left out since the last one; empty if this one must be left out too.
-        [[nodiscard]] std::optional<std::uint64_t> take(Instant now);
+    void audit(const rpc::CallRecord& record);
 
-    private:
-        std::mutex mutex_;
-        std::optional<Instant> period_began_;
-        std::uint64_t taken_{0};
-        std::uint64_t left_out_{0};
-    };
-    Allowance served_lines_;
-    Allowance commit_lines_;
+    // Each kind has its own allowance, so that a flood of one kind hides no other.
+    LogAllowance failed_changes_;
+    LogAllowance failed_calls_;
+    LogAllowance served_commits_;
+    LogAllowance failed_commits_;
+    LogAllowance lost_calls_;
+    LogAllowance refused_bodies_;
+    LogAllowance refused_connections_;
 };
 
 }  // namespace conductor::daemon

@@ -108,8 +108,8 @@ void ClusterAdmin::transfer(std::optional<ServerId> target, std::string address,
 
 asio::awaitable<void> ClusterAdmin::change_members(control::ChangeRequest request, control::OperatorDone done) {
     const auto log_failure = [&](const char* message, const std::string& error) {
-        logging::error(
-            message,
+        failures_.log(
+            logging::Level::error, message,
             {{"id", request.id}, {"addr", request.address}, {"version", request.version}, {"err", error}});
     };
     const bool adds = request.change == MemberChange::add_voter || request.change == MemberChange::add_nonvoter;
@@ -245,10 +245,10 @@ asio::awaitable<void> ClusterAdmin::transfer_leadership(std::optional<ServerId> 
         logging::info("leadership was handed over",
                       {{"leader_id", successor.id}, {"addr", successor.address}, {"event", "handed_over"}});
     } else if (requested_target) {
-        logging::error("failed to transfer leadership to server",
-                       {{"id", target}, {"addr", address}, {"err", error}});
+        failures_.log(logging::Level::error, "failed to transfer leadership to server",
+                      {{"id", target}, {"addr", address}, {"err", error}});
     } else {
-        logging::error("failed to transfer leadership", {{"err", error}});
+        failures_.log(logging::Level::error, "failed to transfer leadership", {{"err", error}});
     }
     done(std::move(error));
 }

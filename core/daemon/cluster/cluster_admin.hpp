@@ -11,6 +11,7 @@
 #include "core/conductor/chain_log/chain_log.hpp"
 #include "core/conductor/control/interfaces.hpp"
 #include "core/conductor/peer_status/table.hpp"
+#include "core/lib/runtime/log_allowance.hpp"
 #include "core/lib/runtime/task_group.hpp"
 
 namespace conductor::daemon {
@@ -64,6 +65,7 @@ private:
     std::function<void(const ServerId&)> on_transfer_ = [](const ServerId&) {};
     bool resetting_{false};
     chain_log::ChainLog* raft_node_{nullptr};
+    LogAllowance failures_;
     TaskGroup tasks_;
 };
 

@@ -5,6 +5,8 @@
 #include <charconv>
 #include <cmath>
 #include <ctime>
+#include <deque>
+#include <vector>
 
 #include "core/lib/base/go_duration.hpp"
 #include "core/lib/base/go_text.hpp"
@@ -150,12 +152,11 @@ std::string terminal_text(std::string_view text) {
                                                               : '"' + std::string{text} + '"';
 }
 
+// Go keeps the line breaks of a message. But a message may hold text from a client, which could then forge a
+// line.
 std::string terminal_message(std::string_view text) {
-    for (const char c : text) {
-        if (c == '\r' || c == '\n' || c == '\t') continue;  // messages of several lines stay readable
-        if (c < ' ' || c > '~' || c == '=') return go_quote(text);
-    }
-    return std::string{text};
+    const auto needs_escape = [](char c) { return (c < ' ' && c != '\t') || c > '~' || c == '='; };
+    return std::ranges::any_of(text, needs_escape) ? go_quote(text) : std::string{text};
 }
 
 std::string terminal_value(const Value& value) {
@@ -218,6 +219,32 @@ void render_terminal(std::string& out, const Line& line, const Style& style, Ter
         append(line.fields[i].key, line.fields[i].value, i + 1 == line.fields.size());
 }
 
+// ---- all formats --------------------------------------------------------------------------------------------
+
+constexpr std::size_t longest_value = 8192;
+
+// Any text may come from a client or a node, except the effective configuration.
+bool is_too_long(const Field& field) {
+    const auto* text = std::get_if<std::string_view>(&field.value.kind());
+    return text != nullptr && text->size() > longest_value && field.key != "config";
+}
+
+std::string cut_text(std::string_view text) {
+    auto size = longest_value;
+    while (size > longest_value - 3 && !starts_character(text[size])) --size;
+    return std::string{text.substr(0, size)} + "... (" + std::to_string(text.size()) + " bytes)";
+}
+
+void render_whole(std::string& out, const Line& line, const Style& style, TerminalPadding& padding) {
+    if (style.format == Format::json || style.format == Format::jsonms)
+        render_json(out, line, style);
+    else if (style.format == Format::terminal || (style.format == Format::text && style.color))
+        render_terminal(out, line, style, padding);
+    else
+        render_logfmt(out, line, style);
+    out += '\n';
+}
+
 }  // namespace
 
 std::string_view level_name(Level level) noexcept {
@@ -226,13 +253,13 @@ std::string_view level_name(Level level) noexcept {
 }
 
 void render(std::string& out, const Line& line, const Style& style, TerminalPadding& padding) {
-    if (style.format == Format::json || style.format == Format::jsonms)
-        render_json(out, line, style);
-    else if (style.format == Format::terminal || (style.format == Format::text && style.color))
-        render_terminal(out, line, style, padding);
-    else
-        render_logfmt(out, line, style);
-    out += '\n';
+    if (std::ranges::none_of(line.fields, is_too_long)) return render_whole(out, line, style, padding);
+    std::vector<Field> fields(line.fields.begin(), line.fields.end());
+    std::deque<std::string> texts;  // a Value does not own its text
+    for (auto& field : fields)
+        if (is_too_long(field))
+            field.value = texts.emplace_back(cut_text(std::get<std::string_view>(field.value.kind())));
+    render_whole(out, {line.time, line.level, line.message, fields}, style, padding);
 }
 
 }  // namespace conductor::logging

@@ -15,12 +15,12 @@ void log_namespaces(const std::vector<std::string>& methods) {
 }
 
 // Batchers call this method constantly, so only a lost call is a warning.
-void log_proxied_call(const rpc::CallRecord& record) {
+void log_proxied_call(const rpc::CallRecord& record, LogAllowance& warnings) {
     if (record.method != "miner_setMaxDASize") return;
     if (!record.error_code) {
         logging::debug("successfully proxied miner_setMaxDASize call");
     } else if (record.call_lost) {
-        logging::warn("proxy miner_setMaxDASize call failed", {{"err", record.error}});
+        warnings.warn("proxy miner_setMaxDASize call failed", {{"err", record.error}});
     } else {
         logging::debug("proxy miner_setMaxDASize call returned an RPC error", {{"err", record.error}});
     }

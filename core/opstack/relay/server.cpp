@@ -216,16 +216,17 @@ asio::awaitable<void> Server::stream_to(Connection& client) {
     }
     const auto cause = client.socket.channel().close_cause();
     if (client.subscribed && cause != CloseCause::other)
-        logging::warn(cause == CloseCause::pong_missing ? "Ping error" : "Error writing to client",
-                      {{"remote", remote_text(client.remote)}, {"err", client.socket.error()}});
+        fault_lines_.warn(cause == CloseCause::pong_missing ? "Ping error" : "Error writing to client",
+                          {{"remote", remote_text(client.remote)}, {"err", client.socket.error()}});
     release(client);
 }
 
 void Server::subscribe(Connection& client) {
     client.subscribed = true;
     metrics_.relay_clients.set(clients_);
-    logging::info("WebSocket client connected", {{"remote", remote_text(client.remote)}});
-    logging::info("Client registered with hub", {{"totalClients", clients_}});
+    arrival_lines_.log(logging::Level::info, "WebSocket client connected",
+                       {{"remote", remote_text(client.remote)}});
+    count_lines_.log(logging::Level::info, "Client registered with hub", {{"totalClients", clients_}});
     client.socket.keep_alive(options_.keep_alive);
     if (!is_leader_()) block_.clear();
     for (auto& flashblock : block_.flashblocks())
@@ -241,7 +242,7 @@ void Server::release(Connection& client) {
     if (--clients_by_address_[client.remote.address()] == 0) clients_by_address_.erase(client.remote.address());
     metrics_.relay_clients.set(clients_);
     if (std::exchange(client.subscribed, false))
-        logging::info("Client unregistered from hub", {{"totalClients", clients_}});
+        count_lines_.log(logging::Level::info, "Client unregistered from hub", {{"totalClients", clients_}});
 }
 
 void Server::publish(std::string_view payload, Opcode type, Instant arrived) {
@@ -257,8 +258,8 @@ void Server::publish(std::string_view payload, Opcode type, Instant arrived) {
         }
     }
     if (dropped > 0)
-        logging::warn("Failed to send message to all clients, dropped",
-                      {{"dropped", dropped}, {"event", "ws_clients_dropped"}});
+        fault_lines_.warn("Failed to send message to all clients, dropped",
+                          {{"dropped", dropped}, {"event", "ws_clients_dropped"}});
     if (!options_.replay_block) return;
     last_message_ = arrived;
     block_.add(std::move(message));
@@ -275,8 +276,8 @@ bool Server::apply_queue_limit(Connection& client) {
         metrics_.relay_skipped.add({}, waiting);
         return true;
     }
-    logging::warn("Client send channel full, dropping and closing client",
-                  {{"remote", remote_text(client.remote)}});
+    fault_lines_.warn("Client send channel full, dropping and closing client",
+                      {{"remote", remote_text(client.remote)}});
     metrics_.relay_drops.add();
     client.socket.close(CloseCode::normal, "client closed");  // code and reason of op-conductor
     release(client);

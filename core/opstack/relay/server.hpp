@@ -10,6 +10,7 @@
 #include <optional>
 
 #include "core/conductor/metrics/metrics.hpp"
+#include "core/lib/runtime/log_allowance.hpp"
 #include "core/lib/runtime/log_rate_limiter.hpp"
 #include "core/lib/runtime/task_group.hpp"
 #include "core/opstack/relay/current_block.hpp"
@@ -81,6 +82,9 @@ private:
     LogRateLimiter tls_log_;
     LogRateLimiter refusal_log_;
     LogRateLimiter accept_log_;
+    LogAllowance arrival_lines_;
+    LogAllowance count_lines_;
+    LogAllowance fault_lines_;
     TaskGroup tasks_;
 };
 

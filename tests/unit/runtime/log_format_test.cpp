@@ -130,7 +130,21 @@ TEST_CASE("a terminal line groups thousands, pads messages and quotes unprintabl
     CHECK(terminal({{"k", ""}}) == "k=");
     CHECK(written({Format::terminal}, Level::crit, "a=b", {}) == "CRIT [06-01|12:00:00.120] \"a=b\"\n");
     CHECK(written({Format::terminal}, Level::trace, "two\nlines", {}) ==
-          "TRACE[06-01|12:00:00.120] two\nlines\n");
+          "TRACE[06-01|12:00:00.120] \"two\\nlines\"\n");
+}
+
+TEST_CASE("any text stays one line of limited length in every format", "[logging]") {
+    const auto format = GENERATE(Format::text, Format::terminal, Format::logfmt, Format::json);
+    for (const std::string text : {"a\nCRIT b", "a\rb", "a\x1b[2Kb", "a\vb"}) {
+        const auto line = written({format}, Level::warn, text, {{text, text}});
+        CHECK(line.find_first_of("\n\r\x1b\v") == line.size() - 1);
+    }
+    const std::string megabyte(1'000'000, 'x');
+    const auto line = written({format}, Level::warn, "m", {{"id", megabyte}, {"event", "last"}});
+    CHECK(line.size() < 8400);
+    CHECK(line.find("x... (1000000 bytes)") != std::string::npos);
+    CHECK(line.find("last") != std::string::npos);
+    CHECK(written({format}, Level::info, "m", {{"config", megabyte}}).size() > megabyte.size());
 }
 
 TEST_CASE("a terminal column is as wide as the widest value so far, up to forty", "[logging]") {
