@@ -132,6 +132,19 @@ TEST_CASE("a repeated call keeps the expiry, and one with a duration changes it"
     CHECK(member.orders.ending());
 }
 
+TEST_CASE("a caller that may only repeat an override begins none, also while one ends", "[orders]") {
+    OrderedMember member;
+    const LeaderOverride repeat{.on = true, .only_repeats = true};
+    CHECK(member.set(repeat) != order_accepted);
+    CHECK_FALSE(member.reported);
+    (void)member.set({true});
+    CHECK(member.set(repeat) == order_accepted);
+    (void)member.set({false});
+    CHECK(member.set(repeat) != order_accepted);
+    member.node_stops();
+    CHECK_FALSE(member.reported);
+}
+
 TEST_CASE("a stop that began before a renewal does not end the renewed override", "[orders]") {
     OrderedMember member;
     (void)member.set({true, 1s});
