@@ -17,10 +17,6 @@ namespace conductor::config {
 [[nodiscard]] std::string check_raw_value(const Option& option, const std::string& origin, std::string_view raw,
                                           std::vector<std::string>& problems);
 
-/// Whether a template has left `$NAME`, `${NAME}`, `$(NAME)`, `{{ name }}` or `<name>` in the value. The
-/// credentials and the query of a URL do not count.
-[[nodiscard]] bool has_placeholder(std::string_view value);
-
 /// The same check for a string of a TOML file: `origin` and all reasons, or nothing.
 [[nodiscard]] std::string file_value_problem(const Option& option, const std::string& origin,
                                              std::string_view raw);

@@ -8,6 +8,7 @@
 #include "core/lib/base/go_text.hpp"
 #include "core/lib/base/ip_network.hpp"
 #include "core/lib/base/masked_url.hpp"
+#include "core/lib/base/stray_syntax.hpp"
 #include "core/lib/base/text.hpp"
 
 namespace conductor::config {

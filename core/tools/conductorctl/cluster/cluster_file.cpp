@@ -10,6 +10,7 @@
 #include "core/lib/base/go_text.hpp"
 #include "core/lib/base/masked_url.hpp"
 #include "core/lib/base/near_name.hpp"
+#include "core/lib/base/stray_syntax.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/lib/base/url.hpp"
 #include "core/lib/raft/transport/dial.hpp"
@@ -142,7 +143,7 @@ FileMember read_file_member(const Context& context, const TomlEntry& entry, cons
         return endpoint_of(url, certificates, place_of(*table.find(key)));
     };
     for (const auto& [key, place, node] : table.entries)
-        if (const auto* value = node.as<std::string>(); value != nullptr && config::has_placeholder(*value))
+        if (const auto* value = node.as<std::string>(); value != nullptr && has_placeholder(*value))
             context.warn(text::concat(to_string(place), ": ", key, ": a placeholder was not replaced"));
     const auto rpc = endpoint("conductor_rpc_url");
     if (!rpc) throw file_error(entry, "the key conductor_rpc_url is missing");

@@ -7,8 +7,8 @@
 #include <fstream>
 #include <system_error>
 
-#include "core/conductor/config/raw_value.hpp"
 #include "core/lib/base/masked_url.hpp"
+#include "core/lib/base/stray_syntax.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/lib/base/text_file.hpp"
 #include "core/tools/conductorctl/context.hpp"
@@ -86,7 +86,7 @@ public:
             if (scalar(address).empty()) fail(node, "node [" + name + "] rpc address is missing");
             const auto endpoint = http::read_endpoint(scalar(address), ca);
             if (!endpoint) fail(address, address.key + ": " + endpoint.error().text);
-            if (config::has_placeholder(scalar(address)))
+            if (has_placeholder(scalar(address)))
                 config_.placeholders.push_back(place_of(address) + address.key);
             config_.nodes.emplace(name, *endpoint);
         }
