@@ -82,6 +82,11 @@ const Member* Cluster::find(std::string_view id) const {
     return found == members.end() ? nullptr : &*found;
 }
 
+const Member* Cluster::first_locked() const {
+    const auto found = std::ranges::find_if(members, &Member::locked);
+    return found == members.end() ? nullptr : &*found;
+}
+
 std::vector<const Member*> Cluster::leaders() const {
     std::vector<const Member*> out;
     for (const auto& member : members)
@@ -162,10 +167,15 @@ std::optional<std::uint64_t> Cluster::lag(const Member& member) const {
 
 std::string_view role_of(const Member& member) {
     if (member.foreign) return "stranger";
-    if (!member.report) return "unreachable";
+    if (!member.report) return member.locked() ? "locked" : "unreachable";
     if (member.report->leader) return "leader";
     if (!member.listed) return "outside";
     return member.voter ? "follower" : "nonvoter";
+}
+
+std::string silence_of(const Member& member) {
+    return member.id + (member.locked() ? " runs, but cannot be asked" : " does not respond") +
+           (member.id == member.rpc ? "" : " at " + member.rpc) + ": " + member.error;
 }
 
 std::vector<std::vector<std::string>> status_table(const Cluster& cluster) {

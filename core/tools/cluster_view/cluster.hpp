@@ -13,6 +13,7 @@ enum class NoReport : std::uint8_t {
     other_id,       ///< a conductor with another id responds at its address
     other_cluster,  ///< its conductor belongs to another cluster
     secret_path,    ///< it was not asked, because the members do not tell the path of its URL
+    locked,         ///< it runs, but refuses the credential, demands TLS or fails the handshake
 };
 
 /// For NoReport::secret_path.
@@ -32,6 +33,9 @@ struct Member {
     std::string found_id{};  ///< for NoReport::other_id
     /// For NoReport::other_cluster. It is kept apart, so that nothing takes it for a fact about this cluster.
     std::optional<Report> foreign{};
+    std::string unlock{};  ///< for NoReport::locked: the fix, if the one who asked knows it
+
+    [[nodiscard]] bool locked() const { return cause == NoReport::locked; }
 };
 
 struct Cluster {
@@ -40,6 +44,8 @@ struct Cluster {
     std::string cluster_id{};       ///< empty: no responding member knows one
 
     [[nodiscard]] const Member* find(std::string_view id) const;
+    /// Null if no member is locked.
+    [[nodiscard]] const Member* first_locked() const;
     /// The members that report that they lead.
     [[nodiscard]] std::vector<const Member*> leaders() const;
     /// Null unless exactly one member reports that it leads.
@@ -64,9 +70,11 @@ struct Cluster {
 /// A larger lag counts as "behind". Gossip and the order of the responses explain a smaller one.
 constexpr std::uint64_t tolerated_lag = 5;
 
-/// leader, follower, nonvoter, outside (not in the configuration), stranger (of another cluster) or
+/// leader, follower, nonvoter, outside (not in the configuration), stranger (of another cluster), locked or
 /// unreachable.
 [[nodiscard]] std::string_view role_of(const Member& member);
+/// Why a member has no report, as a sentence without its full stop.
+[[nodiscard]] std::string silence_of(const Member& member);
 
 /// The status table: the headings, then one row for each member. Cells contain no control characters.
 [[nodiscard]] std::vector<std::vector<std::string>> status_table(const Cluster& cluster);

@@ -50,10 +50,11 @@ bool report_hidden_leader(Diagnosis& d) {
     for (const auto* member : d.responding) {
         const auto* followed = d.cluster.find(member->report->leader_id);
         if (followed == nullptr || followed->report) continue;
-        const Advice advice{Action::check_from_another_host,
-                            {followed->id},
-                            {},
-                            "Or give its address: conductorctl status --rpc URL"};
+        const auto advice = followed->locked() ? advice_for_silence(*followed)
+                                               : Advice{Action::check_from_another_host,
+                                                        {followed->id},
+                                                        {},
+                                                        "Or give its address: conductorctl status --rpc URL"};
         if (std::ranges::all_of(d.responding, [](const Member* other) { return stands_still(*other->report); }))
             d.add(Severity::stopped, "chain_stalled", followed, "No responding member gets new blocks.",
                   advice);
@@ -62,6 +63,19 @@ bool report_hidden_leader(Diagnosis& d) {
         return true;
     }
     return false;
+}
+
+// A locked member is alive. It may lead, or complete a majority, so no way out of an outage is offered.
+bool report_locked_out(Diagnosis& d) {
+    Members locked;
+    for (const auto& member : d.cluster.members)
+        if (member.locked() && (member.voter || d.cluster.voters() == 0)) locked.push_back(&member);
+    if (locked.empty()) return false;
+    d.add(Severity::critical, "locked_out", nullptr,
+          "It is unknown whether the cluster has a leader, because these members run but cannot be asked: " +
+              names_of(locked) + ".",
+          advice_for_silence(*locked.front()));
+    return true;
 }
 
 bool report_waiting_sole_voter(Diagnosis& d) {
@@ -157,6 +171,7 @@ void report_no_majority(Diagnosis& d) {
 void check_leadership(Diagnosis& d) {
     if (d.leader != nullptr) return;
     if (const auto leaders = d.cluster.leaders(); leaders.size() > 1) return report_two_leaders(d, leaders);
+    if (d.cluster.voters() == 0 && report_locked_out(d)) return;
     if (d.responding.empty()) {
         Members all;
         for (const auto& member : d.cluster.members) all.push_back(&member);
@@ -166,7 +181,7 @@ void check_leadership(Diagnosis& d) {
             {Action::start_conductor, ids_of(all), {}, "Or ask another member: conductorctl status --rpc URL"});
     }
     if (d.cluster.voters() == 0) return report_no_cluster(d);
-    if (report_hidden_leader(d) || report_waiting_sole_voter(d)) return;
+    if (report_hidden_leader(d) || report_locked_out(d) || report_waiting_sole_voter(d)) return;
 
     const bool produces =
         !d.select([](const Report& report) { return report.overridden && report.sequencing == true; }).empty();

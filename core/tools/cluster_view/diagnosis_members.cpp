@@ -53,6 +53,7 @@ void check_silent(Diagnosis& d, const Member& member) {
                      "The RPC address of " + member.id + " is unknown" +
                          (member.cause == NoReport::secret_path ? ": " + member.error : "") + ".",
                      advice);
+    if (member.locked()) return d.add(Severity::warning, "locked", &member, silence_of(member), advice);
     if (!member.listed && d.cluster.voters() > 0) {
         advice = {Action::configure,
                   {member.id},
@@ -63,10 +64,7 @@ void check_silent(Diagnosis& d, const Member& member) {
                          "If it is gone for good: " + command_for("member replace", member.id) +
                          " NEW_ID RAFT_ADDRESS";
     }
-    d.add(Severity::warning, "unreachable", &member,
-          member.id + " does not respond" + (member.id == member.rpc ? "" : " at " + member.rpc) + ": " +
-              member.error,
-          advice);
+    d.add(Severity::warning, "unreachable", &member, silence_of(member), advice);
 }
 
 void check_membership(Diagnosis& d, const Member& member, const Report& report) {

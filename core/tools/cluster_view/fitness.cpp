@@ -22,6 +22,7 @@ bool follows(const Report& follower, const Report& producer) {
 
 std::optional<Hindrance> why_unfit(const Cluster& cluster, const Member& member) {
     const auto& id = member.id;
+    if (member.locked()) return Hindrance{silence_of(member), advice_for_silence(member)};
     if (!member.report) return Hindrance{id + " does not respond: " + member.error, advice_for_silence(member)};
     const auto& report = *member.report;
     const Advice ask_doctor{.doctor = true};
@@ -122,6 +123,13 @@ Advice advice_for_silence(const Member& member) {
             return {Action::configure, {id}, {}, secret_path_remedy};
         case NoReport::timed_out:
             return {Action::check_host, {id}};
+        case NoReport::locked:
+            return {Action::configure,
+                    {id},
+                    {},
+                    member.unlock.empty()
+                        ? "Give all members the same authorities in tls.ca and the same lines in auth.file."
+                        : member.unlock};
         case NoReport::no_conductor:
         case NoReport::other_id:
             return {Action::configure,

@@ -10,6 +10,7 @@ namespace {
 using boost::asio::awaitable;
 
 constexpr std::int64_t method_not_found = -32601;
+constexpr std::int64_t permission_denied = -32001;
 constexpr auto no_conductor = "this is no conductor: ";
 
 /// Calls without parameters that share one deadline.
@@ -41,9 +42,14 @@ public:
                failure_->code == method_not_found;
     }
 
+    [[nodiscard]] bool unanswered() const {
+        return failure_ && failure_->kind == http::RpcFailure::Kind::transport;
+    }
+
     /// Why the last call gave no usable result.
     [[nodiscard]] NoReport cause() const {
         using Kind = http::RpcFailure::Kind;
+        if (failure_ && is_lockout(*failure_)) return NoReport::locked;
         if (!failure_ || method_missing() || failure_->kind == Kind::no_answer) return NoReport::no_conductor;
         const bool late = failure_->kind == Kind::transport && failure_->cause == http::Errc::timed_out;
         return late ? NoReport::timed_out : NoReport::other;
@@ -52,7 +58,7 @@ public:
     /// cause() as a sentence.
     [[nodiscard]] std::string error() const {
         using Kind = http::RpcFailure::Kind;
-        constexpr std::size_t longest = 200;
+        constexpr std::size_t longest = 300;
         if (!failure_) return std::string{no_conductor} + "its response has another shape";
         if (method_missing()) return std::string{no_conductor} + "it has no conductor_ methods";
         if (failure_->kind == Kind::no_answer)
@@ -131,7 +137,39 @@ awaitable<std::optional<Report>> query_op_conductor(Calls& calls, const Contact&
     co_return report;
 }
 
+// After a failed handshake the client has gone on without TLS, and the member's refusal hides that cause.
+awaitable<void> explain_lockout(Calls& calls, const Contact& contact, Member& member) {
+    auto strict = contact.conductor;
+    if (!strict.member.credentials || calls.unanswered()) co_return;
+    auto own = *strict.member.credentials->get();
+    const bool withheld = !strict.member.named && !own.token.empty();
+    if (own.tls.mode == tls::Mode::prefer && !strict.trust) {
+        own.tls.mode = tls::Mode::require;
+        strict.member.credentials = std::make_shared<const Live<http::OwnCredentials>>(std::move(own));
+        co_await calls.ask(strict, "conductor_status");
+        if (!calls.unanswered()) co_return;
+        member.error += " (without TLS, after: " + calls.error() + ")";
+    } else if (own.tls.mode != tls::Mode::off) {
+        co_return;
+    }
+    if (withheld)
+        member.unlock =
+            "It got no token, because no certificate has proved that it is a member. Correct its "
+            "certificate or the authority of --cert. If it has no TLS, name its address with --rpc or "
+            "--cluster.";
+}
+
 }  // namespace
+
+bool is_lockout(const http::RpcFailure& failure) {
+    using Kind = http::RpcFailure::Kind;
+    if (failure.kind == Kind::remote)
+        return failure.code == permission_denied && failure.message.starts_with("permission denied");
+    if (failure.kind == Kind::status) return failure.code == 401 || failure.code == 403;
+    // A handshake that times out proves no more than any other silence.
+    return failure.kind == Kind::transport && failure.cause == http::Errc::unreachable &&
+           failure.message.find("tls: ") != std::string::npos;
+}
 
 awaitable<void> query_member(http::Client& client, const Contact& contact, Duration timeout, Member& member) {
     Calls calls{client, timeout};
@@ -143,6 +181,7 @@ awaitable<void> query_member(http::Client& client, const Contact& contact, Durat
         member.error = calls.error();
         member.cause = calls.cause();
     }
+    if (member.locked()) co_await explain_lockout(calls, contact, member);
 }
 
 }  // namespace conductor::cluster_view

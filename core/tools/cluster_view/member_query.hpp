@@ -2,6 +2,7 @@
 // methods of op-conductor. Runs on the executor of the HTTP client.
 #pragma once
 
+#include "core/lib/http/jsonrpc_client.hpp"
 #include "core/tools/cluster_view/survey.hpp"
 
 namespace conductor::cluster_view {
@@ -9,5 +10,8 @@ namespace conductor::cluster_view {
 /// Fills `conductord` of `member`, and `report` or `error`. All calls together take `timeout` at most.
 boost::asio::awaitable<void> query_member(http::Client& client, const Contact& contact, Duration timeout,
                                           Member& member);
+
+/// A server is there, but it wants another credential or TLS, or its certificate is not trusted.
+[[nodiscard]] bool is_lockout(const http::RpcFailure& failure);
 
 }  // namespace conductor::cluster_view
