@@ -44,6 +44,9 @@ int recover(const Context& context);
 int run_doctor(const Context& context);
 int run_monitor(const Context& context);
 
+// secure/
+int secure_init(const Context& context);
+
 // plugins/
 int plugin_list(const Context& context);
 int plugin_inspect(const Context& context);

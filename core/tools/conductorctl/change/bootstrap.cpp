@@ -192,8 +192,8 @@ std::string still_starting(const Cluster& cluster) {
     if (cluster.voters() > 1) return {};
     for (const auto& member : cluster.members) {
         if (member.cause == cluster_view::NoReport::no_conductor ||
-            member.cause == cluster_view::NoReport::other_id || member.foreign)
-            return {};  // a wrong address: waiting is useless
+            member.cause == cluster_view::NoReport::other_id || member.foreign || member.locked())
+            return {};  // a wrong address or credential: waiting is useless
         if (!member.report) return member.id + " does not respond at " + member.rpc + ": " + member.error;
         if (member.conductord && (!member.report->sequencing || !member.report->head || member.address.empty()))
             return "the node of " + member.id + " has not responded to its conductor yet";

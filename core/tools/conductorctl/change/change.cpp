@@ -134,6 +134,7 @@ std::string Change::leader() const {
 
 Report Change::report(const std::string& id) const {
     const auto& member = session.member(id);
+    if (member.locked()) throw CommandError{cluster_view::silence_of(member), member.unlock};
     if (!member.report) throw CommandError{id + " does not respond: " + member.error, "conductorctl status"};
     return *member.report;
 }

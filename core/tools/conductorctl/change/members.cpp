@@ -30,14 +30,15 @@ void check_not_in_another_cluster(const Change& change, const Member& joining) {
 // name it once it is listed.
 void locate(Change& change, const std::string& id, const std::string& address) {
     auto& session = change.session;
-    const auto& certificates = session.file().certificates;
+    const auto named = [&](const std::string& url, const std::string& source) {
+        return session.credentials().for_named(endpoint_of(url, session.file().certificates, source));
+    };
     const auto leader = session.contact(change.leader()).conductor;
     const auto* row = change.cluster().find(id);
     const bool given = change.context.has("--member-rpc");
     std::vector<Contact> candidates;
     if (given) {
-        candidates.push_back(
-            {id, endpoint_of(change.context.value("--member-rpc"), certificates, "--member-rpc")});
+        candidates.push_back({id, named(change.context.value("--member-rpc"), "--member-rpc")});
     } else {
         if (const auto known = session.known_contact(id)) candidates.push_back(*known);
         const auto guess = (leader.trust ? "https://" : "http://") + address.substr(0, address.rfind(':') + 1) +
@@ -46,10 +47,11 @@ void locate(Change& change, const std::string& id, const std::string& address) {
         const bool taken = std::ranges::any_of(change.cluster().members, [&](const Member& member) {
             return member.rpc == guess && member.report && member.address != address;
         });
-        if (!taken) candidates.push_back({id, endpoint_of(guess, certificates, "RAFT_ADDRESS")});
+        if (!taken) candidates.push_back({id, named(guess, "RAFT_ADDRESS")});
     }
     for (const auto& candidate : candidates) {
         const auto found = session.probe(candidate);
+        if (found.locked()) change.refuse(cluster_view::silence_of(found), found.unlock);
         if (!found.report) {
             // Where several members share a host, the guess leads to one of them.
             const bool stranger = found.cause == cluster_view::NoReport::other_id &&

@@ -47,6 +47,12 @@ void check_others_are_down(Change& change) {
     std::vector<std::string> addresses, unproved;
     for (const auto& other : change.cluster().members) {
         if (!other.listed || other.report) continue;
+        // It responds, so no word of the operator makes it fenced.
+        if (other.locked())
+            change.refuse(
+                other.id +
+                    " runs and may still produce blocks, so an override could fork the chain: " + other.error,
+                other.unlock);
         silent.push_back(&other);
         addresses.push_back(other.address);
         change.note("The override can fork the chain. Make sure that the sequencer of " + other.id +
@@ -344,6 +350,8 @@ void plan_override_off(Change& change) {
 
 void plan_sole_voter_waiver(Change& change, const std::string& id) {
     const auto report = change.report(id);
+    if (const auto* locked = change.cluster().first_locked())
+        change.refuse(cluster_view::silence_of(*locked), locked->unlock);
     change.note("The waiver forks the chain if a sequencer runs on " +
                 text::join(report.awaited_peers, " or ") + ". Make sure that none does.");
     check_no_hidden_sequencer(change, id);
@@ -365,6 +373,8 @@ void plan_waiver(Change& change) {
     if (report.sequencing == true) return change.goal(id + " sequences.");
     for (const auto& held : report.held_overrides) {
         const auto* member = change.cluster().find(held);
+        if (member != nullptr && member->locked())
+            change.refuse(cluster_view::silence_of(*member), member->unlock);
         if (member == nullptr || !member->report) {
             change.note("The waiver forks the chain if the node of " + held +
                         " still produces blocks under its override. Make sure that it is down.");

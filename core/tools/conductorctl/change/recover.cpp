@@ -11,6 +11,7 @@
 #include "core/conductor/chain_log/data_directory.hpp"
 #include "core/lib/base/json_view.hpp"
 #include "core/lib/base/text.hpp"
+#include "core/tools/cluster_view/member_query.hpp"
 #include "core/tools/conductorctl/cluster/session.hpp"
 #include "core/tools/conductorctl/commands.hpp"
 #include "core/tools/local_daemon/local_daemon.hpp"
@@ -55,7 +56,8 @@ void require_silence(Session& session, const config::LocalDaemon& local, const O
             http::read_endpoint("http://" + server.address.substr(0, server.address.rfind(':') + 1) +
                                     std::to_string(local.settings.rpc.port),
                                 "");
-        if (!contact && guess && !local.rpc_source.empty()) contact = Contact{server.id.text(), *guess};
+        if (!contact && guess && !local.rpc_source.empty())
+            contact = Contact{server.id.text(), session.credentials().for_discovered(*guess, server.id.text())};
         if (!contact) continue;
         calls.emplace_back(contact->conductor, "conductor_active");
         asked.push_back(server.id.text() + " at " + contact->conductor.shown());
@@ -65,7 +67,7 @@ void require_silence(Session& session, const config::LocalDaemon& local, const O
         if (errors[i].empty()) alive.push_back(others[i].id.text() + " at " + addresses[i]);
     const auto responses = session.call_all(std::move(calls));
     for (std::size_t i = 0; i < asked.size(); ++i)
-        if (responses[i]) alive.push_back(asked[i]);
+        if (responses[i] || cluster_view::is_lockout(responses[i].error())) alive.push_back(asked[i]);
     if (!alive.empty())
         throw CommandError{
             "refused: old members still respond: " + text::join(alive),
@@ -84,10 +86,15 @@ void require_no_leader(Session& session, const config::LocalDaemon& local, const
         asked.push_back(peer.id + " at " + contact->conductor.shown());
     }
     const auto responses = session.call_all(std::move(calls));
-    for (std::size_t i = 0; i < asked.size(); ++i)
+    for (std::size_t i = 0; i < asked.size(); ++i) {
+        if (!responses[i] && cluster_view::is_lockout(responses[i].error()))
+            throw CommandError{
+                "refused: " + asked[i] + " runs, and may lead a cluster: " + responses[i].error().message,
+                session.credentials().hint()};
         if (responses[i] && *responses[i] == "true")
             throw CommandError{"refused: " + asked[i] + " leads a cluster, and a recovery would fork the chain",
                                "Empty this member's data directory and add it to that cluster."};
+    }
 }
 
 // Blocks that reach a stopped node prove that another sequencer runs, although no conductor responds. A node

@@ -259,6 +259,25 @@ std::vector<Command> emergency_commands() {
     };
 }
 
+std::vector<Command> security_commands() {
+    return {
+        {"secure init",
+         secure_init,
+         "Write the certificates and tokens that lock a cluster",
+         "Writes an authority, a token for each role, a client certificate for the operator, and one folder "
+         "for "
+         "each member. Changes no member, and replaces no file: a second run adds only what is missing. Exits "
+         "with 3 if an existing file no longer fits.",
+         {required_argument("DIR", Value::file, "The folder for all files. Keep it secret."),
+          {"ID=HOST", Value::text, "",
+           "A member, and a name or address of its host. Repeat the id for a further one. Default: the members "
+           "of the running cluster, of the cluster file or of the local peers.rpc.",
+           Count::any},
+          {"--replaces", Value::file, "DIR",
+           "The folder of the authority that the new one replaces. Its tokens are kept."}}},
+    };
+}
+
 std::vector<Command> plugin_commands() {
     const auto library =
         required_argument("PLUGIN", Value::file, "The path of a library, or the id of a plugin.");
@@ -307,12 +326,11 @@ std::vector<Command> shell_commands() {
 }  // namespace
 
 const std::vector<Section>& sections() {
-    static const std::vector<Section> table{{"Inspect", inspect_commands()},
-                                            {"Every day", everyday_commands()},
-                                            {"Members", member_commands()},
-                                            {"Emergencies", emergency_commands()},
-                                            {"Plugins and networks", plugin_commands()},
-                                            {"Shell", shell_commands()}};
+    static const std::vector<Section> table{
+        {"Inspect", inspect_commands()},   {"Every day", everyday_commands()},
+        {"Members", member_commands()},    {"Emergencies", emergency_commands()},
+        {"Security", security_commands()}, {"Plugins and networks", plugin_commands()},
+        {"Shell", shell_commands()}};
     return table;
 }
 
@@ -326,8 +344,17 @@ const std::vector<Parameter>& global_options() {
          Count::optional, "", "CONDUCTORCTL_CLUSTER", "-c"},
         {"--network", Value::text, "NAME", "The network to use if the cluster file has several.",
          Count::optional, "", "CONDUCTORCTL_NETWORK"},
-        {"--cert", Value::file, "FILE", "PEM file of the authorities for https. Replaces cert_path.",
+        {"--cert", Value::file, "FILE",
+         "PEM file of the authorities for https and for the members' TLS. Replaces cert_path and the local "
+         "tls.ca.",
          Count::optional, "", "CONDUCTOR_CERT"},
+        {"--token-file", Value::file, "FILE",
+         "A file with a token of auth.file. Default: the local daemon's first operator token.", Count::optional,
+         "", "CONDUCTORCTL_TOKEN_FILE"},
+        {"--client-cert", Value::file, "FILE", "PEM file of a client certificate, instead of a token.",
+         Count::optional, "", "CONDUCTORCTL_CLIENT_CERT"},
+        {"--client-key", Value::file, "FILE", "PEM file of its key. Default: the file of --client-cert.",
+         Count::optional, "", "CONDUCTORCTL_CLIENT_KEY"},
         {"--timeout", Value::duration, "TIME",
          "Time for a member to respond. Default: 2s for its status, 5s otherwise."},
         {"--output", Value::choice, "table|json", "The output format.", Count::optional, "table", "", "-o"},

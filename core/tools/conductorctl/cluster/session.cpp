@@ -8,6 +8,7 @@
 #include "core/lib/base/masked_url.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/lib/http/addressee.hpp"
+#include "core/tools/cluster_view/member_query.hpp"
 #include "core/tools/local_daemon/local_daemon.hpp"
 
 namespace conductor::conductorctl {
@@ -24,12 +25,14 @@ std::set<std::string> timed_out_members(const Cluster& cluster) {
     return out;
 }
 
-std::optional<Contact> peer_contact(const config::PeerRpc& peer) {
+std::optional<Contact> peer_contact(const config::PeerRpc& peer, const Credentials& credentials) {
     auto endpoint = http::read_endpoint(peer.url, peer.ca);
     if (!endpoint) return std::nullopt;
-    if (const auto token = config::read_token(peer.token_file); !token.empty())
+    // An https address may be a proxy that wants the peer's token. A conductor wants the operator's.
+    const bool as_operator = !endpoint->trust && credentials.own() && !credentials.own()->get()->token.empty();
+    if (const auto token = config::read_token(peer.token_file); !token.empty() && !as_operator)
         endpoint->url.authorization = "Bearer " + token;
-    return Contact{peer.id, std::move(*endpoint)};
+    return Contact{peer.id, credentials.for_named(std::move(*endpoint))};
 }
 
 std::optional<http::Endpoint> listed_endpoint(const Cluster& cluster, const std::string& id) {
@@ -59,6 +62,7 @@ Session::Session(const Context& context)
       real_{context.surroundings == nullptr ? real_surroundings() : nullptr},
       surroundings_{real_ ? *real_ : *context.surroundings},
       file_{read_cluster_file(context)},
+      credentials_{context, file_.certificates},
       address_hint_{
           "Check that conductord runs and that this is its rpc.port, or give another member with --rpc URL."} {
     if (context.has("--cert")) trust_ = value_or_fail(TlsTrust::make(file_.certificates), exit_usage);
@@ -66,12 +70,15 @@ Session::Session(const Context& context)
     const auto lists = context.has("CLUSTER_FILE") ? std::vector<std::string>{} : context.list("--rpc");
     for (const auto& list : lists) {
         if (list.empty()) throw CommandError{"--rpc is empty", {}, exit_usage};
-        for (const auto& url : urls_in_list(list)) include({"", endpoint_of(url, file_.certificates, "--rpc")});
+        for (const auto& url : urls_in_list(list))
+            include({"", credentials_.for_named(endpoint_of(url, file_.certificates, "--rpc"))});
     }
-    for (const auto& listed : file_.members) {
+    for (auto& listed : file_.members) {
+        listed.conductor = credentials_.for_named(std::move(listed.conductor));
         include({listed.id, listed.conductor, listed.node});
         if (listed.conductor.trust) trust_ = listed.conductor.trust;
     }
+    trust_ = credentials_.trust_for_discovered(std::move(trust_));
     if (given_.empty()) read_local_daemon();
     if (const auto problem = named_file_problem(context); real_ && !problem.empty()) context.warn(problem);
 }
@@ -79,11 +86,12 @@ Session::Session(const Context& context)
 // The local peers.rpc lets the tool work while the local daemon is down.
 void Session::read_local_daemon() {
     const auto local = context_.local_daemon();
-    Contact own{local.settings.raft.server_id, endpoint_of(local.rpc_url, "", "rpc.addr")};
+    Contact own{local.settings.raft.server_id,
+                credentials_.for_named(endpoint_of(local.rpc_url, "", "rpc.addr"))};
     if (const auto node = http::read_endpoint(local.settings.node.url, file_.certificates)) own.node = *node;
     include(own);
     for (const auto& peer : local.settings.peers.rpc)
-        if (const auto other = peer_contact(peer)) known_.emplace(peer.id, *other);
+        if (const auto other = peer_contact(peer, credentials_)) known_.emplace(peer.id, *other);
     address_hint_ =
         local.rpc_source.empty()
             ? "No local configuration sets rpc.port, so this is the default port. Give the conductor's "
@@ -117,11 +125,17 @@ std::optional<Contact> Session::known_contact(const std::string& id) const {
 
 cluster_view::Survey Session::run_survey(std::vector<Contact> contacts, bool discover,
                                          std::optional<Duration> limit) {
-    cluster_view::SurveyPlan plan{
-        .contacts = std::move(contacts), .trust = trust_, .discover = discover, .cluster_id = cluster_id_};
+    cluster_view::SurveyPlan plan{.contacts = std::move(contacts),
+                                  .trust = trust_,
+                                  .discover = discover,
+                                  .cluster_id = cluster_id_,
+                                  .credentials = credentials_.own()};
     if (context_.has("--timeout")) plan.timeout = context_.duration("--timeout");
     if (limit) plan.timeout = std::min(plan.timeout, *limit);
-    return surroundings_.survey(plan);
+    auto found = surroundings_.survey(plan);
+    for (auto& row : found.cluster.members)
+        if (row.locked() && row.unlock.empty()) row.unlock = credentials_.hint();
+    return found;
 }
 
 // A host that is switched off would cost every step of a change the whole timeout. Once it has timed out, a
@@ -153,6 +167,7 @@ void Session::leave_shared_addresses() {
         own.conductor = listed_endpoint(cluster(), id).value_or(given->conductor);
         if (own.conductor.shown() == given->conductor.shown()) continue;
         if (own.conductor.trust && trust_) own.conductor.trust = trust_;
+        own.conductor = credentials_.for_discovered(std::move(own.conductor), id);
         if (const auto found = probe(own); !found.report || is_of_other_cluster(*found.report, cluster_id_))
             continue;
         *given = own;
@@ -199,6 +214,8 @@ const Cluster& Session::connect() {
         if (row.report) return cluster();
         errors.push_back(row.rpc + ": " + row.error);
     }
+    if (const auto* locked = cluster().first_locked())
+        throw CommandError{text::join(errors, "; "), locked->unlock};
     throw CommandError{(errors.size() > 1 ? "no conductor responds: " : "") + text::join(errors, "; "),
                        address_hint_};
 }
@@ -283,7 +300,8 @@ std::string Session::command(const std::string& id, const std::string& method, c
     if (response) return *response;
     const auto& endpoint = contact(id).conductor;
     const auto error = explain(endpoint, method, response);
-    const bool responded = response.error().kind == http::RpcFailure::Kind::remote;
+    const bool responded =
+        response.error().kind == http::RpcFailure::Kind::remote || cluster_view::is_lockout(response.error());
     throw CommandError{id + " at " + error.what(),
                        responded ? error.fix : "The call may have taken effect. Check: conductorctl status"};
 }
@@ -316,6 +334,7 @@ CommandError Session::explain(const http::Endpoint& endpoint, const std::string&
     using Kind = http::RpcFailure::Kind;
     const auto failure = failed.error();
     const auto prefix = endpoint.shown() + ": ";
+    if (cluster_view::is_lockout(failure)) return CommandError{prefix + failure.message, credentials_.hint()};
     if (failure.kind == Kind::no_answer)
         return CommandError{prefix + "this is no conductor: its response is not JSON-RPC", address_hint_};
     if (!is_unknown_method(failed))

@@ -13,6 +13,7 @@
 #include "core/lib/http/jsonrpc_client.hpp"
 #include "core/tools/cluster_view/survey.hpp"
 #include "core/tools/conductorctl/cluster/cluster_file.hpp"
+#include "core/tools/conductorctl/cluster/credentials.hpp"
 #include "core/tools/conductorctl/cluster/surroundings.hpp"
 
 namespace conductor::conductorctl {
@@ -47,6 +48,7 @@ public:
     const Cluster& connect();
     [[nodiscard]] const Cluster& cluster() const { return survey_.cluster; }
     [[nodiscard]] const ClusterFile& file() const { return file_; }
+    [[nodiscard]] const Credentials& credentials() const { return credentials_; }
 
     /// Throws for an unknown id and names the nearest one.
     [[nodiscard]] const Member& member(const std::string& id) const;
@@ -58,7 +60,8 @@ public:
     [[nodiscard]] const Contact& first_contact() const { return given_.front(); }
     /// The address that the cluster file, the local `peers.rpc` or an earlier survey has for this id.
     [[nodiscard]] std::optional<Contact> known_contact(const std::string& id) const;
-    /// From now on this conductor has a row, even if it is not in the Raft configuration.
+    /// From now on this conductor has a row, even if it is not in the Raft configuration. Here and in probe()
+    /// it gets only the credentials that `wanted` has.
     void include(const Contact& wanted);
     /// Includes all conductors of the local `peers.rpc`.
     void include_local_peers();
@@ -102,6 +105,7 @@ private:
     std::unique_ptr<Surroundings> real_;  // null if the context brings its own
     Surroundings& surroundings_;
     ClusterFile file_;
+    Credentials credentials_;
     std::shared_ptr<const TlsTrust> trust_;
     std::vector<Contact> given_;             // always have a row
     std::map<std::string, Contact> known_;   // have a row while the Raft configuration lists them

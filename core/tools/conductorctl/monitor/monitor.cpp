@@ -7,6 +7,7 @@
 #include "core/lib/http/server.hpp"
 #include "core/lib/runtime/logging.hpp"
 #include "core/lib/runtime/task_group.hpp"
+#include "core/tools/conductorctl/cluster/credentials.hpp"
 #include "core/tools/conductorctl/commands.hpp"
 #include "core/tools/conductorctl/monitor/scrape.hpp"
 
@@ -88,6 +89,8 @@ namespace conductor::conductorctl {
 
 int run_monitor(const Context& context) {
     auto config = monitor::read_config(context.value("FILE"), context.value("--cert"));
+    const Credentials credentials{context, context.value("--cert")};
+    for (auto& [name, node] : config.nodes) node = credentials.for_named(std::move(node));
     logging::configure({.level = config.log_level,
                         .format = context.json() ? logging::Format::json : logging::Format::text,
                         .color = context.color});

@@ -43,7 +43,7 @@ int show_health(const Context& context) {
     bool all_healthy = true;
     auto response = responses.begin();
     for (const auto& member : members) {
-        const auto health = member.report ? member.report->health : "unreachable";
+        const auto health = member.report ? member.report->health : member.locked() ? "locked" : "unreachable";
         auto error = member.error;
         std::vector<json::Object> checks;
         if (member.report) {

@@ -84,7 +84,8 @@ json::Object problem_json(const Problem& problem) {
 int status_code(const Session& session) {
     const auto problems = problems_of(session);
     const bool out_of_sight = std::ranges::count(problems, "leader_unreachable", &Problem::code) > 0;
-    if (session.cluster().leaders().empty() && !out_of_sight) return exit_no_leader;
+    if (session.cluster().leaders().empty() && !out_of_sight && session.cluster().first_locked() == nullptr)
+        return exit_no_leader;
     return problems.empty() ? exit_ok : exit_degraded;
 }
 

@@ -1,0 +1,167 @@
+#include "core/tools/conductorctl/cluster/credentials.hpp"
+
+#include <algorithm>
+#include <optional>
+
+#include "core/conductor/config/load.hpp"
+#include "core/lib/auth/policy.hpp"
+#include "core/lib/base/text.hpp"
+#include "core/tools/local_daemon/local_daemon.hpp"
+
+namespace conductor::conductorctl {
+namespace {
+
+std::string token_of_option(const Context& context) {
+    const auto path = context.value("--token-file");
+    // The value is not shown: a user may have given the token instead of its file.
+    if (const auto file = config::disk_files().read(path); !file)
+        throw CommandError{"--token-file: " + file.error().text, {}, exit_usage};
+    auto token = config::read_token(path);
+    if (token.empty() || !std::ranges::all_of(token, [](char c) { return c > ' ' && c <= '~'; }))
+        throw CommandError{
+            "--token-file: the first line of " + path + " must be one token, without name or role",
+            {},
+            exit_usage};
+    return token;
+}
+
+Result<std::string, std::vector<std::string>> local_operator_token(const std::string& path) {
+    const auto file = config::disk_files().read(path);
+    if (!file) return std::vector{"auth.file: open " + path + ": " + file.error().text};
+    const auto credentials = auth::read_credentials(file->text, path);
+    if (!credentials) return credentials.error();
+    return auth::first_token(*credentials, auth::Role::admin);
+}
+
+// With --rpc or a cluster file, a command needs no local configuration. Session reports a missing file.
+std::optional<config::LocalDaemon> local_daemon_if_any(const Context& context) {
+    try {
+        return context.local_daemon();
+    } catch (const CommandError&) {
+        return std::nullopt;
+    }
+}
+
+/// Collects the parts of OwnCredentials. A local file that cannot be used is a problem, not an error, because
+/// an open cluster needs none of them.
+struct CredentialSearch {
+    CredentialSearch(const Context& context, const std::string& authority)
+        : local{local_daemon_if_any(context)},
+          given{context.has("--token-file") || context.has("--client-cert")},
+          local_authority{!context.has("--cert") && !setting("tls.ca").empty()},
+          ca{local_authority ? setting("tls.ca") : authority, local_authority         ? "tls.ca"
+                                                              : context.has("--cert") ? "--cert"
+                                                                                      : "cert_path"} {}
+
+    [[nodiscard]] std::string setting(std::string_view name) const {
+        return local ? local->settings.values.text(name) : "";
+    }
+
+    void take_options(const Context& context) {
+        if (context.has("--token-file")) own.token = token_of_option(context);
+        const PemFile cert{context.value("--client-cert"), "--client-cert"};
+        const auto key =
+            context.has("--client-key") ? PemFile{context.value("--client-key"), "--client-key"} : cert;
+        if (context.has("--client-cert") && (cert.path.empty() || ca.path.empty()))
+            throw CommandError{
+                cert.path.empty() ? "--client-cert is empty" : "--client-cert needs the cluster's authority",
+                "Give the certificate with --client-cert FILE, and the authority with --cert FILE.",
+                exit_usage};
+        if (!ca.path.empty()) own.tls.trust = value_or_fail(TlsTrust::load(ca, cert, key), exit_usage);
+    }
+
+    void take_local_daemon() {
+        if (const auto path = setting("auth.file"); !path.empty()) {
+            if (auto token = local_operator_token(path)) {
+                own.token = std::move(*token);
+            } else {
+                problems.push_back(token.error().front());
+            }
+        }
+        if (ca.path.empty()) return;
+        auto trust = TlsTrust::load(ca, {setting("tls.cert"), "tls.cert"}, {setting("tls.key"), "tls.key"});
+        if (!trust && !setting("tls.cert").empty()) {
+            // The token still works if the member's own certificate has expired.
+            problems.push_back(trust.error().text);
+            trust = TlsTrust::load(ca, {}, {});
+        }
+        if (trust) own.tls.trust = std::move(*trust);
+        // Without the authority the token would travel in plain text to members that offer TLS.
+        if (!trust && local_authority) own.token.clear();
+        if (!trust && local_authority && problems.empty()) problems.push_back(trust.error().text);
+    }
+
+    std::optional<config::LocalDaemon> local;
+    bool given;  ///< the options name a credential, so the daemon's are not used
+    bool local_authority;
+    PemFile ca;
+    http::OwnCredentials own{};
+    std::vector<std::string> problems{};
+};
+
+std::string hint_for(const CredentialSearch& search) {
+    std::string out;
+    if (search.given) {
+        out =
+            "The credential must be in the member's auth.file, with the role operator, or monitor for reading.";
+    } else if (!search.own.token.empty()) {
+        out = "The tool has used the first operator token of " + search.setting("auth.file") +
+              ". Every member must have that line.";
+    } else if (search.problems.empty() && !search.setting("auth.file").empty()) {
+        out = search.setting("auth.file") +
+              " has no token with the role operator. Add one, or give --token-file FILE.";
+    } else {
+        out = "Run the command with sudo on a member's host, or give --token-file FILE.";
+    }
+    if (!search.own.tls.trust) out += " For TLS, give the cluster's authority with --cert FILE.";
+    if (!search.given && search.local && !search.local->problems.empty())
+        out += " Not read: " + text::join(search.local->problems, "; ");
+    return out;
+}
+
+}  // namespace
+
+Credentials::Credentials(const Context& context, const std::string& authority) {
+    if (context.has("--client-key") && !context.has("--client-cert"))
+        throw CommandError{"--client-key needs --client-cert", {}, exit_usage};
+    CredentialSearch search{context, authority};
+    if (search.given) {
+        search.take_options(context);
+    } else {
+        search.take_local_daemon();
+    }
+    for (const auto& problem : search.problems)
+        context.warn("cannot use the local daemon's credentials: " + problem);
+    hint_ = hint_for(search);
+    if (context.has("--client-cert")) client_certificate_ = search.own.tls.trust;
+    if (search.own.tls.trust) {
+        // Members without TLS stay in reach while the cluster is being locked. Once it is, nobody on the path
+        // can get the token by breaking the handshake.
+        const bool locked = search.local_authority && search.setting("tls.mode") == "require";
+        search.own.tls.mode = locked ? tls::Mode::require : tls::Mode::prefer;
+    }
+    if (search.own.tls.trust || !search.own.token.empty())
+        own_ = std::make_shared<const Live<http::OwnCredentials>>(std::move(search.own));
+}
+
+// With authorities of its own, an https address is checked only for its host name, and so would get no token.
+std::shared_ptr<const TlsTrust> Credentials::trust_for_discovered(std::shared_ptr<const TlsTrust> usual) const {
+    if (own_ && own_->get()->tls.trust && !own_->get()->token.empty()) return nullptr;
+    return client_certificate_ ? client_certificate_ : std::move(usual);
+}
+
+http::Endpoint Credentials::for_named(http::Endpoint conductor) const {
+    return attach(std::move(conductor), "", true);
+}
+
+http::Endpoint Credentials::for_discovered(http::Endpoint conductor, const std::string& id) const {
+    return attach(std::move(conductor), id, false);
+}
+
+http::Endpoint Credentials::attach(http::Endpoint conductor, const std::string& id, bool named) const {
+    conductor.member = {own_, id, named};
+    if (conductor.trust && client_certificate_) conductor.trust = client_certificate_;
+    return conductor;
+}
+
+}  // namespace conductor::conductorctl

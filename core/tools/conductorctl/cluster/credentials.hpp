@@ -1,0 +1,39 @@
+// What the tool shows to a conductor, and to which one (docs/conductorctl.md#credentials).
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "core/lib/http/endpoint.hpp"
+#include "core/tools/conductorctl/context.hpp"
+
+namespace conductor::conductorctl {
+
+class Credentials {
+public:
+    /// Takes those of the options, or else those of the local daemon. `authority` is the file of `--cert` or
+    /// `cert_path`. Throws if a file of an option cannot be used.
+    Credentials(const Context& context, const std::string& authority);
+
+    /// For an address that the operator has written.
+    [[nodiscard]] http::Endpoint for_named(http::Endpoint conductor) const;
+    /// For an address that a member has reported, or a guess. It gets the token only after the certificate of
+    /// `id`.
+    [[nodiscard]] http::Endpoint for_discovered(http::Endpoint conductor, const std::string& id) const;
+    /// Null if the tool has neither a token nor an authority.
+    [[nodiscard]] const std::shared_ptr<const Live<http::OwnCredentials>>& own() const { return own_; }
+    /// SurveyPlan::trust, if `usual` has the authorities for https.
+    [[nodiscard]] std::shared_ptr<const TlsTrust> trust_for_discovered(
+        std::shared_ptr<const TlsTrust> usual) const;
+    /// The fix if a member refuses the tool.
+    [[nodiscard]] const std::string& hint() const { return hint_; }
+
+private:
+    [[nodiscard]] http::Endpoint attach(http::Endpoint conductor, const std::string& id, bool named) const;
+
+    std::shared_ptr<const Live<http::OwnCredentials>> own_;
+    std::shared_ptr<const TlsTrust> client_certificate_;  // with the authority; null without --client-cert
+    std::string hint_;
+};
+
+}  // namespace conductor::conductorctl

@@ -1,0 +1,252 @@
+// `secure init`: writes the files that lock a cluster (docs/security.md#lock-a-running-cluster). It changes no
+// member.
+#include <algorithm>
+#include <array>
+#include <map>
+#include <optional>
+#include <ostream>
+#include <set>
+
+#include "core/conductor/config/load.hpp"
+#include "core/lib/base/go_text.hpp"
+#include "core/lib/base/masked_url.hpp"
+#include "core/lib/base/text.hpp"
+#include "core/lib/raft/transport/dial.hpp"
+#include "core/tools/conductorctl/cluster/session.hpp"
+#include "core/tools/conductorctl/commands.hpp"
+#include "core/tools/conductorctl/secure/private_folder.hpp"
+#include "core/tools/local_daemon/local_daemon.hpp"
+
+namespace conductor::conductorctl::secure {
+namespace {
+
+/// Each is also the NAME of its line in auth.file. So the certificate named `operator` has that role.
+constexpr std::array token_roles{"node", "batcher", "monitor", "member", "operator"};
+
+constexpr auto host_settings =
+    R"(# Belongs into /etc/conductord/conf.d/. Apply a change with: systemctl reload conductord
+[tls]
+mode = "prefer"
+ca = "/etc/conductord/security/ca.pem"
+cert = "/etc/conductord/security/member.pem"
+key = "/etc/conductord/security/member.key"
+
+[auth]
+mode = "warn"
+file = "/etc/conductord/security/auth"
+)";
+
+using HostsById = std::map<std::string, std::set<std::string>>;
+
+HostsById members_of_arguments(const Context& context) {
+    HostsById out;
+    for (const auto& word : context.list("ID=HOST")) {
+        const auto equals = word.rfind('=');
+        if (equals == 0 || equals == std::string::npos)
+            throw CommandError{
+                go_quote(masked_urls(word)) + " is not ID=HOST, such as seq-1=10.0.0.1", {}, exit_usage};
+        auto& hosts = out[word.substr(0, equals)];
+        hosts.emplace(word.substr(equals + 1));
+    }
+    return out;
+}
+
+HostsById members_of_cluster(const Context& context) {
+    Session session{context};
+    session.include_local_peers();
+    HostsById out;
+    std::vector<std::string> errors;
+    for (const auto& member : session.refresh().members) {
+        if (member.foreign) continue;
+        if (member.id == member.rpc) {  // it has not told its id
+            if (!member.error.empty()) errors.push_back(member.rpc + ": " + member.error);
+            continue;
+        }
+        auto& hosts = out[member.id];
+        if (const auto raft = transport::split_address(member.address)) hosts.insert(raft->host);
+        if (!member.rpc.empty()) hosts.insert(session.contact(member.id).conductor.url.host);
+        // The local member is asked on loopback; the other members know its real address.
+        for (const auto& other : session.cluster().members) {
+            if (!other.report) continue;
+            for (const auto& server : other.report->servers)
+                if (const auto listed = http::read_endpoint(server.rpc, ""); listed && server.id == member.id)
+                    hosts.insert(listed->url.host);
+        }
+    }
+    if (const auto local = context.local_daemon(); !context.has("--rpc") && session.file().path.empty())
+        for (const auto& peer : local.settings.peers.rpc)
+            if (const auto listed = http::read_endpoint(peer.url, ""); listed && out.contains(peer.id))
+                out[peer.id].insert(listed->url.host);
+    if (out.empty() || (session.cluster().voters() == 0 && !errors.empty()))
+        throw CommandError{"the members are unknown" + (errors.empty() ? "" : ": " + text::join(errors, "; ")),
+                           "Name a running member with --rpc URL, or each member as ID=HOST."};
+    return out;
+}
+
+std::vector<Holder> wanted_members(const Context& context) {
+    std::vector<Holder> out;
+    for (auto& [id, hosts] :
+         context.has("ID=HOST") ? members_of_arguments(context) : members_of_cluster(context)) {
+        hosts.insert({"localhost", "127.0.0.1", "::1"});
+        Holder holder{id, true};
+        for (const auto& host : hosts) holder.hosts.push_back(host.substr(0, host.find('%')));  // no IPv6 zone
+        auto problem = why_unfit(holder);
+        if (id == "." || id == ".." || id.find('/') != std::string::npos)
+            problem = "an id must be the name of a folder";
+        if (!problem.empty()) throw CommandError{masked_urls(go_quote(id) + ": " + problem), {}, exit_usage};
+        out.push_back(std::move(holder));
+    }
+    return out;
+}
+
+std::string token_in(const std::filesystem::path& path) {
+    const auto file = read_whole_file(path);
+    auto token = config::read_token(file.path);
+    if (token.empty() || token.find_first_of(" \t") != std::string::npos)
+        throw CommandError{file.path + " must have one token, without spaces, in its first line"};
+    return token;
+}
+
+/// What a new authority takes over from the folder of the old one.
+struct Predecessor {
+    explicit Predecessor(const std::filesystem::path& folder) : authority{read_whole_file(folder / "ca.pem")} {
+        for (const auto* role : token_roles) tokens[role] = token_in(folder / "tokens" / role);
+    }
+    Pem authority;
+    std::map<std::string, std::string> tokens;
+};
+
+class Init {
+public:
+    Init(const std::string& path, std::optional<Predecessor> old) : folder_{path}, old_{std::move(old)} {}
+
+    void provide_all(const std::vector<Holder>& members) {
+        provide_tokens();
+        // A key without its certificate is the work of a run that was killed. The key of an existing authority
+        // may be kept elsewhere until a certificate is needed.
+        authority_ =
+            folder_.provide("ca.pem", [this] { return new_authority(folder_.provide("ca.key", new_key)); });
+        if (old_) {
+            if (old_->authority.text == authority_.text)
+                throw CommandError{"--replaces names the folder's own authority", "Name a new folder.",
+                                   exit_usage};
+            folder_.provide("ca-both.pem", [this] { return authority_.text + '\n' + old_->authority.text; });
+        }
+        provide_certificate("operator", {"operator"});
+        for (const auto& member : members) provide_host(member);
+    }
+
+    [[nodiscard]] const std::vector<std::string>& written() const { return folder_.written(); }
+    /// Existing files that no longer fit.
+    [[nodiscard]] const std::vector<std::string>& outdated() const { return outdated_; }
+
+private:
+    void provide_tokens() {
+        credentials_ = "# NAME ROLE TOKEN\n";
+        for (const std::string role : token_roles) {
+            const auto file = folder_.provide(
+                "tokens/" + role, [&] { return (old_ ? old_->tokens.at(role) : new_token()) + '\n'; });
+            const auto token = token_in(file.path);
+            if (old_ && old_->tokens.at(role) != token)
+                outdated_.push_back(file.path + " is not the token of --replaces");
+            credentials_ += text::join(std::vector{role, role, token}, " ") + '\n';
+        }
+    }
+
+    void provide_certificate(const std::string& stem, const Holder& holder) {
+        if (folder_.has(stem + ".pem") && !folder_.has(stem + ".key")) return;  // the key has moved to its host
+        const auto key = folder_.provide(stem + ".key", new_key);
+        const auto certificate = folder_.provide(stem + ".pem", [&] {
+            return new_certificate(holder, key, authority_, read_whole_file(folder_.path("ca.key")));
+        });
+        if (const auto why = why_outdated(certificate, holder, key, authority_); !why.empty())
+            outdated_.push_back(certificate.path + " " + why);
+    }
+
+    void provide_copy(const std::string& name, const std::string& content, const std::string& source) {
+        if (const auto file = folder_.provide(name, [&] { return content; }); file.text != content)
+            outdated_.push_back(file.path + " differs from " + folder_.path(source).string());
+    }
+
+    void provide_host(const Holder& member) {
+        const auto host = "hosts/" + member.name + "/";
+        provide_certificate(host + "member", member);
+        provide_copy(host + "ca.pem", authority_.text, "ca.pem");
+        if (folder_.has("ca-both.pem"))
+            provide_copy(host + "ca-both.pem", read_whole_file(folder_.path("ca-both.pem")).text,
+                         "ca-both.pem");
+        provide_copy(host + "auth", credentials_, "tokens");
+        folder_.provide(host + "security.toml", [] { return host_settings; });
+    }
+
+    PrivateFolder folder_;
+    std::optional<Predecessor> old_;
+    Pem authority_;
+    std::string credentials_;
+    std::vector<std::string> outdated_;
+};
+
+json::Array array_of(const std::vector<std::string>& texts) {
+    json::Array out;
+    for (const auto& item : texts) out.add(item);
+    return out;
+}
+
+void print_outcome(const Context& context, const std::vector<Holder>& members, const Init& init) {
+    if (context.json()) {
+        context.out << json::Object{}
+                           .add("written", array_of(init.written()))
+                           .add("outdated", array_of(init.outdated()))
+                           .text()
+                    << '\n';
+        return;
+    }
+    const auto hosts = std::filesystem::path{context.value("DIR")} / "hosts";
+    Table table{{"id", "folder", "state", "hosts"}};
+    for (const auto& member : members) {
+        const auto folder = (hosts / member.name).string();
+        const bool changed = std::ranges::any_of(
+            init.written(), [&](const std::string& path) { return path.starts_with(folder + "/"); });
+        table.add({member.name, folder, changed ? "written" : "kept", text::join(member.hosts, " ")});
+    }
+    context.out << table.text(context.color) << '\n';
+    for (const auto& problem : init.outdated())
+        context.out << "Outdated: " << cluster_view::printable(problem)
+                    << ". Delete it, and repeat this command.\n";
+    if (init.written().empty()) {
+        context.out << "Nothing to do: every file exists.\n";
+        return;
+    }
+    context.out << "Done: no member was changed. "
+                << (context.has("--replaces")
+                        ? "Every member must trust ca-both.pem before the first one gets its new certificate.\n"
+                        : "Copy each folder to its host, and run in it:\n"
+                          "  sudo install -D -m 640 -g conductord -t /etc/conductord/security ca.pem "
+                          "member.pem member.key auth\n"
+                          "  sudo install -D -m 640 -g conductord -t /etc/conductord/conf.d security.toml\n"
+                          "  sudo systemctl reload conductord\n")
+                << "The next steps are in security.md of the manual.\n";
+}
+
+}  // namespace
+}  // namespace conductor::conductorctl::secure
+
+namespace conductor::conductorctl {
+
+int secure_init(const Context& context) {
+    for (const auto* name : {"DIR", "--replaces"})
+        if (context.has(name) && context.value(name).empty())
+            throw CommandError{std::string{name} + " is empty", {}, exit_usage};
+    if (context.value("DIR").find('=') != std::string::npos)
+        throw CommandError{"the folder must come before ID=HOST", "conductorctl secure init --help",
+                           exit_usage};
+    const auto members = secure::wanted_members(context);
+    std::optional<secure::Predecessor> old;
+    if (context.has("--replaces")) old.emplace(context.value("--replaces"));
+    secure::Init init{context.value("DIR"), std::move(old)};
+    init.provide_all(members);
+    secure::print_outcome(context, members, init);
+    return init.outdated().empty() ? exit_ok : exit_degraded;
+}
+
+}  // namespace conductor::conductorctl
