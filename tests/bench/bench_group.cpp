@@ -67,6 +67,7 @@ constexpr std::array cases{
     BenchCase{"transfer", "a planned hand-over, until the new node's first block", transfer_case},
     BenchCase{"throughput", "commits a second of one client and of four", throughput_case},
     BenchCase{"leader", "conductor_leader beside commits", leader_case},
+    BenchCase{"locked", "commits and failover with TLS and credentials, against plain", locked_case},
     BenchCase{"cost", "memory and processor of leader and followers", cost_case},
     BenchCase{"overhead", "idle memory, idle processor time and start time, against other builds",
               overhead_case},

@@ -58,6 +58,7 @@ void silent_case(const CaseOptions& options, Results& results);
 void production_case(const CaseOptions& options, Results& results);
 void transfer_case(const CaseOptions& options, Results& results);
 void throughput_case(const CaseOptions& options, Results& results);
+void locked_case(const CaseOptions& options, Results& results);
 void leader_case(const CaseOptions& options, Results& results);
 void cost_case(const CaseOptions& options, Results& results);
 void overhead_case(const CaseOptions& options, Results& results);

@@ -89,6 +89,7 @@ Cluster::Cluster(const std::string& name, ClusterPlan plan) : work_{"bench-" + n
             plan_.program.empty() ? daemon_program() : plan_.program, work, id_of(i), environment, {}};
         sites_.push_back(
             std::make_unique<Site>(Site{std::move(node), ConductorDaemon{std::move(setup)}, nullptr}));
+        if (plan_.prepare) plan_.prepare(id_of(i), daemon(i));
     }
     configure_peers();
     form();
@@ -100,8 +101,11 @@ void Cluster::serve(std::size_t member) {
     if (!site.daemon.serves() || site.daemon.raft_address().empty())
         fail(id_of(member) + " does not serve:\n" + site.daemon.process().state_and_log());
     site.client = site.daemon.client();
+    if (!plan_.token.empty()) site.client->authorize(plan_.token);
+    const auto user = plan_.token.empty() ? "" : "node:" + plan_.token + "@";
     if (site.node)
-        site.node->sim("sim_conductor", "[\"http://127.0.0.1:" + std::to_string(site.daemon.port()) + "\"]");
+        site.node->sim("sim_conductor",
+                       "[\"http://" + user + "127.0.0.1:" + std::to_string(site.daemon.port()) + "\"]");
 }
 
 void Cluster::configure_peers() {

@@ -30,6 +30,9 @@ struct ClusterPlan {
     std::function<std::string(std::size_t, const std::string&)> advertise{};
     std::string program{};      ///< empty: the conductord of this build
     bool rollup_config{false};  ///< passes the node's rollup configuration, which op-conductor requires
+    std::string token{};        ///< for the calls of the benchmark and of the nodes
+    /// Gets each member's id and daemon before its first start.
+    std::function<void(const std::string&, test::ConductorDaemon&)> prepare{};
 };
 
 /// A log of 256 MiB, which recycles its segments after Cluster::warm_up(), as a long-running log does.

@@ -140,14 +140,15 @@ std::optional<HttpAnswer> HttpClient::receive() {
 std::optional<HttpAnswer> HttpClient::post(std::string_view path, std::string_view content_type,
                                            std::string_view body) {
     std::string head{"POST "};
-    head.append(path).append(" HTTP/1.1\r\nHost: localhost\r\nContent-Type: ").append(content_type);
+    head.append(path).append(" HTTP/1.1\r\nHost: localhost\r\n").append(authorization_);
+    head.append("Content-Type: ").append(content_type);
     head.append("\r\nContent-Length: ").append(std::to_string(body.size())).append("\r\n\r\n");
     return exchange(head, body);
 }
 
 std::optional<HttpAnswer> HttpClient::get(std::string_view path) {
     std::string head{"GET "};
-    head.append(path).append(" HTTP/1.1\r\nHost: localhost\r\n\r\n");
+    head.append(path).append(" HTTP/1.1\r\nHost: localhost\r\n").append(authorization_).append("\r\n");
     return exchange(head, {});
 }
 

@@ -30,6 +30,9 @@ public:
     /// or times out; the next call then reconnects.
     [[nodiscard]] std::optional<HttpAnswer> exchange(std::string_view head, std::string_view body);
 
+    /// post() and get() send this bearer token from now on.
+    void authorize(const std::string& token) { authorization_ = "Authorization: Bearer " + token + "\r\n"; }
+
     /// POST with Content-Length.
     [[nodiscard]] std::optional<HttpAnswer> post(std::string_view path, std::string_view content_type,
                                                  std::string_view body);
@@ -47,6 +50,7 @@ private:
     std::chrono::milliseconds limit_;
     int socket_{-1};
     std::string unread_;
+    std::string authorization_;
 };
 
 /// Makes a JSON-RPC call; `params` is JSON text. Returns the whole response body, or an empty string without a
