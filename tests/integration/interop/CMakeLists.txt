@@ -1,7 +1,7 @@
 # conductord in one cluster with hashicorp/raft. The test builds gopeer if Go and the module are available.
 conductor_test(interop
   SOURCES ../conductord.cpp faults_test.cpp go_peer.cpp membership_test.cpp mixed_cluster.cpp mixed_test.cpp replacement_test.cpp snapshots_test.cpp
-    transfer_test.cpp votes_test.cpp
+    tls_test.cpp transfer_test.cpp votes_test.cpp
   LINK conductor_test_account conductor_wire OpenSSL::Crypto
   LABELS integration)
 target_compile_definitions(test_interop PRIVATE

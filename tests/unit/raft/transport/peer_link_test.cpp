@@ -8,6 +8,7 @@
 #include "core/lib/raft/transport/dial.hpp"
 #include "core/lib/raft/transport/peer_link.hpp"
 #include "core/lib/raft/transport/receive_buffer.hpp"
+#include "tests/support/certificates.hpp"
 #include "tests/unit/raft/transport/fixtures.hpp"
 #include "tests/unit/raft/wire/recordings.hpp"
 
@@ -29,7 +30,7 @@ struct RequestOutcome {
 class LinkFixture {
 public:
     explicit LinkFixture(const std::string& address, transport::RpcConnectionOptions options = {},
-                         const ServerId& peer_id = ServerId{"seq-b"}) {
+                         const ServerId& peer_id = ServerId{"seq-b"}, const tls::LivePolicy& policy = {}) {
         transport::LinkEvents events;
         events.on_reply = [this](Exchange exchange, const consensus::Message& message) {
             outcomes.add({exchange.value(), message, "", false});
@@ -40,7 +41,7 @@ public:
         core_.on([&] {
             link_ = std::make_unique<transport::PeerLink>(core_.io().get_executor(), leader,
                                                           consensus::Sender{peer_id, address}, options,
-                                                          std::move(events));
+                                                          std::move(events), policy);
         });
     }
     ~LinkFixture() { core_.finish(link_->stop()); }
@@ -98,6 +99,16 @@ std::vector<wire::EncodedEntry> entries_from(std::uint64_t first, std::size_t co
 const consensus::AppendReply& append_reply(const RequestOutcome& outcome) {
     REQUIRE(outcome.reply.has_value());
     return std::get<consensus::AppendReply>(*outcome.reply);
+}
+
+tls::LivePolicy policy_of(tls::Mode mode, std::shared_ptr<const TlsTrust> trust) {
+    return std::make_shared<const Live<tls::Policy>>(tls::Policy{mode, std::move(trust)});
+}
+
+transport::AcceptorOptions with_tls(tls::Mode mode, Authority& authority) {
+    transport::AcceptorOptions options;
+    options.tls = policy_of(mode, authority.trust(authority.issue("seq-b")));
+    return options;
 }
 
 }  // namespace
@@ -467,6 +478,44 @@ TEST_CASE("an invalid response closes the connection", "[transport]") {
     const auto nonsense = bytes_of("a001");
     boost::asio::write(peer, boost::asio::buffer(nonsense.data(), nonsense.size()));
     CHECK(client.only_outcome().why == "answer: expected a map, found a number");
+}
+
+TEST_CASE("a handshake that the peer refuses costs no request, not even a TimeoutNow", "[transport][tls]") {
+    Authority authority{"ours"};
+    Authority foreign{"foreign"};
+    const auto mode = GENERATE(tls::Mode::prefer, tls::Mode::require);
+    const auto speaks_tls = GENERATE(true, false);
+    Member member{speaks_tls ? with_tls(tls::Mode::prefer, authority) : transport::AcceptorOptions{}};
+    LinkFixture link{
+        member.address(), {}, ServerId{"seq-b"}, policy_of(mode, authority.trust(foreign.issue("seq-a")))};
+    std::uint64_t sent = 0;
+    // On a machine that stalls, a TimeoutNow can expire before the connection is open.
+    do {
+        link.send(++sent, consensus::TimeoutNowRequest{});
+        REQUIRE(link.outcomes.wait_for(sent));
+    } while (sent < 20 && link.outcomes.all().back().why == "no connection in time");
+    const auto outcome = link.outcomes.all().back();
+    INFO(outcome.why);
+    CHECK(outcome.unsent == (mode == tls::Mode::require));
+    CHECK(member.requests().all().size() == (mode == tls::Mode::require ? 0U : 1U));
+}
+
+TEST_CASE("a TimeoutNow that has waited for the handshake with a frozen peer is not sent", "[transport][tls]") {
+    Authority authority{"ours"};
+    Member member{with_tls(tls::Mode::require, authority)};
+    LinkFixture link{member.address(),
+                     {},
+                     ServerId{"seq-b"},
+                     policy_of(tls::Mode::require, authority.trust(authority.issue("seq-a")))};
+    member.core().on([&] {
+        link.send(1, consensus::TimeoutNowRequest{});
+        std::this_thread::sleep_for(1s);
+    });
+    CHECK(link.only_outcome().unsent);
+    link.send(2, empty_append(7));
+    REQUIRE(link.outcomes.wait_for(2));
+    CHECK(append_reply(link.outcomes.all().back()).success);
+    CHECK(member.requests().all().size() == 1);
 }
 
 TEST_CASE("addresses are a host and a port", "[transport]") {

@@ -1,0 +1,283 @@
+"""TLS and the limits on the Raft port (docs/formats/wire.md#tls). Python's ssl module plays the other side."""
+import contextlib
+import re
+import resource
+import select
+import signal
+import socket
+import ssl
+import struct
+import threading
+import unittest
+from pathlib import Path
+
+from certificates import Authority, bundle, client_context
+from hosts import HostsTest, eventually
+
+MIB = 1 << 20
+# A machine that stalls must not cause the election that these tests rule out.
+PATIENT = {"RAFT_HEARTBEAT_TIMEOUT": "5s", "RAFT_LEASE_TIMEOUT": "5s"}
+
+
+def text(value):
+    return bytes([0xA0 | len(value)]) + value.encode()
+
+
+def old_append(sender, named=None):
+    """An append of a past term, which gets a response and changes nothing. Returns the bytes around a place for padding."""
+    return (b"\x00\x85" + text("Addr") + text(sender.raft) + text("Padding"),
+            text("ID") + text(named or sender.id) + text("ProtocolVersion") + b"\x03" + text("Term") + b"\x01")
+
+
+def request(sender, named=None):
+    return b"\xc0".join(old_append(sender, named))
+
+
+def announcement(sender, size):
+    return old_append(sender)[0] + b"\xc6" + struct.pack(">I", size)
+
+
+def send_zeros(connection, size):
+    block = bytes(MIB)
+    for sent in range(0, size, MIB):
+        connection.sendall(block[:size - sent])
+
+
+def place_of(host):
+    address, port = host.raft.split(":")
+    return address, int(port)
+
+
+def is_answered(connection, message):
+    try:
+        connection.sendall(message)
+        return connection.recv(4096) != b""
+    except (ConnectionError, ssl.SSLError):
+        return False
+
+
+def is_closed(connection):
+    """For a connection on which no response is due."""
+    poll = select.poll()
+    poll.register(connection, select.POLLRDHUP)
+    return bool(poll.poll(0))
+
+
+class RaftPortTest(HostsTest):
+    def start_cluster(self, *modes, **variables):
+        hosts = self.make_hosts(3, **PATIENT, **variables)
+        self.authority = Authority(hosts.folder / "certificates")
+        for host, mode in zip(hosts.all, modes, strict=True):
+            host.tls = {"mode": mode, "ca": self.authority.cert, "own": self.authority.member(host.id)}
+            host.set(CONFIG=str(host.folder / "security.toml"))
+            self.write_settings(host)
+            host.start()
+        hosts[1].ctl("bootstrap")
+        self.assert_one_growing_chain()
+        self.leader = hosts.leader()
+        self.followers = [host for host in hosts.all if host is not self.leader]
+        return hosts
+
+    def write_settings(self, host):
+        mode, ca, own = (host.tls[key] for key in ("mode", "ca", "own"))
+        (host.folder / "security.toml").write_text(f'[tls]\nmode = "{mode}"\nca = "{ca}"\ncert = "{own.cert}"\nkey = "{own.key}"\n')
+
+    def reload(self, host, **changes):
+        host.tls.update(changes)
+        self.write_settings(host)
+        earlier = host.log().count("event=reloaded")
+        host.daemon.send_signal(signal.SIGHUP)
+        eventually(lambda: host.log().count("event=reloaded") > earlier)
+
+    def connect(self, host):
+        return self.enterContext(socket.create_connection(place_of(host), 60))
+
+    def connect_tls(self, host, own, ca=None):
+        context = client_context(ca or self.authority.cert, own, check_hostname=False)
+        return self.enterContext(context.wrap_socket(self.connect(host)))
+
+    def assert_logs(self, host, event, cause):
+        try:
+            eventually(lambda: re.search(f"{cause}.*event={event}", host.log()))
+        except AssertionError:
+            self.fail(f"no {event} with {cause!r} in:\n{host.log()}")
+
+    def terms(self):
+        return [host.call("conductor_status")["term"] for host in self.hosts.all if host.runs()]
+
+    def assert_undisturbed(self, terms):
+        self.assert_one_growing_chain()
+        self.assertEqual(self.terms(), terms)
+        self.assertNotIn("commit-failed", self.hosts.ledger.text())
+        for host in self.hosts.all:
+            self.assertNotIn("event=leader_gone", host.log())
+
+
+class Require(RaftPortTest):
+    def test_only_a_member_is_served_and_only_under_its_own_id(self):
+        self.start_cluster("require", "require", "require")
+        target, sender = self.followers
+        terms = self.terms()
+        silent, stalled = self.connect(target), self.connect(target)
+        stalled.sendall(b"\x16\x03\x01\x02\x00")
+        short_lived = self.connect_tls(target, sender.tls["own"])
+        self.assertTrue(is_answered(short_lived, request(sender)))
+
+        foreign = Authority(self.hosts.folder / "foreign", name="foreign")
+        for own, cause in ((self.authority.member("other"), "names another id than the certificate"),
+                           (foreign.member(sender.id), "unknown authority"),
+                           (self.authority.member(sender.id, days=-1), "expired"),
+                           (self.authority.client(sender.id), "a client's certificate"),
+                           (None, "sent no certificate")):
+            with self.subTest(cause):
+                self.assertFalse(is_answered(self.connect_tls(target, own), request(sender)))
+                self.assert_logs(target, "raft_tls_refused", cause)
+        self.assertFalse(is_answered(short_lived, request(sender, named=self.leader.id)))
+
+        for _ in range(100):
+            with socket.create_connection(place_of(target), 60) as plain:
+                self.assertFalse(is_answered(plain, request(sender)))
+        self.assertIn(target.log().count("the connection is plain"), range(1, 5))
+
+        with self.subTest("a certificate of no member gets no member's memory, whatever address it names"):
+            stranger = self.connect_tls(target, self.authority.member("other"))
+            with self.assertRaises((ConnectionError, ssl.SSLError)):
+                stranger.sendall(announcement(sender, 200 * MIB))
+                send_zeros(stranger, 150 * MIB)
+
+        eventually(lambda: is_closed(silent) and is_closed(stalled))
+        self.assert_logs(target, "raft_tls_refused", "stalled")
+        self.assert_undisturbed(terms)
+
+        with self.subTest("the leader sends nothing to an impostor at a member's address"):
+            sender.stop()
+            listener = self.enterContext(socket.create_server(place_of(sender)))
+            listener.settimeout(60)
+            for own, cause in ((target.tls["own"], "names another id"), (foreign.member(sender.id), "unknown authority"),
+                               (self.authority.member(sender.id, days=-1), "expired")):
+                context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+                context.load_cert_chain(own.cert, own.key)
+
+                def refused_for_cause(context=context, cause=cause):
+                    with listener.accept()[0] as connection, self.assertRaises(OSError):
+                        connection.settimeout(60)
+                        context.wrap_socket(connection, server_side=True).close()
+                    return re.search(f"{cause}.*event=raft_tls_failed", self.leader.log())
+                eventually(refused_for_cause)
+            self.assert_logs(self.leader, "raft_tls_failed", "stalled")  # nobody accepts any more
+            self.assert_one_growing_chain()
+
+
+class Prefer(RaftPortTest):
+    def test_a_member_without_tls_or_with_a_foreign_certificate_still_counts(self):
+        hosts = self.start_cluster("prefer", "prefer", "off")
+        self.assert_logs(hosts[1], "raft_tls_failed", "id=seq-3 .*does not accept TLS")
+        for successor in (hosts[3], hosts[1]):
+            if hosts.leader() is not successor:
+                hosts[1].ctl(f"transfer {successor.id}")
+            self.assert_one_growing_chain()
+
+        hosts[2].stop()  # from here on every commit needs seq-3
+        terms = self.terms()
+        # seq-3 trusts seq-1, so it learns only after its own handshake that seq-1 refuses it.
+        foreign = Authority(hosts.folder / "foreign", name="foreign")
+        self.reload(hosts[3], mode="prefer", own=foreign.member("seq-3"), ca=bundle(hosts.folder / "both.pem", self.authority, foreign))
+        self.assert_logs(hosts[3], "raft_tls_failed", "id=seq-1 .*refused our certificate")
+        self.assert_logs(hosts[1], "raft_tls_refused", "unknown authority")
+        self.assert_undisturbed(terms)
+
+        self.reload(hosts[3], mode="require", own=self.authority.member("seq-3"))
+        self.assert_logs(hosts[1], "raft_tls_works", "id=seq-3")
+        self.assert_undisturbed(terms)
+
+    def test_reloads_end_forbidden_connections_without_an_election_or_a_failed_commit(self):
+        hosts = self.start_cluster("off", "off", "off")
+        target, sender = self.followers
+        terms = self.terms()
+
+        def roll(order, changes):
+            for host in order:
+                self.reload(host, **changes(host))
+                self.assert_undisturbed(terms)
+
+        first, last = [self.leader, *self.followers], [*self.followers, self.leader]
+        plain = self.connect(target)
+        roll(first, lambda _: {"mode": "prefer"})
+        self.assertTrue(is_answered(plain, request(sender)))
+        roll(last, lambda _: {"mode": "require"})
+        eventually(lambda: is_closed(plain))
+
+        old = self.connect_tls(target, sender.tls["own"])
+        self.assertTrue(is_answered(old, request(sender)))
+        new = Authority(hosts.folder / "new", name="new authority")
+        both = bundle(hosts.folder / "both.pem", self.authority, new)
+        roll(first, lambda _: {"ca": both})
+        roll(last, lambda host: {"own": new.member(host.id)})
+        self.assertTrue(is_answered(old, request(sender)))
+        roll(last, lambda _: {"ca": new.cert})
+        eventually(lambda: is_closed(old))
+
+        roll(first, lambda _: {"mode": "prefer"})
+        roll(last, lambda _: {"mode": "off"})
+
+
+class Limits(RaftPortTest):
+    def test_connections_that_claim_a_members_address_cannot_starve_the_leader(self):
+        largest = 257 * MIB
+        self.start_cluster("off", "off", "off", RAFT_MAX_MESSAGE_SIZE="257MiB")
+        target, other = self.followers
+        other.stop()  # from here on every commit needs the target
+        terms = self.terms()
+
+        def memory(kind):
+            return int(re.search(rf"{kind}:\s+(\d+) kB", Path(f"/proc/{target.daemon.pid}/status").read_text())[1]) << 10
+        # A sanitizer keeps freed memory, and reserves terabytes of address space.
+        capped = memory("VmSize") < 1 << 40
+        before = memory("VmRSS")
+        if capped:
+            resource.prlimit(target.daemon.pid, resource.RLIMIT_AS, (memory("VmSize") + 700 * MIB,) * 2)
+
+        def claim(size):
+            connection = self.connect(target)
+            with contextlib.suppress(ConnectionError):
+                connection.sendall(announcement(self.leader, 200 * MIB))
+                send_zeros(connection, size)
+            return connection
+
+        with self.subTest("beside the largest message, 64 MiB fit and 65 do not"):
+            claims = [claim(MIB - 4096) for _ in range(60)]
+            self.assert_undisturbed(terms)
+            self.assertFalse(any(map(is_closed, claims)))
+            claims += [claim(MIB - 4096) for _ in range(6)]
+            eventually(lambda: any(map(is_closed, claims)))
+            self.assert_logs(target, "raft_overloaded", "too much memory")
+
+        senders = [threading.Thread(target=claim, args=(190 * MIB,)) for _ in range(8)]
+        for sender in senders:
+            sender.start()
+        for sender in senders:
+            sender.join()
+        self.assert_undisturbed(terms)
+
+        with self.subTest("one message of the largest size still fits"):
+            connection, end = self.connect(target), old_append(other)[1]
+            padding = largest - len(announcement(other, 0)) - len(end)
+            connection.sendall(announcement(other, padding))
+            send_zeros(connection, padding)
+            self.assertTrue(is_answered(connection, end))
+        if capped:
+            self.assertLess(memory("VmHWM") - before, largest + 128 * MIB)
+
+        with self.subTest("connections"):
+            idle = []
+            for _ in range(260):
+                idle.append(self.connect(target))
+                self.assertTrue(is_answered(idle[-1], request(self.leader)))
+            eventually(lambda: sum(not is_closed(connection) for connection in idle) < 256)
+            self.assert_logs(target, "raft_overloaded", "too many connections")
+        self.assert_undisturbed(terms)
+        self.assertNotRegex(self.leader.log(), f"does not answer.*id={target.id}.*(closed|reset|pipe)")
+
+
+if __name__ == "__main__":
+    unittest.main()
