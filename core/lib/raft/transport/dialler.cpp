@@ -55,11 +55,11 @@ asio::awaitable<tls::HandshakeError> shake_hands(tls::Stream& stream, std::share
 }  // namespace
 
 Dialler::Dialler(const asio::any_io_executor& executor, TaskGroup& tasks, ServerId self,
-                 const consensus::Sender& peer, tls::LivePolicy tls, std::function<void()> tls_works)
+                 const consensus::Sender& peer, tls::LivePolicy tls, std::function<void()> on_works)
     : self_{std::move(self)},
       peer_{peer},
       tls_{std::move(tls)},
-      tls_works_{std::move(tls_works)},
+      on_works_{std::move(on_works)},
       pause_{first_retry},
       wake_{executor} {
     if (tls_) tasks.spawn(executor, keep_trying());
@@ -145,7 +145,7 @@ void Dialler::succeeded() {
     if (std::exchange(works_, true)) return;
     if (std::exchange(warned_, false))
         logging::info("TLS to this raft member works", {{"id", peer_.id}, {"event", "raft_tls_works"}});
-    tls_works_();
+    on_works_();
 }
 
 void Dialler::failed(const tls::HandshakeError& error) {

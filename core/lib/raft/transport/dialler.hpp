@@ -31,9 +31,9 @@ struct Dialled {
 
 class Dialler {
 public:
-    /// `peer` must outlive it. `tls_works` runs when open connections may have become outdated.
+    /// `peer` must outlive it. `on_works` runs when open connections may have become outdated.
     Dialler(const boost::asio::any_io_executor& executor, TaskGroup& tasks, ServerId self,
-            const consensus::Sender& peer, tls::LivePolicy tls, std::function<void()> tls_works);
+            const consensus::Sender& peer, tls::LivePolicy tls, std::function<void()> on_works);
     Dialler(const Dialler&) = delete;
     Dialler& operator=(const Dialler&) = delete;
 
@@ -41,6 +41,8 @@ public:
     [[nodiscard]] boost::asio::awaitable<Result<Dialled, ErrorText>> open(Duration limit);
     /// Whether the connection must carry no further request.
     [[nodiscard]] bool is_outdated(Dialled& connection);
+    /// The last handshake with the current certificates has succeeded.
+    [[nodiscard]] bool tls_works() { return policy().trust && works_; }
     /// Why the last handshake failed; empty if it did not, or if none has been tried since a reload.
     [[nodiscard]] const std::string& why_no_tls() const noexcept { return why_; }
 
@@ -66,7 +68,7 @@ private:
     ServerId self_;
     const consensus::Sender& peer_;
     tls::LivePolicy tls_;
-    std::function<void()> tls_works_;
+    std::function<void()> on_works_;
     std::shared_ptr<const TlsTrust> trust_;  ///< the state below is about these certificates; null under `off`
     bool works_{false};
     bool tls_first_{true};  ///< under `prefer`

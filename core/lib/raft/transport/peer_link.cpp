@@ -105,10 +105,14 @@ void PeerLink::review_tls() {
     renew_outdated();
 }
 
+// A handshake costs two more round trips, which neither an election nor a new leader's lease can spare. So
+// connections with TLS are opened ahead. The peer then does the same; the pause ends a cycle of such dials.
 void PeerLink::renew_outdated() {
-    heartbeats_.renew_if_outdated();
-    elections_.renew_if_outdated();
-    bulk_.renew_if_outdated();
+    const bool open_ahead = dialler_.tls_works() && now() >= open_ahead_after_;
+    if (open_ahead) open_ahead_after_ = now() + std::chrono::seconds{1};
+    heartbeats_.renew(open_ahead);
+    elections_.renew(open_ahead);
+    bulk_.renew(open_ahead);
 }
 
 bool PeerLink::has_plain_connection() const {

@@ -56,6 +56,7 @@ private:
     RpcConnectionOptions options_;
     LinkEvents events_;
     std::size_t snapshots_under_way_{0};
+    Instant open_ahead_after_{};
     TaskGroup tasks_;
     Dialler dialler_;
     RpcConnection heartbeats_;

@@ -112,6 +112,11 @@ void RpcConnection::close_if_idle() {
     wake_.cancel();
 }
 
+void RpcConnection::renew(bool open_ahead) {
+    open_ahead_ = open_ahead_ || open_ahead;
+    wake_.cancel();
+}
+
 bool RpcConnection::is_plain() const {
     return connection_ && !connection_->closed && !connection_->line.stream.is_tls();
 }
@@ -123,7 +128,8 @@ asio::awaitable<void> RpcConnection::sleep() {
 
 asio::awaitable<void> RpcConnection::work() {
     while (true) {
-        while (queue_.empty()) co_await sleep();
+        while (queue_.empty() && !open_ahead_) co_await sleep();
+        open_ahead_ = false;
 
         const auto address = peer_.address;
         auto line = co_await dialler_.open(options_.dial_limit);
@@ -136,6 +142,7 @@ asio::awaitable<void> RpcConnection::work() {
         }
         if (address != peer_.address) continue;  // changed during the dial
         connection_ = std::make_shared<Connection>(std::move(*line), address);
+        connection_->has_responded = queue_.empty();  // it may be stale when its first request comes
         tasks_.spawn(executor_, read(connection_));
         co_await write(connection_);
         settle(*std::exchange(connection_, nullptr));
@@ -149,6 +156,7 @@ asio::awaitable<void> RpcConnection::write(std::shared_ptr<Connection> connectio
         const bool moved = connection->wrong_peer && connection->address != peer_.address;
         if (moved && connection->in_flight.empty()) co_return connection->close("its address has changed");
         const bool outdated = dialler_.is_outdated(connection->line);
+        if (!outdated) open_ahead_ = false;
         if (outdated && connection->in_flight.empty())
             co_return connection->close("the TLS settings have changed");
         if (queue_.empty() || moved || outdated || connection->in_flight.size() >= options_.in_flight) {

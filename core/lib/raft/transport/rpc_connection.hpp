@@ -85,7 +85,8 @@ public:
     /// Closes the connection if it is idle. Called when another connection to this peer has broken.
     void close_if_idle();
     /// If the connection is outdated, closes it once its requests are answered. Later ones wait for a new one.
-    void renew_if_outdated() { wake_.cancel(); }
+    /// With `open_ahead`, a missing connection is opened without waiting for a request.
+    void renew(bool open_ahead);
     [[nodiscard]] bool is_plain() const;
     /// `broke` runs when the peer or the network ends the connection.
     void on_broken(std::function<void()> broke) { broke_ = std::move(broke); }
@@ -108,6 +109,7 @@ private:
     std::function<void()> broke_;
     std::deque<OutgoingRequest> queue_;
     std::size_t queued_bytes_{0};
+    bool open_ahead_{false};
     std::shared_ptr<Connection> connection_;
     boost::asio::steady_timer wake_;
 };
