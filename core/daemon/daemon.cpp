@@ -46,7 +46,7 @@ control::Committer& Daemon::committer() {
 }
 
 Daemon::~Daemon() {
-    for (auto* threads : {&net_, &workers_}) {
+    for (auto* threads : {&net_, &lane_, &side_, &workers_}) {
         threads->stop();
         threads->join();
     }

@@ -121,7 +121,8 @@ private:
     // daemon_rpc.cpp
     [[nodiscard]] Started start_rpc();
     void add_conductorctl_methods();
-    [[nodiscard]] Started add_proxy();
+    [[nodiscard]] Started add_proxy(const boost::asio::any_io_executor& thread,
+                                    std::shared_ptr<http::MemoryBudget> answers);
     void admit_clients_after(Duration limit);
     void admit_clients();
 
@@ -145,6 +146,8 @@ private:
     storage::PosixFiles files_;        // before core_, whose handlers may own the open store
     boost::asio::io_context core_{1};  // one thread runs it
     IoThreads net_;
+    IoThreads lane_{1};  // serves the connections that commit
+    IoThreads side_{3};  // of low priority, for RPC work that would hold up `net_`
     IoThreads workers_;  // converts and hashes payloads from the node, which would block connections
     boost::asio::signal_set signals_;
     ServiceManager service_manager_;

@@ -1,4 +1,7 @@
 // The daemon registers its RPC methods, opens the RPC port, and decides when clients are admitted.
+#include <sys/resource.h>
+#include <unistd.h>
+
 #include <boost/asio/post.hpp>
 #include <filesystem>
 #include <utility>
@@ -33,6 +36,15 @@ std::vector<cluster_view::Contact> page_contacts(const config::Settings& setting
     return contacts;
 }
 
+/// On Linux each thread has its own nice value.
+boost::asio::any_io_executor with_low_priority(boost::asio::any_io_executor thread) {
+    boost::asio::post(thread, [] {
+        const auto id = static_cast<id_t>(::gettid());
+        static_cast<void>(::setpriority(PRIO_PROCESS, id, ::getpriority(PRIO_PROCESS, id) + 10));
+    });
+    return thread;
+}
+
 rpc::Answer bootstrap_response(const std::string& error) {
     if (!error.empty()) return rpc::application_error(error);
     return std::string{"null"};
@@ -60,12 +72,17 @@ Daemon::Started Daemon::start_rpc() {
                     [done](const cluster_view::Report& state) { done(stopped_on_other_branch(state)); });
             });
     }
-    if (auto added = add_proxy(); !added) return added;
+    const auto answers = http::make_answer_budget();
+    const auto answer_thread = with_low_priority(side_.next());
+    if (auto added = add_proxy(answer_thread, answers); !added) return added;
     rpc::add_server_methods(methods_, version_);
     rpc_observer_.create_series(methods_.names());
     opstack::log_namespaces(methods_.names());
 
     auto options = route_options(settings_, version_);
+    options.for_odd_commits = with_low_priority(side_.next());
+    options.for_large_calls = with_low_priority(side_.next());
+    options.for_answers = answer_thread;
     options.auth = locks_.auth();
     options.tls = locks_.tls();
     options.callers = locks_.callers();
@@ -74,6 +91,9 @@ Daemon::Started Daemon::start_rpc() {
                     std::move(options));
     logging::info("starting JSON-RPC server");
     auto server_options = rpc_server_options(settings_.rpc);
+    server_options.max_connections = descriptor_plan(settings_).rpc;
+    server_options.answers = answers;
+    server_options.lane = lane_.next();
     server_options.tls = locks_.tls();
     server_.emplace([this] { return net_.next(); }, *routes_, rpc_observer_, std::move(server_options));
     const auto port = server_->bind();
@@ -123,9 +143,10 @@ void Daemon::admit_clients() {
     server_->admit();
 }
 
-Daemon::Started Daemon::add_proxy() {
+Daemon::Started Daemon::add_proxy(const boost::asio::any_io_executor& thread,
+                                  std::shared_ptr<http::MemoryBudget> answers) {
     const auto nodes = opstack::proxied_nodes(settings_);
-    if (nodes) upstream_.emplace(net_.next(), *nodes);
+    if (nodes) upstream_.emplace(thread, *nodes, std::move(answers), descriptor_plan(settings_).proxy);
     if (!settings_.values.flag("rpc.enable-proxy")) return {};
     const auto leads = [this] { return acts_as_leader(); };
     const auto added =

@@ -135,6 +135,7 @@ Daemon::Started Daemon::start_metrics() {
                   {{"addr", settings_.metrics.addr}, {"port", settings_.metrics.port}});
     metrics_route_.emplace(*metrics_, locks_.tls(), locks_.callers());
     auto options = metrics_server_options(settings_.metrics);
+    options.max_connections = descriptor_plan(settings_).metrics;
     options.tls = locks_.tls();
     metrics_server_.emplace([this] { return net_.next(); }, *metrics_route_, rpc_log_, std::move(options));
     const auto port = metrics_server_->listen();
@@ -171,7 +172,10 @@ asio::awaitable<StoreOpener::Opened> Daemon::open_store() {
 
 asio::awaitable<Result<RaftAddress, ErrorText>> Daemon::ask_members_and_open_raft_port(
     const storage::LogStore& store) {
-    links_.emplace(core_, ServerId{settings_.raft.server_id}, link_options(settings_.raft));
+    auto options = link_options(settings_.raft);
+    options.tls = locks_.tls();
+    options.inbound.max_connections = descriptor_plan(settings_).raft;
+    links_.emplace(core_, ServerId{settings_.raft.server_id}, std::move(options));
     const rpc::Pending<bool> responses{core_.get_executor()};
     bool asking =
         rejoin_check_->query_before_listening(store.recovered(), [responses] { responses.give(true); });

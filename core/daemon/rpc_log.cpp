@@ -73,8 +73,4 @@ void RpcLog::body_refused(std::uint64_t declared, std::uint64_t limit) {
     refused_bodies_.warn("request body refused", {{"size", declared}, {"limit", limit}});
 }
 
-void RpcLog::connection_refused() {
-    refused_connections_.warn("too many RPC connections, one was closed");
-}
-
 }  // namespace conductor::daemon

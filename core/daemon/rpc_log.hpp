@@ -15,7 +15,6 @@ public:
     void commit_begins(BlockNumber number, const BlockHash& hash) override;
     void commit_answered(const rpc::CommitRecord& record) override;
     void body_refused(std::uint64_t declared, std::uint64_t limit) override;
-    void connection_refused() override;
 
 private:
     void audit(const rpc::CallRecord& record);
@@ -27,7 +26,6 @@ private:
     LogAllowance failed_commits_;
     LogAllowance lost_calls_;
     LogAllowance refused_bodies_;
-    LogAllowance refused_connections_;
 };
 
 }  // namespace conductor::daemon

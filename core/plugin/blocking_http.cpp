@@ -144,8 +144,9 @@ struct BlockingHttp::Worker {
     /// Runs the request on the I/O thread and waits until it completes, is cancelled or times out.
     Result<HttpReply, HttpError> send(http::Call request, int cancel_fd, SteadyTime until) {
         const auto exchange = std::make_shared<Exchange>();
-        if (exchange->done < 0 || under_way.fetch_add(1) >= max_under_way) {
-            if (exchange->done >= 0) under_way.fetch_sub(1);
+        if (exchange->done < 0) return HttpError{HttpError::Kind::unreachable, "too many open files"};
+        if (under_way.fetch_add(1) >= max_under_way) {
+            under_way.fetch_sub(1);
             return HttpError{HttpError::Kind::unreachable, "too many concurrent requests"};
         }
         auto completed = [this, exchange](const std::exception_ptr& failure, HttpOutcome outcome) {

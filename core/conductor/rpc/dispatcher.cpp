@@ -10,6 +10,7 @@ namespace asio = boost::asio;
 namespace {
 
 constexpr std::size_t max_method_name = 2048;
+constexpr std::size_t max_error_bytes = std::size_t{2} << 20U;  // for the calls of a batch that were not run
 
 RpcError timed_out() {
     return {code::timeout, "request timed out", {}};
@@ -62,6 +63,11 @@ asio::awaitable<Result<Answer>> Dispatcher::call(const Message& message, const C
     if (auto refusal = caller.pass.refusal(message.method, method->access.roles); !refusal.empty())
         co_return Answer{RpcError{code::denied, std::move(refusal), {}}};
     if (record.is_write && !caller.trusted) co_return Answer{application_error("origin not allowed")};
+    if (record.params_bytes > limits_.params_bytes && message.method != commit_method)
+        co_return Answer{RpcError{code::invalid_params,
+                                  "params too large: " + std::to_string(record.params_bytes) + " > " +
+                                      std::to_string(limits_.params_bytes),
+                                  {}}};
     if (method->run_sync) co_return method->run_sync(message.params);
     auto running = method->run_async(message.params, caller);
     co_return co_await within(caller.answer_by - now(), std::move(running));
@@ -85,6 +91,7 @@ RpcResponse Dispatcher::respond(CallRecord record, const Result<Answer>& answer,
     RpcResponse response{{}, !answer};
     RpcError error;
     if (answer && *answer) {
+        response.committed = record.method == commit_method;
         record.result_bytes = (*answer)->size();
         if (!record.notification) response.body = result_text(record.id, **answer);
     } else {
@@ -99,8 +106,9 @@ RpcResponse Dispatcher::respond(CallRecord record, const Result<Answer>& answer,
     return response;
 }
 
-asio::awaitable<RpcResponse> Dispatcher::dispatch(json::RawValue frame, Caller caller) const {
-    if (frame.kind == json::Kind::array) co_return co_await batch(frame, caller);
+asio::awaitable<RpcResponse> Dispatcher::dispatch(json::RawValue frame, Caller caller,
+                                                  http::Resources* memory) const {
+    if (frame.kind == json::Kind::array) co_return co_await batch(frame, caller, memory);
     const auto message = read_message(frame);
     if (message.is_response()) co_return RpcResponse{};
     auto answer = co_await handle(message, caller);
@@ -110,7 +118,8 @@ asio::awaitable<RpcResponse> Dispatcher::dispatch(json::RawValue frame, Caller c
 
 // op-conductor does not limit batches. A response can be 40 times as large as its request, so without limits
 // one client could exhaust the host's memory.
-asio::awaitable<RpcResponse> Dispatcher::batch(json::RawValue frame, Caller caller) const {
+asio::awaitable<RpcResponse> Dispatcher::batch(json::RawValue frame, Caller caller,
+                                               http::Resources* memory) const {
     // Count first, so that no call of a refused batch runs.
     std::size_t items = 0;
     for (json::ElementCursor elements{frame}; elements.next();)
@@ -119,7 +128,12 @@ asio::awaitable<RpcResponse> Dispatcher::batch(json::RawValue frame, Caller call
 
     RpcResponse answer;
     bool full = false;
+    std::size_t error_bytes = 0;
     const RpcError too_large{code::too_large, "response too large", {}};
+    // While the answer grows, the old and the new text are both in memory.
+    const auto has_room = [&](const RpcResponse& item) {
+        return memory == nullptr || memory->hold_answer(2 * (answer.body.size() + item.body.size()));
+    };
     for (json::ElementCursor elements{frame}; const auto element = elements.next();) {
         const auto message = read_message(*element);
         if (message.is_response()) continue;
@@ -128,11 +142,16 @@ asio::awaitable<RpcResponse> Dispatcher::batch(json::RawValue frame, Caller call
         if (!full && !answer.from_transport) {
             item = co_await handle(message, caller);
             answer.from_transport = item.from_transport;
-            full = answer.body.size() + item.body.size() > limits_.answer_bytes;
+            full = answer.body.size() + item.body.size() > limits_.answer_bytes || !has_room(item);
         }
         if (message.is_notification()) continue;
-        if (full || answer.from_transport)
+        if (full || answer.from_transport) {
             item.body = error_text(message.response_id(), full ? too_large : timed_out());
+            error_bytes += item.body.size();
+            if (error_bytes > max_error_bytes) co_return transport_error(too_large.code, too_large.message);
+        }
+        if (item.body.size() > answer.body.size())  // or the closing bytes would cause one more copy
+            answer.body.reserve(answer.body.size() + item.body.size() + 32);
         answer.body.append(answer.body.empty() ? "[" : ",").append(item.body);
     }
     if (!answer.body.empty()) answer.body += ']';

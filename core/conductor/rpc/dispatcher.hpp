@@ -10,18 +10,24 @@
 #include "core/conductor/rpc/methods.hpp"
 #include "core/conductor/rpc/observer.hpp"
 #include "core/lib/base/clock.hpp"
+#include "core/lib/http/handler.hpp"
+#include "core/lib/http/memory_budget.hpp"
 
 namespace conductor::rpc {
 
+inline constexpr std::string_view commit_method{"conductor_commitUnsafePayload"};
+
 struct BatchLimits {
     std::size_t items{10'000};
-    std::size_t answer_bytes{std::size_t{512} << 20U};  ///< as for one proxied response
+    std::size_t answer_bytes{http::largest_answer};
+    std::size_t params_bytes{SIZE_MAX};  ///< of each call that is not a commit
 };
 
 struct RpcResponse {
     std::string body;
     /// An error of the server rather than of a method. As in Go, it has no final newline and is not compressed.
     bool from_transport{false};
+    bool committed{false};  ///< the call was a commit, and it was accepted
 
     void end_line() {
         if (!body.empty() && !from_transport) body += '\n';
@@ -33,8 +39,10 @@ public:
     /// `methods` and `observer` outlive the dispatcher.
     Dispatcher(const MethodTable& methods, RpcObserver& observer, BatchLimits limits);
 
-    /// The text that `frame` points into must outlive the call. Returns by `caller.answer_by`.
-    boost::asio::awaitable<RpcResponse> dispatch(json::RawValue frame, Caller caller) const;
+    /// The text that `frame` points into must outlive the call. Returns by `caller.answer_by`. The answer to
+    /// a batch is charged to `memory` while it grows.
+    boost::asio::awaitable<RpcResponse> dispatch(json::RawValue frame, Caller caller,
+                                                 http::Resources* memory = nullptr) const;
     /// Reports a finished call to the observer and returns its response object. `answer` fails if the deadline
     /// passed.
     [[nodiscard]] RpcResponse respond(CallRecord record, const Result<Answer>& answer, Instant started) const;
@@ -43,7 +51,8 @@ private:
     boost::asio::awaitable<RpcResponse> handle(const Message& message, const Caller& caller) const;
     boost::asio::awaitable<Result<Answer>> call(const Message& message, const Caller& caller,
                                                 CallRecord& record) const;
-    boost::asio::awaitable<RpcResponse> batch(json::RawValue frame, Caller caller) const;
+    boost::asio::awaitable<RpcResponse> batch(json::RawValue frame, Caller caller,
+                                              http::Resources* memory) const;
 
     const MethodTable& methods_;
     RpcObserver& observer_;

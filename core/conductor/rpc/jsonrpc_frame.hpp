@@ -35,6 +35,7 @@ constexpr int application = -32000;
 
 /// One request, valid or not.
 struct Message {
+    static constexpr std::size_t max_id = 4096;  ///< a response repeats the id, up to six times as long
     bool version_ok{false};
     std::optional<std::string_view> id;  ///< as written; `null` is an id
     std::string method;
@@ -42,7 +43,7 @@ struct Message {
     bool has_outcome{false};  ///< a `result` or an `error`
 
     [[nodiscard]] bool has_valid_id() const noexcept {
-        return id && !id->starts_with('{') && !id->starts_with('[');
+        return id && id->size() <= max_id && !id->starts_with('{') && !id->starts_with('[');
     }
     [[nodiscard]] std::string_view response_id() const noexcept { return has_valid_id() ? *id : "null"; }
     [[nodiscard]] bool is_call() const noexcept { return version_ok && has_valid_id() && !method.empty(); }

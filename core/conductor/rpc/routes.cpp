@@ -65,14 +65,39 @@ http::HttpResponse asterisk_response(const http::RequestHead& head) {
 }
 
 // As in Go's gzip handler, any mention of gzip in Accept-Encoding counts, even with q=0.
-void compress(http::HttpResponse& response, const http::RequestHead& head) {
-    // Compressing a large block would occupy this thread, which also serves commits, beyond op-node's 1 s
-    // timeout.
-    constexpr std::size_t largest_compressed = std::size_t{1} << 20U;
-    if (response.plain || response.status == 204 || response.body.size() > largest_compressed) return;
-    if (head.accept_encoding.find("gzip") == std::string::npos) return;
+bool wants_gzip(const http::HttpResponse& response, const http::RequestHead& head) {
+    constexpr std::size_t largest_compressed = std::size_t{1} << 20U;  // a large block would take a second
+    return !response.plain && response.status != 204 && response.body.size() <= largest_compressed &&
+           head.accept_encoding.find("gzip") != std::string::npos;
+}
+
+void compress(http::HttpResponse& response) {
     response.body = http::gzip(response.body);
     response.fields.emplace_back("Content-Encoding", "gzip");
+}
+
+asio::awaitable<void> compression_of(http::HttpResponse& response) {
+    co_return compress(response);
+}
+
+// A network thread does only work that takes a fraction of a millisecond, and the fast decoder.
+constexpr std::size_t light_bytes = std::size_t{8} << 10U;
+
+bool is_light(std::string_view body) {
+    constexpr std::size_t light_batch = 8;
+    if (body.size() > light_bytes) return false;
+    const auto frame = json::first_value(body);
+    if (!frame || frame->kind != json::Kind::array) return true;
+    std::size_t items = 0;
+    for (json::ElementCursor elements{*frame}; items <= light_batch && elements.next();) ++items;
+    return items <= light_batch;
+}
+
+// In any order of keys, the method is near one end. A wrong guess only chooses the other side thread.
+bool names_commit(std::string_view body) {
+    const auto near = std::min(body.size(), light_bytes);
+    return body.substr(0, near).find(commit_method) != std::string_view::npos ||
+           body.substr(body.size() - near).find(commit_method) != std::string_view::npos;
 }
 
 http::Admission at_once(http::HttpResponse response) {
@@ -149,7 +174,7 @@ http::HttpResponse Routes::probe(const http::RequestHead& head) const {
 http::Admission Routes::admit_rpc(const http::RequestHead& head) {
     const auto respond = [&](http::HttpResponse response) {
         http::add_cors_fields(response, head);
-        compress(response, head);
+        if (wants_gzip(response, head)) compress(response);
         return at_once(std::move(response));
     };
     const auto refuse = [&](int status, std::string_view text) {
@@ -200,12 +225,20 @@ asio::awaitable<http::HttpResponse> Routes::answer(http::HttpRequest& request) {
     if (has_path(request.head, "/status")) co_return co_await answer_status(request.answer_by);
 
     auto answer = co_await answer_rpc(request);
-    auto response = json_response(200, std::move(answer.body));
-    response.plain = answer.from_transport;
+    if (!answer) co_return http::overloaded();
+    request.committed = answer->committed;
+    auto response = json_response(200, std::move(answer->body));
+    response.plain = answer->from_transport;
     http::add_cors_fields(response, request.head);
     response.last = parts_.control.stopped();
     // As in Go, an empty body is not compressed.
-    if (!response.body.empty()) compress(response, request.head);
+    if (response.body.empty() || !wants_gzip(response, request.head)) co_return response;
+    if (response.body.size() <= light_bytes) {
+        compress(response);
+    } else {  // if the thread has no room, the answer is sent as it is
+        auto work = compression_of(response);
+        co_await compression_.try_run(response.body.size(), work);
+    }
     co_return response;
 }
 
@@ -221,31 +254,49 @@ asio::awaitable<http::HttpResponse> Routes::answer_status(Instant deadline) cons
     co_return response;
 }
 
-asio::awaitable<RpcResponse> Routes::answer_rpc(http::HttpRequest& request) {
+asio::awaitable<std::optional<RpcResponse>> Routes::answer_rpc(http::HttpRequest& request) {
     const auto started = now();
     const Caller caller{http::may_write(request.head, options_.cors_origins), request.answer_by, request.peer,
                         gate_.pass(request.head)};
     if (caller.trusted && caller.pass.allows(auth::Role::node) && request.body_end == http::BodyEnd::complete) {
-        if (auto fast = payload::fast_commit_call(request.body.buffer(), ssz_pool_)) {
+        auto fast = payload::fast_commit_call(request.body.buffer(), ssz_pool_);
+        if (fast && fast->id.size() <= Message::max_id) {
             parts_.observer.payload_transcoded(now() - started);
-            (void)caller.pass.refusal("conductor_commitUnsafePayload", auth::Role::node);  // `warn` records it
+            (void)caller.pass.refusal(commit_method, auth::Role::node);  // `warn` records it
             std::string id{fast->id};
             co_return co_await answer_fast_commit(std::move(id), std::move(fast->envelope), request, started);
         }
     }
+    const auto body = request.body.buffer().text();
+    const bool commit = names_commit(body);
+    RpcResponse answer;
+    auto work = answer_calls(request, caller, answer);
+    if (is_light(body) || (commit && request.resources.in_lane())) {
+        co_await std::move(work);
+        co_return answer;
+    }
+    auto& thread = commit ? odd_commits_ : large_calls_;
+    const bool ran = co_await request.resources.run_aside(thread, body.size(), std::move(work));
+    if (!ran) co_return std::nullopt;
+    co_return answer;
+}
+
+asio::awaitable<void> Routes::answer_calls(http::HttpRequest& request, const Caller& caller,
+                                           RpcResponse& answer) const {
     const auto frame = json::first_value(request.body.buffer().text());
-    if (frame) co_return co_await dispatcher_.dispatch(*frame, caller);
-    if (request.body_end == http::BodyEnd::timed_out)
-        co_return transport_error(code::parse_error, "read timeout");
-    if (frame.error().code == json::ScanErrc::empty && request.body_end == http::BodyEnd::complete)
-        co_return RpcResponse{};
-    co_return transport_error(code::parse_error, "parse error");
+    if (frame) {
+        answer = co_await dispatcher_.dispatch(*frame, caller, &request.resources);
+    } else if (request.body_end == http::BodyEnd::timed_out) {
+        answer = transport_error(code::parse_error, "read timeout");
+    } else if (frame.error().code != json::ScanErrc::empty || request.body_end != http::BodyEnd::complete) {
+        answer = transport_error(code::parse_error, "parse error");
+    }
 }
 
 asio::awaitable<RpcResponse> Routes::answer_fast_commit(std::string id, payload::Envelope envelope,
                                                         http::HttpRequest& request, Instant started) {
     CallRecord record;
-    record.method = record.method_as_sent = "conductor_commitUnsafePayload";
+    record.method = record.method_as_sent = commit_method;
     record.id = id;
     record.peer = request.peer;
     record.is_write = true;
@@ -279,6 +330,7 @@ asio::awaitable<http::HttpResponse> Routes::answer_binary(http::HttpRequest& req
     const auto stored = co_await within(request.answer_by - now(), std::move(storing));
     if (!stored) co_return http::text_response(500, "failed to apply payload envelope: request timed out");
     if (!*stored) co_return http::text_response(500, stored->error().message);
+    request.committed = true;
     co_return http::HttpResponse{};
 }
 

@@ -11,6 +11,7 @@
 #include "core/conductor/rpc/commit_handler.hpp"
 #include "core/conductor/rpc/dispatcher.hpp"
 #include "core/lib/http/handler.hpp"
+#include "core/lib/http/side_thread.hpp"
 
 namespace conductor::rpc {
 
@@ -19,13 +20,15 @@ struct RouteOptions {
     std::size_t json_body_limit{std::size_t{32} << 20U};    ///< `rpc.http-body-limit-mb`
     std::size_t binary_body_limit{std::size_t{16} << 20U};  ///< `rpc.binary-body-limit-mb`
     std::vector<std::string> cors_origins;                  ///< `rpc.cors-origins`
-    BatchLimits batches;
+    BatchLimits batches{.params_bytes = std::size_t{1} << 20U};
     std::string server_id;  ///< a call that names another addressee is refused
     /// Renders the HTML for `GET /status`, on a network thread. If it is not set, the path does not exist.
     std::function<boost::asio::awaitable<std::string>()> status_page;
     auth::LivePolicy auth;
     tls::LivePolicy tls;
     std::shared_ptr<auth::CallerBook> callers;
+    /// The side threads (docs/limits.md#processor-time). Without one, its work stays on the network thread.
+    boost::asio::any_io_executor for_odd_commits, for_large_calls, for_answers;
 };
 
 class Routes final : public http::HttpHandler {
@@ -47,7 +50,10 @@ private:
     [[nodiscard]] http::Admission admit_rpc(const http::RequestHead& head);
     [[nodiscard]] http::Admission admit_binary(const http::RequestHead& head);
     [[nodiscard]] http::HttpResponse probe(const http::RequestHead& head) const;
-    boost::asio::awaitable<RpcResponse> answer_rpc(http::HttpRequest& request);
+    /// Returns nothing if no side thread had room.
+    boost::asio::awaitable<std::optional<RpcResponse>> answer_rpc(http::HttpRequest& request);
+    boost::asio::awaitable<void> answer_calls(http::HttpRequest& request, const Caller& caller,
+                                              RpcResponse& answer) const;
     boost::asio::awaitable<RpcResponse> answer_fast_commit(std::string id, payload::Envelope envelope,
                                                            http::HttpRequest& request, Instant started);
     boost::asio::awaitable<http::HttpResponse> answer_binary(http::HttpRequest& request);
@@ -59,6 +65,9 @@ private:
     Dispatcher dispatcher_;
     http::Gate gate_;
     payload::SszPool ssz_pool_;
+    http::SideThread odd_commits_{options_.for_odd_commits};
+    http::SideThread large_calls_{options_.for_large_calls};
+    http::SideThread compression_{options_.for_answers};
 };
 
 }  // namespace conductor::rpc

@@ -1,11 +1,20 @@
 #include "core/daemon/startup/part_options.hpp"
 
+#include <sys/resource.h>
 #include <chrono>
+
+#include <algorithm>
 #include <random>
 
 #include "core/lib/base/check.hpp"
 
 namespace conductor::daemon {
+
+DescriptorPlan descriptor_plan(const config::Settings& settings) {
+    rlimit limit{1024, 1024};
+    static_cast<void>(::getrlimit(RLIMIT_NOFILE, &limit));
+    return plan_descriptors(limit.rlim_cur, !settings.relay.urls.empty());
+}
 
 chain_log::Options raft_node_options(const config::Settings& settings, const std::string& header) {
     chain_log::Options options;
@@ -59,6 +68,7 @@ http::HttpServerOptions rpc_server_options(const config::RpcSettings& rpc) {
     http::HttpServerOptions options;
     options.address = rpc.addr;
     options.port = rpc.port;
+    options.largest_body = std::max({options.largest_body, rpc.json_body_limit, rpc.binary_body_limit});
     return options;
 }
 
@@ -67,7 +77,8 @@ http::HttpServerOptions metrics_server_options(const config::MetricsSettings& me
     options.address = metrics.addr;
     options.port = metrics.port;
     options.name = "metrics";
-    options.max_connections = 64;  // a few scrapers
+    options.head_total = std::size_t{8} << 20U;
+    options.largest_body = std::size_t{1} << 20U;  // a body is only discarded
     return options;
 }
 

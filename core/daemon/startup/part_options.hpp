@@ -6,11 +6,15 @@
 #include "core/conductor/chain_log/chain_log.hpp"
 #include "core/conductor/config/settings.hpp"
 #include "core/conductor/rpc/routes.hpp"
+#include "core/daemon/startup/descriptor_plan.hpp"
 #include "core/lib/http/server.hpp"
 #include "core/lib/raft/node/raft_links.hpp"
 #include "core/lib/raft/storage/log_store.hpp"
 
 namespace conductor::daemon {
+
+/// For the process's current limit.
+[[nodiscard]] DescriptorPlan descriptor_plan(const config::Settings& settings);
 
 /// `header` is this member's address in the header of Raft messages.
 [[nodiscard]] chain_log::Options raft_node_options(const config::Settings& settings, const std::string& header);

@@ -222,6 +222,8 @@ asio::awaitable<Result<Answer, Failure>> Client::attempt(ConnectionPtr connectio
         const auto size = co_await stream.read_some(buffer);
         const auto error = size.error();
         if (size) progress = reader.take(std::string_view{buffer}.substr(0, *size));
+        if (call.may_hold && !call.may_hold(reader.answer().body.size()))
+            co_return Failure{Errc::too_large, "too many large answers in progress"};
         if (error == asio::error::eof && !stream.cut_off()) progress = reader.peer_closed();
         if (size || progress == Progress::done) continue;
 

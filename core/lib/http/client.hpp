@@ -55,6 +55,9 @@ struct CallOptions {
     Duration limit{std::chrono::seconds{5}};  ///< for lookup, connect, retry and response together
     /// The largest response body, in bytes. The head may have 64 KiB.
     std::size_t answer_limit{std::size_t{4} << 20U};
+    /// If set, it gets the size of the body as that grows. If it returns false, the call fails with
+    /// `too_large`.
+    std::function<bool(std::size_t)> may_hold;
     Repeat repeat{Repeat::never};
     std::shared_ptr<const TlsTrust> trust;  ///< the trusted certificate authorities; null for plain HTTP
     MemberAccess member;                    ///< for a conductor

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string_view>
@@ -27,12 +28,39 @@ enum class BodyEnd : std::uint8_t {
     no_room,     ///< the budget of all bodies is used up
 };
 
+class SideThread;
+
+/// What a request may use of the server's memory and threads (docs/limits.md).
+class Resources {
+public:
+    /// The connection has made an accepted commit, and has a thread that other clients do not use.
+    [[nodiscard]] virtual bool in_lane() const noexcept = 0;
+    /// Claims `bytes` in all for an answer that is being built. Returns false if there is no room, or if the
+    /// server has dropped the connection. Also for the work of run_aside().
+    [[nodiscard]] virtual bool hold_answer(std::size_t bytes) = 0;
+    /// Waits until `thread` has room, and runs `work` there. Returns false if the work was not run.
+    virtual boost::asio::awaitable<bool> run_aside(SideThread& thread, std::size_t bytes,
+                                                   boost::asio::awaitable<void> work) = 0;
+
+protected:
+    ~Resources() = default;
+};
+
+/// The response to a request for which the server has no memory or thread.
+[[nodiscard]] inline HttpResponse overloaded() {
+    auto response = text_response(503, "too many requests in progress");
+    response.last = true;
+    return response;
+}
+
 struct HttpRequest {
     const RequestHead& head;
     Body& body;
     BodyEnd body_end{BodyEnd::complete};
     Instant answer_by;      ///< a later response may be cut off by the write timeout
     std::string_view peer;  ///< `host:port` of the client
+    Resources& resources;
+    bool committed{false};  ///< set by the handler: the request was a commit, and it was accepted
 };
 
 class HttpHandler {

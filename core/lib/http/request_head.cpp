@@ -83,6 +83,7 @@ Result<RequestHead, HeadRefusal> parse_head(RequestParser& parser, std::string_v
     head.cors_method = fields["access-control-request-method"].value;
     head.cors_headers = fields["access-control-request-headers"].value;
     head.accept_encoding = fields["accept-encoding"].value;
+    head.authorization = fields["authorization"].value;
     if (head.minor == 0) return head;  // the remaining fields do not exist in HTTP/1.0
 
     const auto& encoding = fields["transfer-encoding"];

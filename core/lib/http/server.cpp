@@ -7,7 +7,7 @@
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <mutex>
-#include <unordered_set>
+#include <vector>
 
 #include "core/lib/base/check.hpp"
 #include "core/lib/http/connection.hpp"
@@ -28,62 +28,58 @@ using boost::system::error_code;
 namespace {
 
 constexpr Duration accept_pause = std::chrono::milliseconds{50};
+constexpr Duration closing_poll = std::chrono::milliseconds{1};
 constexpr Duration stop_poll = std::chrono::milliseconds{10};
 
 }  // namespace
 
-// Connections run on several threads. The mutex guards the set of connections.
+// Connections run on several threads. The mutex guards the list of connections.
 struct HttpServer::Shared {
     Shared(NextThread threads, HttpHandler& request_handler, ServerObserver& server_observer,
            HttpServerOptions server_options)
         : next{std::move(threads)},
-          handler{request_handler},
-          observer{server_observer},
-          options{std::move(server_options)},
-          bodies{options.bodies},
+          port{request_handler, server_observer, std::move(server_options)},
           acceptor{next()} {}
 
     const NextThread next;
-    HttpHandler& handler;
-    ServerObserver& observer;
-    const HttpServerOptions options;
-    BodyPool bodies;
+    Port port;
+    const HttpServerOptions& options{port.options};
     tcp::acceptor acceptor;
     TaskGroup listening;
     TaskGroup serving;
 
     std::mutex mutex;
-    std::unordered_set<std::shared_ptr<HttpConnection>> connections;
+    std::vector<std::shared_ptr<HttpConnection>> connections;
+    bool stopping{false};
+    LogAllowance crowding_lines;
 
     asio::awaitable<void> accept_all();
     asio::awaitable<void> serve(std::shared_ptr<HttpConnection> connection);
 
-    // At the connection limit, closes the connection that has been idle longest; returns false if none is idle.
-    // Go has no limit, but without one idle clients could use up the file descriptors that Raft needs.
-    bool make_room() {
-        std::shared_ptr<HttpConnection> oldest;
+    // A new connection is always taken, because it may be the node's. Go has no limit, but without one clients
+    // could use up the file descriptors that the store and Raft need.
+    void add(std::shared_ptr<HttpConnection> connection) {
         {
             const std::lock_guard lock{mutex};
-            if (connections.size() < options.max_connections) return true;
-            std::optional<Instant> since;
-            for (const auto& connection : connections) {
-                const auto idle = connection->idle_since();
-                if (!idle || (since && *since <= *idle)) continue;
-                since = idle;
-                oldest = connection;
-            }
-            if (oldest) connections.erase(oldest);  // it ends soon, and must not be chosen twice
+            if (connections.size() < options.max_connections)
+                return connections.push_back(std::move(connection));
+            std::vector<Occupant> occupants;
+            occupants.reserve(connections.size());
+            for (const auto& open : connections) occupants.push_back(open->occupant());
+            connections[first_to_close(occupants)].swap(connection);
         }
-        observer.connection_refused();
-        if (oldest) oldest->close_when_idle();
-        return oldest != nullptr;
+        connection->drop();
+        port.observer.connection_refused();
+        crowding_lines.warn(
+            "too many connections, one was closed",
+            {{"server", options.name}, {"limit", options.max_connections}, {"event", "connection_shed"}});
     }
 };
 
 namespace {
 
-Result<tcp::endpoint, ErrorText> resolve(const asio::any_io_executor& executor,
-                                         const HttpServerOptions& options) {
+Result<tcp::endpoint, ErrorText> listening_endpoint(const asio::any_io_executor& executor,
+                                                    const HttpServerOptions& options) {
     if (options.address.empty()) return tcp::endpoint{tcp::v6(), options.port};
     tcp::resolver resolver{executor};
     error_code error;
@@ -111,14 +107,25 @@ std::size_t HttpServer::connections() const {
 }
 
 asio::awaitable<void> HttpServer::Shared::serve(std::shared_ptr<HttpConnection> connection) {
-    co_await connection->run();  // throws only if stop() cancels it; stop() then clears the set
-    const std::lock_guard lock{mutex};
-    connections.erase(connection);
+    const bool commits = co_await connection->run();  // throws only if stop() cancels it, which clears the list
+    auto thread = co_await asio::this_coro::executor;
+    if (options.lane) thread = options.lane;
+    std::shared_ptr<HttpConnection> moved;
+    {
+        const std::lock_guard lock{mutex};
+        const auto place = std::ranges::find(connections, connection);
+        if (place == connections.end()) co_return;  // it was dropped
+        if (commits && !stopping) moved = connection->into_lane(thread);
+        *place = moved;
+        if (!moved) connections.erase(place);
+    }
+    if (moved) serving.spawn(thread, serve(moved));
 }
 
 asio::awaitable<void> HttpServer::Shared::accept_all() {
     LogRateLimiter error_log;
     while (acceptor.is_open()) {
+        while (*port.closing >= closing_connections) co_await pause_for(closing_poll);
         const auto thread = next();
         auto [error, socket] = co_await acceptor.async_accept(thread, asio::as_tuple(asio::use_awaitable));
         if (error == asio::error::operation_aborted) co_return;
@@ -131,13 +138,8 @@ asio::awaitable<void> HttpServer::Shared::accept_all() {
             co_await pause_for(accept_pause);
             continue;
         }
-        if (!make_room()) continue;
-        auto connection =
-            std::make_shared<HttpConnection>(std::move(socket), handler, observer, options, bodies);
-        {
-            const std::lock_guard lock{mutex};
-            connections.insert(connection);
-        }
+        auto connection = std::make_shared<HttpConnection>(tls::Stream{std::move(socket)}, port);
+        add(connection);
         serving.spawn(thread, serve(connection));
     }
 }
@@ -153,7 +155,7 @@ void HttpServer::admit() {
 }
 
 Result<std::uint16_t, ErrorText> HttpServer::bind() {
-    const auto endpoint = resolve(shared_->acceptor.get_executor(), shared_->options);
+    const auto endpoint = listening_endpoint(shared_->acceptor.get_executor(), shared_->options);
     if (!endpoint) return endpoint.error();
     auto& acceptor = shared_->acceptor;
     auto error = listen_at(acceptor, *endpoint);
@@ -175,6 +177,7 @@ asio::awaitable<void> HttpServer::stop() {
 
     {
         const std::lock_guard lock{shared->mutex};
+        shared->stopping = true;
         for (const auto& connection : shared->connections) connection->close_when_idle();
     }
     asio::steady_timer timer{co_await asio::this_coro::executor};

@@ -1,7 +1,8 @@
 // An HTTP/1.1 server that behaves like Go's net/http: keep-alive, pipelining, chunked bodies, 100-continue, and
 // read, write and idle timeouts. An HttpHandler supplies the routes. Every wait and buffer has a limit.
 //
-// Each connection stays on one thread. The server's functions may be called from any thread.
+// A connection stays on one thread, except that its first accepted commit moves it into the lane
+// (docs/limits.md#the-lane). The server's functions may be called from any thread.
 #pragma once
 
 #include <boost/asio/any_io_executor.hpp>
@@ -13,8 +14,8 @@
 
 #include "core/lib/base/clock.hpp"
 #include "core/lib/base/result.hpp"
-#include "core/lib/http/body_pool.hpp"
 #include "core/lib/http/handler.hpp"
+#include "core/lib/http/memory_budget.hpp"
 #include "core/lib/http/server_observer.hpp"
 #include "core/lib/tls/policy.hpp"
 
@@ -31,12 +32,21 @@ struct HttpServerOptions {
     Duration answer_reserve{std::chrono::milliseconds{100}};  ///< of write_timeout, kept for sending
     Duration linger{std::chrono::milliseconds{500}};          ///< for the client to read the last response
     Duration stop_grace{std::chrono::seconds{5}};             ///< for requests in progress at stop()
+    Duration handshake_timeout{std::chrono::seconds{5}};
+    Duration room_timeout{std::chrono::seconds{5}};  ///< a wait for memory or for a side thread
     std::size_t head_limit{(std::size_t{1} << 20U) + 4096};
     std::size_t max_connections{1024};
-    BodyPoolLimits bodies;
+    std::size_t head_total{std::size_t{32} << 20U};
+    std::size_t largest_body{std::size_t{32} << 20U};  ///< that the handler admits; the totals follow from it
+    std::shared_ptr<MemoryBudget> answers;             ///< null: the server has a budget of its own
+    /// The thread of the connections that commit. If it is not set, they stay on their threads.
+    boost::asio::any_io_executor lane;
     /// Unless it is `off`, the port also accepts TLS. The handler decides what a plain client may do.
     tls::LivePolicy tls;
 };
+
+/// A server may have this many sockets open beyond `max_connections`, while it closes old ones for new ones.
+inline constexpr std::size_t closing_connections = 8;
 
 class HttpServer {
 public:

@@ -5,6 +5,7 @@
 #include <boost/asio/any_io_executor.hpp>
 
 #include "core/lib/http/jsonrpc_client.hpp"
+#include "core/lib/http/memory_budget.hpp"
 #include "core/opstack/proxy/proxy.hpp"
 
 namespace conductor::rpc {
@@ -17,20 +18,30 @@ public:
     };
     static constexpr Duration limit = std::chrono::seconds{10};  ///< op-conductor's timeout for op-node
     /// With full transactions, the JSON of a block is about six times its SSZ: 100 MB for the largest commit
-    /// that the default limits allow. The limit only protects the memory from a node that sends without end.
-    static constexpr std::size_t answer_limit = std::size_t{512} << 20U;
+    /// that the default limits allow.
+    static constexpr std::size_t answer_limit = http::largest_answer;
+    static constexpr std::size_t max_waiting = 1024;  ///< calls that wait for a connection
 
     /// `executor` is a strand or one thread. Destroy this object before the executor's context.
-    NodeUpstream(boost::asio::any_io_executor executor, Nodes nodes)
-        : executor_{std::move(executor)}, nodes_{std::move(nodes)} {}
+    NodeUpstream(boost::asio::any_io_executor executor, Nodes nodes,
+                 std::shared_ptr<http::MemoryBudget> answers = http::make_answer_budget(),
+                 std::size_t max_connections = 64)
+        : executor_{std::move(executor)},
+          nodes_{std::move(nodes)},
+          answers_{std::move(answers)},
+          max_connections_{max_connections} {}
 
     boost::asio::awaitable<Answer> ask(Backend backend, std::string method, std::string params) override;
 
 private:
-    boost::asio::awaitable<Answer> exchange(http::Endpoint node, std::string method, std::string params);
+    boost::asio::awaitable<void> exchange(http::RpcCall call, Answer& answer);
 
     boost::asio::any_io_executor executor_;
     Nodes nodes_;
+    std::shared_ptr<http::MemoryBudget> answers_;
+    std::size_t max_connections_;
+    std::size_t under_way_{0};
+    std::size_t waiting_{0};
     http::Client http_;
     http::JsonRpcClient client_{http_};
 };

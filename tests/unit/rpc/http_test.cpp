@@ -185,20 +185,15 @@ TEST_CASE("ten thousand connections stay within the limit", "[rpc][http][limits]
     CHECK(client.receive()->body == leader_answer);
 }
 
-TEST_CASE("a body above the shared budget gets 503, and small requests are still served",
+TEST_CASE("a body above the total of all bodies gets 503, and small requests are still served",
           "[rpc][http][limits]") {
     auto options = op_conductor_options();
-    options.http.bodies.total_bytes = std::size_t{6} << 20U;
+    options.http.largest_body = 10'000;
+    options.http.room_timeout = 10ms;
     RpcFixture fixture{options};
-    const std::string head{
-        "POST / HTTP/1.1\r\nHost: t\r\nContent-Type: application/json\r\nContent-Length: 4500000\r\n\r\n"};
-    RawClient first{fixture.port()};
-    REQUIRE(first.send(head + "{"));
-    REQUIRE(becomes_true([&] { return fixture.server->connections() == 1; }));
-    std::this_thread::sleep_for(50ms);
-    RawClient second{fixture.port()};
-    REQUIRE(second.send(head + "{"));
-    CHECK(second.receive()->status == 503);
+    RawClient large{fixture.port()};
+    REQUIRE(large.send(json_post(std::string(40'000, ' '))));
+    CHECK(large.receive()->status == 503);
     RawClient third{fixture.port()};
     REQUIRE(third.send(json_post(leader_call)));
     CHECK(third.receive()->body == leader_answer);

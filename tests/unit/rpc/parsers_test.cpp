@@ -154,18 +154,14 @@ TEST_CASE("the Host field may have only the characters of names, addresses and p
     }
 }
 
-TEST_CASE("a body counts against the budget until it becomes Bytes, and its buffer is reused",
-          "[rpc][body_pool]") {
-    http::BodyPool pool{{1000, 2, 1000}};
+TEST_CASE("the buffer of a body is reused when the Bytes made of it have ended", "[rpc][body_pool]") {
+    http::BodyPool pool;
     Bytes kept;
     {
         auto body = pool.take();
-        REQUIRE(body.reserve(600));
-        CHECK_FALSE(pool.take().reserve(600));
-        CHECK(pool.bytes_in_use() == 600);
+        body.buffer().reserve(600);
         body.buffer().append(std::string(500, 'x'));
         kept = body.into_bytes();
-        CHECK(pool.bytes_in_use() == 0);
     }
     CHECK(as_text(kept.span()) == std::string(500, 'x'));
     const auto* const memory = kept.data();
@@ -176,9 +172,9 @@ TEST_CASE("a body counts against the budget until it becomes Bytes, and its buff
 }
 
 TEST_CASE("a few bytes in a large buffer are copied out of it", "[rpc][body_pool]") {
-    http::BodyPool pool{{}};
+    http::BodyPool pool;
     auto body = pool.take();
-    REQUIRE(body.reserve(1U << 20U));
+    body.buffer().reserve(1U << 20U);
     body.buffer().append("few");
     const auto bytes = body.into_bytes();
     CHECK(bytes.size() == 3);
