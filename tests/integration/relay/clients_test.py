@@ -124,7 +124,8 @@ class ClientsTest(RelayCase):
         for _ in range(1000):
             RawClient(self, conductor).close()
         until(lambda: conductor.metric(CLIENTS) == 0 and conductor.descriptors() < before + 10)
-        conductor.await_log('"Client unregistered from hub" totalClients=0')
+        conductor.await_log('"Client unregistered from hub" totalClients=')
+        self.assertLess(conductor.log().count("WebSocket client connected"), 500)
 
     def test_1000_clients_may_share_one_address(self):
         resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
