@@ -17,12 +17,15 @@ Daemon::Started Daemon::load_locks() {
 
 std::vector<std::string> Daemon::apply_locks(LockFiles files) {
     auto changed = locks_.apply(std::move(files));
+    if (links_) links_->tls_changed();
     return changed;
 }
 
 diagnostics::LockState Daemon::lock_state() const {
     diagnostics::LockState state{locks_.values(), tls::current(locks_.tls()), locks_.callers(),
                                  locks_.applied()};
+    if (!links_) return state;
+    for (auto& peer : links_->plain_peers()) state.plain_peers.emplace(peer.id.text(), std::move(peer.why));
     return state;
 }
 

@@ -109,7 +109,11 @@ Daemon::Started Daemon::create_control() {
     const auto read_chain = [this](Duration limit, std::function<void(opstack::ChainReport)> done) {
         control_->node_calls().read_chain(limit, std::move(done));
     };
-    diagnostics::add_diagnostics_method(methods_, raft_gate_, {settings_, *peers, chain, read_chain});
+    const auto read_locks = [this](std::function<void(diagnostics::LockState)> done) {
+        asio::post(core_, [this, done = std::move(done)] { done(lock_state()); });
+    };
+    diagnostics::add_diagnostics_method(methods_, raft_gate_,
+                                        {settings_, *peers, chain, read_chain, read_locks, locks_.tls()});
     const auto worker = [this](std::function<void()> work) { asio::post(workers_.next(), std::move(work)); };
     rejoin_check_.emplace(core_, settings_, *peers, rejoin_hooks());
     control_.emplace(settings_, ControlRuntime::Dependencies{
@@ -122,7 +126,7 @@ Daemon::Started Daemon::create_control() {
 
 Daemon::Started Daemon::start_flashblocks() {
     auto started = opstack::start_flashblocks_relay(
-        settings_, [this] { return acts_as_leader(); }, *metrics_, locks_.tls());
+        settings_, [this] { return acts_as_leader(); }, *metrics_, locks_.tls(), locks_.callers());
     if (!started)
         return ErrorText{"failed to start: failed to start flashblocks handler: " + started.error().text};
     relay_ = std::move(*started);

@@ -118,3 +118,19 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The leader {{ $labels.instance }} forwards no flashblocks'
+      - alert: CertificateExpiresSoon
+        expr: op_conductor_tls_certificate_expiry_timestamp_seconds - time() < 30 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: 'The {{ $labels.certificate }} certificate of {{ $labels.instance }} expires within 30 days; renew it and reload'
+      - alert: CertificateStopsMember
+        expr: op_conductor_tls_certificate_expiry_timestamp_seconds - time() < 7 * 86400 and on (job, instance) op_conductor_lock_mode{option="tls.mode", mode="require"}
+        labels: {severity: critical}
+        annotations:
+          summary: 'The {{ $labels.certificate }} certificate of {{ $labels.instance }} expires within 7 days, and the member then loses its cluster'
+      - alert: LockModesDiffer
+        expr: count by (option) (count by (option, mode) (op_conductor_lock_mode)) > 1
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: 'The members differ in {{ $labels.option }}; run conductorctl doctor'

@@ -77,6 +77,24 @@ class Alerts(unittest.TestCase):
                      for member, before, after in (("a", "0+75", 1425), ("b", 0, 0))]
         self.expect({}, ["LeaderForwardsNothing@a"], minutes=[9], extra=forwarded)
 
+    def test_a_certificate_is_named_weeks_before_it_expires(self):
+        day = 86400
+        expiries = [series("op_conductor_tls_certificate_expiry_timestamp_seconds", member, 365 * day, days * day, ',certificate="member"')
+                    for member, days in (("a", 31), ("b", 29), ("c", 6), ("d", 6))]
+        modes = [series("op_conductor_lock_mode", member, 1, 1, f',option="tls.mode",mode="{mode}"')
+                 for member, mode in (("a", "require"), ("b", "require"), ("c", "require"), ("d", "prefer"))]
+        self.expect({}, [*(f"CertificateExpiresSoon@{m}" for m in "bcd"), "CertificateStopsMember@c"], extra=expiries + modes)
+
+    def test_modes_may_differ_only_during_a_change(self):
+        def modes(*values):
+            return [{"series": f'op_conductor_lock_mode{{job="pods",instance="{member}",option="{option}",mode="{mode}"}}', "values": "1x300"}
+                    for member, value in zip("abc", values, strict=True) for option, mode in (("tls.mode", "require"), ("auth.mode", value))]
+        # The other series end after 35 minutes.
+        gone = ["NoLeader", "NoActiveSequencer"]
+        self.expect({}, [], minutes=[30], extra=modes("warn", "warn", "enforce"))
+        self.expect({}, gone, minutes=[61], extra=modes("warn", "warn", "warn"))
+        self.expect({}, [*gone, "LockModesDiffer"], minutes=[61], extra=modes("warn", "warn", "enforce"))
+
 
 if __name__ == "__main__":
     unittest.main()

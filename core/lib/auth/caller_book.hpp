@@ -2,6 +2,7 @@
 // operator whom the next step would lock out. The time is an argument. Any thread.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <mutex>
 #include <string>
@@ -39,6 +40,10 @@ public:
                       Instant now);
     bool note_plain(std::string_view port, std::string_view address, Instant now);
 
+    /// A caller has shown a credential with the role `node`.
+    void note_node() noexcept { node_seen_.store(true, std::memory_order_relaxed); }
+    [[nodiscard]] bool node_seen() const noexcept { return node_seen_.load(std::memory_order_relaxed); }
+
     /// The entries that were last seen at `since` or later, newest first.
     [[nodiscard]] std::vector<RefusedCaller> refused(Instant since = Instant::min()) const;
     [[nodiscard]] std::vector<PlainCaller> plain(Instant since = Instant::min()) const;
@@ -50,6 +55,7 @@ private:
         Instant logged;
     };
 
+    std::atomic<bool> node_seen_{false};
     mutable std::mutex mutex_;
     std::vector<Entry<RefusedCaller>> refused_;
     std::vector<Entry<PlainCaller>> plain_;

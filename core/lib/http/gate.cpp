@@ -80,6 +80,7 @@ Pass Gate::pass(const RequestHead& head) const {
     pass.gate_ = state_.get();
     pass.mode_ = policy->mode;
     pass.identity_ = auth::identify(policy->credentials, proof);
+    if (pass.identity_.roles.has(auth::Role::node)) state_->options.callers->note_node();
     pass.address_ = head.client.address;
     return pass;
 }

@@ -57,6 +57,7 @@ struct DiagnosticsState {
     std::shared_ptr<const ProbeTargets> targets;
     SharedProbe connections{2s};
     SharedProbe disk{10s};
+    SharedProbe locks{0s};
 };
 
 std::string probe_json(const ProbeResult& result) {
@@ -70,10 +71,14 @@ boost::asio::awaitable<rpc::Answer> run_diagnostics(DiagnosticsState& state, con
         const auto connections =
             state.connections.run([targets, servers] { return probe_connections(*targets, servers); });
         const auto disk = state.disk.run([targets] { return probe_disk(targets->settings); });
+        const auto locks = state.locks.run([targets] { return probe_locks(*targets); });
         const auto until = now() + diagnostics_limit;
-        while (now() < until && !(has_finished(connections) && has_finished(disk))) co_await pause_for(20ms);
+        while (now() < until && !(has_finished(connections) && has_finished(disk) && has_finished(locks)))
+            co_await pause_for(20ms);
         json::Object result;
-        result.raw("connections", probe_json(connections)).raw("disk", probe_json(disk));
+        result.raw("connections", probe_json(connections))
+            .raw("disk", probe_json(disk))
+            .raw("locks", probe_json(locks));
         co_return result.text();
     } catch (const std::exception& error) {  // the process is out of threads or file descriptors
         co_return rpc::application_error(std::string{"diagnostics failed: "} + error.what());

@@ -1,16 +1,16 @@
 #include <algorithm>
 #include <boost/asio/io_context.hpp>
-#include <boost/asio/redirect_error.hpp>
 #include <future>
 
 #include "core/lib/base/json_view.hpp"
 #include "core/lib/base/json_write.hpp"
 #include "core/lib/http/jsonrpc_client.hpp"
-#include "core/lib/raft/transport/dial.hpp"
 #include "core/lib/runtime/deadline.hpp"
 #include "core/opstack/bindings/node_endpoints.hpp"
 #include "core/opstack/relay/builder_link.hpp"
 #include "core/tools/cluster_view/certificate_check.hpp"
+#include "core/tools/cluster_view/member_query.hpp"
+#include "core/tools/diagnostics/probe_port.hpp"
 #include "core/tools/diagnostics/probes.hpp"
 
 namespace conductor::diagnostics {
@@ -32,7 +32,10 @@ public:
         for (const auto& server : servers)
             if (server.id.text() != settings_.raft.server_id) start(dial_raft(server));
         const auto contacts = servers.empty() ? targets_.peers.listed() : targets_.peers.contacts(servers);
-        for (const auto& contact : contacts) start(call_conductor(contact));
+        for (const auto& contact : contacts) {
+            start(call_conductor(contact));
+            start(shake_hands_on_rpc(contact));
+        }
         start_certificate_checks(contacts);
         const auto until = std::chrono::steady_clock::now() + chain_limit + 1s;
         auto asked = ask_for_chain();
@@ -43,7 +46,7 @@ public:
 
         const auto& network = settings_.network;
         json::Object out;
-        out.add("links", links_).add("certificates", certificates_);
+        out.add("links", links_).add("handshakes", handshakes_).add("certificates", certificates_);
         if (!targets_.chain.empty())
             out.add("network", network.profile.empty() ? "rollup.config" : network.profile);
         return out.add("node", facts_json(&chain.node)).add("engine", engine).text();
@@ -68,20 +71,26 @@ private:
         links_.add(link.add("result", result).add("detail", detail));
     }
 
-    static asio::awaitable<void> readable(asio::ip::tcp::socket& socket) {
-        boost::system::error_code ignored;
-        co_await socket.async_wait(asio::socket_base::wait_read,
-                                   asio::redirect_error(asio::use_awaitable, ignored));
+    asio::awaitable<void> dial_raft(const consensus::Server& server) {
+        const auto port = co_await probe_port(server.address, server.id.text(), tls_, step_limit);
+        add_link(server.id, "raft", server.address, port.result, port.detail);
+        add_handshake(server.id, "raft", port);
     }
 
-    // Sends nothing. A Raft port stays silent, unless it closes the connection because of `raft.allow-cidr`.
-    asio::awaitable<void> dial_raft(const consensus::Server& server) {
-        auto socket = co_await transport::dial(server.address, step_limit);
-        if (!socket) co_return add_link(server.id, "raft", server.address, "failed", socket.error().message());
-        boost::system::error_code ignored;
-        const auto source = socket->local_endpoint(ignored).address().to_string();
-        const auto closed = co_await within(500ms, readable(*socket));
-        add_link(server.id, "raft", server.address, closed ? "closed" : "ok", source);
+    asio::awaitable<void> shake_hands_on_rpc(const peer_status::Contact& contact) {
+        // A peer with an https URL may be behind a proxy. check_tls() covers it.
+        if (tls_.mode == tls::Mode::off || contact.trust || contact.member.reach == peer_status::Reach::none)
+            co_return;
+        const auto port = co_await probe_port(contact.url.place(), contact.member.id.text(), tls_, step_limit);
+        add_handshake(contact.member.id, "rpc", port);
+    }
+
+    void add_handshake(const ServerId& id, const char* name, const PortState& port) {
+        if (!port.tls_error) return;
+        json::Object handshake;
+        handshake.add("id", id.text()).add("port", name);
+        if (!port.tls_error->empty()) handshake.add("error", *port.tls_error);
+        handshakes_.add(handshake);
     }
 
     asio::awaitable<Reply> call(const Target& target, const char* method, std::string params) {
@@ -105,7 +114,10 @@ private:
         // op-conductor does not have that method.
         if (!reply && reply.error().kind == http::RpcFailure::Kind::remote)
             reply = co_await call(peer, "conductor_leader", "[]");
-        if (!reply) co_return add_link(id, "rpc", peer->shown(), "failed", reply.error().message);
+        if (!reply)
+            co_return add_link(id, "rpc", peer->shown(),
+                               !contact.trust && cluster_view::is_lockout(reply.error()) ? "locked" : "failed",
+                               reply.error().message);
         const auto responder = json::View::parse(*reply)["id"].string().value_or(id.text());
         add_link(id, "rpc", peer->shown(), responder == id.text() ? "ok" : "other_member", responder);
     }
@@ -179,7 +191,9 @@ private:
     const config::Settings& settings_;
     const Target node_;
     const Target engine_;
+    const tls::Policy tls_{tls::current(targets_.tls)};
     json::Array links_;
+    json::Array handshakes_;
     json::Array certificates_;
     asio::io_context io_{1};
     http::Client http_;

@@ -1,4 +1,4 @@
-// The two measurements behind `conductor_diagnostics`. Each blocks its thread and returns a JSON object
+// The measurements behind `conductor_diagnostics`. Each blocks its thread and returns a JSON object
 // (docs/doctor.md#the-rpc-method). They only report facts; conductorctl applies the thresholds.
 #pragma once
 
@@ -30,11 +30,18 @@ struct ProbeTargets {
     opstack::ChainFacts chain;  ///< of the configured network; empty: none is configured
     /// Asks the driver for the node's chain within the limit. Any thread; it may drop the callback.
     std::function<void(Duration, std::function<void(opstack::ChainReport)>)> read_chain;
+    /// Asks the core thread. Any thread; it may drop the callback.
+    std::function<void(std::function<void(LockState)>)> read_locks;
+    std::shared_ptr<const Live<tls::Policy>> tls;
 };
 
 /// Contacts the other members, the node and all TLS servers at once. Takes at most 5 s.
 [[nodiscard]] std::string probe_connections(const ProbeTargets& targets,
                                             const std::vector<consensus::Server>& servers);
+
+/// Which ports are open to whom, and whom the next step would lock out. Takes at most 4 s, unless the disk
+/// hangs.
+[[nodiscard]] std::string probe_locks(const ProbeTargets& targets);
 
 /// Measures the free space, and flushes five blocks of 1 MiB to a file without a name in the data directory.
 [[nodiscard]] std::string probe_disk(const config::Settings& settings);

@@ -20,7 +20,6 @@ constexpr std::int64_t clock_error_ms = 2000;
 constexpr std::uint64_t flush_warning_ms = 100;
 constexpr std::uint64_t flush_error_ms = 500;
 constexpr std::uint64_t least_free_bytes = std::uint64_t{128} << 20U;
-constexpr std::int64_t certificate_warning_days = 30;
 
 /// The ids of the members, by the value that they have.
 using Groups = std::map<std::string, std::vector<std::string>>;
@@ -74,6 +73,7 @@ public:
         }
         for_each_member("network", "connections", &Examination::check_network);
         compare_networks();
+        for (auto& finding : examine_locks(cluster_, facts_)) findings_.push_back(std::move(finding));
         return std::move(findings_);
     }
 
@@ -91,18 +91,14 @@ private:
     void otherwise_ok(const std::string& sentence) {
         if (!found_) add(Grade::ok, sentence);
     }
-    void skip(const Member& member) {
-        add(Grade::skipped, member.report ? "its version cannot report this" : "it does not respond");
-    }
+    void skip(const Member& member) { add(Grade::skipped, why_skipped(member, facts_.at(member.id))); }
 
     void for_each_member(const char* check, const char* part, void (Examination::*inspect)(const json::View&)) {
         for (const auto& member : cluster_.members) {
             begin(check, member.id);
             const auto& facts = facts_.at(member.id);
             const auto result = json::View::parse(facts.diagnostics)[part];
-            if (!facts.error.empty()) {
-                add(Grade::skipped, "conductor_diagnostics failed");
-            } else if (!result.is_object()) {
+            if (!result.is_object()) {
                 skip(member);
             } else {
                 (this->*inspect)(result);
@@ -132,13 +128,31 @@ private:
         std::set<std::string> others;
         for (const auto& link : connections["links"].elements()) {
             others.insert(string_of(link["id"]));
-            if (string_of(link["result"]) != "ok") report_link(link);
+            if (string_of(link["result"]) != "ok")
+                report_link(link);
+            else if (string_of(link["port"]) == "raft")
+                check_plain_link(connections, string_of(link["id"]));
         }
         const auto& report = cluster_.find(id_)->report;
         const bool joined = report && !report->servers.empty();
         otherwise_ok(others.empty()
                          ? "knows no other member"
                          : (joined ? "reaches Raft and RPC of " : "reaches the RPC of ") + text::join(others));
+    }
+
+    // A port that requires TLS cannot tell that a silent probe is plain, so such a probe succeeds.
+    void check_plain_link(const json::View& connections, const std::string& other) {
+        const auto target = facts_.find(other);
+        if (target == facts_.end() ||
+            string_of(json::View::parse(target->second.diagnostics)["locks"]["tlsMode"]) != "require")
+            return;
+        for (const auto& handshake : connections["handshakes"].elements())
+            if (string_of(handshake["id"]) == other && string_of(handshake["port"]) == "raft" &&
+                !handshake["error"].exists())
+                return;
+        add(Grade::error,
+            "The Raft port of " + other + " requires TLS, and " + id_ + " reaches it only without.",
+            "Set tls.mode=prefer on " + other + " and reload, until the check `locks` finds nothing.");
     }
 
     void report_link(const json::View& link) {
@@ -157,6 +171,12 @@ private:
             add(Grade::error,
                 id_ + " expects " + other + " at " + address + ", but " + detail + " responds there.",
                 "Correct peers.rpc on " + id_ + " and restart its conductor.");
+        } else if (result == "locked") {
+            add(Grade::error,
+                id_ + " is locked out of the " + (string_of(link["port"]) == "raft" ? "Raft" : "RPC") +
+                    " port of " + other + " at " + address + ": " + detail,
+                "Go back to tls.mode=prefer and auth.mode=warn on both and reload, until the check `locks` "
+                "finds nothing.");
         } else if (result == "closed") {
             add(Grade::error,
                 "The Raft port of " + other + " (" + address + ") closes connections from " + id_ + ".",
@@ -356,6 +376,12 @@ private:
 };
 
 }  // namespace
+
+std::string why_skipped(const Member& member, const MemberFacts& facts) {
+    if (!facts.error.empty()) return "conductor_diagnostics failed";
+    if (member.locked()) return "it does not admit this command";
+    return member.report ? "its version cannot report this" : "it does not respond";
+}
 
 std::vector<Finding> examine(const cluster_view::Cluster& cluster,
                              const std::map<std::string, MemberFacts>& facts) {

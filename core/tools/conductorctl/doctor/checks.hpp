@@ -1,5 +1,5 @@
 // The checks of `conductorctl doctor` (docs/doctor.md): turns the measured facts into findings, each problem
-// with its fix. All thresholds are in checks.cpp. Pure.
+// with its fix. Pure.
 #pragma once
 
 #include <cstdint>
@@ -35,6 +35,15 @@ struct Finding {
     std::string text{};
     std::string fix{};
 };
+
+inline constexpr std::int64_t certificate_warning_days = 30;
+
+/// Why a check has no facts about this member.
+[[nodiscard]] std::string why_skipped(const cluster_view::Member& member, const MemberFacts& facts);
+
+/// The check `locks`, which examine() includes.
+[[nodiscard]] std::vector<Finding> examine_locks(const cluster_view::Cluster& cluster,
+                                                 const std::map<std::string, MemberFacts>& facts);
 
 /// `facts` has an entry for each member.
 [[nodiscard]] std::vector<Finding> examine(const cluster_view::Cluster& cluster,

@@ -141,7 +141,8 @@ int run_doctor(const Context& context) {
     const auto timeout = context.has("--timeout") ? context.duration("--timeout") : std::chrono::seconds{2};
     const auto findings = doctor::examine(session.cluster(), doctor::collect(session, timeout));
     (context.json() ? doctor::print_as_json : doctor::print_as_text)(context, findings);
-    if (session.cluster().leaders().empty()) return exit_no_leader;
+    if (session.cluster().leaders().empty() && session.cluster().first_locked() == nullptr)
+        return exit_no_leader;
     return std::ranges::any_of(findings, doctor::is_problem) ? exit_degraded : exit_ok;
 }
 

@@ -1,0 +1,251 @@
+// The check `locks` (docs/doctor.md#locks): which ports are open to whom, and whom the next step to
+// `tls.mode=require` or `auth.mode=enforce` would lock out. Pure.
+#include <algorithm>
+#include <set>
+
+#include "core/lib/base/json_view.hpp"
+#include "core/lib/base/text.hpp"
+#include "core/tools/conductorctl/doctor/checks.hpp"
+
+namespace conductor::conductorctl::doctor {
+
+namespace {
+
+using cluster_view::Member;
+
+constexpr std::size_t most_callers_shown = 8;
+constexpr const char* new_record = " Then reload that member, which begins a new record of callers.";
+
+std::string field(const json::View& object, std::string_view key) {
+    return object[key].string().value_or("");
+}
+
+std::string shortened(std::vector<std::string> items) {
+    if (const auto count = items.size(); count > most_callers_shown) {
+        items.resize(most_callers_shown);
+        items.push_back(std::to_string(count - most_callers_shown) + " more");
+    }
+    return text::join(items, "; ");
+}
+
+std::string age_of(const json::View& caller) {
+    return std::to_string(caller["secondsAgo"].i64().value_or(0)) + " s ago";
+}
+
+class LockExamination {
+public:
+    LockExamination(const cluster_view::Cluster& cluster, const std::map<std::string, MemberFacts>& facts)
+        : cluster_{cluster}, facts_{facts} {}
+
+    std::vector<Finding> run() && {
+        for (const auto& member : cluster_.members) {
+            if (!known(member.id)) {
+                add(member.id, Grade::skipped, why_skipped(member, facts_.at(member.id)));
+                continue;
+            }
+            show_ports(member.id);
+            check_expiry(member.id, "certificateExpiresInSeconds", "certificate", "tls.cert");
+            check_expiry(member.id, "authorityExpiresInSeconds", "authority", "tls.ca");
+            check_files(member.id);
+        }
+        check_step("tlsMode", "tls.mode", "prefer", "require", &LockExamination::check_tls);
+        check_step("authMode", "auth.mode", "warn", "enforce", &LockExamination::check_auth);
+        return std::move(findings_);
+    }
+
+private:
+    /// The ids of the members, by mode.
+    using Modes = std::map<std::string, std::vector<std::string>>;
+
+    void add(const std::string& id, Grade grade, const std::string& sentence, const std::string& fix = {}) {
+        using cluster_view::printable;
+        findings_.push_back({"locks", printable(id), grade, printable(sentence), printable(fix)});
+    }
+
+    [[nodiscard]] json::View diagnostics(const std::string& id) const {
+        return json::View::parse(facts_.at(id).diagnostics);
+    }
+    [[nodiscard]] json::View locks(const std::string& id) const { return diagnostics(id)["locks"]; }
+    [[nodiscard]] bool known(const std::string& id) const {
+        return facts_.contains(id) && locks(id)["tlsMode"].exists();
+    }
+
+    [[nodiscard]] std::string audience(const std::string& id, const std::string& port) const {
+        const auto state = locks(id);
+        const bool tls = field(state, "tlsMode") == "require";
+        if (port == "rpc" && field(state, "authMode") == "enforce")
+            return tls ? "credentials, with TLS or from loopback" : "credentials";
+        if (port == "rpc") return tls ? "everybody, with TLS or from loopback" : "everybody";
+        if (port != "raft") return tls ? "everybody, with TLS" : "everybody";
+        if (tls) return "members";
+        std::vector<std::string> networks;
+        for (const auto& network : state["allowCidr"].elements())
+            networks.push_back(network.string().value_or(""));
+        return networks.empty() ? "everybody" : "everybody in " + text::join(networks);
+    }
+
+    // Open ports are no fault, because a private network may protect them.
+    void show_ports(const std::string& id) {
+        std::vector<std::string> audiences;
+        std::map<std::string, std::vector<std::string>> ports;
+        for (const auto& port : locks(id)["ports"].elements()) {
+            const auto who = audience(id, field(port, "port"));
+            if (!ports.contains(who)) audiences.push_back(who);
+            ports[who].push_back(field(port, "port") + " on " + field(port, "host"));
+        }
+        for (const auto& who : audiences) add(id, Grade::ok, "open to " + who + ": " + text::join(ports[who]));
+    }
+
+    void check_expiry(const std::string& id, const char* key, const std::string& what,
+                      const std::string& option) {
+        const auto seconds = locks(id)[key].i64();
+        if (!seconds) return;
+        const auto days = *seconds / 86400;
+        const auto expires = " expires in " + std::to_string(days) + (days == 1 ? " day" : " days");
+        if (days >= certificate_warning_days) return add(id, Grade::ok, "its " + what + expires);
+        add(id, *seconds > 0 ? Grade::warning : Grade::error,
+            "The " + what + " of " + id + " (" + option + ")" + (*seconds > 0 ? expires : " has expired") + ".",
+            "Replace it as security.md describes, and on " + id + ": systemctl reload conductord");
+    }
+
+    void check_files(const std::string& id) {
+        for (const auto& file : locks(id)["exposedFiles"].elements())
+            add(id, Grade::warning,
+                "Every user on the host of " + id + " has access to " + field(file, "path") + " (" +
+                    field(file, "option") + ").",
+                "Give the file to the daemon's group, and run chmod 0640 on it. If the host has other users, "
+                "replace the secret.");
+    }
+
+    void check_step(const char* key, const std::string& option, const std::string& middle,
+                    const std::string& last, void (LockExamination::*check_member)(const Member&)) {
+        Modes modes;
+        for (const auto& member : cluster_.members)
+            if (known(member.id)) modes[field(locks(member.id), key)].push_back(member.id);
+        if (modes.empty()) return;
+        if (!modes.contains(middle) && !modes.contains(last))
+            return add(
+                "", Grade::ok,
+                option + " is off; to lock the ports, run conductorctl secure init and follow security.md");
+        const auto before = findings_.size();
+        compare_modes(modes, option, middle, last);
+        for (const auto& member : cluster_.members) {
+            if (known(member.id))
+                (this->*check_member)(member);
+            else
+                report_unknown(member, option + "=" + last);
+        }
+        const bool clean = std::all_of(findings_.begin() + static_cast<std::ptrdiff_t>(before), findings_.end(),
+                                       [](const Finding& finding) { return finding.grade == Grade::ok; });
+        if (clean && modes.contains(middle))
+            add("", Grade::ok, option + "=" + last + " would lock out no member and no recent caller");
+    }
+
+    void compare_modes(const Modes& modes, const std::string& option, const std::string& middle,
+                       const std::string& last) {
+        if (modes.size() < 2) return;
+        std::vector<std::string> parts;
+        for (const auto& [mode, ids] : modes) parts.push_back(mode + " on " + text::join(ids));
+        const auto differs = option + " differs: " + text::join(parts, "; ") + ".";
+        if (!modes.contains("off"))
+            return add("", Grade::warning, differs,
+                       "Give " + option + " one value on all members, and reload them.");
+        // Under auth.mode=off a member still presents its credentials.
+        const bool locks_out = option == "tls.mode";
+        const auto off = text::join(modes.at("off"));
+        add("", locks_out && modes.contains(last) ? Grade::error : Grade::warning,
+            differs + (locks_out ? " " + last + " locks out " + off + "." : ""),
+            "Set " + option + "=" + middle + " on " + off + " and reload, before any member has " + last + ".");
+    }
+
+    // Nothing shows that such a member could follow, so the step is not declared safe.
+    void report_unknown(const Member& member, const std::string& step) {
+        const bool old_conductord = diagnostics(member.id).is_object() && !locks(member.id).exists();
+        if (member.report && (!member.conductord || old_conductord))
+            return add(member.id, Grade::warning,
+                       member.id + " runs " + (member.conductord ? "an older conductord" : "op-conductor") +
+                           ", which " + step + " locks out.",
+                       "Upgrade " + member.id + " first.");
+        add(member.id, Grade::warning, "It is unknown whether " + step + " locks out " + member.id + ".",
+            "Fix the other findings of " + member.id + ", and run the command again.");
+    }
+
+    void check_tls(const Member& member) {
+        const auto& id = member.id;
+        const auto mode = field(locks(id), "tlsMode");
+        if (mode == "off") return;
+        // compare_modes() and report_unknown() name the members that have no TLS at all.
+        const auto has_tls = [this](const std::string& other) {
+            return known(other) && field(locks(other), "tlsMode") != "off";
+        };
+        std::set<std::string> failed;
+        for (const auto& handshake : diagnostics(id)["connections"]["handshakes"].elements()) {
+            const auto other = field(handshake, "id");
+            if (!handshake["error"].exists() || !has_tls(other)) continue;
+            failed.insert(other);
+            add(id, Grade::warning,
+                "TLS from " + id + " to the " + field(handshake, "port") + " port of " + other +
+                    " fails, so tls.mode=require parts them: " + field(handshake, "error"),
+                "Give both a tls.ca that holds the authorities of both certificates, and reload them.");
+        }
+        for (const auto& peer : locks(id)["plainPeers"].elements()) {
+            const auto other = field(peer, "id");
+            if (has_tls(other) && !failed.contains(other))
+                add(id, Grade::warning,
+                    "The Raft connection between " + id + " and " + other +
+                        " has no TLS: " + field(peer, "why"),
+                    "Members try TLS again by themselves. If this stays, read the log of " + other + ".");
+        }
+        std::vector<std::string> callers;
+        for (const auto& caller : locks(id)["plainCallers"].elements())
+            callers.push_back(field(caller, "address") + " on the " + field(caller, "port") + " port, " +
+                              age_of(caller));
+        if (callers.empty()) return;
+        if (mode == "require") return add(id, Grade::ok, "refused without TLS: " + shortened(callers));
+        add(id, Grade::warning, "tls.mode=require on " + id + " would lock out: " + shortened(callers) + ".",
+            std::string{"Give these clients an https or wss URL and the authority."} + new_record);
+    }
+
+    void check_auth(const Member& member) {
+        const auto& id = member.id;
+        const auto mode = field(locks(id), "authMode");
+        if (mode == "off") return;
+        std::vector<std::string> callers;
+        for (const auto& caller : locks(id)["refusedCallers"].elements()) {
+            const auto name = field(caller, "name");
+            callers.push_back((name.empty() ? "" : name + " at ") + field(caller, "address") + " (" +
+                              field(caller, "method") + " needs " + field(caller, "needs") + ", " +
+                              age_of(caller) + ")");
+        }
+        const bool node_seen = locks(id)["nodeSeen"].boolean().value_or(false);
+        if (mode == "enforce") {
+            if (!callers.empty()) add(id, Grade::ok, "refused: " + shortened(callers));
+            return;
+        }
+        if (!callers.empty())
+            add(id, Grade::warning,
+                "auth.mode=enforce on " + id + " would lock out: " + shortened(callers) + ".",
+                std::string{"Give these callers a credential with that role."} + new_record);
+        // A node calls its conductor only when it sequences, so a missing token would show at a failover.
+        if (!node_seen && member.voter)
+            add(id, Grade::warning,
+                "The node of " + id +
+                    " has never shown a credential with the role node, so under auth.mode=enforce it might not "
+                    "be able to take over.",
+                "Put the token into the node's conductor URL, and let " + id +
+                    " lead once: conductorctl transfer --to " + id);
+    }
+
+    const cluster_view::Cluster& cluster_;
+    const std::map<std::string, MemberFacts>& facts_;
+    std::vector<Finding> findings_;
+};
+
+}  // namespace
+
+std::vector<Finding> examine_locks(const cluster_view::Cluster& cluster,
+                                   const std::map<std::string, MemberFacts>& facts) {
+    return LockExamination{cluster, facts}.run();
+}
+
+}  // namespace conductor::conductorctl::doctor
