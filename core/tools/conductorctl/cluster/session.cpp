@@ -25,9 +25,16 @@ std::set<std::string> timed_out_members(const Cluster& cluster) {
     return out;
 }
 
-std::optional<Contact> peer_contact(const config::PeerRpc& peer, const Credentials& credentials) {
+std::optional<Contact> peer_contact(const config::PeerRpc& peer, const Credentials& credentials,
+                                    const Context& context) {
     auto endpoint = http::read_endpoint(peer.url, peer.ca);
-    if (!endpoint) return std::nullopt;
+    const auto entry = "peers.rpc " + go_quote(peer.id) + ": ";
+    if (!peer.token_file.empty() && config::read_token(peer.token_file).empty())
+        context.warn(entry + "token_file " + peer.token_file + " cannot be read or is empty");
+    if (!endpoint) {
+        context.warn(entry + endpoint.error().text);
+        return std::nullopt;
+    }
     // An https address may be a proxy that wants the peer's token. A conductor wants the operator's.
     const bool as_operator = !endpoint->trust && credentials.own() && !credentials.own()->get()->token.empty();
     if (const auto token = config::read_token(peer.token_file); !token.empty() && !as_operator)
@@ -91,7 +98,7 @@ void Session::read_local_daemon() {
     if (const auto node = http::read_endpoint(local.settings.node.url, file_.certificates)) own.node = *node;
     include(own);
     for (const auto& peer : local.settings.peers.rpc)
-        if (const auto other = peer_contact(peer, credentials_)) known_.emplace(peer.id, *other);
+        if (const auto other = peer_contact(peer, credentials_, context_)) known_.emplace(peer.id, *other);
     address_hint_ =
         local.rpc_source.empty()
             ? "No local configuration sets rpc.port, so this is the default port. Give the conductor's "
@@ -229,8 +236,8 @@ const Member& Session::member(const std::string& id) const {
     std::vector<std::string> ids;
     ids.reserve(cluster().members.size());
     for (const auto& row : cluster().members) ids.push_back(row.id);
-    throw CommandError{"unknown member " + go_quote(id) + "; " + suggestion(id, ids), "conductorctl members",
-                       exit_usage};
+    throw CommandError{"unknown member " + go_quote(masked_urls(id)) + "; " + suggestion(id, ids),
+                       "conductorctl members", exit_usage};
 }
 
 std::string Session::chosen_id() const {
