@@ -19,6 +19,7 @@
 #include <thread>
 
 #include "core/lib/base/json_view.hpp"
+#include "core/lib/base/json_write.hpp"
 #include "core/lib/http/client.hpp"
 #include "core/lib/http/endpoint.hpp"
 #include "core/lib/http/url_secrets.hpp"
@@ -113,15 +114,25 @@ Result<HttpTarget, ErrorText> target_of(const std::string& name, const HttpEndpo
     return HttpTarget{endpoint, parsed->trust};
 }
 
-// False if a plugin may quote the reply in an error. Anything else must reach the plugin unchanged.
-bool is_success(std::string_view method, const HttpReply& reply) {
-    if (reply.status < 200 || reply.status > 299) return false;
-    if (method == "GET") return true;
-    const auto json = json::View::parse(reply.body);
+// Cleans what a plugin may quote in an error. A result must reach the plugin unchanged, also beside an error in
+// a batch.
+void hide_secrets(HttpReply& reply, std::string_view method, const http::Url& url) {
+    const bool accepted = reply.status >= 200 && reply.status <= 299;
+    if (accepted && method == "GET") return;
     const auto has_result = [](const json::View& one) {
         return one["error"].is_null() && one["result"].exists();
     };
-    return json.is_array() ? std::ranges::all_of(json.elements(), has_result) : has_result(json);
+    const auto body = accepted ? json::View::parse(reply.body) : json::View{};
+    if (!body.is_array()) {
+        if (!has_result(body)) reply.body = http::without_secrets(std::move(reply.body), url);
+        return;
+    }
+    json::Array batch;
+    for (const auto& one : body.elements()) {
+        const std::string raw{one.raw()};
+        batch.raw(has_result(one) ? raw : http::without_secrets(raw, url));
+    }
+    reply.body = batch.text();
 }
 
 }  // namespace
@@ -247,8 +258,7 @@ Result<HttpReply, HttpError> BlockingHttp::exchange(std::string_view method, con
         return error;
     }
     // Most URLs have no secret, and a block is too large to be scanned without need.
-    if ((url->target != "/" || !url->authorization.empty()) && !is_success(method, *reply))
-        reply->body = http::without_secrets(std::move(reply->body), *url);
+    if (url->target != "/" || !url->authorization.empty()) hide_secrets(*reply, method, *url);
     return reply;
 }
 

@@ -84,9 +84,17 @@ private:
 };
 
 std::string with_mask_for(std::string_view secret, std::string_view rest) {
+    // A short secret such as `1234` can be a part of a block hash by chance, and callers read those.
+    constexpr std::string_view hex = "0123456789abcdefABCDEF";
+    constexpr std::size_t hash_length = 66;
+    const bool like_hash =
+        secret.size() <= longest_word && secret.find_first_not_of(hex) == std::string_view::npos;
     std::string out;
     for (auto at = rest.find(secret); at != std::string_view::npos; at = rest.find(secret)) {
-        out.append(rest.substr(0, at)).append(url_mask);
+        out.append(rest.substr(0, at));
+        const auto before = std::string_view{out}.substr(out.size() - std::min(out.size(), hash_length));
+        out.append(like_hash && before.substr(0, before.find_last_not_of(hex) + 1).ends_with("0x") ? secret
+                                                                                                   : url_mask);
         rest.remove_prefix(at + secret.size());
     }
     // An error that ends with a quotation may have cut the secret.

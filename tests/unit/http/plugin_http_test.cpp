@@ -61,6 +61,21 @@ TEST_CASE("a blocking POST sends the endpoint's credentials and returns the resp
     CHECK(peer.accepted() == 1);
 }
 
+TEST_CASE("an error loses the secrets of the URL, but results, hashes and ordinary words stay",
+          "[plugin][http]") {
+    Peer peer{{[&](PeerConnection& line) {
+        line.read_request();
+        line.send(
+            test::ok(R"([{"result":"1234"},{"error":"1234: sequencer not running at 0xab1234, /v2/Key567"}])"));
+    }}};
+    HttpEndpoint node;
+    node.url = "http://sequencer:1234@127.0.0.1:" + std::to_string(peer.port()) + "/v2/Key567";
+    node.timeout = 1min;
+    const auto reply = (*BlockingHttp::make({{"node", node}}))->post(call_to("node"));
+    REQUIRE(reply.has_value());
+    CHECK(reply->body == R"([{"result":"1234"},{"error":"xxxxx: sequencer not running at 0xab1234, xxxxx"}])");
+}
+
 TEST_CASE("a blocking call ends by its deadline or by the endpoint's timeout, whichever is first",
           "[plugin][http]") {
     Peer peer{{[](PeerConnection& line) { line.wait_for_close(); }}};
