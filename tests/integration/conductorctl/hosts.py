@@ -204,7 +204,7 @@ class Hosts:
     nodes then reach every host, but no host reaches the test's 127.0.0.1.
     """
 
-    def __init__(self, count=3, block_ms=250, network=False, node="op-node", genesis_seed=7, **variables):
+    def __init__(self, count=3, block_ms=250, network=False, node="op-node", genesis_seed=7, node_flags=(), **variables):
         self.router = Router() if network else None
         self.resources = contextlib.ExitStack()
         self.folder = Path(self.resources.enter_context(tempfile.TemporaryDirectory(prefix="conductorctl-")))
@@ -213,7 +213,7 @@ class Hosts:
         self.gossip_cuts = set()
         self.raft_port, self.rpc_port = (reserve_port(self.resources.enter_context) for _ in range(2))
         self.node_flags = [f"--block-time-ms={block_ms}", f"--genesis-seed={genesis_seed}", f"--like={node}",
-                           f"--genesis-time={int(time.time()) - 3600}", f"--journal={self.ledger.path}"]
+                           f"--genesis-time={int(time.time()) - 3600}", f"--journal={self.ledger.path}", *node_flags]
         if network:
             self.resources.callback(self.router.close)
             self.router.listen(f"{self.subnet}254")
