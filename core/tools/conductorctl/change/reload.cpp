@@ -2,6 +2,7 @@
 #include <ostream>
 
 #include "core/lib/base/json_view.hpp"
+#include "core/tools/cluster_view/member_query.hpp"
 #include "core/tools/conductorctl/cluster/session.hpp"
 #include "core/tools/conductorctl/commands.hpp"
 
@@ -56,7 +57,8 @@ int reload(const Context& context) {
     }
     const auto failure = [&](const Response& response) {
         const auto error = session.explain(daemon, "conductor_reload", response);
-        const bool responded = response.error().kind == http::RpcFailure::Kind::remote;
+        const bool responded = response.error().kind == http::RpcFailure::Kind::remote ||
+                               cluster_view::is_lockout(response.error());
         return CommandError{error.what(), error.fix, responded ? exit_failed : exit_no_daemon};
     };
 

@@ -61,7 +61,11 @@ std::map<std::string, MemberFacts> collect(const Session& session, Duration time
         auto& facts = all[member.id];
         if (member.rpc.empty()) continue;
         const auto& endpoint = session.contact(member.id).conductor;
-        if (endpoint.trust)
+        // The system's authorities do not know a member's own certificate. The check `locks` judges that.
+        const auto& own = endpoint.member.credentials;
+        const bool as_member =
+            member.report && own && own->get()->tls.trust && endpoint.trust && endpoint.trust->is_system();
+        if (endpoint.trust && !as_member)
             tasks.spawn(io.get_executor(),
                         cluster_view::check_certificate(endpoint, timeout, facts.certificate));
         if (!member.report || !member.conductord) continue;
