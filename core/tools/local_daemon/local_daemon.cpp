@@ -59,6 +59,10 @@ void read_env_file(const std::string& path, std::string_view content, Environmen
 }  // namespace
 
 Environment parse_environment_file(std::string_view content, std::vector<std::string>* ignored) {
+    std::string lines{content};  // systemd also ends a line at a lone carriage return
+    for (std::size_t at = 0; at < lines.size(); ++at)
+        if (lines[at] == '\r' && lines[at + 1] != '\n') lines[at] = '\n';
+    content = lines;
     Environment out;
     for (std::ptrdiff_t number = 1; !content.empty();) {
         const auto report = [&](std::string_view reason) {

@@ -53,6 +53,10 @@ class Files(HostsTest):
                            "e.env:4: the line is ignored: systemd does not accept `export`", "e.env:5: the line is ignored",
                            "unknown variable OP_CONDUCTOR_RPC_PROT", "e.env:8: a quote is not closed", "127.0.0.1:1")
 
+    def test_a_carriage_return_ends_a_line_of_an_env_file(self):
+        path = self.write("e.env", "# local\rOP_CONDUCTOR_RPC_PORT=1\rOP_CONDUCTOR_RPC_ADDR=127.0.0.2\r")
+        self.assert_prints(run_tool(f"pause --env-file {path}", 1), "http://127.0.0.2:1")
+
     def test_a_toml_value_gets_the_checks_of_a_variable(self):
         for value, reason in [("${HOSTNAME}", "placeholder"), ("{{ inventory_hostname }}", "placeholder"), ("a ", "whitespace"),
                               ("a\n", "whitespace"), ("a\tb", "control"), ("'a'", "quotes"), ("-a", 'must not begin with "-"')]:

@@ -70,7 +70,7 @@ class Secrets(HostsTest):
 
     def test_no_output_of_a_running_cluster_has_a_secret(self):
         place = self.echo()
-        hosts = self.make_hosts(1, LOG_LEVEL="trace", RPC_ENABLE_ADMIN="true", PEERS_RPC="")
+        hosts = self.make_hosts(2, LOG_LEVEL="trace", RPC_ENABLE_ADMIN="true", PEERS_RPC="")
         host = hosts[1]
         config = host.folder / "conductord.toml"
         config.write_text(f"""
@@ -91,8 +91,9 @@ class Secrets(HostsTest):
                  HEALTHCHECK_EXECUTION_P2P_RPC_URL=planted(place, "&"), ROLLUP_BOOST_NEXT_ENABLED="true",
                  ROLLUP_BOOST_NEXT_HEALTHCHECK_URL=planted(place, ";"), RAFT_BOOTSTRAP="true", COMPAT="go")
         host.start()
+        hosts[2].start()
         eventually(lambda: host.call("conductor_leader"))
-        host.call("conductor_addServerAsNonvoter", "seq-2", f"{hosts.subnet}2:{hosts.raft_port}", 0)
+        host.call("conductor_addServerAsNonvoter", "seq-2", hosts[2].raft, 0)
         eventually(lambda: "HTTP status" in json.dumps(host.call("conductor_healthReport")))
 
         for method in ["conductor_status", "conductor_peers", "conductor_peerStatus", "conductor_healthReport",
