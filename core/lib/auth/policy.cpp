@@ -76,8 +76,10 @@ Result<std::vector<Credential>, std::vector<std::string>> read_credentials(std::
     std::vector<std::string> errors;
     std::map<std::string_view, std::size_t> line_of_token;
     for (std::size_t number = 1; !text.empty() && errors.size() < most_errors; ++number) {
-        const auto line = text.substr(0, text.find('\n'));
-        text.remove_prefix(std::min(line.size() + 1, text.size()));
+        // A lone carriage return ends a line too. Otherwise a comment would hide the lines after it.
+        const auto line = text.substr(0, text.find_first_of("\r\n"));
+        text.remove_prefix(line.size());
+        text.remove_prefix(std::min<std::size_t>(text.starts_with("\r\n") ? 2 : 1, text.size()));
         const auto words = words_of(line);
         if (words.empty()) continue;
         const auto fail = [&](const std::string& why) {

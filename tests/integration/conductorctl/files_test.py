@@ -57,6 +57,10 @@ class Files(HostsTest):
         path = self.write("e.env", "# local\rOP_CONDUCTOR_RPC_PORT=1\rOP_CONDUCTOR_RPC_ADDR=127.0.0.2\r")
         self.assert_prints(run_tool(f"pause --env-file {path}", 1), "http://127.0.0.2:1")
 
+    def test_a_carriage_return_ends_a_line_of_the_credentials(self):
+        path = self.write("auth", f"# tokens\rop-node node {'a' * 32}\r\nnonsense\r")
+        self.assert_prints(self.check(1, "", "--auth.mode=enforce", f"--auth.file={path}"), "auth:3: a word is missing")
+
     def test_a_toml_value_gets_the_checks_of_a_variable(self):
         for value, reason in [("${HOSTNAME}", "placeholder"), ("{{ inventory_hostname }}", "placeholder"), ("a ", "whitespace"),
                               ("a\n", "whitespace"), ("a\tb", "control"), ("'a'", "quotes"), ("-a", 'must not begin with "-"')]:
