@@ -1,7 +1,8 @@
 #include "core/opstack/bindings/flashblocks.hpp"
 
+#include "core/conductor/rpc/metrics_observer.hpp"
 #include "core/lib/base/text.hpp"
-#include "core/lib/runtime/clock.hpp"
+#include "core/lib/http/gate.hpp"
 #include "core/lib/runtime/logging.hpp"
 
 namespace conductor::opstack {
@@ -55,10 +56,17 @@ Result<std::unique_ptr<relay::Relay>, ErrorText> start_flashblocks_relay(
     if (!builder) return builder.error();
     auto server = relay_server_options(settings);
     server.tls = std::move(tls);
-    if (callers)
-        server.on_plain_client = [book = std::move(callers)](const std::string& address) {
-            book->note_plain("relay", address, now());
-        };
+    const auto gate = std::make_shared<http::Gate>(http::GateOptions{
+        .port = "relay",
+        .tls = server.tls,
+        .callers = std::move(callers),
+        .count = [&metrics](const http::Refusal& refusal) { rpc::count_refusal(metrics, refusal); }});
+    // The gate logs, counts and records the client. The relay writes its own response.
+    server.on_plain_client = [gate](const std::string& address) {
+        http::ClientInfo client;
+        client.address = address;
+        static_cast<void>(gate->refuse_plain(client));
+    };
     auto running = std::make_unique<relay::Relay>(std::move(*builder), std::move(server), is_leader, metrics);
     const auto port = running->start();
     if (!port)
