@@ -174,7 +174,7 @@ class Prefer(RaftPortTest):
         self.assert_logs(hosts[1], "raft_tls_failed", "id=seq-3 .*does not accept TLS")
         for successor in (hosts[3], hosts[1]):
             if hosts.leader() is not successor:
-                hosts[1].ctl(f"transfer {successor.id}")
+                hosts[1].ctl(f"transfer --to {successor.id}")
             self.assert_one_growing_chain()
 
         hosts[2].stop()  # from here on every commit needs seq-3
