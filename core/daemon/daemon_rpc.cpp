@@ -36,6 +36,13 @@ std::vector<cluster_view::Contact> page_contacts(const config::Settings& setting
     return contacts;
 }
 
+constexpr std::size_t uncounted_answer = std::size_t{64} << 10U;
+
+/// With full transactions, the JSON of a block is about three times the JSON of its commit.
+std::size_t answer_limit(const config::Settings& settings) {
+    return 3 * rpc_server_options(settings.rpc).largest_body;
+}
+
 /// On Linux each thread has its own nice value.
 boost::asio::any_io_executor with_low_priority(boost::asio::any_io_executor thread) {
     boost::asio::post(thread, [] {
@@ -72,7 +79,7 @@ Daemon::Started Daemon::start_rpc() {
                     [done](const cluster_view::Report& state) { done(stopped_on_other_branch(state)); });
             });
     }
-    const auto answers = http::make_answer_budget();
+    const auto answers = std::make_shared<http::MemoryBudget>(2 * answer_limit(settings_), uncounted_answer);
     const auto answer_thread = with_low_priority(side_.next());
     if (auto added = add_proxy(answer_thread, answers); !added) return added;
     rpc::add_server_methods(methods_, version_);
@@ -82,6 +89,7 @@ Daemon::Started Daemon::start_rpc() {
     auto options = route_options(settings_, version_);
     options.for_odd_commits = with_low_priority(side_.next());
     options.for_large_calls = with_low_priority(side_.next());
+    options.batches.answer_bytes = answer_limit(settings_);
     options.for_answers = answer_thread;
     options.auth = locks_.auth();
     options.tls = locks_.tls();
@@ -146,7 +154,9 @@ void Daemon::admit_clients() {
 Daemon::Started Daemon::add_proxy(const boost::asio::any_io_executor& thread,
                                   std::shared_ptr<http::MemoryBudget> answers) {
     const auto nodes = opstack::proxied_nodes(settings_);
-    if (nodes) upstream_.emplace(thread, *nodes, std::move(answers), descriptor_plan(settings_).proxy);
+    if (nodes)
+        upstream_.emplace(thread, *nodes, std::move(answers), descriptor_plan(settings_).proxy,
+                          answer_limit(settings_));
     if (!settings_.values.flag("rpc.enable-proxy")) return {};
     const auto leads = [this] { return acts_as_leader(); };
     const auto added =

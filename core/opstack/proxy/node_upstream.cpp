@@ -46,7 +46,7 @@ asio::awaitable<Answer> NodeUpstream::ask(Backend backend, std::string method, s
     http::RpcCall call{backend == Backend::execution ? nodes_.execution : nodes_.consensus, std::move(method),
                        std::move(params)};
     call.limit = limit;
-    call.answer_limit = answer_limit;
+    call.answer_limit = answer_limit_;
     call.may_hold = [&](std::size_t answer_bytes) {
         const auto bytes = request_bytes + 2 * answer_bytes;
         no_room = !memory.resize(bytes, bytes, now());

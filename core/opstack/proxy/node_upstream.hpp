@@ -17,19 +17,17 @@ public:
         http::Endpoint consensus;
     };
     static constexpr Duration limit = std::chrono::seconds{10};  ///< op-conductor's timeout for op-node
-    /// With full transactions, the JSON of a block is about six times its SSZ: 100 MB for the largest commit
-    /// that the default limits allow.
-    static constexpr std::size_t answer_limit = http::largest_answer;
-    static constexpr std::size_t max_waiting = 1024;  ///< calls that wait for a connection
+    static constexpr std::size_t max_waiting = 1024;             ///< calls that wait for a connection
 
     /// `executor` is a strand or one thread. Destroy this object before the executor's context.
     NodeUpstream(boost::asio::any_io_executor executor, Nodes nodes,
                  std::shared_ptr<http::MemoryBudget> answers = http::make_answer_budget(),
-                 std::size_t max_connections = 64)
+                 std::size_t max_connections = 64, std::size_t answer_limit = http::largest_answer)
         : executor_{std::move(executor)},
           nodes_{std::move(nodes)},
           answers_{std::move(answers)},
-          max_connections_{max_connections} {}
+          max_connections_{max_connections},
+          answer_limit_{answer_limit} {}
 
     boost::asio::awaitable<Answer> ask(Backend backend, std::string method, std::string params) override;
 
@@ -40,6 +38,7 @@ private:
     Nodes nodes_;
     std::shared_ptr<http::MemoryBudget> answers_;
     std::size_t max_connections_;
+    std::size_t answer_limit_;
     std::size_t under_way_{0};
     std::size_t waiting_{0};
     http::Client http_;
