@@ -16,7 +16,8 @@ from hosts import HostsTest, eventually
 
 MIB = 1 << 20
 # A machine that stalls must not cause the election that these tests rule out.
-PATIENT = {"RAFT_HEARTBEAT_TIMEOUT": "5s", "RAFT_LEASE_TIMEOUT": "5s"}
+PATIENT = {"RAFT_HEARTBEAT_TIMEOUT": "5s", "RAFT_LEASE_TIMEOUT": "5s", "STORAGE_STALL_TIMEOUT": "60s",
+           "HEALTHCHECK_FAILURES_TO_UNHEALTHY": "30"}
 
 
 def text(value):
@@ -107,7 +108,7 @@ class RaftPortTest(HostsTest):
 
     def assert_undisturbed(self, terms):
         self.assert_one_growing_chain()
-        self.assertEqual(self.terms(), terms)
+        self.assertEqual(self.terms(), terms, "\n".join(host.log()[-5000:] for host in self.hosts.all))
         self.assertNotIn("commit-failed", self.hosts.ledger.text())
         for host in self.hosts.all:
             self.assertNotIn("event=leader_gone", host.log())
@@ -120,8 +121,8 @@ class Require(RaftPortTest):
         terms = self.terms()
         silent, stalled = self.connect(target), self.connect(target)
         stalled.sendall(b"\x16\x03\x01\x02\x00")
-        short_lived = self.connect_tls(target, sender.tls["own"])
-        self.assertTrue(is_answered(short_lived, request(sender)))
+        member = self.connect_tls(target, sender.tls["own"])
+        self.assertTrue(is_answered(member, request(sender)))
 
         foreign = Authority(self.hosts.folder / "foreign", name="foreign")
         for own, cause in ((self.authority.member("other"), "names another id than the certificate"),
@@ -132,7 +133,7 @@ class Require(RaftPortTest):
             with self.subTest(cause):
                 self.assertFalse(is_answered(self.connect_tls(target, own), request(sender)))
                 self.assert_logs(target, "raft_tls_refused", cause)
-        self.assertFalse(is_answered(short_lived, request(sender, named=self.leader.id)))
+        self.assertFalse(is_answered(member, request(sender, named=self.leader.id)))
 
         for _ in range(100):
             with socket.create_connection(place_of(target), 60) as plain:
@@ -244,7 +245,7 @@ class Limits(RaftPortTest):
                 send_zeros(connection, size)
             return connection
 
-        with self.subTest("beside the largest message, 64 MiB fit and 65 do not"):
+        with self.subTest("beside the largest message, 60 MiB fit and 65 do not"):
             claims = [claim(MIB - 4096) for _ in range(60)]
             self.assert_undisturbed(terms)
             self.assertFalse(any(map(is_closed, claims)))
