@@ -24,14 +24,17 @@ func newChain(testbed *Testbed) *Cluster {
 		h.mixed = slices.Contains(testbed.members, opConductor) || slices.Contains(testbed.become, opConductor)
 		testbed.createChain("engine-"+h.id, l2Genesis(begin))
 		h.startEngine()
-		peers = append(peers, h.id+"="+h.conductorURL())
+		peers = append(peers, h.id+"="+url(h.conductorRPC))
 		c.hosts = append(c.hosts, h)
+	}
+	if testbed.locked {
+		testbed.makeLocks(c.hosts)
 	}
 	origin := mustCall[Block](l1, "eth_getBlockByNumber", "0x0", false)
 	testbed.write("rollup.json", rollupConfig(origin, c.hosts[0].block(0)))
 	for _, h := range c.hosts {
 		h.peers = strings.Join(peers, ",")
-		h.proxyURL = c.proxy.listen(h)
+		h.proxyURL = testbed.locks.withToken("node", c.proxy.listen(h))
 		h.startNode()
 	}
 	c.connect()

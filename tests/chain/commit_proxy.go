@@ -28,8 +28,9 @@ func (w *CommitProxy) listen(h *Host) string {
 		if err != nil {
 			return
 		}
-		onward, _ := http.NewRequestWithContext(in.Context(), in.Method, h.conductorURL(), bytes.NewReader(request))
+		onward, _ := http.NewRequestWithContext(in.Context(), in.Method, url(h.conductorRPC), bytes.NewReader(request))
 		onward.Header.Set("Content-Type", "application/json")
+		onward.Header["Authorization"] = in.Header["Authorization"] // only what op-node has sent
 		response, err := http.DefaultClient.Do(onward)
 		if err != nil {
 			panic(http.ErrAbortHandler) // closes the connection, like a killed conductor

@@ -11,8 +11,12 @@ const (
 	opConductor = "op-conductor"
 )
 
-func (h *Host) conductorURL() string { return url(h.conductorRPC) }
-func (h *Host) raftAddress() string  { return address(h.raft) }
+// conductorURL is for the operator's calls.
+func (h *Host) conductorURL() string {
+	return h.testbed.locks.withToken("operator", url(h.conductorRPC))
+}
+
+func (h *Host) raftAddress() string { return address(h.raft) }
 
 // startConductor: both kinds take the same variables.
 func (h *Host) startConductor(paused bool, more ...string) {
@@ -36,6 +40,7 @@ func (h *Host) startConductor(paused bool, more ...string) {
 	}
 	if h.kind == conductord {
 		program, more = h.testbed.conductord, append(more, "OP_CONDUCTOR_PEERS_RPC="+h.peers)
+		more = append(more, h.testbed.locks.daemonVariables(h)...)
 		if h.persists {
 			more = append(more, "OP_CONDUCTOR_PAUSED_PERSIST=true")
 		}

@@ -11,7 +11,7 @@ import (
 // ctl runs conductorctl with only the address of this host's conductor.
 func (h *Host) ctl(line string) {
 	command := exec.Command(filepath.Join(filepath.Dir(h.testbed.conductord), "conductorctl"), strings.Fields(line)...)
-	command.Env = []string{"CONDUCTORCTL_RPC=" + h.conductorURL()}
+	command.Env = append(h.testbed.locks.toolVariables(), "CONDUCTORCTL_RPC="+url(h.conductorRPC))
 	if output, err := command.CombinedOutput(); err != nil {
 		fail("conductorctl %s: %v\n%s", line, err, output)
 	}

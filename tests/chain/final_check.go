@@ -25,6 +25,7 @@ func (c *Cluster) finalCheck() {
 		transactions += len(block.Transactions) - 1 // the first is op-node's own
 		before = block
 	}
+	c.checkLocks()
 	acknowledged := c.proxy.check(c.hosts[0], height)
 	for _, h := range c.hosts {
 		h.conductor.stop()

@@ -16,6 +16,7 @@ type settings struct {
 	conductord, programs string
 	keep, onlyRestarts   bool
 	onlyOverrides        bool
+	locked               bool
 	restarts             int      // of the leader's conductor, before and after the migration
 	members, become      []string // kinds of conductors, one a host
 }
@@ -27,6 +28,7 @@ func parse() settings {
 	flag.IntVar(&s.restarts, "restarts", 10, "restarts of the leader's conductor, before and again after the replacement")
 	flag.BoolVar(&s.onlyRestarts, "only-restarts", false, "end after the restarts")
 	flag.BoolVar(&s.onlyOverrides, "only-overrides", false, "run only the restart and the expiry of an override, on three conductord")
+	flag.BoolVar(&s.locked, "locked", false, "run three conductord that require TLS and enforce roles")
 	flag.BoolVar(&s.keep, "keep", false, "keep logs and data of a run that succeeds")
 	members := flag.String("members", "op-conductor,op-conductor,op-conductor", "the cluster to begin with")
 	become := flag.String("become", "conductord,conductord,conductord", "the conductors that replace them, one after another")
@@ -36,6 +38,14 @@ func parse() settings {
 		flag.Visit(func(given *flag.Flag) {
 			if slices.Contains([]string{"members", "become", "restarts", "only-restarts"}, given.Name) {
 				quit(exitUsage, "--only-overrides excludes --%s", given.Name)
+			}
+		})
+		s.members = s.become
+	}
+	if s.locked {
+		flag.Visit(func(given *flag.Flag) {
+			if given.Name == "members" || given.Name == "become" {
+				quit(exitUsage, "--locked excludes --%s: op-conductor has no locks", given.Name)
 			}
 		})
 		s.members = s.become
@@ -68,8 +78,10 @@ func runSteps(testbed *Testbed) {
 		return
 	}
 	ages := HeadAges{}
-	cluster.restartLeaders(ages)
-	cluster.migrate(testbed.become)
+	if !testbed.locked {
+		cluster.restartLeaders(ages)
+		cluster.migrate(testbed.become)
+	}
 	cluster.restartLeaders(ages)
 	ages.report()
 	if !testbed.onlyRestarts {

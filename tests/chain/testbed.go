@@ -15,6 +15,7 @@ type Testbed struct {
 	dir       string
 	processes []*Process
 	lastPort  int
+	locks     *Locks // nil without --locked
 }
 
 func (s *Testbed) open() {
