@@ -1,4 +1,5 @@
 // The entry point of conductord: prepares the process, loads the configuration and runs the daemon.
+#include <malloc.h>
 #include <signal.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -38,6 +39,13 @@ void allow_more_descriptors() {
     if (::getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur >= enough) return;
     limit.rlim_cur = std::min(limit.rlim_max, enough);
     static_cast<void>(::setrlimit(RLIMIT_NOFILE, &limit));  // a failure keeps the old limit
+}
+
+/// By default glibc would come to keep freed buffers of up to 32 MiB for each thread, beyond the totals of the
+/// RPC port. A block of 10 MB stays below these sizes, so its memory is still reused without page faults.
+void return_large_buffers() {
+    ::mallopt(M_MMAP_THRESHOLD, 12 << 20);
+    ::mallopt(M_TRIM_THRESHOLD, 32 << 20);
 }
 
 /// op-conductor ignores these signals, and log rotation scripts send some of them. They must not end a leader.
@@ -99,6 +107,7 @@ int main(int argc, char** argv) {
     ignore_unused_signals();
 
     allow_more_descriptors();
+    return_large_buffers();
 
     auto service_socket = daemon::ServiceSocket::from_environment();
     config::Dependencies deps;

@@ -230,7 +230,8 @@ asio::awaitable<HttpResponse> HttpConnection::respond(const RequestHead& head, s
 asio::awaitable<HttpConnection::Next> HttpConnection::write(const RequestHead& head, HttpResponse response,
                                                             bool close) {
     set_deadline(std::max(write_by_, now() + options_.answer_reserve));
-    if (const auto size = response.body.size(); !answer_memory_.resize(size, size, now())) {
+    // Twice, as while it was built: the allocator keeps some of the memory of the earlier copy.
+    if (const auto size = 2 * response.body.size(); !answer_memory_.resize(size, size, now())) {
         log_no_room("answers");
         response = overloaded();
         response.body.shrink_to_fit();

@@ -72,7 +72,7 @@ asio::awaitable<void> NodeUpstream::exchange(http::RpcCall call, Answer& answer)
                                                 std::chrono::milliseconds{200}));
     }
     const Counted under_way{under_way_};
-    const http::Endpoint node{call.url};
+    const http::Endpoint node{call.url, call.trust};
     auto result = co_await client_.call(std::move(call));
     if (result) {
         answer = std::move(*result);

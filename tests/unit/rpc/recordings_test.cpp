@@ -236,6 +236,11 @@ TEST_CASE("responses match those recorded from op-conductor", "[rpc][recordings]
                 CHECK(answer->version == response.need("version"));
             }
             if (line.text("then") == "server closed the connection") CHECK(client.closed_within(2s));
+            if (name == "http: TLS hello") {  // op-conductor lets the client wait (docs/design/differences.md)
+                const auto refusal = client.receive();
+                CHECK((refusal && refusal->status == 400));
+                continue;
+            }
             if (line.text("then") == "timeout") CHECK_FALSE(client.closed_within(100ms));
         }
     }
