@@ -1,5 +1,6 @@
 """TLS and the limits on the Raft port (docs/formats/wire.md#tls). Python's ssl module plays the other side."""
 import contextlib
+import os
 import re
 import resource
 import select
@@ -8,6 +9,7 @@ import socket
 import ssl
 import struct
 import threading
+import time
 import unittest
 from pathlib import Path
 
@@ -64,9 +66,33 @@ def is_closed(connection):
     return bool(poll.poll(0))
 
 
+class StallWitness(threading.Thread):
+    """Measures how long this machine can take to flush a byte. No option lets a leader wait long for its followers' disks."""
+
+    def __init__(self, path):
+        super().__init__()
+        self.path, self.longest, self.ended = path, 0, threading.Event()
+
+    def run(self):
+        with open(self.path, "wb", buffering=0) as file:
+            last = time.monotonic()
+            while not self.ended.wait(0.2):
+                file.write(b".")
+                os.fsync(file.fileno())
+                earlier, last = last, time.monotonic()
+                self.longest = max(self.longest, last - earlier)
+
+    def end(self):
+        self.ended.set()
+        self.join()
+
+
 class RaftPortTest(HostsTest):
     def start_cluster(self, *modes, **variables):
         hosts = self.make_hosts(3, **PATIENT, **variables)
+        self.witness = StallWitness(hosts.folder / "witness")
+        self.witness.start()
+        self.addCleanup(self.witness.end)
         self.authority = Authority(hosts.folder / "certificates")
         for host, mode in zip(hosts.all, modes, strict=True):
             host.tls = {"mode": mode, "ca": self.authority.cert, "own": self.authority.member(host.id)}
@@ -108,6 +134,8 @@ class RaftPortTest(HostsTest):
 
     def assert_undisturbed(self, terms):
         self.assert_one_growing_chain()
+        if self.terms() != terms and self.witness.longest > 3:
+            self.skipTest(f"the machine stalled for {self.witness.longest:.0f} s, which explains an election")
         self.assertEqual(self.terms(), terms, "\n".join(host.log()[-5000:] for host in self.hosts.all))
         self.assertNotIn("commit-failed", self.hosts.ledger.text())
         for host in self.hosts.all:
