@@ -50,6 +50,13 @@ TEST_CASE("no task is spawned without an owner", "[architecture]") {
     CHECK(found.empty());
 }
 
+TEST_CASE("no iterator is taken from the copy that error() returns", "[architecture]") {
+    const auto found =
+        lines_matching(sources_under({"core", "plugins"}), R"(error\(\)[.a-z_]*\.(begin|end)\()");
+    CAPTURE(found);
+    CHECK(found.empty());
+}
+
 TEST_CASE("no capturing lambda or braced aggregate stands inside a co_await", "[architecture]") {
     // GCC 12 destroys such temporaries twice.
     const auto found =
