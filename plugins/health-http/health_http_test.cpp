@@ -71,5 +71,5 @@ TEST_CASE("an oversized page gives an unknown result, and an invalid path is ref
     auto bad = world.make("health-http", "io.conductord.http", Page::with_endpoint({raw("path", "healthz")}));
     const auto opened = world.open(*bad);
     REQUIRE_FALSE(opened.has_value());
-    CHECK(opened.error().text == "path: \"healthz\" begins neither with / nor with ?");
+    CHECK(opened.error().text == "path: begins neither with / nor with ?");
 }

@@ -44,6 +44,7 @@ class Files(HostsTest):
             self.assert_prints(run_tool(f"pause {option} {self.folder}/typo", 2), f"{option} {self.folder}/typo: no such file")
             self.assert_prints(run_tool(f"pause {option} {self.folder}", 2), "is a directory")
             self.assert_prints(run_tool(f"pause --rpc 127.0.0.1:1 {option} {self.folder}/typo", 1), "warning", "no such file")
+        self.assertNotIn("warning", run_tool("pause --rpc 127.0.0.1:1 --config ''", 1).text)  # as for the daemon: no file
         self.assert_prints(run_tool("pause", 2, {"CONDUCTORCTL_ENV_FILE": f"{self.folder}/typo"}), "no such file")
 
     def test_ignored_lines_of_an_env_file_are_named(self):

@@ -103,7 +103,9 @@ TEST_CASE("the diagnosis names the cause first, with its fix", "[cluster_view]")
     SECTION("an id is safe to paste and to print") {
         cluster.members[1].id = "b'; x\x1b";
         b.paused = true;
-        CHECK(fix() == R"(conductorctl resume 'b'\''; x ')");
+        CHECK(fix() == R"(conductorctl resume $'b\x27\x3b\x20x\x1b')");
+        cluster.members[1].id = "b'; x";
+        CHECK(fix() == R"(conductorctl resume 'b'\''; x')");
     }
 }
 

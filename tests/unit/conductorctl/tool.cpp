@@ -22,7 +22,7 @@ ToolRun conductorctl(std::vector<std::string> words, const std::map<std::string,
     const auto absent = [&](const std::string& flag) { return std::ranges::find(words, flag) == words.end(); };
     if (absent("--rpc") && !environment.contains("CONDUCTORCTL_RPC"))
         words.insert(words.begin(), {"--rpc", "http://127.0.0.1:" + std::to_string(closed.number())});
-    if (absent("--config")) words.insert(words.begin(), {"--config", "/nowhere/conductord.toml"});
+    if (absent("--config")) words.insert(words.begin(), {"--config", "/dev/null"});
     words.insert(words.begin(), {"--env-file", "/dev/null"});
     DaemonProcess process{{std::filesystem::canonical("/proc/self/exe").parent_path() / "conductorctl", words,
                            environment, work.path() / "output"}};

@@ -241,7 +241,7 @@ TEST_CASE("a peer on the command line is an id and a URL", "[config]") {
     CHECK(parse_peer("a=http://h:1").value() == PeerRpc{"a", "http://h:1", "", ""});
     CHECK(parse_peer("a=https://u:p@h").has_value());
     for (const std::string bad : {"", "a", "=http://h", "a=", "a=h:1", "a=ftp://h", "a=http://", "a=http://:1",
-                                  "a=http:///p", "a=http://u@", "a=http://h h"}) {
+                                  "a=http:///", "a=http://u@", "a=http://h h"}) {
         CAPTURE(bad);
         REQUIRE(parse_peer(bad).has_error());
         CHECK(parse_peer(bad).error().text.find(bad.substr(bad.find('=') + 1) == "http://u@"

@@ -92,7 +92,7 @@ private:
 std::string named_file_problem(const Context& context) {
     for (const std::string option : {"--config", "--env-file"}) {
         const auto path = context.value(option);
-        if (!context.has(option) || path == config::packaged_env_file) continue;
+        if (path.empty() || path == config::packaged_env_file) continue;
         // Not read here, because a pipe can be read only once.
         if (::access(path.c_str(), R_OK) != 0)
             return text::concat(option, " ", masked_urls(path), ": ",
