@@ -181,10 +181,11 @@ class LocksTest(HostsTest):
         host = self.prepare(1)[1]
         host.start()
         self.assertEqual(self.gauges(host, "tls_certificate_expiry_timestamp_seconds", tls=False), {})
-        self.modes(host, "require", "enforce")
+        self.modes(host, "prefer", "enforce")
         outcome = json.loads(host.ctl("reload --output json").stdout)
         self.assertEqual(outcome["applied"], ["auth.file", "auth.mode", "tls.ca", "tls.cert", "tls.key", "tls.mode"])
         self.assertEqual(outcome["options"], [])
+        self.switch([host], "require", "enforce")
         self.assertEqual(self.gauges(host, "lock_mode"), {'mode="require",option="tls.mode"': 1, 'mode="enforce",option="auth.mode"': 1})
         self.assertNotIn("certificate_expires", host.log())
 

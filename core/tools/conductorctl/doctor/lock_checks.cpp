@@ -184,16 +184,16 @@ private:
             if (!handshake["error"].exists() || !has_tls(other)) continue;
             failed.insert(other);
             add(id, Grade::warning,
-                "TLS from " + id + " to the " + field(handshake, "port") + " port of " + other +
-                    " fails, so tls.mode=require parts them: " + field(handshake, "error"),
+                text::concat("TLS from ", id, " to the ", field(handshake, "port"), " port of ", other,
+                             " fails, so tls.mode=require parts them: ", field(handshake, "error")),
                 "Give both a tls.ca that holds the authorities of both certificates, and reload them.");
         }
         for (const auto& peer : locks(id)["plainPeers"].elements()) {
             const auto other = field(peer, "id");
             if (has_tls(other) && !failed.contains(other))
                 add(id, Grade::warning,
-                    "The Raft connection between " + id + " and " + other +
-                        " has no TLS: " + field(peer, "why"),
+                    text::concat("The Raft connection between ", id, " and ", other,
+                                 " has no TLS: ", field(peer, "why")),
                     "Members try TLS again by themselves. If this stays, read the log of " + other + ".");
         }
         std::vector<std::string> callers;
