@@ -3,6 +3,8 @@
 #include <boost/asio/as_tuple.hpp>
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/use_awaitable.hpp>
+#include <memory>
+#include <optional>
 #include <utility>
 
 #include "core/lib/raft/transport/receive_buffer.hpp"
@@ -19,6 +21,20 @@ namespace {
 // The slowest supported link, 1 MB/s. With a fixed time limit a large entry would be aborted and resent
 // forever.
 constexpr std::size_t bytes_per_ms = 1000;
+
+/// The connection that will replace one whose TLS settings are outdated.
+struct Successor {
+    std::optional<Dialled> line;
+    bool settled{false};  ///< the dial has ended; `line` is empty if it has failed
+};
+
+asio::awaitable<void> dial_successor(std::shared_ptr<Successor> successor, Dialler& dialler, Duration limit,
+                                     asio::steady_timer& wake) {
+    auto line = co_await dialler.open(limit);
+    if (line) successor->line = std::move(*line);
+    successor->settled = true;
+    wake.cancel();
+}
 
 }  // namespace
 
@@ -73,6 +89,7 @@ struct RpcConnection::Connection : std::enable_shared_from_this<Connection> {
     ReceiveBuffer received;
     wire::ReplyDecoder decoder;
     std::deque<OutgoingRequest> in_flight;
+    std::shared_ptr<Successor> successor;
     bool closed{false};
     bool hung_up{false};        // by the peer
     bool wrong_peer{false};     // the last response was an error or came from another member
@@ -127,12 +144,19 @@ asio::awaitable<void> RpcConnection::sleep() {
 }
 
 asio::awaitable<void> RpcConnection::work() {
+    std::optional<Dialled> next;
     while (true) {
-        while (queue_.empty() && !open_ahead_) co_await sleep();
+        while (!next && queue_.empty() && !open_ahead_) co_await sleep();
         open_ahead_ = false;
 
         const auto address = peer_.address;
-        auto line = co_await dialler_.open(options_.dial_limit);
+        const bool opened_ahead = next.has_value();
+        Result<Dialled, ErrorText> line{ErrorText{}};
+        if (next) {
+            line = *std::exchange(next, std::nullopt);
+        } else {
+            line = co_await dialler_.open(options_.dial_limit);
+        }
         if (!line) {
             const auto why = line.error().text;
             queued_bytes_ = 0;
@@ -142,9 +166,10 @@ asio::awaitable<void> RpcConnection::work() {
         }
         if (address != peer_.address) continue;  // changed during the dial
         connection_ = std::make_shared<Connection>(std::move(*line), address);
-        connection_->has_responded = queue_.empty();  // it may be stale when its first request comes
+        connection_->has_responded = opened_ahead || queue_.empty();  // it may be stale at its first request
         tasks_.spawn(executor_, read(connection_));
         co_await write(connection_);
+        if (connection_->successor && address == peer_.address) next = std::move(connection_->successor->line);
         settle(*std::exchange(connection_, nullptr));
     }
 }
@@ -155,8 +180,20 @@ asio::awaitable<void> RpcConnection::write(std::shared_ptr<Connection> connectio
         // The process at the old address may return errors, or respond as another member, forever.
         const bool moved = connection->wrong_peer && connection->address != peer_.address;
         if (moved && connection->in_flight.empty()) co_return connection->close("its address has changed");
-        const bool outdated = dialler_.is_outdated(connection->line);
-        if (!outdated) open_ahead_ = false;
+        bool outdated = dialler_.is_outdated(connection->line);
+        auto& successor = connection->successor;
+        if (!outdated) {
+            open_ahead_ = false;
+            successor = nullptr;
+        } else if (dialler_.tls_works()) {
+            // Requests go on during the handshake. A reload renews the connections to all followers at once,
+            // and a pause of three round trips could cost the leader its lease.
+            if (!successor) {
+                successor = std::make_shared<Successor>();
+                tasks_.spawn(executor_, dial_successor(successor, dialler_, options_.dial_limit, wake_));
+            }
+            outdated = successor->settled;
+        }
         if (outdated && connection->in_flight.empty())
             co_return connection->close("the TLS settings have changed");
         if (queue_.empty() || moved || outdated || connection->in_flight.size() >= options_.in_flight) {
