@@ -8,3 +8,6 @@ foreach(script IN LISTS scripts)
   add_test(NAME ${name} COMMAND ${CMAKE_COMMAND} -E env CONDUCTOR_BIN=$<TARGET_FILE_DIR:conductorctl> ${Python3_EXECUTABLE} -B ${script} -v)
   set_tests_properties(${name} PROPERTIES TIMEOUT 900 SKIP_RETURN_CODE 77 LABELS integration ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/support)
 endforeach()
+set_tests_properties(conductorctl_orders conductorctl_runbook PROPERTIES COST 160)
+# Its floods would cost the clusters of other tests their leaders.
+set_tests_properties(conductorctl_limits PROPERTIES RUN_SERIAL ON)
