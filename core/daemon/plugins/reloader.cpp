@@ -22,8 +22,8 @@ void log_report(const control::ReloadReport& report) {
     logging::info("configuration read again", {{"reloaded", text::join(report.reloaded, ",")},
                                                {"kept", text::join(report.kept, ",")},
                                                {"needs_restart", text::join(report.needs_restart, ",")},
-                                               {"applied", text::join(report.applied, ",")},
                                                {"options", text::join(report.options, ",")},
+                                               {"applied", text::join(report.applied, ",")},
                                                {"event", "reloaded"}});
 }
 
