@@ -75,6 +75,11 @@ struct Replay {
         }
         if (!same) return;
         if (line.text("then") == "server closed the connection") CHECK(client.closed_within(2s));
+        if (recorded.name.ends_with("http: TLS hello")) {  // docs/design/differences.md
+            const auto refusal = client.receive();
+            CHECK((refusal && refusal->status == 400));
+            return;
+        }
         if (line.text("then") == "timeout") CHECK_FALSE(client.closed_within(100ms));
     }
 
