@@ -201,6 +201,9 @@ class Runbook(HostsTest):
         hosts[3].ctl("override on --i-fenced-the-others")
         hosts.heal()
         eventually(lambda: self.status(hosts[3])["leader"] == "seq-1")
+        # A member judges its node by its own log, which may catch up seconds after the first heartbeat.
+        stored = hosts[1].call("conductor_status")["storedHead"]["number"]
+        eventually(lambda: hosts[3].call("conductor_status")["storedHead"]["number"] >= stored)
         return hosts
 
     def assert_repaired(self):
