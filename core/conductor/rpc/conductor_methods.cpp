@@ -25,7 +25,7 @@ json::Object membership_json(const control::MembershipView& view) {
 void add_read_methods(MethodTable& table, const control::RaftView& cluster, const control::ControlView& control,
                       const std::function<bool()>& probing) {
     const auto watchers = auth::Role::monitor | auth::Role::member;
-    const auto add = [&table](const char* name, auth::Roles roles, auto value) {
+    const auto add = [&table](const char* name, auth::Roles roles, const auto& value) {
         table.add<>(name, Access::read(roles), [value]() -> Answer { return json::encode(value()); });
     };
     add("conductor_active", watchers | auth::Role::node,

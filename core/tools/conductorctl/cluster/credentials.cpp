@@ -147,7 +147,8 @@ Credentials::Credentials(const Context& context, const std::string& authority) {
 // With authorities of its own, an https address is checked only for its host name, and so would get no token.
 std::shared_ptr<const TlsTrust> Credentials::trust_for_discovered(std::shared_ptr<const TlsTrust> usual) const {
     if (own_ && own_->get()->tls.trust && !own_->get()->token.empty()) return nullptr;
-    return client_certificate_ ? client_certificate_ : std::move(usual);
+    if (client_certificate_) return client_certificate_;
+    return usual;
 }
 
 http::Endpoint Credentials::for_named(http::Endpoint conductor) const {

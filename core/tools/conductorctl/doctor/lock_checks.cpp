@@ -133,7 +133,7 @@ private:
             if (known(member.id))
                 (this->*check_member)(member);
             else
-                report_unknown(member, option + "=" + last);
+                report_unknown(member, text::concat(option, "=", last));
         }
         const bool clean = std::all_of(findings_.begin() + static_cast<std::ptrdiff_t>(before), findings_.end(),
                                        [](const Finding& finding) { return finding.grade == Grade::ok; });
