@@ -175,8 +175,8 @@ TEST_CASE_METHOD(MemberCall, "a refused call shows what the server misses", "[tl
     http::JsonRpcClient rpc{client};
     http::RpcCall request{url(), "conductor_status"};
     request.limit = 60s;
-    CHECK(test::run(context, rpc.call(std::move(request))).error().message ==
-          "HTTP status 403: needs the role monitor");
+    const auto answer = test::run(context, rpc.call(std::move(request)));
+    CHECK(answer.error().message == "HTTP status 403: needs the role monitor");
 }
 
 TEST_CASE("the pause after a failed handshake doubles up to a minute", "[tls][http]") {

@@ -99,6 +99,12 @@ struct SecurePair : StreamPair {
     Authority authority{"root"};
 };
 
+std::string more_than_sockets_hold() {
+    std::string bytes;
+    bytes.resize(20'000'000, 'x');
+    return bytes;
+}
+
 }  // namespace
 
 TEST_CASE_METHOD(SecurePair, "bytes arrive unchanged in both directions at once", "[tls]") {
@@ -169,7 +175,7 @@ TEST_CASE_METHOD(SecurePair, "a client learns that its certificate was refused",
         finish(read_to_end(client, 100));
     }
     SECTION("in a write") {
-        CHECK_FALSE(finish(write_and_end(client, std::string(20'000'000, 'x'))));
+        CHECK_FALSE(finish(write_and_end(client, more_than_sockets_hold())));
     }
     CHECK(client.refused_by_peer());
     CHECK_THAT(client.why(), Contains("unknown authority"));
@@ -196,7 +202,7 @@ TEST_CASE_METHOD(SecurePair, "a closed socket ends reads and writes, and raises 
     CHECK(finish(read_to_end(client, 100)).empty());
     CHECK(client.cut_off());
     const auto previous = std::signal(SIGPIPE, SIG_DFL);
-    CHECK_FALSE(finish(write_and_end(client, std::string(20'000'000, 'x'))));
+    CHECK_FALSE(finish(write_and_end(client, more_than_sockets_hold())));
     CHECK_FALSE(finish(write_and_end(client, "again")));
     std::signal(SIGPIPE, previous);
     CHECK(client.why().empty());

@@ -39,7 +39,7 @@ TEST_CASE("a certificate gives its holder's name, kind and expiry", "[tls]") {
         return std::chrono::round<std::chrono::hours>(time - std::chrono::system_clock::now()).count();
     };
     CHECK(hours_until(own({}).expires) == 24);
-    CHECK(hours_until(own({.until = 24h * 365 * 7000}).expires) > 24 * 365 * 50);
+    CHECK(hours_until(own({.until = 24h * 365 * 7000}).expires) > 24L * 365 * 50);
     CHECK(hours_until(authority.trust(authority.issue("a"))->authority_expires().value()) == 48);
     CHECK_FALSE(authority.trust()->own());
 
