@@ -16,6 +16,7 @@
 #include <atomic>
 #include <catch2/catch.hpp>
 #include <chrono>
+#include <csignal>
 #include <filesystem>
 #include <functional>
 #include <mutex>
@@ -88,6 +89,7 @@ public:
                     options} {}
     TlsServer(const Certificate& certificate, Answer answer, TlsServerOptions options = {})
         : answer_{std::move(answer)}, options_{options}, context_{SSL_CTX_new(TLS_server_method())} {
+        std::signal(SIGPIPE, SIG_IGN);  // OpenSSL's writes raise it if the client has left
         SSL_CTX_use_certificate(context_, certificate.x509());
         SSL_CTX_use_PrivateKey(context_, certificate.key());
         listener_ = ::socket(AF_INET, SOCK_STREAM, 0);

@@ -256,7 +256,7 @@ TEST_CASE("a member behind TLS is known if its certificate is trusted, and other
                                                ",\"result\":" + ours_text + "}");
                            }};
     const http::Url url{"127.0.0.1", member.port(), "/", {}};
-    PollerFixture watch{{100ms, 5s}};
+    PollerFixture watch{{1500ms, 1500ms}};  // the interval also limits the handshake
     watch.poller->set_contacts(
         {{{other, true, Reach::configured}, url, "secret", *TlsTrust::make(other_ca.file())}});
     REQUIRE(watch.rounds_end());
