@@ -35,10 +35,12 @@ def trouble(engine_url, orders):
 
 
 def commit_times(host, connection, seconds):
-    data = request(call(COMMIT, host.sim("payload", host.sim("status")["head"]["number"])))
-    times = []
+    times, data = [], b""
     end = time.monotonic() + seconds
-    while (began := time.monotonic()) < end:
+    while time.monotonic() < end:
+        if len(times) % 20 == 0:  # the daemon refuses an old block once its log has dropped it
+            data = request(call(COMMIT, host.sim("payload", host.sim("status")["head"]["number"])))
+        began = time.monotonic()
         status, text = exchange(connection, data)
         times.append(1000 * (time.monotonic() - began))
         if status != 200 or "result" not in json.loads(text):
