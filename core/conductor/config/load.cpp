@@ -257,8 +257,8 @@ private:
                 warn("a value is probably a mistake", {{"err", doubt.problem}, {"event", "doubtful_value"}});
                 continue;
             }
-            std::erase_if(found,
-                          [&](const Problem& other) { return other.text.starts_with(doubt.origin + ": "); });
+            if (!doubt.origin.empty())  // the doubt explains what else is wrong with this value
+                std::erase_if(found, [&](const Problem& other) { return other.origin == doubt.origin; });
             problems_.push_back({read_error_prefix, doubt.problem});
         }
     }

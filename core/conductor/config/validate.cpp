@@ -189,7 +189,8 @@ private:
     /// Unless `error` is empty, reports it under the flag, variable or key that set the option.
     void add_as_written(std::string_view name, const std::string& error) {
         if (!error.empty() && !was_reported_as_placeholder(name))
-            problems_.push_back({std::string{config_prefix}, values_.origin(name) + ": " + error});
+            problems_.push_back(
+                {std::string{config_prefix}, values_.origin(name) + ": " + error, values_.origin(name)});
     }
 
     // An item without a scheme may be the rest of a secret that contains a comma. Then no item is quoted alone.

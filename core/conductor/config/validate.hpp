@@ -12,8 +12,9 @@
 namespace conductor::config {
 
 struct Problem {
-    std::string prefix;  ///< `failed to create conductor: invalid config: `
-    std::string text;    ///< `missing raft server ID (raft.server.id)`
+    std::string prefix;    ///< `failed to create conductor: invalid config: `
+    std::string text;      ///< `missing raft server ID (raft.server.id)`
+    std::string origin{};  ///< the flag, variable or key, if the problem is the spelling of its value
 };
 
 /// Larger body limits are reduced to this.
