@@ -1,11 +1,10 @@
 #include "core/lib/auth/identity.hpp"
 
 #include <openssl/crypto.h>
-#include <openssl/evp.h>
 
 #include <algorithm>
 
-#include "core/lib/base/bytes.hpp"
+#include "core/lib/auth/base64.hpp"
 #include "core/lib/base/text.hpp"
 
 namespace conductor::auth {
@@ -14,18 +13,6 @@ namespace {
 
 // Room for the longest token in Basic, beside any reasonable user.
 constexpr std::size_t longest_field = 4 * longest_token;
-
-std::optional<std::string> from_base64(std::string_view encoded) {
-    const auto digits = encoded.substr(0, encoded.find('='));
-    const auto padding = encoded.substr(digits.size());
-    if (encoded.size() % 4 != 0 || (!padding.empty() && padding != "=" && padding != "==")) return std::nullopt;
-    std::vector<std::uint8_t> bytes(encoded.size() / 4 * 3);
-    const int size =
-        ::EVP_DecodeBlock(bytes.data(), byte_view(encoded).data(), static_cast<int>(encoded.size()));
-    if (size != static_cast<int>(bytes.size())) return std::nullopt;
-    bytes.resize(bytes.size() - padding.size());  // OpenSSL decodes the padding as zeros
-    return std::string(bytes.begin(), bytes.end());
-}
 
 // Compares with every line and selects without a branch.
 const Credential* find_token(const std::vector<Credential>& credentials, std::string_view token) {

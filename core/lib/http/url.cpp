@@ -1,10 +1,6 @@
 #include "core/lib/http/url.hpp"
 
-#include <openssl/evp.h>
-
-#include <vector>
-
-#include "core/lib/base/bytes.hpp"
+#include "core/lib/auth/base64.hpp"
 #include "core/lib/base/masked_url.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/lib/base/url.hpp"
@@ -20,9 +16,7 @@ constexpr std::string_view tls_scheme = "https";
 std::string basic_authorization(std::string_view user_info) {
     auto credentials = percent_decode(user_info).value_or("");
     if (user_info.find(':') == std::string_view::npos) credentials += ':';
-    std::vector<std::uint8_t> base64((credentials.size() + 2) / 3 * 4 + 1);  // OpenSSL appends a zero byte
-    ::EVP_EncodeBlock(base64.data(), byte_view(credentials).data(), static_cast<int>(credentials.size()));
-    return "Basic " + std::string(base64.begin(), base64.end() - 1);
+    return "Basic " + auth::to_base64(credentials);
 }
 
 Result<Url, ErrorText> read(std::string_view text, std::string_view scheme, std::uint16_t default_port) {

@@ -1,13 +1,11 @@
 #include "core/lib/http/url_secrets.hpp"
 
-#include <openssl/evp.h>
-
 #include <algorithm>
 #include <functional>
 #include <string_view>
 #include <vector>
 
-#include "core/lib/base/bytes.hpp"
+#include "core/lib/auth/base64.hpp"
 #include "core/lib/base/masked_url.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/lib/http/url_path.hpp"
@@ -34,13 +32,6 @@ bool is_ordinary_name(std::string_view part) {
     });
 }
 
-std::string from_base64(std::string_view encoded) {
-    std::vector<std::uint8_t> bytes(encoded.size() + 1);
-    if (::EVP_DecodeBlock(bytes.data(), byte_view(encoded).data(), static_cast<int>(encoded.size())) < 0)
-        return {};
-    return {bytes.begin(), std::ranges::find(bytes, 0)};
-}
-
 class UrlSecrets {
 public:
     explicit UrlSecrets(const Url& url) {
@@ -54,7 +45,7 @@ public:
         const auto token = std::string_view{url.authorization}.substr(url.authorization.find(' ') + 1);
         add(token);
         if (url.authorization.starts_with("Basic ")) {
-            const auto credentials = from_base64(token);
+            const auto credentials = auth::from_base64(token).value_or("");
             const auto colon = std::min(credentials.find(':'), credentials.size());
             add(credentials);
             add(credentials.substr(0, colon));
