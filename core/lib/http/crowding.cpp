@@ -7,8 +7,8 @@
 
 namespace conductor::http {
 
-// An unfinished request protects nobody: clients that send one byte each would leave the node's idle connection
-// as the only one to close.
+// An unfinished request protects no connection: clients that send one byte each would leave the node's idle
+// connection as the only one to close.
 std::size_t first_to_close(std::span<const Occupant> occupants) {
     std::vector<Instant> commits;
     for (const auto& occupant : occupants)

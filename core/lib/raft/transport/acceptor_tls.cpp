@@ -1,4 +1,4 @@
-// The acceptor's decisions on TLS: who may connect, and who may stay after a reload.
+// The acceptor's decisions on TLS: which peers may connect, and which may stay after a reload.
 #include <algorithm>
 #include <array>
 #include <utility>

@@ -65,7 +65,7 @@ Dialler::Dialler(const asio::any_io_executor& executor, TaskGroup& tasks, Server
     if (tls_) tasks.spawn(executor, keep_trying());
 }
 
-// Every use of the policy passes here, so a reload takes effect whoever sees it first.
+// Every use of the policy passes here, so the first use after a reload applies it.
 tls::Policy Dialler::policy() {
     auto current = tls::current(tls_);
     if (current.mode == tls::Mode::off) current.trust = nullptr;
