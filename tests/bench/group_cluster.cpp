@@ -40,11 +40,6 @@ RecordedBlock block_of(std::size_t ssz) {
     return {std::to_string(ssz), true, {}, *payload::envelope_from_json(json)};
 }
 
-std::uint64_t next_number() {
-    static std::uint64_t number = 0x1'0000'0000;
-    return ++number;
-}
-
 void rest_after(const RecordedBlock& block) {
     std::this_thread::sleep_for(15ms + std::chrono::microseconds{block.envelope.ssz.size() / 100});
 }

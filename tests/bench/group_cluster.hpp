@@ -19,8 +19,8 @@ namespace conductor::bench {
 /// A block of about `ssz` bytes. Its JSON is about twice as long.
 [[nodiscard]] test::RecordedBlock block_of(std::size_t ssz);
 
-/// The next block number of this process, above all numbers of generated blocks.
-[[nodiscard]] std::uint64_t next_number();
+/// Above all numbers of generated blocks.
+inline constexpr std::uint64_t first_number = 0x1'0000'0001;
 
 struct ClusterPlan {
     std::size_t size{3};
@@ -64,6 +64,9 @@ public:
     /// Sends SIGKILL. start() restarts the member and waits until it knows a leader.
     void kill(std::size_t member);
     void start(std::size_t member);
+    /// Each cluster has a chain without gaps, as a sequencer builds it. After a gap the leader would ask its
+    /// node.
+    [[nodiscard]] std::uint64_t next_number() { return next_number_++; }
     /// Milliseconds until the block at the next height was acknowledged; negative: it was not.
     double commit(std::size_t member, const test::RecordedBlock& block);
     double commit_binary(std::size_t member, const test::RecordedBlock& block);
@@ -85,6 +88,7 @@ private:
     test::TempDir work_;
     ClusterPlan plan_;
     std::vector<std::unique_ptr<Site>> sites_;
+    std::uint64_t next_number_{first_number};
 };
 
 /// A cluster of this build, then one cluster for each program of `others`.

@@ -21,7 +21,7 @@ using Clock = std::chrono::steady_clock;
 namespace {
 
 double floor_commit(HttpClient& client, const RecordedBlock& block) {
-    const auto next = at_height(block, next_number());
+    const auto next = at_height(block, first_number);
     const auto start = Clock::now();
     const auto answer = client.post("/", "application/json", next.body);
     if (!answer || answer->status != 200) fail("the floor does not answer");
@@ -184,7 +184,7 @@ double commits_per_second(Cluster& cluster, int clients, double seconds) {
     // All clients send the same height: a payload that is not newer is stored too. Their bytes differ, because
     // conductord stores identical payloads in flight only once.
     std::vector<std::string> bodies(static_cast<std::size_t>(clients));
-    const auto number = next_number();
+    const auto number = cluster.next_number();
     const auto block = block_of(500'000);
     for (std::size_t i = 0; i < bodies.size(); ++i) {
         bodies[i] = at_height(block, number).body;
@@ -269,7 +269,7 @@ void leader_case(const CaseOptions& options, Results& results) {
     std::thread committer{[&] {
         const auto client = cluster.daemon(leader).client();
         for (auto next = Clock::now(); !over; std::this_thread::sleep_until(next)) {
-            const auto commit = at_height(block, next_number());
+            const auto commit = at_height(block, cluster.next_number());
             const auto answer = client->post("/", "application/json", commit.body);
             if (!answer || answer->status != 200) fail("a commit failed");
             next += 200ms;
