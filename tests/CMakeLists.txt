@@ -2,7 +2,7 @@
 # the line of a failure without debug information. The sanitizer presets keep line numbers.
 add_compile_options("$<$<CONFIG:RelWithDebInfo>:-O1;-g0>")
 add_compile_options(-U_FORTIFY_SOURCE)  # it needs optimisation, and renames the calls that preloaded libraries replace
-set(CONDUCTOR_NOT_OPTIMISED $<$<CONFIG:RelWithDebInfo>:-O0>)
+set(CONDUCTOR_NOT_OPTIMISED -O0)
 
 # Tests in Python use modules from Debian packages, which another interpreter on the PATH would not find.
 set(Python3_EXECUTABLE /usr/bin/python3 CACHE FILEPATH "interpreter of the tests in Python")
