@@ -22,9 +22,9 @@ target_link_options(sim_hosts PRIVATE LINKER:--allow-multiple-definition)
 
 # The stage `hosts` of .ci/full runs all cases of the advice, and many more seeds.
 add_test(NAME sim_hosts COMMAND sim_hosts --seeds 100)
-add_test(NAME sim_hosts_stopped_override COMMAND sim_hosts --seed 133)
+add_test(NAME sim_hosts_stopped_override COMMAND sim_hosts --story override --seed 133)
 add_test(NAME sim_hosts_forgotten_override COMMAND sim_hosts --advice --seed 1331)
-add_test(NAME sim_hosts_replaced_block COMMAND sim_hosts --seed 456)
+add_test(NAME sim_hosts_replaced_block COMMAND sim_hosts --story override --seed 456)
 add_test(NAME sim_hosts_replaced_block_beside_a_fork COMMAND sim_hosts --advice --seed 1283)
 add_test(NAME sim_hosts_rival_of_an_override COMMAND sim_hosts --advice --seed 1324)
 add_test(NAME sim_hosts_last_gossip_lost COMMAND sim_hosts --advice --first 1412 --seeds 2)

@@ -66,3 +66,5 @@ plant(fork_restart_forgets_unstored_blocks conductor/peer_status/table.cpp
   [[    for (const auto& entry : saved) adopt(PLANTED ? SeenOverride{entry.id, entry.since_ms, entry.changes} : entry);]])
 plant(fork_leader_resumes_an_overridden_node conductor/control/orders.cpp
   [[state_.ended->needs_probe && !exempt;]] [[state_.ended->needs_probe && !exempt && !(PLANTED && facts.leads);]])
+plant(fork_longer_branch_replaces_an_override conductor/control/sequencer_start.cpp
+  [[    if (overrider == nullptr || !settings_.waits_for_peers]] [[    if (PLANTED || overrider == nullptr || !settings_.waits_for_peers]])

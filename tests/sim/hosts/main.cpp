@@ -17,7 +17,7 @@ namespace {
 
 constexpr const char* usage =
     "usage: sim_hosts [--seeds N] [--first S] [--every K] [--story NAME] [--fault NAME] [--twice]\n"
-    "       sim_hosts --seed S [--trace] [--shrink] [--skip N,...]\n"
+    "       sim_hosts --seed S [--story NAME] [--trace] [--shrink] [--skip N,...]\n"
     "       sim_hosts --advice [--seed CASE [--trace]] [--every K]\n"
     "       sim_hosts --planted [--seeds N]\n";
 
@@ -44,6 +44,12 @@ void name_the_seed(int /*signal*/) {
     (void)!::write(STDERR_FILENO, last_words.data(), std::string_view{last_words.data()}.size());
 }
 
+// A new story changes which story a seed chooses. So a test that pins one seed also names its story.
+const Story& story_for(const Options& options, std::uint64_t seed) {
+    if (options.seeds != 1U || options.story.empty()) return story_of(seed);
+    return *std::ranges::find(stories(), options.story, &Story::name);
+}
+
 Run run_seed(const Options& options, std::uint64_t seed) {
     last_words = {};
     ("in seed " + std::to_string(seed) + "\n").copy(last_words.data(), last_words.size() - 1);
@@ -55,8 +61,8 @@ Run run_seed(const Options& options, std::uint64_t seed) {
         if (options.advice) {
             run.ending = prove_advice(world, seed);
         } else {
-            story_of(seed).tell(world, twists);
-            run.ending = std::string{story_of(seed).name};
+            story_for(options, seed).tell(world, twists);
+            run.ending = std::string{story_for(options, seed).name};
         }
     } catch (const std::exception& violation) {
         run.violation = violation.what();
@@ -101,7 +107,7 @@ int run_seeds(const Options& options) {
     std::map<std::string, std::uint64_t> endings;
     std::uint64_t ran = 0, failed = 0;
     for (auto seed = options.first; seed < end; seed += options.every) {
-        if (!options.story.empty() && story_of(seed).name != options.story) continue;
+        if (!options.story.empty() && story_for(options, seed).name != options.story) continue;
         auto run = run_seed(options, seed);
         if (options.twice && run_seed(options, seed).hash != run.hash)
             run.violation = "replay: the runs differ";
@@ -111,7 +117,8 @@ int run_seeds(const Options& options) {
             continue;
         }
         ++failed;
-        std::cout << "seed " << seed << " (" << (options.advice ? advice_case_name(seed) : story_of(seed).name)
+        std::cout << "seed " << seed << " ("
+                  << (options.advice ? advice_case_name(seed) : story_for(options, seed).name)
                   << "): " << run.violation << std::endl;
         if (options.shrink) shrink(options, seed, run);
     }
@@ -133,7 +140,7 @@ int hunt(const Options& options) {
             planted_fault = Fault::none;
             const bool fits = !planted_names[i].starts_with("fork_") || rule_of(run) == "one chain";
             if (!run.violation.empty() && fits && run_seed(options, seed).violation.empty())
-                found = "seed " + std::to_string(seed) + " (" + std::string{story_of(seed).name} +
+                found = "seed " + std::to_string(seed) + " (" + std::string{story_for(options, seed).name} +
                         "): " + run.violation;
         }
         if (found.empty()) ++missed;

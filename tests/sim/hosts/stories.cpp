@@ -200,6 +200,30 @@ void override_ended(World& world, Twists& twists) {
     mend(hosts);
 }
 
+// The blocks of an override are on one node. Another node has a longer branch on the same replicated head.
+void override_outgrown(World& world, Twists& twists) {
+    auto hosts = found_cluster(world, NodeKind::op_node);
+    std::swap(hosts[0], hosts[world.below(3)]);
+    auto& survivor = *hosts[0];
+    const Hosts others{hosts[1], hosts[2]};
+    std::ranges::for_each(others, &Host::kill);
+    world.actors.sleep(6s);
+    survivor.node.gossips = false;
+    if (!command(survivor, {"override", "on", survivor.id, "--wait", "10s"}).done()) return mend(hosts);
+    std::ranges::for_each(others, &Host::start);
+    world.actors.sleep(5s);
+    command(survivor, {"pause", "--all"});
+    call_by_hand(survivor, "conductor_overrideLeader", "[false]");
+    world.actors.sleep(3s);
+    auto& rival = any_of(others);
+    const auto gap = survivor.node.head().number.value() - rival.node.head().number.value();
+    rival.node.branch_off(0, gap + world.below(4));
+    twists.draw(0, 1, {[&] { restart_conductor(any_of(hosts)); }, [&] { hang(any_of(hosts)); }});
+    command(rival, {"resume", others[0]->id, others[1]->id, "--wait", "10s"});
+    world.actors.sleep(8s);
+    mend(hosts);
+}
+
 // The operator stands on the small side, where blocks of the other side still arrive.
 void partition(World& world, Twists& twists) {
     const auto hosts = found_cluster(world, any_kind(world));
@@ -424,9 +448,10 @@ void two_operators(World& world, Twists& /*twists*/) {
     mend(hosts);
 }
 
-constexpr std::array<Story, 13> all_stories{{{"storm", 5, storm},
+constexpr std::array<Story, 14> all_stories{{{"storm", 5, storm},
                                              {"override", 6, overridden},
                                              {"override_ended", 2, override_ended},
+                                             {"override_outgrown", 1, override_outgrown},
                                              {"partition", 2, partition},
                                              {"power_cut", 2, power_cut},
                                              {"standby", 1, standby},
