@@ -1,6 +1,7 @@
 // Arbitrary bytes from a client of the relay: an HTTP request, and frames behind its first empty line.
 #include "core/opstack/relay/websocket.hpp"
 
+#include <chrono>
 #include <string_view>
 
 #include "tests/fuzz/feeder.hpp"
@@ -13,6 +14,8 @@ namespace {
 
 asio::awaitable<void> serve(tcp::socket socket, fuzz::Feeder& client, std::string_view frames) {
     relay::WebSocket peer{std::move(socket)};
+    // As in the relay, a time limit ends a request that the parser takes for unfinished.
+    peer.channel().close_after(std::chrono::milliseconds{200}, "no HTTP request");
     const auto request = co_await peer.read_request();
     client.finish(frames);
     bool open = false;
