@@ -162,14 +162,21 @@ void call_by_hand(Host& host, const std::string& method, const std::string& para
     host.conductor->serve({method, params, "", "operator:1"}, [](const RpcAnswer&) {});
 }
 
-// The override has ended, op-node was not restarted, and its last blocks may have reached no other node.
-void override_ended(World& world, Twists& twists) {
+/// A cluster of op-nodes in which only the conductor of the first host still runs.
+Hosts cluster_without_majority(World& world) {
     auto hosts = found_cluster(world, NodeKind::op_node);
     std::swap(hosts[0], hosts[world.below(3)]);
+    hosts[1]->kill();
+    hosts[2]->kill();
+    world.actors.sleep(6s);
+    return hosts;
+}
+
+// The override has ended, op-node was not restarted, and its last blocks may have reached no other node.
+void override_ended(World& world, Twists& twists) {
+    const auto hosts = cluster_without_majority(world);
     auto& survivor = *hosts[0];
     const Hosts others{hosts[1], hosts[2]};
-    std::ranges::for_each(others, &Host::kill);
-    world.actors.sleep(6s);
     const bool gossips = world.one_in(2);
     survivor.node.gossips = gossips;
     if (!command(survivor, {"override", "on", survivor.id, "--wait", "10s"}).done()) return mend(hosts);
@@ -202,12 +209,9 @@ void override_ended(World& world, Twists& twists) {
 
 // The blocks of an override are on one node. Another node has a longer branch on the same replicated head.
 void override_outgrown(World& world, Twists& twists) {
-    auto hosts = found_cluster(world, NodeKind::op_node);
-    std::swap(hosts[0], hosts[world.below(3)]);
+    const auto hosts = cluster_without_majority(world);
     auto& survivor = *hosts[0];
     const Hosts others{hosts[1], hosts[2]};
-    std::ranges::for_each(others, &Host::kill);
-    world.actors.sleep(6s);
     survivor.node.gossips = false;
     if (!command(survivor, {"override", "on", survivor.id, "--wait", "10s"}).done()) return mend(hosts);
     std::ranges::for_each(others, &Host::start);
