@@ -1,7 +1,7 @@
 # docs/kubernetes.md explains the chart.
 
 # Build it from packaging/container/Containerfile.
-image: conductord:0.2.0
+image: conductord:0.3.0
 replicas: 3
 
 # Options of conductord, as its variables without OP_CONDUCTOR_. $(POD_NAME) stands for the member's id.

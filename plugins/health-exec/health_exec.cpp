@@ -33,7 +33,7 @@ std::string trimmed(std::string text) {
 
 class Exec final : public conductor::HealthCheck {
 public:
-    static constexpr conductor::About about{"io.conductord.exec", "Program", "0.2.0",
+    static constexpr conductor::About about{"io.conductord.exec", "Program", "0.3.0",
                                             "Runs a program and checks its exit code"};
     static constexpr std::array options{
         conductor::live(conductor::required(conductor::list_of(conductor::option_string(
