@@ -156,6 +156,10 @@ std::string to_json(const Report& report) {
         .raw("storedHead", block_json(report.stored_head))
         .raw("branch", branch_json(report.branch))
         .add("offersRival", report.offers_rival)
+        .add("left", report.left)
+        .add("followsReorganisations", report.follows_reorganisations)
+        .add("receivesBlocks", report.receives_blocks)
+        .add("stranded", report.stranded)
         .add("headAgeMs", report.head_age_ms)
         .add("storedHeadAgeMs", report.stored_head_age_ms)
         .add("watchedMs", report.watched_ms)
@@ -220,6 +224,10 @@ std::optional<Report> read_report(std::string_view text) {
     report.stored_head = read_block(in["storedHead"]);
     report.branch = read_branch(string_at(in, "branch"));
     report.offers_rival = in["offersRival"].boolean().value_or(false);
+    report.left = in["left"].boolean().value_or(false);
+    report.follows_reorganisations = in["followsReorganisations"].boolean().value_or(false);
+    report.receives_blocks = in["receivesBlocks"].boolean().value_or(false);
+    report.stranded = in["stranded"].boolean().value_or(false);
     report.head_age_ms = in["headAgeMs"].i64();
     report.stored_head_age_ms = in["storedHeadAgeMs"].i64();
     report.watched_ms = in["watchedMs"].i64();

@@ -106,6 +106,15 @@ struct Report {
     std::optional<Block> stored_head{};  ///< the replicated head, as far as it has applied the log
     Branch branch{Branch::unknown};
     bool offers_rival{false};  ///< its node keeps committing a rival of a stored block
+    /// Its node has left the replicated head, because the chain's protocol has dropped that block. `branch` is
+    /// then `forked`, and `head` is the block on which the node would build, which may be an ancestor.
+    bool left{false};
+    bool follows_reorganisations{false};  ///< its driver can give the evidence that an automatic reset needs
+    /// Within the last 5 s, its stopped node has got a block that is neither stored nor derived.
+    bool receives_blocks{false};
+    /// Only on a leader: the replicated head has stood still for 3 s, the leader's node cannot continue it, and
+    /// no member that reports has it.
+    bool stranded{false};
     // Times on the member's steady clock. An age is empty until this process has seen that head change.
     std::optional<std::int64_t> head_age_ms{};
     std::optional<std::int64_t> stored_head_age_ms{};
@@ -127,9 +136,14 @@ struct Report {
 /// The term in which `recover` created the member's cluster; 0 if it was founded, or has no id.
 [[nodiscard]] std::uint64_t recovery_term(std::string_view cluster_id);
 
-/// The one state in which `conductor_resetUnsafeHead` is served without `rpc.enable-admin`.
 [[nodiscard]] inline bool stopped_on_other_branch(const Report& report) {
     return report.branch == Branch::forked && report.sequencing == false;
+}
+
+/// The states in which a leader serves `conductor_resetUnsafeHead`, with the hash of its `head`, without
+/// `rpc.enable-admin`. The chain stands in both, so the call cannot disturb a cluster that works.
+[[nodiscard]] inline bool serves_reset(const Report& report) {
+    return report.stranded || stopped_on_other_branch(report);
 }
 
 [[nodiscard]] std::string events_json(const std::vector<Event>& events);

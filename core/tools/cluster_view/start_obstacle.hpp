@@ -28,6 +28,9 @@ enum class StartReason : std::uint8_t {
     payload_unavailable,
     commit_failed,
     start_failed,
+    left,             ///< the node has left stored blocks, or has twice dropped those that were posted to it
+    other_sequencer,  ///< blocks that the log lacks arrive at the leader's stopped node
+    peer_silent,      ///< the node is above the log, and `members` answer in Raft but give no report
 };
 
 [[nodiscard]] std::string_view code_of(StartReason reason);
