@@ -39,19 +39,35 @@ void Ledger::risk_over() {
     }
 }
 
-// Only a failed commit at the point where the two branches part explains them. One that both contain does not,
-// and neither does one that follows when they have parted already.
-bool Ledger::parted_at_failed_commit(const Block& one, const Block& other) const {
+// Null if the parent was never published: it can be stored only, or derived from L1.
+const Ledger::Block* Ledger::parent_of(const Block& block) const {
+    const auto parent = by_hash_.find(block.parent);
+    if (parent == by_hash_.end() || blocks_[parent->second].number >= block.number) return nullptr;
+    return &blocks_[parent->second];
+}
+
+bool Ledger::on_dropped_branch(const Block& block) const {
+    for (const Block* at = &block; at != nullptr && !dropped_.empty(); at = parent_of(*at))
+        if (dropped_.contains(at->hash) || dropped_.contains(at->parent)) return true;
+    return false;
+}
+
+// Only a failed commit or a dropped block at the point where the two branches part explains them. One that both
+// contain does not, and neither does one that follows when they have parted already.
+bool Ledger::parted_with_reason(const Block& one, const Block& other) const {
     const Block* high = &one;
     const Block* low = &other;
+    const auto either_in = [&](const std::set<std::string>& hashes) {
+        return hashes.contains(high->hash) || hashes.contains(low->hash);
+    };
     while (high->number != low->number || high->parent != low->parent) {
         if (high->number < low->number) std::swap(high, low);
-        const auto parent = by_hash_.find(high->parent);
-        // A parent can be stored and never published. The branches cannot be followed beyond it.
-        if (parent == by_hash_.end() || blocks_[parent->second].number >= high->number) break;
-        high = &blocks_[parent->second];
+        const auto* const parent = parent_of(*high);
+        // The branches part here or further down, where they cannot be followed.
+        if (parent == nullptr) return either_in(failed_) || on_dropped_branch(*high) != on_dropped_branch(*low);
+        high = parent;
     }
-    return failed_.contains(high->hash) || failed_.contains(low->hash);
+    return either_in(failed_) || either_in(dropped_);
 }
 
 Ledger::Verdict Ledger::verdict() const {
@@ -63,7 +79,7 @@ Ledger::Verdict Ledger::verdict() const {
     for (const auto& conflict : conflicts_) {
         const auto& earlier = blocks_[conflict.earlier];
         const auto& later = blocks_[conflict.later];
-        if (conflict.risked || parted_at_failed_commit(earlier, later)) {
+        if (conflict.risked || parted_with_reason(earlier, later)) {
             ++out.excused;
         } else {
             out.violations.push_back(text(later) +

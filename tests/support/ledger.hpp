@@ -18,8 +18,9 @@ enum class Risk : std::uint8_t { force, reset_head_hash, fenced_the_others, over
 /// Reads `force`, `reset-head-hash`, `i-fenced-the-others` or `override-unseen`.
 [[nodiscard]] std::optional<Risk> read_risk(std::string_view word);
 
-/// The rule: each number has one hash, and each block's parent is the block before it. There are two
-/// exceptions: an operator has accepted the risk, or a node has published a block whose commit had failed.
+/// The rule: each number has one hash, and each block's parent is the block before it. There are three
+/// exceptions: an operator has accepted the risk, a node has published a block whose commit had failed, or L1
+/// has dropped one of the two branches from the block at which they part.
 class Ledger {
 public:
     struct Block {
@@ -34,10 +35,13 @@ public:
         std::vector<std::string> violations;
     };
 
-    /// Call these four in the order of time.
+    /// Call these in the order of time.
     void published(Block block);
     /// May come before or after published().
     void commit_failed(const std::string& hash) { failed_.insert(hash); }
+    /// The simulated L1, never a member, says that this block and its descendants are no longer valid. Name
+    /// only the first block of the branch. May come before or after published().
+    void dropped_by_l1(const std::string& hash) { dropped_.insert(hash); }
     void risk_accepted(Risk /*risk*/) { risk_open_ = true; }
     /// The operator has repaired the chain. It is now the ancestry of the block that was published last.
     void risk_over();
@@ -50,12 +54,15 @@ private:
         std::size_t earlier, later;  // places in blocks_
         bool risked;
     };
-    [[nodiscard]] bool parted_at_failed_commit(const Block& one, const Block& other) const;
+    [[nodiscard]] const Block* parent_of(const Block& block) const;
+    [[nodiscard]] bool on_dropped_branch(const Block& block) const;
+    [[nodiscard]] bool parted_with_reason(const Block& one, const Block& other) const;
 
     std::vector<Block> blocks_;
     std::map<std::string, std::size_t> by_hash_;
     std::multimap<std::uint64_t, std::size_t> by_number_;  // without branches that an operator has given up
     std::set<std::string> failed_;
+    std::set<std::string> dropped_;
     std::vector<Conflict> conflicts_;
     bool risk_open_{false};
 };

@@ -3,6 +3,7 @@
 //
 //     published NODE NUMBER HASH PARENT
 //     commit-failed NODE NUMBER HASH
+//     dropped-by-l1 HASH
 //     risk force | reset-head-hash | i-fenced-the-others | override-unseen
 //     risk-over
 //
@@ -31,6 +32,8 @@ bool enter(Ledger& ledger, const std::vector<std::string>& words) {
         ledger.published({words[1], *number, words[3], words[4]});
     } else if (words[0] == "commit-failed" && words.size() == 4 && number) {
         ledger.commit_failed(words[3]);
+    } else if (words[0] == "dropped-by-l1" && words.size() == 2) {
+        ledger.dropped_by_l1(words[1]);
     } else if (words[0] == "risk" && risk) {
         ledger.risk_accepted(*risk);
     } else if (words[0] == "risk-over" && words.size() == 1) {

@@ -30,6 +30,10 @@ class Ledger:
         """The operator has accepted a warning: force, reset-head-hash, i-fenced-the-others or override-unseen."""
         self.append(f"risk {kind}")
 
+    def drop_by_l1(self, block_hash: str) -> None:
+        """The simulated L1 has made this block and its descendants invalid."""
+        self.append(f"dropped-by-l1 {block_hash}")
+
     def end_risk(self) -> None:
         """From here on the chain is the ancestry of the newest block, and the rule is strict again."""
         self.append("risk-over")

@@ -1,5 +1,5 @@
 #!/bin/bash
-# check_ledger.sh LEDGER: the judge must find every kind of fork, and excuse only what its two exceptions cover.
+# check_ledger.sh LEDGER: the judge must find every kind of fork, and excuse only what its three exceptions cover.
 ledger=$1
 failed=0
 
@@ -26,6 +26,17 @@ expect 1 'the abandoned branch grows' 'risk force' 'published y 2 b2 a1' 'risk-o
 expect 0 'a failed commit and its child' 'published y 2 b2 a1' 'commit-failed y 2 b2' 'published y 3 b3 b2'
 expect 1 'a failed commit that both branches contain' 'commit-failed x 1 a1' 'published y 2 b2 a1'
 expect 1 'a failed commit after the fork' 'published y 2 b2 a1' 'commit-failed y 3 b3' 'published y 3 b3 b2'
+expect 0 'a new branch after L1 has dropped a block' 'dropped-by-l1 a1' 'published y 1 b1 a0' 'published y 2 b2 b1'
+expect 0 'a drop that is told later' 'published y 2 b2 a1' 'published y 3 b3 b2' 'dropped-by-l1 a2'
+expect 0 'a dropped branch that still grows' 'dropped-by-l1 a2' 'published y 2 b2 a1' 'published x 3 a3 a2' 'published y 3 b3 b2'
+expect 0 'a second, deeper drop' 'dropped-by-l1 a2' 'published y 2 b2 a1' 'dropped-by-l1 a1' 'published y 1 c1 a0' 'published y 2 c2 c1'
+expect 0 'a new branch that begins with unpublished blocks' 'dropped-by-l1 a1' 'published y 3 b3 b2'
+expect 0 'a dropped block that was never published' 'dropped-by-l1 a3' 'published x 4 a4 a3' 'published y 3 b3 a2' 'published y 4 b4 b3'
+expect 1 'two rivals on the new branch' 'dropped-by-l1 a2' 'published y 2 b2 a1' 'published z 2 c2 a1'
+expect 1 'two rivals on the dropped branch' 'published y 2 b2 a1' 'dropped-by-l1 a1'
+expect 1 'a branch that parts below the dropped block' 'dropped-by-l1 a2' 'published y 1 b1 a0'
+expect 1 'an unpublished rival below the dropped block' 'dropped-by-l1 a2' 'published y 2 b2 b1'
+expect 2 'a drop without a hash' 'dropped-by-l1'
 expect 2 'an unknown risk' 'risk luck'
 expect 2 'a bad number' 'published y 3x a3 a2'
 exit "$failed"
