@@ -9,12 +9,12 @@ declare -A package=([daemon]=conductord [plugins]=conductord-plugins [sdk]=condu
 declare -A architecture=([daemon]=$target [plugins]=$target [sdk]=all [ctl]=$target [compat]=all)
 declare -A section=([daemon]=net [plugins]=net [sdk]=libdevel [ctl]=net [compat]=net)
 
-# @VERSION@, @ABI@ (0.2) and @ABI_MAJOR@ (0) are substituted. The daemon provides every ABI that it loads, because
+# @VERSION@, @ABI@ (0.3) and @ABI_MAJOR@ (0) are substituted. The daemon provides every ABI that it loads, because
 # the package of a plugin may depend on exactly one.
 declare -A depends=([daemon]='conductord-plugins (= @VERSION@), passwd, procps'
   [plugins]='conductord-plugin-abi-@ABI_MAJOR@ (= @ABI@)'
   [sdk]='' [ctl]='' [compat]='conductord (>= @VERSION@)')
-declare -A provides=([daemon]='conductord-plugin-abi-@ABI_MAJOR@ (= 0.1), conductord-plugin-abi-@ABI_MAJOR@ (= @ABI@)'
+declare -A provides=([daemon]='conductord-plugin-abi-@ABI_MAJOR@ (= 0.1), conductord-plugin-abi-@ABI_MAJOR@ (= 0.2), conductord-plugin-abi-@ABI_MAJOR@ (= @ABI@)'
   [compat]='op-conductor')
 declare -A conflicts=([compat]='op-conductor')
 declare -A recommends=([daemon]='ca-certificates' [ctl]='ca-certificates')

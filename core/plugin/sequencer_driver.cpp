@@ -25,6 +25,25 @@ Result<Block, CallError> to_block(const conductor_block& from) {
     return block;
 }
 
+conductor_block to_abi(const Block& from) {
+    conductor_block block{};
+    std::memcpy(block.hash, from.hash.bytes.data(), sizeof block.hash);
+    std::memcpy(block.parent, from.parent.bytes.data(), sizeof block.parent);
+    block.number = from.number.value();
+    block.timestamp_s = from.timestamp_s;
+    return block;
+}
+
+Result<Reorganisation, CallError> to_reorganisation(const conductor_reorganisation& from, BlockNumber newest) {
+    Reorganisation found;
+    if (const auto head = to_block(from.head)) found.head = *head;
+    if (const auto settled = to_block(from.settled)) found.settled = *settled;
+    if (found.head && found.head->number >= newest)
+        return malformed("the head " + std::to_string(from.head.number) + " is not below the dropped block " +
+                         std::to_string(newest.value()));
+    return found;
+}
+
 control::Done done_of(conductor_status status, const BlockHash& head = {}) {
     return {status == CONDUCTOR_ALREADY, head == BlockHash{} ? std::nullopt : std::optional{head}};
 }
@@ -43,8 +62,8 @@ bool is_true(std::int32_t value, conductor_status) {
 
 constexpr std::size_t report_bound = std::size_t{1024} * 1024;
 
-conductor_status not_offered(const conductor_call& call, const std::string& function) {
-    write_to(call.error, "the driver has no function " + function + " (ABI 0.2)");
+conductor_status not_offered(const conductor_call& call, const std::string& function, const char* abi = "0.2") {
+    write_to(call.error, "the driver has no function " + function + " (ABI " + abi + ")");
     return CONDUCTOR_UNSUPPORTED;
 }
 
@@ -163,6 +182,22 @@ void SequencerDriver::node_status(Limit limit, Done<std::string> done) {
             return table.node_status(self, &call, out.sink());
         },
         &whole_report, std::move(done), lane_);
+}
+
+void SequencerDriver::reorganisation(const Block& newest, Limit limit, Done<Reorganisation> done) {
+    instance_.call<DriverTable>(
+        "reorganisation", limit, std::make_shared<conductor_reorganisation>(),
+        [block = to_abi(newest)](const DriverTable& table, void* self, const conductor_call& call,
+                                 conductor_reorganisation& out) {
+            if (!CONDUCTOR_HAS(DriverTable, &table, reorganisation) || table.reorganisation == nullptr)
+                return not_offered(call, "reorganisation", "0.3");
+            out.size = sizeof out;
+            return table.reorganisation(self, &call, &block, &out);
+        },
+        [number = newest.number](const conductor_reorganisation& out, conductor_status) {
+            return to_reorganisation(out, number);
+        },
+        std::move(done), lane_);
 }
 
 }  // namespace conductor::plugin

@@ -21,13 +21,20 @@ struct Block {
     friend bool operator==(const Block&, const Block&) = default;
 };
 
+/// What the chain's protocol has decided about a node's blocks.
+struct Reorganisation {
+    std::optional<Block> head;     ///< the node has dropped its newest block, and would build on this ancestor
+    std::optional<Block> settled;  ///< the newest block that the protocol itself has derived
+};
+
 class SequencerDriver {
 public:
     using Limit = Instance::Limit;
     template <class T>
     using Done = std::function<void(Result<T, CallError>)>;
 
-    /// With `lane`, call only active(), unsafe_head(), block_at(), chain_facts() and node_status().
+    /// With `lane`, call only active(), unsafe_head(), block_at(), chain_facts(), node_status() and
+    /// reorganisation().
     explicit SequencerDriver(Instance& instance, QueryLane lane = {}) : instance_{instance}, lane_{lane} {}
 
     /// Without `head` the sequencer starts on the node's own head. Only an operator may request that.
@@ -44,6 +51,9 @@ public:
     void override_conductor(Limit limit, Done<control::Done> done);
     void chain_facts(Limit limit, Done<std::string> done);
     void node_status(Limit limit, Done<std::string> done);
+    /// `newest` is what unsafe_head() has just returned. Fails with the status UNSUPPORTED if the driver lacks
+    /// the function, as one of ABI 0.1 or 0.2 does.
+    void reorganisation(const Block& newest, Limit limit, Done<Reorganisation> done);
 
 private:
     Instance& instance_;

@@ -9,8 +9,9 @@ namespace {
 struct Kona : DriverFixture {
     Kona() : DriverFixture{"driver-kona", "io.conductord.kona", {}} {}
     void engine_is_at(const BlockHash& hash) {
-        nodes.result("eth_getBlockByNumber", R"({"hash":")" + hex_of(hash) + R"(","parentHash":")" +
-                                                 hex_of(filled(1)) + R"(","number":"0x7","timestamp":"0x65"})");
+        const Block head{conductor::BlockNumber{7}, hash, filled(1), 101};
+        engine_gives(head);
+        status_is(head);
     }
     [[nodiscard]] bool was_called(const std::string& method) const {
         for (const auto& request : nodes.asked())
@@ -40,7 +41,7 @@ TEST_CASE("kona is started with the hash if its head is the requested block", "[
     CHECK_FALSE(started->already);
     CHECK(kona.nodes.asked() == std::vector<std::string>{"node admin_sequencerActive -",
                                                          "execution eth_getBlockByNumber [\"latest\",false]",
-                                                         start_call});
+                                                         "node optimism_syncStatus -", start_call});
 }
 
 TEST_CASE("a start on another head fails with an error that can be retried", "[plugins][driver-kona]") {
@@ -52,6 +53,49 @@ TEST_CASE("a start on another head fails with an error that can be retried", "[p
     CHECK(started.error().status == CONDUCTOR_REMOTE_ERROR);
     CHECK(started.error().text.find("block hash does not match") == 0);
     CHECK_FALSE(kona.was_called(start_call));
+}
+
+TEST_CASE("after a reorganisation kona is started on its own head, not on the engine's",
+          "[plugins][driver-kona]") {
+    const auto requested = GENERATE(as<std::uint8_t>{}, 7, 9);
+    Kona kona;
+    kona.nodes.result("admin_sequencerActive", "false");
+    kona.nodes.result("admin_startSequencer", "null");
+    kona.status_is(numbered(7));
+    for (const auto& block : {numbered(9), numbered(9), numbered(7)}) kona.engine_gives(block);
+    CHECK(kona.start(filled(requested)).has_value() == (requested == 7));
+    CHECK(kona.was_called(start_call) == (requested == 7));
+}
+
+TEST_CASE("kona is not started while its head is unknown or moves", "[plugins][driver-kona]") {
+    Kona kona;
+    kona.nodes.result("admin_sequencerActive", "false");
+    kona.nodes.result("admin_startSequencer", "null");
+    kona.engine_gives(numbered(7));
+    SECTION("it resets") {
+        kona.status_is({});
+    }
+    SECTION("it is above the engine") {
+        kona.status_is(numbered(8));
+    }
+    SECTION("it goes back further") {
+        kona.status_is(numbered(6));
+        kona.status_is(numbered(5));
+    }
+    const auto started = kona.start(filled(7));
+    REQUIRE_FALSE(started.has_value());
+    CHECK(started.error().status == CONDUCTOR_REMOTE_ERROR);
+    CHECK_FALSE(kona.was_called(start_call));
+}
+
+TEST_CASE("a node without a sync status is started on the engine's head", "[plugins][driver-kona]") {
+    Kona kona;
+    kona.nodes.result("admin_sequencerActive", "false");
+    kona.nodes.result("admin_startSequencer", "null");
+    kona.nodes.error("optimism_syncStatus", -32601, "Method not found");
+    kona.engine_gives(numbered(7));
+    CHECK_FALSE(kona.start(filled(8)).has_value());
+    CHECK(kona.start(filled(7)).has_value());
 }
 
 TEST_CASE("a running kona is not started again, regardless of its head", "[plugins][driver-kona]") {

@@ -1,5 +1,8 @@
 #include "plugins/driver-op-node/admin_driver.hpp"
 
+#include <poll.h>
+
+#include <cerrno>
 #include <charconv>
 
 #include "plugins/driver-op-node/envelope.hpp"
@@ -15,6 +18,7 @@ using conductor::Outcome;
 namespace {
 
 constexpr std::int64_t http_too_large = 413;
+constexpr int insertion_ms = 50;  // from the engine's insertion of a block until op-node's status shows it
 
 int digit(char c) {
     if (c >= '0' && c <= '9') return c - '0';
@@ -30,6 +34,17 @@ conductor_block to_block(const conductor::Json& json) {
     block.number = json.natural("/number");
     block.timestamp_s = json.natural("/timestamp");
     return block;
+}
+
+bool same(const conductor_block& one, const conductor_block& other) {
+    return std::memcmp(one.hash, other.hash, sizeof one.hash) == 0;
+}
+
+void await_insertion(const conductor_call& call) {
+    pollfd cancelled{call.cancel_fd, POLLIN, 0};
+    int ready = ::poll(&cancelled, 1, insertion_ms);
+    while (ready < 0 && errno == EINTR) ready = ::poll(&cancelled, 1, insertion_ms);
+    if (ready != 0) throw Failure(CONDUCTOR_CANCELLED, "cancelled before the node's head was confirmed");
 }
 
 bool says_method_not_found(const Answer& answer) {
@@ -152,10 +167,54 @@ std::string Driver::node_status(const conductor_call& call) {
     return answer.raw();
 }
 
+conductor_reorganisation Driver::reorganisation(const conductor_call& call, const conductor_block& newest) {
+    const auto [unsafe, safe] = heads(call);
+    conductor_reorganisation found{};
+    if (has_dropped(call, newest, unsafe)) found.head = unsafe;
+    if (safe.number <= newest.number) found.settled = safe;
+    return found;
+}
+
+Driver::Heads Driver::heads(const conductor_call& call) const {
+    const auto answer = ask(call, "optimism_syncStatus");
+    if (!answer.ok() && answer.code() == method_not_found) throw Failure(CONDUCTOR_UNSUPPORTED, answer.why());
+    if (!answer.ok()) fail(answer, "optimism_syncStatus");
+    const Heads found{to_block(answer.at("/unsafe_l2")), to_block(answer.at("/safe_l2"))};
+    if (same(found.unsafe, {}))
+        throw Failure(CONDUCTOR_REMOTE_ERROR, "the consensus node has no head while it starts or resets");
+    return found;
+}
+
+// After a reorganisation of L1 the consensus node goes back to an ancestor, and the engine keeps its head until
+// it gets a block of the new branch. A node that has lost blocks shows the same head in both. Each insertion
+// also puts the engine ahead for a moment, so only a difference that lasts counts.
+bool Driver::has_dropped(const conductor_call& call, const conductor_block& newest,
+                         const conductor_block& unsafe) {
+    if (unsafe.number >= newest.number) return false;
+    await_insertion(call);
+    if (!same(heads(call).unsafe, unsafe) || !same(unsafe_head(call), newest)) return false;
+    if (!same(block_at(call, unsafe.number), unsafe))
+        throw Failure(CONDUCTOR_REMOTE_ERROR, "the consensus node's head " + std::to_string(unsafe.number) +
+                                                  " is not on the chain of the execution engine");
+    return true;
+}
+
+conductor_block Driver::own_head(const conductor_call& call) {
+    const auto newest = unsafe_head(call);
+    try {
+        const auto unsafe = heads(call).unsafe;
+        if (same(unsafe, newest) || has_dropped(call, newest, unsafe)) return unsafe;
+    } catch (const Failure& failure) {
+        if (failure.status != CONDUCTOR_UNSUPPORTED) throw;
+        return newest;
+    }
+    throw Failure(CONDUCTOR_REMOTE_ERROR, "the consensus node and the execution engine differ on the head");
+}
+
 Outcome Driver::compare_and_start(const conductor_call& call, const std::optional<Hash>& head, bool with_hash,
                                   bool may_switch) {
     if (active(call)) return Outcome::already;
-    const auto own = unsafe_head(call);
+    const auto own = own_head(call);
     Hash actual{};
     std::memcpy(actual.data(), own.hash, actual.size());
     if (head && *head != actual)

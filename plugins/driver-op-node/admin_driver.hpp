@@ -47,6 +47,7 @@ public:
     void override_conductor(const conductor_call& call) override;
     conductor::ChainFacts chain_facts(const conductor_call& call) override;
     std::string node_status(const conductor_call& call) override;
+    conductor_reorganisation reorganisation(const conductor_call& call, const conductor_block& newest) override;
 
 protected:
     [[nodiscard]] conductor::Answer ask(const conductor_call& call, const char* method,
@@ -64,6 +65,16 @@ protected:
     conductor::Host host_;
 
 private:
+    /// The consensus node's own view, which can differ from the execution client's.
+    struct Heads {
+        conductor_block unsafe, safe;
+    };
+    [[nodiscard]] Heads heads(const conductor_call& call) const;
+    /// Whether the consensus node has dropped the engine's `newest` block and builds on `unsafe`.
+    [[nodiscard]] bool has_dropped(const conductor_call& call, const conductor_block& newest,
+                                   const conductor_block& unsafe);
+    /// The block on which a start would build.
+    [[nodiscard]] conductor_block own_head(const conductor_call& call);
     [[nodiscard]] conductor::Answer block(const conductor_call& call, const std::string& which) const;
     [[nodiscard]] conductor::Answer existing_block(const conductor_call& call, std::uint64_t number) const;
     std::string node_;

@@ -122,6 +122,7 @@ TEST_CASE("auto mode starts without the hash only if the head matches", "[plugin
     driver.nodes.responds("eth_getBlockByNumber", latest);
     const auto head = driver.unsafe_head();
     REQUIRE(head);
+    driver.status_is(*head);
 
     CHECK_FALSE(driver.start(head->hash)->already);
     CHECK(driver.nodes.asked().back() == "node admin_startSequencer -");
@@ -129,7 +130,7 @@ TEST_CASE("auto mode starts without the hash only if the head matches", "[plugin
     CHECK(error.status == CONDUCTOR_REMOTE_ERROR);
     CHECK(error.text == "block hash does not match: head " + hex_of(head->hash) + ":" +
                             std::to_string(head->number.value()) + ", received " + hex_of(filled(0x22)));
-    CHECK(driver.nodes.asked().back() == "execution eth_getBlockByNumber [\"latest\",false]");
+    CHECK(driver.nodes.asked().back() == "node optimism_syncStatus -");
 }
 
 TEST_CASE("auto mode sends the hash again to a node that has come to need it", "[plugins][driver-op-node]") {
@@ -141,6 +142,7 @@ TEST_CASE("auto mode sends the hash again to a node that has come to need it", "
     driver.nodes.result("admin_sequencerActive", "false");
     driver.nodes.responds("eth_getBlockByNumber", recorded("okx", "latest"));
     const auto head = driver.unsafe_head()->hash;
+    driver.status_is(*driver.unsafe_head());
     REQUIRE(driver.start(head));
     REQUIRE(driver.start(head));
     CHECK(driver.nodes.asked().back() == "node admin_startSequencer [\"" + hex_of(head) + "\"]");

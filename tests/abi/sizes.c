@@ -107,6 +107,14 @@ int main(void) {
     AT(conductor_sequencer_driver, chain_facts)
     AT(conductor_sequencer_driver, node_status)
 #endif
+#if CONDUCTOR_ABI_MINOR >= 3
+    AT(conductor_sequencer_driver, reorganisation)
+    SIZE(conductor_reorganisation)
+    AT(conductor_reorganisation, size)
+    AT(conductor_reorganisation, reserved)
+    AT(conductor_reorganisation, head)
+    AT(conductor_reorganisation, settled)
+#endif
     SIZE(conductor_member)
     AT(conductor_member, id)
     AT(conductor_member, address)

@@ -231,7 +231,7 @@ TEST_CASE("a library with another ABI, a false description or a link error is re
         const char* message;
     };
     const auto library =
-        GENERATE(BadLibrary{"other_abi", "for ABI 2.0; this conductord speaks ABI 0.2"},
+        GENERATE(BadLibrary{"other_abi", "for ABI 2.0; this conductord speaks ABI 0.3"},
                  BadLibrary{"unlike_note", "differs from its note"},
                  BadLibrary{"throws_in_create", "an exception left the plugin"},
                  BadLibrary{"short_entry", "its entry table has 8 bytes"},
@@ -297,7 +297,7 @@ TEST_CASE("running plugins are listed with their state", "[sequencing][plugins]"
     const auto list = host->ask("conductor_plugins");
     INFO(list);
     CHECK(list.find("{\"instance\":\"op-node-sync\",\"id\":\"io.conductord.op-node-sync\",\"kind\":\"conductor."
-                    "health-check/1\",\"version\":\"0.3.0\",\"abi\":\"0.2\",") != std::string::npos);
+                    "health-check/1\",\"version\":\"0.3.0\",\"abi\":\"0.3\",") != std::string::npos);
     const std::string state{"sample.so\",\"state\":\"degraded, "};
     const auto at = list.find(state);
     REQUIRE(at != std::string::npos);

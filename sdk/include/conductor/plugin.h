@@ -20,7 +20,7 @@ extern "C" {
 
 #define CONDUCTOR_ABI_MAGIC 0x314e4443u /* "CDN1" */
 #define CONDUCTOR_ABI_MAJOR 0
-#define CONDUCTOR_ABI_MINOR 2 /* a host loads every minor from 1 to its own */
+#define CONDUCTOR_ABI_MINOR 3 /* a host loads every minor from 1 to its own */
 #define CONDUCTOR_HAS(type, table, member) ((table)->size >= offsetof(type, member) + sizeof((table)->member))
 
 /* Frozen value types: they never grow. */
@@ -162,11 +162,21 @@ typedef struct conductor_health_check {
 #define CONDUCTOR_SEQUENCER_DRIVER "conductor.sequencer-driver/1"
 enum {
     CONDUCTOR_NEEDS_NO_HEAD = 1,
-    /* Since 0.2. The host may call `active`, `unsafe_head`, `block_at`, `chain_facts` and `node_status` on
-     * further threads while any other call runs. Without this flag it cancels such a query when it needs the
-     * driver for a start or a stop. */
+    /* Since 0.2. The host may call `active`, `unsafe_head`, `block_at`, `chain_facts`, `node_status` and
+     * `reorganisation` on further threads while any other call runs. Without this flag it cancels such a query
+     * when it needs the driver for a start or a stop. */
     CONDUCTOR_CONCURRENT_QUERIES = 2
 };
+/* Since 0.3. The host sets `size` and zeroes the rest. A block with a zero hash counts as not set. */
+typedef struct conductor_reorganisation {
+    uint32_t size, reserved;
+    /* Set only if the chain's protocol has made the node drop its newest block: the ancestor of that block on
+     * which the node would build. A node that has merely lost blocks sets nothing. */
+    conductor_block head;
+    /* The newest block that the protocol itself has derived, if it is known and not above the newest block. */
+    conductor_block settled;
+} conductor_reorganisation;
+
 /* All functions run on the worker, one at a time. A call may block until its deadline (10 s by default) and
  * must then return TIMED_OUT or CANCELLED within 50 ms. UNREACHABLE means no response, and REMOTE_ERROR may be
  * retried. BAD_CONFIG means a disabled admin API or sequencer, or bad credentials. `out` and `head` are written
@@ -213,6 +223,13 @@ typedef struct conductor_sequencer_driver {
     /* The node's own report for operators, as a JSON object of at most 1 MiB. `unsafe_l2.hash` is the block on
      * which a start would build; if `unsafe_l2` is absent, the host adds it from `unsafe_head`. */
     conductor_status (*node_status)(void* self, const conductor_call*, conductor_sink object);
+
+    /* Since 0.3, and optional (NULL or UNSUPPORTED). Reports what the chain's protocol has decided about the
+     * node's blocks; `newest` is what `unsafe_head` has just returned. The cluster gives up replicated blocks
+     * on this evidence, so a driver that is in doubt sets nothing. A node that does not know its head yet gives
+     * REMOTE_ERROR. */
+    conductor_status (*reorganisation)(void* self, const conductor_call*, const conductor_block* newest,
+                                       conductor_reorganisation* out);
 } conductor_sequencer_driver;
 
 #define CONDUCTOR_LEADER_TRANSFER "conductor.leader-transfer/1"

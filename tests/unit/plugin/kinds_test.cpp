@@ -34,6 +34,10 @@ struct MemoryDriver {
         REQUIRE(world.core.run_until([&] { return got.has_value(); }));
         return *got;
     }
+    DriverResult<Reorganisation> reorganisation(const Block& newest) {
+        return answer<Reorganisation>([&](auto done) { driver.reorganisation(newest, 5s, std::move(done)); });
+    }
+    Block block(std::uint64_t number) { return *ask<Block>(&SequencerDriver::block_at, BlockNumber{number}); }
     template <class T>
     DriverResult<T> ask(void (SequencerDriver::*member)(Instance::Limit, SequencerDriver::Done<T>)) {
         return answer<T>([&](SequencerDriver::Done<T> done) { (driver.*member)(5s, std::move(done)); });
@@ -64,7 +68,7 @@ TransferMember member(const std::string& id, Health health = Health::healthy, Tr
 }  // namespace
 
 TEST_CASE("a driver in plain C starts, stops and reports its head", "[plugin][driver]") {
-    const std::string library = GENERATE("memory", "memory-frozen");
+    const std::string library = GENERATE("memory", "memory-frozen", "memory-frozen-0.2");
     MemoryDriver memory{library};
     const auto head = memory.ask<Block>(&SequencerDriver::unsafe_head);
     REQUIRE(head);
@@ -107,6 +111,38 @@ TEST_CASE("a posted payload can be read back", "[plugin][driver]") {
           CONDUCTOR_REFUSED);
     CHECK(*memory.ask<std::string>(&SequencerDriver::payload_at, BlockNumber{11}) == next);
     CHECK(memory.ask<Block>(&SequencerDriver::block_at, BlockNumber{11})->hash == hash_of(11));
+}
+
+TEST_CASE("a driver reports the head after a reorganisation and the settled block", "[plugin][driver]") {
+    MemoryDriver memory;
+    const auto found = memory.reorganisation(memory.block(8));
+    REQUIRE(found);
+    CHECK(found->head == memory.block(7));
+    CHECK(found->settled == memory.block(5));
+
+    const auto nothing = memory.reorganisation(Block{BlockNumber{8}, hash_of(99), hash_of(7), 0});
+    REQUIRE(nothing);
+    CHECK_FALSE(nothing->head);
+    CHECK_FALSE(nothing->settled);
+}
+
+TEST_CASE("a head that is not below the newest block is malformed", "[plugin][driver]") {
+    const auto newest = GENERATE(6U, 7U);
+    MemoryDriver memory;
+    const auto found = memory.reorganisation(memory.block(newest));
+    REQUIRE_FALSE(found);
+    CHECK(found.error().status == CONDUCTOR_INTERNAL);
+    CHECK(found.error().text ==
+          "malformed: the head 7 is not below the dropped block " + std::to_string(newest));
+}
+
+TEST_CASE("a driver that is older than ABI 0.3 cannot recognise a reorganisation", "[plugin][driver]") {
+    const std::string library = GENERATE("memory-frozen", "memory-frozen-0.2");
+    MemoryDriver memory{library};
+    const auto found = memory.reorganisation(memory.block(10));
+    REQUIRE_FALSE(found);
+    CHECK(found.error().status == CONDUCTOR_UNSUPPORTED);
+    CHECK(found.error().text == "the driver has no function reorganisation (ABI 0.3)");
 }
 
 TEST_CASE("a strategy sees members sorted by id and ranks the eligible ones", "[plugin][transfer]") {

@@ -23,7 +23,7 @@ TEST_CASE("a library has one note per plugin, readable without loading it", "[pl
     const auto notes = read_notes(library("sample"));
     REQUIRE(notes);
     REQUIRE(notes->size() == 3);
-    CHECK((*notes)[0] == Note{0, 2, "conductor.health-check/1", "org.example.sample", "1.2.3"});
+    CHECK((*notes)[0] == Note{0, 3, "conductor.health-check/1", "org.example.sample", "1.2.3"});
     CHECK((*notes)[1].id == "org.example.second");
 }
 
@@ -65,7 +65,7 @@ TEST_CASE("a library that was cut off or stripped of its note is refused", "[plu
 
 TEST_CASE("a note that lacks a required key is refused", "[plugin][note]") {
     const TemporaryDirectory directory;
-    for (const std::string key : {"abi=0.2", "kind=", "id=", "version="}) {
+    for (const std::string key : {"abi=0.3", "kind=", "id=", "version="}) {
         auto bytes = content(library("memory"));
         for (auto at = bytes.find(key); at != std::string::npos; at = bytes.find(key, at + 1)) bytes[at] = 'X';
         CHECK(refusal(directory.write("odd.so", bytes)).find("note cannot be read") != std::string::npos);
@@ -75,7 +75,8 @@ TEST_CASE("a note that lacks a required key is refused", "[plugin][note]") {
 TEST_CASE("a host accepts every ABI from 0.1 to its own", "[plugin][note]") {
     CHECK(speaks_abi(0, 1));
     CHECK(speaks_abi(0, 2));
-    CHECK_FALSE(speaks_abi(0, 3));
+    CHECK(speaks_abi(0, 3));
+    CHECK_FALSE(speaks_abi(0, 4));
     CHECK_FALSE(speaks_abi(0, 0));
     CHECK_FALSE(speaks_abi(1, 1));
 }

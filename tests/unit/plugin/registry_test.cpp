@@ -152,7 +152,7 @@ TEST_CASE("a plugin of another kind is not suggested", "[plugin][registry]") {
 TEST_CASE("a library for another ABI is rejected by its note", "[plugin][registry]") {
     CHECK(refused_variant("other-abi", "other_abi") ==
           "conductord.toml:9:10: plugin \"org.example.raw.other_abi\" is installed as 1.0.0 for ABI 2.0; this "
-          "conductord speaks ABI 0.2");
+          "conductord speaks ABI 0.3");
     CHECK(refused_variant("other-minor", "other_minor").find("for ABI 0.9;") != std::string::npos);
 }
 

@@ -59,12 +59,35 @@ public:
         return wait<std::string>(
             [&](auto& driver, auto done) { driver.payload_at(BlockNumber{number}, 5s, std::move(done)); });
     }
+    DriverResult<Reorganisation> reorganisation(const Block& newest) {
+        return wait<Reorganisation>(
+            [&](auto& driver, auto done) { driver.reorganisation(newest, 5s, std::move(done)); });
+    }
+    /// Queues a response of optimism_syncStatus.
+    void status_is(const Block& unsafe, const Block& safe = {}) {
+        nodes.result("optimism_syncStatus",
+                     R"({"unsafe_l2":)" + json_of(unsafe) + R"(,"safe_l2":)" + json_of(safe) + "}");
+    }
+    /// Queues a response of eth_getBlockByNumber.
+    void engine_gives(const Block& block) { nodes.result("eth_getBlockByNumber", json_of(block)); }
+
+private:
+    static std::string json_of(const Block& block) {
+        return R"({"hash":")" + to_hex(block.hash) + R"(","parentHash":")" + to_hex(block.parent) +
+               R"(","number":)" + std::to_string(block.number.value()) + R"(,"timestamp":)" +
+               std::to_string(block.timestamp_s) + "}";
+    }
 };
 
 inline BlockHash filled(std::uint8_t byte) {
     BlockHash hash;
     hash.bytes.fill(byte);
     return hash;
+}
+
+/// A block of the chain whose hashes are filled with the block's number.
+inline Block numbered(std::uint8_t number) {
+    return {BlockNumber{number}, filled(number), filled(static_cast<std::uint8_t>(number - 1)), 100U + number};
 }
 
 inline std::string hex_of(const BlockHash& hash) {

@@ -4,7 +4,7 @@
 #include <conductor/cpp/host.hpp>
 
 namespace conductor {
-inline namespace sdk_0_2 {
+inline namespace sdk_0_3 {
 
 /// The result of a check. `reason` must be one of the declared `reasons`; `detail` is free text for the log.
 struct Finding {
@@ -60,7 +60,7 @@ public:
     virtual Finding judge(const conductor_call& call) = 0;
 };
 
-}  // namespace sdk_0_2
+}  // namespace sdk_0_3
 }  // namespace conductor
 
 #define CONDUCTOR_EXPORT_HEALTH_CHECK(T) CONDUCTOR_EXPORT_PLUGINS(T)

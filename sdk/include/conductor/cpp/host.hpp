@@ -11,7 +11,7 @@
 #include <vector>
 
 namespace conductor {
-inline namespace sdk_0_2 {
+inline namespace sdk_0_3 {
 
 /// One JSON value. `at` is an RFC 6901 pointer, and an empty one means the whole value. A getter throws
 /// REMOTE_ERROR if the value is missing or has another type.
@@ -292,5 +292,5 @@ private:
     const conductor_host* host_;
 };
 
-}  // namespace sdk_0_2
+}  // namespace sdk_0_3
 }  // namespace conductor

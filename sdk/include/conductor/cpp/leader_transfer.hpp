@@ -4,7 +4,7 @@
 #include <conductor/cpp/host.hpp>
 
 namespace conductor {
-inline namespace sdk_0_2 {
+inline namespace sdk_0_3 {
 
 /// The members as the host knows them. Uses the host's stride, because a newer host may have larger entries.
 class Transfer {
@@ -52,7 +52,7 @@ public:
     virtual void rank(const conductor_call& call, const Transfer& transfer) = 0;
 };
 
-}  // namespace sdk_0_2
+}  // namespace sdk_0_3
 }  // namespace conductor
 
 #define CONDUCTOR_EXPORT_LEADER_TRANSFER(T) CONDUCTOR_EXPORT_PLUGINS(T)

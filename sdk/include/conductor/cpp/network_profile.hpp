@@ -6,7 +6,7 @@
 #include <optional>
 
 namespace conductor {
-inline namespace sdk_0_2 {
+inline namespace sdk_0_3 {
 
 namespace detail {
 template <class T>
@@ -41,7 +41,7 @@ public:
     virtual std::optional<std::string> resolve(const conductor_call& call, std::string_view name) = 0;
 };
 
-}  // namespace sdk_0_2
+}  // namespace sdk_0_3
 }  // namespace conductor
 
 #define CONDUCTOR_EXPORT_NETWORK_PROFILE(T) CONDUCTOR_EXPORT_PLUGINS(T)

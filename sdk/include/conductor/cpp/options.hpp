@@ -8,7 +8,7 @@
 #include <cstdint>
 
 namespace conductor {
-inline namespace sdk_0_2 {
+inline namespace sdk_0_3 {
 
 constexpr conductor_option required(conductor_option o) {
     o.flags |= CONDUCTOR_REQUIRED;
@@ -83,5 +83,5 @@ constexpr conductor_metric counter(const char* name, const char* help, const cha
     return {name, help, label, CONDUCTOR_COUNTER, 0};
 }
 
-}  // namespace sdk_0_2
+}  // namespace sdk_0_3
 }  // namespace conductor

@@ -16,7 +16,7 @@
 #include <utility>
 
 namespace conductor {
-inline namespace sdk_0_2 {
+inline namespace sdk_0_3 {
 
 class Host;
 
@@ -218,7 +218,7 @@ constexpr std::array<Note, sizeof...(Ts)> notes_of() {
 }
 
 }  // namespace detail
-}  // namespace sdk_0_2
+}  // namespace sdk_0_3
 }  // namespace conductor
 
 /// Exports these classes as the plugins of this library: once per library, at global scope.

@@ -9,7 +9,7 @@
 #include <vector>
 
 namespace conductor {
-inline namespace sdk_0_2 {
+inline namespace sdk_0_3 {
 
 using Hash = std::array<std::uint8_t, 32>;  ///< bytes in printed order
 
@@ -79,7 +79,7 @@ struct DriverGlue {
             return conductor_status{write(envelope, text) ? CONDUCTOR_OK : CONDUCTOR_TRUNCATED};
         });
     }
-    // These call through the base class, because a driver written for 0.1 may use the names for other purposes.
+    // These call through the base class, because an older driver may use the names for other purposes.
     using Base = std::conditional_t<true, SequencerDriver, T>;
     static conductor_status override_conductor(void* self, const conductor_call* call) noexcept {
         return guarded(call, [&] {
@@ -99,6 +99,17 @@ struct DriverGlue {
         return guarded(call, [&] {
             const auto object = static_cast<Base&>(plugin_of<T>(self)).node_status(*call);
             return conductor_status{write(out, object) ? CONDUCTOR_OK : CONDUCTOR_TRUNCATED};
+        });
+    }
+    static conductor_status reorganisation(void* self, const conductor_call* call,
+                                           const conductor_block* newest,
+                                           conductor_reorganisation* out) noexcept {
+        if (!CONDUCTOR_HAS(conductor_reorganisation, out, settled)) return CONDUCTOR_INTERNAL;
+        return guarded(call, [&] {
+            const auto found = static_cast<Base&>(plugin_of<T>(self)).reorganisation(*call, *newest);
+            out->head = found.head;
+            out->settled = found.settled;
+            return conductor_status{CONDUCTOR_OK};
         });
     }
 };
@@ -123,7 +134,8 @@ public:
                                                       &detail::DriverGlue<T>::payload_at,
                                                       &detail::DriverGlue<T>::override_conductor,
                                                       &detail::DriverGlue<T>::chain_facts,
-                                                      &detail::DriverGlue<T>::node_status};
+                                                      &detail::DriverGlue<T>::node_status,
+                                                      &detail::DriverGlue<T>::reorganisation};
 
     virtual Outcome start_sequencer(const conductor_call& call, const std::optional<Hash>& head) = 0;
     /// Leave `head` zero if the node does not report it.
@@ -148,9 +160,13 @@ public:
     virtual std::string node_status(const conductor_call&) {
         throw Failure(CONDUCTOR_UNSUPPORTED, "this driver cannot read the node's status");
     }
+    /// Begin with `{}`. Only `head` and `settled` of the result are read.
+    virtual conductor_reorganisation reorganisation(const conductor_call&, const conductor_block& /*newest*/) {
+        throw Failure(CONDUCTOR_UNSUPPORTED, "this driver cannot recognise a reorganisation");
+    }
 };
 
-}  // namespace sdk_0_2
+}  // namespace sdk_0_3
 }  // namespace conductor
 
 #define CONDUCTOR_EXPORT_SEQUENCER_DRIVER(T) CONDUCTOR_EXPORT_PLUGINS(T)

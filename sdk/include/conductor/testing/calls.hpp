@@ -10,7 +10,7 @@
 #include <functional>
 
 namespace conductor {
-inline namespace sdk_0_2 {
+inline namespace sdk_0_3 {
 namespace testing {
 
 struct WorkCall {
@@ -101,6 +101,13 @@ inline std::vector<WorkCall> driver_calls(const conductor_sequencer_driver& t) {
                              std::string out;
                              return t.node_status(self, &call, into(out));
                          }});
+    if (CONDUCTOR_HAS(conductor_sequencer_driver, &t, reorganisation) && t.reorganisation != nullptr)
+        calls.push_back({"reorganisation", [&t](void* self, const conductor_call& call) {
+                             static constexpr conductor_block newest{{2}, {1}, 2, 0};
+                             conductor_reorganisation out{};
+                             out.size = sizeof out;
+                             return t.reorganisation(self, &call, &newest, &out);
+                         }});
     return calls;
 }
 
@@ -165,5 +172,5 @@ inline std::vector<WorkCall> work_calls(std::string_view kind, const void* table
 }
 
 }  // namespace testing
-}  // namespace sdk_0_2
+}  // namespace sdk_0_3
 }  // namespace conductor

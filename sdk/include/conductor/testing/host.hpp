@@ -16,7 +16,7 @@
 #include <variant>
 
 namespace conductor {
-inline namespace sdk_0_2 {
+inline namespace sdk_0_3 {
 namespace testing {
 
 /// One call, with a deadline on the real clock.
@@ -313,5 +313,5 @@ private:
 };
 
 }  // namespace testing
-}  // namespace sdk_0_2
+}  // namespace sdk_0_3
 }  // namespace conductor

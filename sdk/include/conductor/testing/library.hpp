@@ -12,7 +12,7 @@
 #include <iterator>
 
 namespace conductor {
-inline namespace sdk_0_2 {
+inline namespace sdk_0_3 {
 namespace testing {
 
 /// The lines of one note.
@@ -192,5 +192,5 @@ private:
 };
 
 }  // namespace testing
-}  // namespace sdk_0_2
+}  // namespace sdk_0_3
 }  // namespace conductor

@@ -12,7 +12,7 @@
 #include <thread>
 
 namespace conductor {
-inline namespace sdk_0_2 {
+inline namespace sdk_0_3 {
 namespace testing {
 
 /// Sets options for the test. A required option that is still missing gets a value that fits its type and
@@ -373,5 +373,5 @@ void conform(const Subject& subject, Begins&& begins, Ended&& ended) {
 }
 
 }  // namespace testing
-}  // namespace sdk_0_2
+}  // namespace sdk_0_3
 }  // namespace conductor

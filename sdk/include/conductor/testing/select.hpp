@@ -15,7 +15,7 @@
 #include <vector>
 
 namespace conductor {
-inline namespace sdk_0_2 {
+inline namespace sdk_0_3 {
 namespace testing {
 namespace detail {
 
@@ -255,5 +255,5 @@ inline conductor_status select(const conductor_host*, conductor_text json, condu
 }
 
 }  // namespace testing
-}  // namespace sdk_0_2
+}  // namespace sdk_0_3
 }  // namespace conductor

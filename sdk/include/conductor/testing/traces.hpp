@@ -19,7 +19,7 @@
 #include <vector>
 
 namespace conductor {
-inline namespace sdk_0_2 {
+inline namespace sdk_0_3 {
 namespace testing {
 
 struct Traces {
@@ -106,5 +106,5 @@ private:
 }
 
 }  // namespace testing
-}  // namespace sdk_0_2
+}  // namespace sdk_0_3
 }  // namespace conductor

@@ -94,7 +94,24 @@ static conductor_status payload_at(void* self, const conductor_call* call, uint6
                               (unsigned long long)number);
     return envelope.append(envelope.self, t) == 1 ? CONDUCTOR_OK : CONDUCTOR_TRUNCATED;
 }
+#if CONDUCTOR_ABI_MINOR >= 3
+/* The node builds on block 7 and has derived block 5, also if that does not fit `newest`. It has neither for a
+ * block that it does not know. */
+static conductor_status reorganisation(void* self, const conductor_call* call, const conductor_block* newest,
+                                       conductor_reorganisation* out) {
+    const conductor_block own = block(newest->number);
+    (void)self, (void)call;
+    if (!CONDUCTOR_HAS(conductor_reorganisation, out, settled)) return CONDUCTOR_INTERNAL;
+    if (memcmp(newest, &own, sizeof own) != 0) return CONDUCTOR_OK;
+    out->head = block(7);
+    out->settled = block(5);
+    return CONDUCTOR_OK;
+}
+#endif
 static const conductor_sequencer_driver driver = {.size = sizeof driver,
+#if CONDUCTOR_ABI_MINOR >= 3
+                                                  .reorganisation = reorganisation,
+#endif
                                                   .start_sequencer = start_sequencer,
                                                   .stop_sequencer = stop_sequencer,
                                                   .active = active,
@@ -162,8 +179,10 @@ static conductor_status create(const char* id, const conductor_host* host, const
 }
 #if CONDUCTOR_ABI_MINOR == 1
 #define ABI "abi=0.1"
-#else
+#elif CONDUCTOR_ABI_MINOR == 2
 #define ABI "abi=0.2"
+#else
+#define ABI "abi=0.3"
 #endif
 #define NOTE(variable, kind, id)                                                         \
     __attribute__((used, section(".note.conductord"), aligned(4))) static const struct { \

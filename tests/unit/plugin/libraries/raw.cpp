@@ -106,7 +106,7 @@ struct Note {
     constexpr Note() {
         const char* abi = variant == other_abi     ? "abi=2.0\n"
                           : variant == other_minor ? "abi=0.9\n"
-                                                   : "abi=0.2\n";
+                                                   : "abi=0.3\n";
         unsigned at = 0;
         for (const char* part : {abi, "kind=", kind, "\nid=", ID, "\nversion=1.0.0\n"})
             for (; *part != '\0'; ++part) text[at++] = *part;
