@@ -16,11 +16,14 @@ func newChain(testbed *Testbed) *Cluster {
 	if err := os.WriteFile(testbed.path("jwt"), []byte(strings.Repeat("11", 32)), 0o600); err != nil {
 		fail("%v", err)
 	}
-	c := &Cluster{testbed: testbed}
+	c := &Cluster{testbed: testbed, l1: L1(l1)}
 	peers := []string{}
 	for i, kind := range testbed.members {
 		h := testbed.host(fmt.Sprintf("seq-%d", i+1), l1)
-		h.kind = kind
+		h.kind, h.persists = kind, testbed.persists
+		if i > 0 {
+			h.l1Confs = testbed.standbyL1Confs
+		}
 		h.mixed = slices.Contains(testbed.members, opConductor) || slices.Contains(testbed.become, opConductor)
 		testbed.createChain("engine-"+h.id, l2Genesis(begin))
 		h.startEngine()
@@ -31,7 +34,7 @@ func newChain(testbed *Testbed) *Cluster {
 		testbed.makeLocks(c.hosts)
 	}
 	origin := mustCall[Block](l1, "eth_getBlockByNumber", "0x0", false)
-	testbed.write("rollup.json", rollupConfig(origin, c.hosts[0].block(0)))
+	testbed.write("rollup.json", rollupConfig(origin, c.hosts[0].block(0), testbed.window))
 	for _, h := range c.hosts {
 		h.peers = strings.Join(peers, ",")
 		h.proxyURL = testbed.locks.withToken("node", c.proxy.listen(h))

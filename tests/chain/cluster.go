@@ -9,6 +9,7 @@ import (
 // Cluster is three hosts with one chain.
 type Cluster struct {
 	testbed *Testbed
+	l1      L1
 	hosts   []*Host
 	proxy   CommitProxy
 }

@@ -5,19 +5,26 @@ import (
 	"encoding/json"
 	"io"
 	"net/http"
+	"slices"
 	"sync"
+	"time"
 )
 
-// CommitProxy stands between every op-node and its conductor, and remembers which blocks a conductor has acknowledged.
+// CommitProxy stands between every op-node and its conductor, and remembers each commit with its answer.
 type CommitProxy struct {
-	mutex  sync.Mutex
-	blocks []acknowledged
+	mutex   sync.Mutex
+	commits []Commit
 }
 
-type acknowledged struct {
-	BlockNumber quantity
-	BlockHash   string
-	by          string
+// Commit is a block that a node has offered to its conductor.
+type Commit struct {
+	number       uint64
+	hash, parent string
+	origin       BlockID // on L1
+	host         *Host
+	by           string // the kind of its conductor at that time
+	answered     time.Time
+	acknowledged bool
 }
 
 // listen returns the url that the host's op-node takes for its conductor's.
@@ -40,45 +47,57 @@ func (w *CommitProxy) listen(h *Host) string {
 		if err != nil {
 			panic(http.ErrAbortHandler)
 		}
-		go w.record(h, request, answer) // parsing a large block is slow
+		go w.record(h, request, answer, time.Now()) // parsing a large block is slow
 		out.Header().Set("Content-Type", "application/json")
 		out.WriteHeader(response.StatusCode)
 		_, _ = out.Write(answer)
 	})}
 	go func() { _ = server.ListenAndServe() }()
+	go func() {
+		<-h.testbed.closed
+		_ = server.Close()
+	}()
 	return url(port)
 }
 
-func (w *CommitProxy) record(h *Host, request, answer []byte) {
+func (w *CommitProxy) record(h *Host, request, answer []byte, answered time.Time) {
 	if !bytes.Contains(request, []byte("conductor_commitUnsafePayload")) {
 		return
 	}
 	var asked struct {
-		Params []struct{ ExecutionPayload acknowledged }
+		Params []struct {
+			ExecutionPayload struct {
+				BlockNumber           quantity
+				BlockHash, ParentHash string
+				Transactions          []string
+			}
+		}
 	}
 	var reply struct{ Error any }
-	if json.Unmarshal(answer, &reply) != nil || reply.Error != nil || json.Unmarshal(request, &asked) != nil {
+	if json.Unmarshal(answer, &reply) != nil || json.Unmarshal(request, &asked) != nil {
 		return
 	}
 	block := asked.Params[0].ExecutionPayload
-	block.by = h.kind + " of " + h.id
 	w.mutex.Lock()
 	defer w.mutex.Unlock()
-	w.blocks = append(w.blocks, block)
+	w.commits = append(w.commits, Commit{number: uint64(block.BlockNumber), hash: block.BlockHash, parent: block.ParentHash,
+		origin: originOf(block.Transactions[0]), host: h, by: h.kind, answered: answered,
+		acknowledged: reply.Error == nil})
 }
 
-// check compares the acknowledged blocks, up to this height, with the chain of a host, and returns their number.
-func (w *CommitProxy) check(h *Host, height uint64) int {
+// since returns the commits that were answered after that time, in the order of their answers.
+func (w *CommitProxy) since(begin time.Time) (acknowledged, refused []Commit) {
 	w.mutex.Lock()
 	defer w.mutex.Unlock()
-	different := map[string]bool{}
-	for _, b := range w.blocks {
-		if at := uint64(b.BlockNumber); at <= height {
-			if kept := h.block(at).Hash; kept != b.BlockHash {
-				fail("%s has acknowledged %s as block %d, which is %s now", b.by, b.BlockHash, at, kept)
-			}
-			different[b.BlockHash] = true
+	slices.SortStableFunc(w.commits, func(a, b Commit) int { return a.answered.Compare(b.answered) })
+	for _, commit := range w.commits {
+		switch {
+		case !commit.answered.After(begin):
+		case commit.acknowledged:
+			acknowledged = append(acknowledged, commit)
+		default:
+			refused = append(refused, commit)
 		}
 	}
-	return len(different)
+	return acknowledged, refused
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"fmt"
 	"os"
 	"time"
@@ -25,7 +26,6 @@ func (h *Host) startConductor(paused bool, more ...string) {
 		fmt.Sprintf("OP_CONDUCTOR_CONSENSUS_PORT=%d", h.raft),
 		"OP_CONDUCTOR_RPC_ADDR=127.0.0.1",
 		fmt.Sprintf("OP_CONDUCTOR_RPC_PORT=%d", h.conductorRPC),
-		"OP_CONDUCTOR_RPC_ENABLE_ADMIN=true",
 		"OP_CONDUCTOR_RPC_ENABLE_PROXY=true",
 		"OP_CONDUCTOR_RAFT_SERVER_ID=" + h.id,
 		"OP_CONDUCTOR_RAFT_STORAGE_DIR=" + h.raftFolder(),
@@ -34,12 +34,13 @@ func (h *Host) startConductor(paused bool, more ...string) {
 		"OP_CONDUCTOR_EXECUTION_RPC=" + h.engineURL(),
 		"OP_CONDUCTOR_ROLLUP_CONFIG=" + h.testbed.path("rollup.json"),
 		"OP_CONDUCTOR_HEALTHCHECK_INTERVAL=1",
-		"OP_CONDUCTOR_HEALTHCHECK_UNSAFE_INTERVAL=5",
+		fmt.Sprintf("OP_CONDUCTOR_HEALTHCHECK_UNSAFE_INTERVAL=%.0f", h.testbed.unsafeInterval.Seconds()),
 		"OP_CONDUCTOR_HEALTHCHECK_MIN_PEER_COUNT=1",
 		"OP_CONDUCTOR_LOG_FORMAT=logfmt",
 	}
 	if h.kind == conductord {
-		program, more = h.testbed.conductord, append(more, "OP_CONDUCTOR_PEERS_RPC="+h.peers, "OP_CONDUCTOR_CONTROL_BLOCK_TIMEOUT=3s")
+		program, more = h.testbed.conductord, append(more, "OP_CONDUCTOR_PEERS_RPC="+h.peers,
+			"OP_CONDUCTOR_CONTROL_BLOCK_TIMEOUT="+h.testbed.blockTimeout.String())
 		more = append(more, h.testbed.locks.daemonVariables(h)...)
 		if h.persists {
 			more = append(more, "OP_CONDUCTOR_PAUSED_PERSIST=true")
@@ -59,6 +60,19 @@ func (h *Host) raftFolder() string { return h.testbed.path("raft-" + h.id) }
 
 func (h *Host) leads() bool {
 	return h.conductor.runs() && returnsTrue(h.conductorURL(), "conductor_leader")
+}
+
+// elections counts how often a conductor has become leader. It reads the logs, because a poll misses short terms.
+func (c *Cluster) elections() (count int) {
+	line := map[string]string{conductord: "event=leader_gained", opConductor: "entering leader state"}
+	for _, h := range c.hosts {
+		log, err := os.ReadFile(c.testbed.path(h.kind + "-" + h.id + ".log"))
+		if err != nil {
+			fail("%v", err)
+		}
+		count += bytes.Count(log, []byte(line[h.kind]))
+	}
+	return count
 }
 
 // callConductor makes an operator's call to the conductor.

@@ -8,11 +8,17 @@ import (
 	"time"
 )
 
-// ctl runs conductorctl with only the address of this host's conductor.
-func (h *Host) ctl(line string) {
+// tryCtl runs conductorctl with only the address of this host's conductor.
+func (h *Host) tryCtl(line string) (string, error) {
 	command := exec.Command(filepath.Join(filepath.Dir(h.testbed.conductord), "conductorctl"), strings.Fields(line)...)
 	command.Env = append(h.testbed.locks.toolVariables(), "CONDUCTORCTL_RPC="+url(h.conductorRPC))
-	if output, err := command.CombinedOutput(); err != nil {
+	output, err := command.CombinedOutput()
+	return string(output), err
+}
+
+// ctl is a command that has to succeed.
+func (h *Host) ctl(line string) {
+	if output, err := h.tryCtl(line); err != nil {
 		fail("conductorctl %s: %v\n%s", line, err, output)
 	}
 }

@@ -19,13 +19,13 @@ func (s *Testbed) createChain(folder string, genesis object) {
 	}
 }
 
-// startL1 returns the url of a chain with a block every two seconds.
+// startL1 returns the url of a chain with a block every l1Period.
 func (s *Testbed) startL1() string {
 	s.createChain("l1", l1Genesis(time.Now().Unix()-4))
 	rpc := s.port()
-	s.start("l1", s.program("op-geth"), nil, "--dev", "--dev.period=2", "--datadir="+s.path("l1"), "--http",
-		fmt.Sprintf("--http.port=%d", rpc), "--http.api=eth,net,web3,debug", fmt.Sprintf("--authrpc.port=%d", s.port()),
-		"--port=0", "--nodiscover", "--ipcdisable", smallCache)
+	s.start("l1", s.program("op-geth"), nil, "--dev", fmt.Sprintf("--dev.period=%.0f", s.l1Period.Seconds()),
+		"--datadir="+s.path("l1"), "--http", fmt.Sprintf("--http.port=%d", rpc), "--http.api=eth,net,web3,debug",
+		fmt.Sprintf("--authrpc.port=%d", s.port()), "--port=0", "--nodiscover", "--ipcdisable", smallCache)
 	s.await("a block of L1", time.Minute, func() bool {
 		newest, err := try[quantity](time.Second, url(rpc), "eth_blockNumber")
 		return err == nil && newest > 0

@@ -67,7 +67,7 @@ func l2Genesis(begin int64) object {
 		withdrawals: object{"balance": "0x1", "code": "0x00", "storage": object{word("0"): word("1")}}})
 }
 
-func rollupConfig(l1, l2 Block) object {
+func rollupConfig(l1, l2 Block, window int) object {
 	config := object{
 		"genesis": object{
 			"l1":      object{"hash": l1.Hash, "number": 0},
@@ -77,7 +77,7 @@ func rollupConfig(l1, l2 Block) object {
 				"scalar": "0x010000000000000000000000000000000000000000000000000c5fc500000558", "gasLimit": gasLimit,
 				"eip1559Params": "0x000000fa00000006", "operatorFeeParams": word("0"), "minBaseFee": 0, "daFootprintGasScalar": 0},
 		},
-		"block_time": blockTime, "max_sequencer_drift": 600, "seq_window_size": 3600, "channel_timeout": 300,
+		"block_time": blockTime, "max_sequencer_drift": 600, "seq_window_size": window, "channel_timeout": 300,
 		"l1_chain_id": 900, "l2_chain_id": l2ChainID, "chain_op_config": eip1559(),
 		"batch_inbox_address":       "0xff00000000000000000000000000000000000901",
 		"deposit_contract_address":  "0x0000000000000000000000000000000000000902",

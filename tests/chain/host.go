@@ -13,6 +13,7 @@ type Host struct {
 	persists bool   // whether its conductord keeps a pause across a restart
 	testbed  *Testbed
 	l1       string
+	l1Confs  int    // verifier.l1-confs of its op-node
 	peers    string // where each conductor answers
 	proxyURL string // the URL that its op-node uses for the conductor
 
@@ -44,7 +45,7 @@ func (h *Host) startNode() {
 		"--p2p.listen.ip=127.0.0.1", fmt.Sprintf("--p2p.listen.tcp=%d", h.nodeP2P), "--p2p.no-discovery",
 		"--p2p.bootnodes="+unusedBootNode, "--p2p.ban.peers=false", "--p2p.priv.path="+own+"/p2p-key",
 		"--p2p.discovery.path="+own+"/discovery", "--p2p.peerstore.path="+own+"/peers", "--p2p.sequencer.key="+signerKey,
-		"--sequencer.enabled", "--sequencer.stopped", "--sequencer.l1-confs=0",
+		"--sequencer.enabled", "--sequencer.stopped", "--sequencer.l1-confs=0", fmt.Sprintf("--verifier.l1-confs=%d", h.l1Confs),
 		"--conductor.enabled", "--conductor.rpc="+h.proxyURL,
 		"--conductor.rpc-timeout=3s", // instead of 1: an op-conductor on a busy machine needs it for large blocks
 		"--metrics.enabled=false", "--log.format=logfmt")

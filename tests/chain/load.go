@@ -6,11 +6,7 @@ import "time"
 // the next leader needs those that the last one has not included.
 func (c *Cluster) load() {
 	for _, h := range c.hosts {
-		go func() {
-			for ; ; time.Sleep(500 * time.Millisecond) {
-				h.fill(5, 100)
-			}
-		}()
+		c.testbed.repeat(500*time.Millisecond, func() { h.fill(5, 100) })
 	}
 }
 

@@ -14,9 +14,8 @@ import (
 
 type settings struct {
 	conductord, programs string
-	keep, onlyRestarts   bool
-	onlyOverrides        bool
-	locked               bool
+	keep, locked         bool
+	only, onlyCase       string   // --only PART:CASE; empty for all
 	restarts             int      // of the leader's conductor, before and after the migration
 	members, become      []string // kinds of conductors, one a host
 }
@@ -26,28 +25,27 @@ func parse() settings {
 	flag.StringVar(&s.conductord, "conductord", "build/release/bin/conductord", "the program")
 	programs := flag.String("programs", "", "the folder with op-node, op-geth and op-conductor; default $"+programsVariable)
 	flag.IntVar(&s.restarts, "restarts", 10, "restarts of the leader's conductor, before and again after the replacement")
-	flag.BoolVar(&s.onlyRestarts, "only-restarts", false, "end after the restarts")
-	flag.BoolVar(&s.onlyOverrides, "only-overrides", false, "run only the restart and the expiry of an override, on three conductord")
+	only := flag.String("only", "", "run one part: restarts, overrides, reorganisations, or reorganisations:NAME with one of "+
+		strings.Join(reorganisationNames(), ", "))
+	onlyRestarts := flag.Bool("only-restarts", false, "the same as --only restarts")
+	onlyOverrides := flag.Bool("only-overrides", false, "the same as --only overrides")
 	flag.BoolVar(&s.locked, "locked", false, "run three conductord that require TLS and enforce roles")
 	flag.BoolVar(&s.keep, "keep", false, "keep logs and data of a run that succeeds")
 	members := flag.String("members", "op-conductor,op-conductor,op-conductor", "the cluster to begin with")
 	become := flag.String("become", "conductord,conductord,conductord", "the conductors that replace them, one after another")
 	flag.Parse()
 	s.members, s.become = kinds("members", *members), kinds("become", *become)
-	if s.onlyOverrides {
-		flag.Visit(func(given *flag.Flag) {
-			if slices.Contains([]string{"members", "become", "restarts", "only-restarts"}, given.Name) {
-				quit(exitUsage, "--only-overrides excludes --%s", given.Name)
-			}
-		})
-		s.members = s.become
+	if *onlyRestarts {
+		exclude("--only-restarts", "only", "only-overrides")
+		*only = partRestarts
 	}
+	if *onlyOverrides {
+		exclude("--only-overrides", "only")
+		*only = partOverrides
+	}
+	s.selectPart(*only)
 	if s.locked {
-		flag.Visit(func(given *flag.Flag) {
-			if given.Name == "members" || given.Name == "become" {
-				quit(exitUsage, "--locked excludes --%s: op-conductor has no locks", given.Name)
-			}
-		})
+		exclude("--locked, which op-conductor lacks,", "members", "become")
 		s.members = s.become
 	}
 	if s.restarts < 1 {
@@ -56,6 +54,46 @@ func parse() settings {
 	s.conductord, _ = filepath.Abs(s.conductord)
 	s.programs = programsFolder(*programs)
 	return s
+}
+
+// The values of --only.
+const (
+	partRestarts        = "restarts"
+	partOverrides       = "overrides"
+	partReorganisations = "reorganisations"
+)
+
+func (s *settings) selectPart(only string) {
+	part, name, named := strings.Cut(only, ":")
+	if !slices.Contains([]string{"", partRestarts, partOverrides, partReorganisations}, part) ||
+		named && (part != partReorganisations || !slices.Contains(reorganisationNames(), name)) {
+		quit(exitUsage, "--only wants %s, %s, %s, or %[3]s:NAME with one of %s", partRestarts, partOverrides, partReorganisations,
+			strings.Join(reorganisationNames(), ", "))
+	}
+	s.only, s.onlyCase = part, name
+	switch part {
+	case partOverrides:
+		exclude("--only overrides", "members", "become", "restarts")
+		s.members = s.become
+	case partReorganisations:
+		exclude("--only reorganisations", "restarts")
+		if !given("become") && given("members") { // no conductor is replaced, so either option names the cluster
+			s.become = s.members
+		}
+	}
+}
+
+func given(option string) (yes bool) {
+	flag.Visit(func(f *flag.Flag) { yes = yes || f.Name == option })
+	return yes
+}
+
+func exclude(by string, options ...string) {
+	for _, option := range options {
+		if given(option) {
+			quit(exitUsage, "%s excludes --%s", by, option)
+		}
+	}
 }
 
 func kinds(option, text string) []string {
@@ -68,11 +106,9 @@ func kinds(option, text string) []string {
 	return list
 }
 
-func runSteps(testbed *Testbed) {
-	cluster := newChain(testbed)
-	cluster.bootstrap()
-	cluster.load()
-	if testbed.onlyOverrides {
+func runSteps(cluster *Cluster) {
+	testbed := cluster.testbed
+	if testbed.only == partOverrides {
 		cluster.overrides()
 		cluster.finalCheck()
 		return
@@ -84,7 +120,7 @@ func runSteps(testbed *Testbed) {
 	}
 	cluster.restartLeaders(ages)
 	ages.report()
-	if !testbed.onlyRestarts {
+	if testbed.only != partRestarts {
 		cluster.disturb()
 	}
 	cluster.finalCheck()
@@ -104,12 +140,15 @@ func (c *Cluster) disturb() {
 	c.overrides()
 }
 
-func main() {
-	s := parse()
-	testbed := &Testbed{settings: s}
+// onNewChain runs steps on a chain and a cluster of their own, and returns their failure or an empty string.
+func onNewChain(s settings, setup Setup, steps func(*Cluster)) string {
+	testbed := &Testbed{settings: s, Setup: setup}
 	failed := catch(func() {
 		testbed.open()
-		runSteps(testbed)
+		cluster := newChain(testbed)
+		cluster.bootstrap()
+		cluster.load()
+		steps(cluster)
 	})
 	testbed.close(s.keep || failed != "")
 	if s.keep || failed != "" {
@@ -118,6 +157,16 @@ func main() {
 	if failed != "" {
 		testbed.printLogs()
 		fmt.Printf("\nfailed: %s\n", failed)
+	}
+	return failed
+}
+
+func main() {
+	s := parse()
+	if s.only != partReorganisations && onNewChain(s, quickSetup, runSteps) != "" {
+		os.Exit(1)
+	}
+	if (s.only == "" || s.only == partReorganisations) && !runReorganisations(s) {
 		os.Exit(1)
 	}
 }

@@ -9,9 +9,24 @@ import (
 	"time"
 )
 
-// Testbed owns the folder, the ports and the processes of one run.
+// Setup is what differs between the chains of one run.
+type Setup struct {
+	l1Period       time.Duration
+	window         int // the sequencing window, in L1 blocks
+	standbyL1Confs int // verifier.l1-confs of every node but the first
+	unsafeInterval time.Duration
+	blockTimeout   time.Duration
+	persists       bool // paused.persist, from the first start on
+}
+
+// quickSetup has short limits, so that the many faults of the first chain take little time.
+var quickSetup = Setup{l1Period: 2 * time.Second, window: 3600, unsafeInterval: 5 * time.Second, blockTimeout: 3 * time.Second}
+
+// Testbed owns the folder, the ports and the processes of one chain.
 type Testbed struct {
 	settings
+	Setup
+	closed    chan struct{} // ends the goroutines that call the processes
 	dir       string
 	processes []*Process
 	lastPort  int
@@ -19,6 +34,7 @@ type Testbed struct {
 }
 
 func (s *Testbed) open() {
+	s.closed = make(chan struct{})
 	self, err := os.Executable()
 	if err != nil {
 		fail("%v", err)
@@ -32,12 +48,27 @@ func (s *Testbed) open() {
 
 // close ends everything; later output is discarded.
 func (s *Testbed) close(keep bool) {
+	close(s.closed)
 	for _, p := range s.processes {
 		p.kill()
 	}
 	if !keep {
 		_ = os.RemoveAll(s.dir)
 	}
+}
+
+// repeat runs an action in the background, with a pause after each run, until the testbed is closed.
+func (s *Testbed) repeat(pause time.Duration, action func()) {
+	go func() {
+		for {
+			action()
+			select {
+			case <-s.closed:
+				return
+			case <-time.After(pause):
+			}
+		}
+	}()
 }
 
 // port returns a free port below the range of outgoing connections, so that a killed process can bind it again.
@@ -60,6 +91,13 @@ func (s *Testbed) program(name string) string { return filepath.Join(s.programs,
 
 // await fails when `done` does not come true in time, or a process ends unexpectedly.
 func (s *Testbed) await(what string, limit time.Duration, done func() bool) {
+	if !s.within(limit, done) {
+		fail("waited %v for %s", limit, what)
+	}
+}
+
+// within returns whether `done` comes true in time. It fails when a process ends unexpectedly.
+func (s *Testbed) within(limit time.Duration, done func() bool) bool {
 	for end := time.Now().Add(limit); !done(); time.Sleep(50 * time.Millisecond) {
 		for _, p := range s.processes {
 			if !p.asked && !p.runs() {
@@ -67,9 +105,10 @@ func (s *Testbed) await(what string, limit time.Duration, done func() bool) {
 			}
 		}
 		if time.Now().After(end) {
-			fail("waited %v for %s", limit, what)
+			return false
 		}
 	}
+	return true
 }
 
 // printLogs prints the last log lines of the conductors and op-nodes.
