@@ -152,7 +152,7 @@ Envelope make(const BlockHash& parent, std::uint64_t number, const BlockRequest&
     builder.data(key::prev_randao, digest("randao", entropy, number));
     builder.number(key::block_number, number);
     builder.number(key::gas_limit, gas_limit);
-    builder.number(key::gas_used, number == 0 ? 0 : 46'000 + request.padding);
+    builder.number(key::gas_used, number == 0 || request.invalid ? 0 : 46'000 + request.padding);
     builder.number(key::timestamp, request.timestamp_s);
     builder.number(key::base_fee_per_gas, base_fee);
     builder.number(key::blob_gas_used, 0);
@@ -180,6 +180,11 @@ Envelope make_genesis(std::uint64_t seed, std::uint64_t timestamp_s) {
 
 Envelope make_block(const Envelope& parent, const BlockRequest& request) {
     return make(parent.hash, parent.number.value() + 1, request);
+}
+
+bool is_valid(const Envelope& block) {
+    const auto fields = payload::fields_of(block);
+    return fields.gas_used != 0 || fields.transactions.size() == 0;
 }
 
 L1Origin origin_of(std::uint64_t number) noexcept {

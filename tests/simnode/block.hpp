@@ -17,10 +17,13 @@ struct BlockRequest {
     std::uint64_t salt{0};         ///< tells siblings apart
     std::uint64_t timestamp_s{0};  ///< unix seconds
     std::size_t padding{0};        ///< bytes of transaction data beside the deposit
+    bool invalid{false};           ///< the block has a correct hash, but no engine accepts it
 };
 
 [[nodiscard]] Envelope make_genesis(std::uint64_t seed, std::uint64_t timestamp_s);
 [[nodiscard]] Envelope make_block(const Envelope& parent, const BlockRequest& request);
+/// Whether an engine accepts the block. One that has transactions and has used no gas is invalid.
+[[nodiscard]] bool is_valid(const Envelope& block);
 
 /// The L1 origin of an L2 block. It advances every twelve L2 blocks.
 struct L1Origin {

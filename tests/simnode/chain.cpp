@@ -21,17 +21,21 @@ const Envelope* Chain::find(const BlockHash& hash) const {
     return found == all_.end() ? nullptr : &found->second;
 }
 
-const Envelope& Chain::below_head(std::uint64_t depth) const {
-    const auto number = head().number.value();
-    const auto* const block = number > depth ? at(number - depth) : nullptr;
+const Envelope& Chain::at_or_genesis(std::uint64_t number) const {
+    const auto* const block = at(number);
     return block != nullptr ? *block : genesis();
 }
 
-Imported Chain::import(const Envelope& block) {
+bool Chain::builds_on(const Envelope& block) const {
     const auto* const own = at(block.number.value());
-    if (own != nullptr && own->hash == block.hash) return Imported::known;
-    if (block.number <= head().number) return Imported::old;
-    if (block.parent != head().hash) {
+    return own != nullptr && own->hash == block.hash && block.number <= own_head().number;
+}
+
+Imported Chain::import(const Envelope& block) {
+    if (builds_on(block)) return Imported::known;
+    if (block.number <= own_head().number) return Imported::old;
+    if (!is_valid(block)) return Imported::invalid;
+    if (block.parent != own_head().hash) {
         const auto [first, last] = waiting_.equal_range(block.parent);
         for (auto it = first; it != last; ++it)
             if (it->second.hash == block.hash) return Imported::known;
@@ -39,13 +43,24 @@ Imported Chain::import(const Envelope& block) {
         waiting_.emplace(block.parent, block);
         return Imported::queued;
     }
-    append(block);
-    for (auto next = waiting_.find(block.hash); next != waiting_.end(); next = waiting_.find(head().hash)) {
-        append(next->second);
+    extend(block);
+    for (auto next = waiting_.find(block.hash); next != waiting_.end(); next = waiting_.find(own_head().hash)) {
+        extend(next->second);
         waiting_.erase(next);
     }
-    std::erase_if(waiting_, [&](const auto& entry) { return entry.second.number <= head().number; });
+    std::erase_if(waiting_, [&](const auto& entry) { return entry.second.number <= own_head().number; });
     return Imported::new_head;
+}
+
+// A block that the engine's chain has already moves only the own head.
+void Chain::extend(const Envelope& block) {
+    const auto* const kept = at(block.number.value());
+    if (kept != nullptr && kept->hash == block.hash && block.hash != head().hash) {
+        own_ = block.number.value();
+    } else {
+        cut_above(block.number.value() - 1);
+        append(block);
+    }
 }
 
 // If the parent is on an abandoned branch, that whole branch becomes canonical again.
@@ -59,13 +74,26 @@ void Chain::adopt(const Envelope& block) {
         CONDUCTOR_CHECK(parent != nullptr);
         branch.push_back(*parent);
     }
-    canonical_.erase(canonical_.lower_bound(branch.back().number.value()), canonical_.end());
+    cut_above(branch.back().number.value() - 1);
     for (auto it = branch.rbegin(); it != branch.rend(); ++it) append(*it);
 }
 
 void Chain::rewind(std::uint64_t depth) {
     waiting_.clear();
     for (; depth > 0 && canonical_.size() > 1; --depth) canonical_.erase(std::prev(canonical_.end()));
+    cut_above(head().number.value());
+}
+
+void Chain::fall_back(std::uint64_t number) {
+    waiting_.clear();
+    if (number < own_head().number.value()) own_ = number;
+    set_safe(safe_);
+}
+
+void Chain::cut_above(std::uint64_t number) {
+    canonical_.erase(canonical_.upper_bound(number), canonical_.end());
+    own_.reset();
+    set_safe(safe_);
 }
 
 void Chain::append(const Envelope& block) {

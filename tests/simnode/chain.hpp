@@ -1,7 +1,9 @@
-// The blocks that one node knows, and its head. Old blocks are dropped beyond a size limit; genesis stays.
+// The blocks that one node knows, and its three heads: the engine's, the consensus node's own, and the safe
+// one. Old blocks are dropped beyond a size limit; genesis stays.
 // Pure; one thread.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -18,6 +20,7 @@ enum class Imported : std::uint8_t {
     queued,    ///< waits for its parent
     ignored,   ///< the node takes no gossip now
     full,      ///< would have to wait, but the queue is full
+    invalid,   ///< the engine refuses it
 };
 
 /// The chain keeps at least `blocks` blocks, and more while their size is below `bytes`.
@@ -32,15 +35,19 @@ public:
 
     explicit Chain(const Envelope& genesis, ChainLimits limits = {});
 
+    /// The engine's `latest`.
     [[nodiscard]] const Envelope& head() const { return canonical_.rbegin()->second; }
+    /// The block on which the consensus node builds and imports. It differs from head() only after fall_back().
+    [[nodiscard]] const Envelope& own_head() const { return own_ ? at_or_genesis(*own_) : head(); }
+    [[nodiscard]] const Envelope& safe_head() const { return at_or_genesis(safe_); }
     [[nodiscard]] const Envelope& genesis() const { return canonical_.begin()->second; }
     /// The canonical block with this number; null if it is unknown or was dropped.
     [[nodiscard]] const Envelope* at(std::uint64_t number) const;
     /// Also finds blocks of abandoned branches.
     [[nodiscard]] const Envelope* find(const BlockHash& hash) const;
     [[nodiscard]] std::size_t queued() const { return waiting_.size(); }
-    /// `depth` below the head, or genesis.
-    [[nodiscard]] const Envelope& below_head(std::uint64_t depth) const;
+    /// Whether the block is own_head() or one of its ancestors.
+    [[nodiscard]] bool builds_on(const Envelope& block) const;
 
     /// The hash was checked by the caller.
     Imported import(const Envelope& block);
@@ -48,8 +55,18 @@ public:
     void adopt(const Envelope& block);
     /// Steps back `depth` blocks, at most to genesis; the queue is forgotten.
     void rewind(std::uint64_t depth);
+    /// Makes the ancestor of that number the own head, and forgets the queue. The engine keeps its head until
+    /// it gets a block of another branch.
+    void fall_back(std::uint64_t number);
+    /// A consensus node that starts takes the engine's head.
+    void take_engine_head() { own_.reset(); }
+    /// The safe head is never above the own head, and never moves to another branch by itself.
+    void set_safe(std::uint64_t number) { safe_ = std::min(number, own_head().number.value()); }
 
 private:
+    [[nodiscard]] const Envelope& at_or_genesis(std::uint64_t number) const;
+    void extend(const Envelope& block);
+    void cut_above(std::uint64_t number);
     void append(const Envelope& block);
     void prune();
 
@@ -57,6 +74,8 @@ private:
     std::map<std::uint64_t, Envelope> canonical_;
     std::map<BlockHash, Envelope> all_;
     std::multimap<BlockHash, Envelope> waiting_;  ///< by parent
+    std::optional<std::uint64_t> own_;            ///< set while the own head is below the engine's
+    std::uint64_t safe_{0};
     std::size_t bytes_{0};
 };
 

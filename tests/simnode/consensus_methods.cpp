@@ -39,12 +39,20 @@ std::string l2_json(const Node& node, const Envelope& block, std::uint64_t skew_
     return out.done();
 }
 
+std::string zero_l2_json() {
+    const auto zero = '"' + to_hex(BlockHash{}) + '"';
+    return R"({"hash":)" + zero + R"(,"number":0,"parentHash":)" + zero +
+           R"(,"timestamp":0,"l1origin":{"hash":)" + zero + R"(,"number":0},"sequenceNumber":0})";
+}
+
 std::string sync_status(const Node& node) {
     const auto& chain = node.chain();
     const auto l1 = l1_json(node, origin_of(chain.head().number.value()).number);
-    const auto unsafe = l2_json(node, chain.head(), node.misbehaviour.unsafe_skew_s);
-    const auto& safe_block = chain.below_head(node.settings().safe_distance);
-    const auto safe = l2_json(node, safe_block, node.misbehaviour.safe_skew_s);
+    const auto unsafe = l2_json(node, chain.own_head(), node.misbehaviour.unsafe_skew_s);
+    const auto safe = l2_json(node, chain.safe_head(), node.misbehaviour.safe_skew_s);
+    const auto unless_reset = [&](const std::string& block) {
+        return node.resetting() ? zero_l2_json() : block;
+    };
     const auto finalized = l2_json(node, chain.genesis(), 0);
     JsonObject out;
     out.raw("current_l1", l1);
@@ -52,12 +60,12 @@ std::string sync_status(const Node& node) {
     out.raw("head_l1", l1);
     out.raw("safe_l1", l1);
     out.raw("finalized_l1", l1_json(node, 0));
-    out.raw("unsafe_l2", unsafe);
-    out.raw("safe_l2", safe);
+    out.raw("unsafe_l2", unless_reset(unsafe));
+    out.raw("safe_l2", unless_reset(safe));
     out.raw("finalized_l2", finalized);
     out.raw("pending_safe_l2", safe);
     out.raw("cross_unsafe_l2", unsafe);
-    out.raw("local_safe_l2", safe);
+    out.raw("local_safe_l2", unless_reset(safe));
     return out.done();
 }
 

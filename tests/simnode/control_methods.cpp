@@ -1,6 +1,7 @@
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
+#include "core/conductor/payload/scalar.hpp"
 #include "core/conductor/payload/transcode.hpp"
 #include "tests/simnode/fault_spec.hpp"
 #include "tests/simnode/json.hpp"
@@ -43,6 +44,8 @@ std::string status(const ControlTargets& all) {
     const auto& node = all.node;
     JsonObject out;
     out.raw("head", block_ref(node.chain().head()));
+    out.raw("own_head", block_ref(node.chain().own_head()));
+    out.raw("safe_head", block_ref(node.chain().safe_head()));
     out.flag("active", node.active());
     out.flag("committing", node.committing());
     out.flag("overridden", node.conductor.overridden());
@@ -155,6 +158,17 @@ asio::awaitable<Answer> restart(ControlTargets all, std::uint64_t down_ms, bool 
     co_return co_await open(all.consensus);
 }
 
+asio::awaitable<Answer> drop_by_l1(Node& node, json::RawValue block, std::string when) {
+    BlockHash hash;
+    const auto read = payload::read_fixed(block, {"", "", "common.Hash"}, hash.bytes);
+    if (!read) co_return bad(read.error().text);
+    if (when != "now" && when != "with-engine" && when != "later") co_return bad("no kind of notice: " + when);
+    auto notice = when == "now" ? Notice::now : Notice::later;
+    if (when == "with-engine") notice = Notice::with_engine;
+    auto dropping = node.drop_by_l1(hash, notice);
+    co_return co_await std::move(dropping);
+}
+
 std::string_view name_of(Imported outcome) {
     switch (outcome) {
         case Imported::new_head:
@@ -169,14 +183,16 @@ std::string_view name_of(Imported outcome) {
             return "ignored";
         case Imported::full:
             return "full";
+        case Imported::invalid:
+            return "invalid";
     }
     return "";
 }
 
-http::HttpResponse gossip(Node& node, std::string_view body) {
+http::HttpResponse gossip(Node& node, std::string_view body, Stored stored) {
     auto block = payload::envelope_from_json(body);
     if (!block) return http::text_response(400, block.error().message);
-    const auto outcome = node.receive(*block);
+    const auto outcome = node.receive(*block, stored);
     return outcome ? http::text_response(200, name_of(*outcome))
                    : http::text_response(400, outcome.error().text);
 }
@@ -223,6 +239,7 @@ void add_node_commands(rpc::MethodTable& table, Node& node, Access write) {
     add_flag("sim_stall", ill.stalled);
     add_flag("sim_sync", ill.syncs);
     add_flag("sim_falseBlocks", ill.false_blocks);
+    add_flag("sim_buildInvalid", ill.builds_invalid);
     table.add<bool>("sim_conductorEnabled", write, [&ill](bool enabled) {
         ill.conductor_enabled = enabled;
         return done();
@@ -253,6 +270,12 @@ void add_node_commands(rpc::MethodTable& table, Node& node, Access write) {
                                                 node.fork(depth, count);
                                                 return done();
                                             });
+    table.add<json::RawValue, std::string>(
+        "sim_dropByL1", write,
+        [&node](json::RawValue block, const std::string& when) { return drop_by_l1(node, block, when); });
+    table.add<std::uint64_t, std::uint64_t>(
+        "sim_derive", write,
+        [&node](std::uint64_t parent, std::uint64_t count) { return node.derive(parent, count); });
     table.add<json::RawValue>("sim_peers", write,
                               [&node](const json::RawValue& list) { return set_peers(node, list); });
     table.add<std::string>("sim_conductor", write,
@@ -274,7 +297,9 @@ void add_control_methods(RpcPort& rpc_port, ControlTargets& all) {
             const auto* const block = node.chain().at(number);
             return block == nullptr ? std::string{"null"} : payload::envelope_to_json(*block);
         });
-    rpc_port.posts.emplace("/gossip", [&node](std::string_view body) { return gossip(node, body); });
+    for (const auto stored : {Stored::yes, Stored::no})
+        rpc_port.posts.emplace(gossip_path(stored),
+                               [&node, stored](std::string_view body) { return gossip(node, body, stored); });
 }
 
 }  // namespace conductor::simnode

@@ -21,7 +21,7 @@ Found block_of(const Node& node, const json::RawValue& which) {
     const auto tag = which.kind == json::Kind::string ? which.raw.substr(1, which.raw.size() - 2) : which.raw;
     if (tag == "latest" || tag == "pending") return &chain.head();
     if (tag == "earliest" || tag == "finalized") return &chain.genesis();
-    if (tag == "safe") return &chain.below_head(node.settings().safe_distance);
+    if (tag == "safe") return &chain.safe_head();
     const auto refuse = [](const char* why) { return rpc::invalid_argument(0, why); };
     if (tag.empty()) return refuse("empty hex string");
     if (!tag.starts_with("0x") && !tag.starts_with("0X")) return refuse("hex string without 0x prefix");

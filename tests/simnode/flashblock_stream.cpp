@@ -26,7 +26,7 @@ boost::asio::awaitable<void> FlashblockStream::run() {
 }
 
 std::string FlashblockStream::next_message() {
-    const auto& head = node_.chain().head();
+    const auto& head = node_.chain().own_head();
     if (std::exchange(parent_, head.hash) != head.hash) index_ = 0;
     const auto number = head.number.value() + 1;
     json::Object out;

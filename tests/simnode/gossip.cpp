@@ -20,7 +20,7 @@ struct Gossip::Peer {
     Peer(const asio::any_io_executor& executor, Endpoint at)
         : endpoint{std::move(at)}, wake{executor, asio::steady_timer::time_point::max()} {}
     Endpoint endpoint;
-    std::deque<std::shared_ptr<const std::string>> queue;
+    std::deque<std::pair<std::shared_ptr<const std::string>, Stored>> queue;
     asio::steady_timer wake;
     bool gone{false};
 };
@@ -37,7 +37,7 @@ void Gossip::set_peers(const std::vector<Endpoint>& peers) {
     }
 }
 
-void Gossip::publish(const Envelope& block) {
+void Gossip::publish(const Envelope& block, Stored stored) {
     if (peers_.empty()) return;
     const auto text = std::make_shared<const std::string>(payload::envelope_to_json(block));
     for (const auto& peer : peers_) {
@@ -45,20 +45,20 @@ void Gossip::publish(const Envelope& block) {
             peer->queue.pop_front();
             ++dropped;
         }
-        peer->queue.push_back(text);
+        peer->queue.emplace_back(text, stored);
         peer->wake.cancel();
     }
 }
 
 asio::awaitable<void> Gossip::send_queued(std::shared_ptr<Peer> peer) {
     auto to = peer->endpoint;
-    to.target = "/gossip";
     while (!peer->gone) {
         if (peer->queue.empty()) {
             (void)co_await peer->wake.async_wait(asio::as_tuple(asio::use_awaitable));
             continue;  // a cancelled task ends at its next co_await
         }
-        const auto text = peer->queue.front();
+        const auto text = peer->queue.front().first;
+        to.target = gossip_path(peer->queue.front().second);
         peer->queue.pop_front();
         auto posting = http_post(to, *text, send_limit);
         const auto reply = co_await std::move(posting);
@@ -66,7 +66,8 @@ asio::awaitable<void> Gossip::send_queued(std::shared_ptr<Peer> peer) {
     }
 }
 
-asio::awaitable<std::optional<Envelope>> Gossip::ask(std::uint64_t number) const {
+asio::awaitable<std::optional<Envelope>> Gossip::ask(std::uint64_t number,
+                                                     std::function<bool(const Envelope&)> wanted) const {
     const auto peers = peers_;
     for (const auto& peer : peers) {
         RpcCall call{1, "sim_payload", "[" + std::to_string(number) + "]"};
@@ -74,7 +75,7 @@ asio::awaitable<std::optional<Envelope>> Gossip::ask(std::uint64_t number) const
         const auto answer = co_await std::move(asking);
         if (!answer || answer->text == "null") continue;
         auto block = payload::envelope_from_json(answer->text);
-        if (block && payload::check_block_hash(*block)) co_return std::move(*block);
+        if (block && payload::check_block_hash(*block) && wanted(*block)) co_return std::move(*block);
     }
     co_return std::nullopt;
 }

@@ -3,6 +3,7 @@
 
 #include <boost/asio/steady_timer.hpp>
 #include <deque>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -12,6 +13,12 @@
 #include "tests/simnode/http_post.hpp"
 
 namespace conductor::simnode {
+
+/// Whether a conductor has acknowledged a block. Only such blocks reach the batcher and become safe.
+enum class Stored : std::uint8_t { yes, no };
+[[nodiscard]] constexpr const char* gossip_path(Stored stored) {
+    return stored == Stored::yes ? "/gossip" : "/gossip-unstored";
+}
 
 class Gossip {
 public:
@@ -24,9 +31,10 @@ public:
     void set_peers(const std::vector<Endpoint>& peers);
     [[nodiscard]] std::size_t peer_count() const noexcept { return peers_.size(); }
     /// If a peer's queue is full, its oldest block is dropped.
-    void publish(const Envelope& block);
-    /// The block of that number from the first peer that has it.
-    boost::asio::awaitable<std::optional<Envelope>> ask(std::uint64_t number) const;
+    void publish(const Envelope& block, Stored stored);
+    /// The block of that number from the first peer that has one that is `wanted`.
+    boost::asio::awaitable<std::optional<Envelope>> ask(std::uint64_t number,
+                                                        std::function<bool(const Envelope&)> wanted) const;
 
     std::uint64_t sent{0};
     std::uint64_t dropped{0};

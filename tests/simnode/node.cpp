@@ -20,7 +20,10 @@ constexpr Duration backoff = 1s;         // op-node's after a temporary engine e
 constexpr Duration base_backoff = 20ms;  // Base's node has none; this one spares the test's processor
 constexpr Duration longest_stop = 25s;   // op-node has no limit, but its HTTP server ends the call
 constexpr Duration longest_catch_up = 10s;
+constexpr Duration reset_time = 40ms;
+constexpr Duration rebuilding_pace = 100ms;
 constexpr std::size_t max_produced = 4096;
+constexpr std::uint64_t derived_salt = UINT64_MAX;
 
 std::uint64_t unix_ms() {
     const auto since = wall_clock().time_since_epoch();
@@ -55,13 +58,28 @@ void Node::run(TaskGroup& tasks) {
 }
 
 Envelope Node::next_block(std::uint64_t salt) const {
-    const auto& head = chain_.head();
+    const auto& head = chain_.own_head();
     BlockRequest request;
     request.seed = settings_.seed;
     request.salt = salt;
-    request.timestamp_s = std::max(head.timestamp_s, unix_ms() / 1000);
+    request.timestamp_s = std::max(head.timestamp_s, next_slot_ms() / 1000);
     request.padding = settings_.padding;
+    request.invalid = misbehaviour.builds_invalid;
     return make_block(head, request);
+}
+
+std::uint64_t Node::next_slot_ms() const {
+    const auto next = chain_.own_head().number.value() + 1;
+    if (!rebuilds_from_ || next < rebuilds_from_->number) return unix_ms();
+    const auto block_ms = static_cast<std::uint64_t>(settings_.block_time.count());
+    return std::min(unix_ms(), rebuilds_from_->unix_ms + (next - rebuilds_from_->number) * block_ms);
+}
+
+Duration Node::pace() {
+    const auto clock_ms = unix_ms();
+    if (next_slot_ms() >= clock_ms) rebuilds_from_.reset();
+    return rebuilds_from_ ? std::min<Duration>(rebuilding_pace, settings_.block_time / 2)
+                          : settings_.block_time;
 }
 
 asio::awaitable<void> Node::sequence() {
@@ -72,18 +90,21 @@ asio::awaitable<void> Node::sequence() {
         wake_.expires_after(works() ? std::max<Duration>(due_ - now(), 0ms) : idle_look);
         (void)co_await wake_.async_wait(asio::as_tuple(asio::use_awaitable));
         if (!works() || now() < due_) continue;
+        if (leave_dropped_blocks()) continue;
         const bool made = co_await produce();
         const auto retry_in = clings_to_block() ? base_backoff : backoff;
-        due_ = made ? std::max(due_ + settings_.block_time, now()) : now() + retry_in;
+        due_ = made ? std::max(due_ + pace(), now()) : now() + retry_in;
     }
 }
 
 // Seals, commits, and only then inserts and publishes. A block that could not be committed is kept and tried
 // again while its parent is the head, as op-node gets the same payload from its engine again.
 asio::awaitable<bool> Node::produce() {
-    if (!sealed_ || (sealed_->parent != chain_.head().hash && !clings_to_block())) {
+    if (!sealed_ || (sealed_->parent != chain_.own_head().hash && !clings_to_block())) {
         if (settings_.salt != 0) ++salt_;
         sealed_ = next_block(salt_);
+        misbehaviour.builds_invalid = false;
+        ++fork_choices_;
     }
     const auto block = *sealed_;
     const auto restarts = restarts_;
@@ -98,14 +119,19 @@ asio::awaitable<bool> Node::produce() {
         if (!is_kona()) co_return false;
     }
     sealed_.reset();
-    if (chain_.find(block.parent) == nullptr) co_return false;
+    if (committed) last_sealed_ = block.hash;
+    was_set_back_ = !is_valid(block);
+    if (was_set_back_ || chain_.find(block.parent) == nullptr) co_return false;
     chain_.adopt(block);
+    ++fork_choices_;
+    const auto stored = committed && !conductor.overridden() ? Stored::yes : Stored::no;
+    if (stored == Stored::yes) batch_up_to(block.number.value());
     head_since_ = now();
     ++counts.sealed;
     produced_.push_back({++sequence_, block.number.value(), block.hash, unix_ms()});
     if (produced_.size() > max_produced) produced_.pop_front();
     journal.published(block, !committed);
-    gossip.publish(block);
+    gossip.publish(block, stored);
     co_return true;
 }
 
@@ -119,7 +145,7 @@ asio::awaitable<rpc::Answer> Node::start(BlockHash head) {
     if (!leads) co_return rpc::application_error("sequencer leader check failed: " + leads.error().text);
     if (!*leads) co_return rpc::application_error("sequencer is not the leader, aborting");
     if (active_) co_return rpc::application_error("sequencer already running");
-    const auto& own = chain_.head();
+    const auto& own = chain_.own_head();
     if (head != own.hash)
         co_return rpc::application_error("block hash does not match: head " + to_hex(own.hash) + ":" +
                                          std::to_string(own.number.value()) + ", received " + to_hex(head));
@@ -145,7 +171,7 @@ asio::awaitable<rpc::Answer> Node::override_leader() {
 }
 
 asio::awaitable<rpc::Answer> Node::stop() {
-    if (!active_ && is_kona()) co_return '"' + to_hex(chain_.head().hash) + '"';
+    if (!active_ && is_kona()) co_return '"' + to_hex(chain_.own_head().hash) + '"';
     if (!active_) co_return rpc::application_error("sequencer not running");
     if (clings_to_block()) {
         // Base's node stops at once, but answers only when its last block is inserted.
@@ -153,7 +179,7 @@ asio::awaitable<rpc::Answer> Node::stop() {
         const auto until = now() + longest_stop;
         while (sealed_ && now() < until) co_await sleep(5ms);
         if (sealed_) co_return rpc::application_error("context deadline exceeded");
-        co_return '"' + to_hex(chain_.head().hash) + '"';
+        co_return '"' + to_hex(chain_.own_head().hash) + '"';
     }
     if (committing_) {
         // While it leads, op-node waits for a running commit. It does not wait for a block whose commit has
@@ -172,8 +198,26 @@ asio::awaitable<rpc::Answer> Node::stop() {
         if (leads && *leads && committing_ && now() >= until)
             co_return rpc::application_error("context deadline exceeded");
     }
+    if (settings_.flavour == Flavour::op_node) {
+        const bool arrived = co_await await_last_sealed();
+        if (!arrived) co_return rpc::application_error("context deadline exceeded");
+    }
     stop_sequencing();
-    co_return '"' + to_hex(chain_.head().hash) + '"';
+    co_return '"' + to_hex(chain_.own_head().hash) + '"';
+}
+
+// op-node asks its conductor once, and again only after a fork choice. It sequences meanwhile.
+asio::awaitable<bool> Node::await_last_sealed() {
+    const auto until = now() + longest_stop;
+    while (was_set_back_ && chain_.own_head().hash != last_sealed_) {
+        const auto seen = fork_choices_;
+        const auto leads = co_await conductor.leader();
+        if (!leads || !*leads) break;
+        while (fork_choices_ == seen && active_ && now() < until) co_await sleep(5ms);
+        if (!active_) break;
+        if (now() >= until) co_return false;
+    }
+    co_return true;
 }
 
 void Node::stop_sequencing() {
@@ -183,21 +227,105 @@ void Node::stop_sequencing() {
 
 void Node::restarted(std::uint64_t lost_blocks) {
     ++restarts_;
-    if (lost_blocks > 0) chain_.rewind(lost_blocks);
+    if (lost_blocks > 0) lose(lost_blocks);
+    chain_.take_engine_head();
+    (void)leave_dropped_blocks();
+    last_sealed_ = {};
     sealed_.reset();
     conductor.set_overridden(false);
     stop_sequencing();
 }
 
 void Node::fork(std::uint64_t depth, std::uint64_t count) {
-    chain_.rewind(depth);
+    lose(depth);
     sealed_.reset();
     ++salt_;
     for (std::uint64_t i = 0; i < count; ++i) chain_.adopt(next_block(salt_));
     head_since_ = now();
 }
 
+void Node::lose(std::uint64_t blocks) {
+    chain_.rewind(blocks);
+    const auto head = chain_.head().number.value();
+    chain_.set_safe(
+        std::min(chain_.safe_head().number.value(), head - std::min(head, settings_.safe_distance)));
+}
+
+// No batch of a dropped block is on this node's L1, so the safe head stays below it.
+void Node::batch_up_to(std::uint64_t stored) {
+    auto safe = std::max(chain_.safe_head().number.value(), stored - std::min(stored, settings_.safe_distance));
+    if (const auto* const dropped = first_dropped()) safe = std::min(safe, dropped->number.value() - 1);
+    chain_.set_safe(safe);
+}
+
+bool Node::resetting() const {
+    return now() < reset_ends_;
+}
+
+const Envelope* Node::first_dropped() const {
+    const Envelope* first = nullptr;
+    for (const auto& hash : dropped_) {
+        const auto* const block = chain_.find(hash);
+        if (block != nullptr && chain_.builds_on(*block) && (first == nullptr || block->number < first->number))
+            first = block;
+    }
+    return first;
+}
+
+bool Node::leave_dropped_blocks() {
+    const auto* const dropped = first_dropped();
+    if (dropped == nullptr) return false;
+    const Slot slot{dropped->number.value(), dropped->timestamp_s * 1000};
+    chain_.fall_back(slot.number - 1);
+    if (engine_goes_back_) chain_.rewind(chain_.head().number.value() - (slot.number - 1));
+    reset_ends_ = now() + reset_time;
+    set_back(slot);
+    return true;
+}
+
+void Node::set_back(Slot slot) {
+    rebuilds_from_ = slot;
+    was_set_back_ = true;
+    sealed_.reset();
+    ++salt_;
+    ++fork_choices_;
+    head_since_ = now();
+    due_ = now() + settings_.block_time;
+}
+
+// op-node handles one event at a time, so neither a reset nor a derived block falls into a commit.
+asio::awaitable<rpc::Answer> Node::drop_by_l1(BlockHash block, Notice notice) {
+    if (block == chain_.genesis().hash) co_return rpc::invalid_argument(0, "genesis cannot be dropped");
+    while (committing_) co_await sleep(1ms);
+    dropped_.insert(block);
+    engine_goes_back_ = notice == Notice::with_engine;
+    batch_up_to(0);
+    if (notice != Notice::later) (void)leave_dropped_blocks();
+    co_return done();
+}
+
+asio::awaitable<rpc::Answer> Node::derive(std::uint64_t parent, std::uint64_t count) {
+    if (count == 0 || count > 256) co_return rpc::invalid_argument(1, "not from 1 to 256 blocks");
+    while (committing_) co_await sleep(1ms);
+    const auto* const base = chain_.at(parent);
+    if (base == nullptr || !chain_.builds_on(*base)) co_return rpc::invalid_argument(0, "no such block");
+    const auto block_ms = static_cast<std::uint64_t>(settings_.block_time.count());
+    auto block = *base;
+    auto slot_ms = block.timestamp_s * 1000;
+    for (std::uint64_t i = 0; i < count; ++i) {
+        slot_ms += block_ms;
+        block = make_block(block, {settings_.seed, derived_salt, slot_ms / 1000, 0, false});
+        if (chain_.builds_on(block)) continue;
+        chain_.adopt(block);
+        set_back({block.number.value(), slot_ms});
+    }
+    chain_.set_safe(std::max(chain_.safe_head().number, block.number).value());
+    co_return '"' + to_hex(block.hash) + '"';
+}
+
+// As in op-node, the block's origin is not checked: a block that L1 has dropped is taken again.
 Imported Node::import(const Envelope& block) {
+    ++fork_choices_;
     const auto outcome = chain_.import(block);
     if (outcome == Imported::new_head) head_since_ = now();
     return outcome;
@@ -219,7 +347,7 @@ asio::awaitable<void> Node::insert_later(Envelope block) {
     (void)import(block);
 }
 
-Result<Imported, ErrorText> Node::receive(const Envelope& block) {
+Result<Imported, ErrorText> Node::receive(const Envelope& block, Stored stored) {
     if (misbehaviour.lagging) {
         ++counts.ignored;
         return Imported::ignored;
@@ -229,6 +357,7 @@ Result<Imported, ErrorText> Node::receive(const Envelope& block) {
         return checked.error();
     }
     const auto outcome = import(block);
+    if (stored == Stored::yes && chain_.builds_on(block)) batch_up_to(block.number.value());
     ++(outcome == Imported::new_head ? counts.imported : counts.ignored);
     const bool gap = outcome == Imported::queued || outcome == Imported::full;
     if (gap && misbehaviour.syncs && !catching_up_) {
@@ -240,7 +369,12 @@ Result<Imported, ErrorText> Node::receive(const Envelope& block) {
 
 asio::awaitable<void> Node::catch_up(Instant until) {
     while (now() < until && !misbehaviour.lagging && misbehaviour.syncs) {
-        auto asking = gossip.ask(chain_.head().number.value() + 1);
+        // op-node takes only a block that leads to a gossiped one, so none from a peer that is on a dead
+        // branch.
+        const auto fits = [this](const Envelope& found) {
+            return found.parent == chain_.own_head().hash && !dropped_.contains(found.hash);
+        };
+        auto asking = gossip.ask(chain_.own_head().number.value() + 1, fits);
         const auto block = co_await std::move(asking);
         // No peer has a further block, or the block is on another branch and would need a reorg.
         if (!block || misbehaviour.lagging || import(*block) != Imported::new_head) break;

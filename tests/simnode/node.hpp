@@ -7,6 +7,7 @@
 #include <boost/asio/steady_timer.hpp>
 #include <deque>
 #include <memory>
+#include <set>
 
 #include "core/conductor/rpc/methods.hpp"
 #include "core/lib/runtime/task_group.hpp"
@@ -30,10 +31,17 @@ struct NodeSettings {
     std::uint64_t seed{1};
     std::uint64_t genesis_time_s{1'700'000'000};
     std::size_t padding{0};
-    std::uint64_t safe_distance{5};  ///< of the safe head from the unsafe one, in blocks
+    std::uint64_t safe_distance{5};  ///< of the safe head from the newest stored block
     Flavour flavour{Flavour::op_node};
     /// Not 0: no block that is built here equals another one, whether built here or with another salt.
     std::uint32_t salt{0};
+};
+
+/// How a node learns that L1 has dropped a block.
+enum class Notice : std::uint8_t {
+    now,          ///< op-node goes back, and the engine keeps its head
+    with_engine,  ///< the engine goes back too
+    later,        ///< when the node builds a block or restarts
 };
 
 struct Produced {
@@ -60,7 +68,8 @@ public:
         std::uint64_t safe_skew_s{0};
         std::optional<std::uint64_t> peers;  ///< reported instead of the true number
         std::optional<bool> conductor_enabled;
-        bool false_blocks{false};  ///< the execution layer's blocks do not hash to the hash they claim
+        bool false_blocks{false};    ///< the execution layer's blocks do not hash to the hash they claim
+        bool builds_invalid{false};  ///< the next block that is built is one that every engine refuses
     } misbehaviour;
     struct Counts {
         std::uint64_t sealed{0}, commits_failed{0}, imported{0}, refused{0}, ignored{0}, flashblocks{0};
@@ -75,6 +84,8 @@ public:
         return settings_.flavour == Flavour::kona || settings_.flavour == Flavour::kona_next;
     }
     [[nodiscard]] bool active() const noexcept { return active_; }
+    /// op-node reports zeros for its heads meanwhile.
+    [[nodiscard]] bool resetting() const;
     [[nodiscard]] bool committing() const { return committing_; }
     [[nodiscard]] std::uint64_t peer_count() const { return misbehaviour.peers.value_or(gossip.peer_count()); }
     [[nodiscard]] const std::deque<Produced>& produced() const noexcept { return produced_; }
@@ -85,7 +96,7 @@ public:
     boost::asio::awaitable<rpc::Answer> override_leader();
     boost::asio::awaitable<rpc::Answer> post(Envelope block);
     /// Imports a gossiped block.
-    [[nodiscard]] Result<Imported, ErrorText> receive(const Envelope& block);
+    [[nodiscard]] Result<Imported, ErrorText> receive(const Envelope& block, Stored stored);
 
     // Actions of the control port.
     void stop_sequencing();
@@ -93,8 +104,30 @@ public:
     void start_unasked();                       ///< sequences without asking the conductor
     /// Replaces the last `depth` blocks by `count` others, which are neither committed nor gossiped.
     void fork(std::uint64_t depth, std::uint64_t count);
+    /// On this node's L1 the origin of `block` is gone. The node need not have the block yet.
+    boost::asio::awaitable<rpc::Answer> drop_by_l1(BlockHash block, Notice notice);
+    /// Derives `count` blocks on the ancestor `parent`, equal on every node. They become the safe chain, and
+    /// replace what was there. Answers with the hash of the last one.
+    boost::asio::awaitable<rpc::Answer> derive(std::uint64_t parent, std::uint64_t count);
 
 private:
+    /// A sequencer that was set back gives its blocks the times of the slots that follow this one.
+    struct Slot {
+        std::uint64_t number, unix_ms;
+    };
+
+    /// The lowest block that L1 has dropped among the own head and its ancestors, or null.
+    [[nodiscard]] const Envelope* first_dropped() const;
+    /// False if there is no dropped block to leave.
+    bool leave_dropped_blocks();
+    void set_back(Slot slot);
+    void lose(std::uint64_t blocks);
+    void batch_up_to(std::uint64_t stored);
+    /// The time of the next block, which is before the clock's while the node rebuilds.
+    [[nodiscard]] std::uint64_t next_slot_ms() const;
+    [[nodiscard]] Duration pace();
+    /// False if the wait has reached its limit.
+    boost::asio::awaitable<bool> await_last_sealed();
     boost::asio::awaitable<void> sequence();
     boost::asio::awaitable<bool> produce();
     boost::asio::awaitable<void> catch_up(Instant until);
@@ -112,6 +145,13 @@ private:
     Instant due_;
     std::optional<Envelope> sealed_;  ///< built, and not head yet
     bool committing_{false};          ///< the commit of sealed_ is running
+    BlockHash last_sealed_;           ///< the last block whose commit was acknowledged
+    bool was_set_back_{false};        ///< since it last inserted a block of its own
+    std::uint64_t fork_choices_{0};   ///< counts the events that wake a waiting stop
+    std::set<BlockHash> dropped_;     ///< by this node's L1
+    bool engine_goes_back_{false};
+    Instant reset_ends_;
+    std::optional<Slot> rebuilds_from_;
     std::deque<Produced> produced_;
     std::uint64_t sequence_{0};
     std::uint64_t salt_{0};

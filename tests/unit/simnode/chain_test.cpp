@@ -77,8 +77,10 @@ TEST_CASE("a chain imports a child of its head, queues early blocks and ignores 
     CHECK(chain.import(child_of(line[1], 9)) == Imported::old);
     CHECK(chain.at(2)->hash == line[2].hash);
     CHECK(chain.at(4) == nullptr);
-    CHECK(chain.below_head(1).hash == line[2].hash);
-    CHECK(chain.below_head(99).hash == line[0].hash);
+    chain.set_safe(2);
+    CHECK(chain.safe_head().hash == line[2].hash);
+    chain.set_safe(99);
+    CHECK(chain.safe_head().hash == chain.head().hash);
 }
 
 TEST_CASE("the queue of blocks without a parent is bounded", "[simnode][chain]") {
