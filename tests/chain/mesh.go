@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 )
@@ -30,4 +31,14 @@ func (c *Cluster) connect() {
 		}
 		return true
 	})
+}
+
+// separateStandbys leaves the two other op-nodes only the sequencing one as their peer. op-node gives up its request for missing
+// blocks whenever one peer lacks a block, so two nodes that are behind can keep each other from catching up.
+func (c *Cluster) separateStandbys() {
+	sequencer := c.sequencer()
+	standbys := slices.DeleteFunc(slices.Clone(c.hosts), func(h *Host) bool { return h == sequencer })
+	peer := mustCall[struct{ PeerID string }](standbys[1].nodeURL(), "opp2p_self").PeerID
+	mustCall[any](standbys[0].nodeURL(), "opp2p_blockPeer", peer)
+	mustCall[any](standbys[0].nodeURL(), "opp2p_disconnectPeer", peer)
 }

@@ -124,7 +124,10 @@ func (c *Cluster) status() string {
 
 // finish brings all nodes to the new branch, and compares them.
 func (r *Reorganisation) finish(what string, do func()) {
-	r.step("  "+what, do)
+	r.step("  "+what, func() {
+		do()
+		r.separateStandbys()
+	})
 	report("  %d elections in all", r.elections()-r.electionsBefore)
 	r.finalCheck()
 }
@@ -170,11 +173,6 @@ func (c *Cluster) replaceUnnoticed() {
 		return
 	}
 	r.finish("admin_resetDerivationPipeline makes those nodes notice", func() {
-		if len(behind) == 2 { // op-node gives up a request for missing blocks whenever one peer lacks a block
-			peer := mustCall[struct{ PeerID string }](behind[1].nodeURL(), "opp2p_self").PeerID
-			mustCall[any](behind[0].nodeURL(), "opp2p_blockPeer", peer)
-			mustCall[any](behind[0].nodeURL(), "opp2p_disconnectPeer", peer)
-		}
 		for _, h := range behind {
 			mustCall[any](h.nodeURL(), "admin_resetDerivationPipeline")
 		}
