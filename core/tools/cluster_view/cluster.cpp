@@ -15,16 +15,17 @@ namespace {
 // other nodes follow it and no leader produces, its branch is the chain, and the log has to give way.
 bool override_left_the_log(const Cluster& cluster) {
     bool by_override = false;
-    std::size_t off_the_log = 0;
+    std::size_t nodes = 0, off_the_log = 0;
     for (const auto& member : cluster.members) {
         if (!member.report) continue;
         const auto& report = *member.report;
         if (report.leader && report.sequencing == true && !report.overridden) return false;
-        if (report.branch != Branch::forked) continue;
+        if (member.listed && !report.witness) ++nodes;
+        if (report.branch != Branch::forked || (report.left && !report.overridden)) continue;
         ++off_the_log;
         by_override = by_override || report.overridden || report.override_ended;
     }
-    return by_override && off_the_log >= std::min<std::size_t>(2, cluster.responding_voters());
+    return by_override && off_the_log >= std::min<std::size_t>(2, nodes);
 }
 
 // The only sequencer has the newest block of its chain, so a node that is ahead of it is on another branch.

@@ -43,8 +43,10 @@ Members Diagnosis::fed_from_outside() const {
     // The last blocks of an override are above the log too.
     const auto overridden =
         select([](const Report& report) { return report.overridden || report.override_ended; });
+    const bool all_respond = std::ranges::all_of(
+        cluster.members, [](const Member& member) { return member.report || !member.listed; });
     Members out;
-    if (!sequencing.empty() || (!overridden.empty() && silent_voters().empty())) return out;
+    if (!sequencing.empty() || (!overridden.empty() && all_respond)) return out;
     for (const auto* member : responding)
         if (!member->report->overridden && gets_unstored_blocks(cluster, *member)) out.push_back(member);
     return out;

@@ -3,8 +3,10 @@
 // goes to a person, because transfers would go round in a circle.
 #include <algorithm>
 
+#include "core/lib/base/text.hpp"
 #include "core/tools/cluster_view/diagnosis_parts.hpp"
 #include "core/tools/cluster_view/history.hpp"
+#include "core/tools/cluster_view/lost_head.hpp"
 #include "core/tools/cluster_view/progress.hpp"
 
 namespace conductor::cluster_view {
@@ -13,14 +15,6 @@ namespace {
 
 Advice transfer_to(const Member& member) {
     return run_command({"transfer", "--to", member.id});
-}
-
-/// The member was elected after the last start of any sequencer, so it has had its turn.
-bool has_had_its_turn(const Cluster& cluster, const Member& member) {
-    const auto events = history(cluster);
-    for (auto event = events.rbegin(); event != events.rend() && event->kind != "sequencer_started"; ++event)
-        if (event->kind == "elected" && event->member == member.id) return true;
-    return false;
 }
 
 /// Leadership to a member that is free of the leader's trouble, or the step that frees such a member.
@@ -49,20 +43,12 @@ Advice advice_for_fork(const Diagnosis& d) {
         return other.head != report.head && !has_had_its_turn(d.cluster, member);
     };
     if (auto advice = move_on(d, on_the_chain)) return *advice;
-    Advice advice{Action::resync_node, {d.leader->id}};
-    const auto keepers = d.select([](const Report& other) { return other.branch == Branch::on_chain; });
-    if (!keepers.empty()) return advice;
-    // A silent member's node may have the replicated chain, and `reset-head` needs every member.
+    const auto keepers =
+        d.select([](const Report& other) { return !other.leader && other.branch == Branch::on_chain; });
+    if (!keepers.empty() || !report.head) return advice_for_branch(*d.leader);
+    // A silent member's node may have the replicated chain, or the blocks of an override.
     if (const auto silent = d.silent_voters(); !silent.empty()) return advice_for_silent(silent);
-    if (report.head)
-        advice = {Action::decide,
-                  {d.leader->id},
-                  {},
-                  "No node has the replicated head. Restore a node that has it. Or, if the branch of " +
-                      d.leader->id +
-                      " is the right one after a reorganisation, give up the replicated blocks: " +
-                      command_for("reset-head", report.head->hash)};
-    return advice;
+    return advice_for_lost_head(d.cluster, HeadLoss::other_branch);
 }
 
 Advice advice_for_peers(const Diagnosis& d, const StartObstacle& obstacle) {
@@ -77,6 +63,16 @@ Advice advice_for_peers(const Diagnosis& d, const StartObstacle& obstacle) {
                         "The node of " + id +
                             " has blocks of an override on another branch. Let the other "
                             "nodes sync to it. Or give these blocks up: conductorctl waive-peer-check --force"};
+            if (!member->voter)
+                return {
+                    Action::decide,
+                    {id},
+                    {},
+                    "Only the nonvoter " + id +
+                        " has the last blocks of its override. Repair the peer-to-peer connections, so that "
+                        "the other nodes get them. Or restart its op-node, and let it continue: " +
+                        command_for("member promote", id) +
+                        "; or give these blocks up: conductorctl waive-peer-check --force"};
             if (const auto hindrance = why_not_leader(d.cluster, *member)) return hindrance->advice;
             if (!has_had_its_turn(d.cluster, *member)) return transfer_to(*member);
             return {Action::resync_node,
@@ -84,12 +80,18 @@ Advice advice_for_peers(const Diagnosis& d, const StartObstacle& obstacle) {
                     {},
                     "If its newest blocks may be given up: conductorctl waive-peer-check --force"};
         }
-        Advice advice{Action::decide, {id}};
+        Advice advice{obstacle.reason == StartReason::peer_silent ? Action::check_network : Action::decide,
+                      {id}};
         if (!member->report) advice = advice_for_silence(*member);
         if (node_is_silent(*member)) advice = {Action::restart_node, {id}};
-        if (advice.remark.empty())
-            advice.remark =
-                "If " + id + " neither sequences nor has newer blocks: conductorctl waive-peer-check";
+        if (obstacle.reason == StartReason::peer_silent && member->report)
+            advice.remark = "The leader gets no status from its RPC port, so check peers.rpc too. ";
+        else if (!advice.remark.empty())
+            return advice;
+        advice.remark +=
+            obstacle.reason == StartReason::peer_ahead
+                ? "If its newest blocks may be given up: conductorctl waive-peer-check --force"
+                : "If " + id + " neither sequences nor has newer blocks: conductorctl waive-peer-check";
         return advice;
     }
     return {Action::decide,
@@ -105,11 +107,13 @@ Advice advice_for_start(const Diagnosis& d) {
     const auto untried = [&](const Member& member) { return !has_had_its_turn(d.cluster, member); };
     const auto obstacle = report.start_obstacle.value_or(StartObstacle{});
     if (node_is_silent(leader)) return move_on(d, any_member).value_or(advice_for_health(leader));
-    if (obstacle.reason == fork || d.cluster.forked(leader)) return advice_for_fork(d);
+    if (obstacle.reason == fork || (d.cluster.forked(leader) && obstacle.reason != peer_silent))
+        return advice_for_fork(d);
     switch (obstacle.reason) {
         case no_unsafe_head:
         case peer_active:
         case peer_ahead:
+        case peer_silent:
             return advice_for_peers(d, obstacle);
         case rival_of_override:
             return {Action::resync_node,
@@ -117,6 +121,15 @@ Advice advice_for_start(const Diagnosis& d) {
                     {},
                     "Compare the blocks with a public node first. If it has those of " + leader.id +
                         ": conductorctl waive-peer-check --force"};
+        case left: {
+            const auto keeps = [&](const Member& member) { return keeps_head(d.cluster, member); };
+            return move_on(d, keeps).value_or(
+                Advice{Action::inspect,
+                       {leader.id},
+                       {},
+                       "The log of op-node on " + leader.id +
+                           " says why it drops the stored blocks. Check its L1 endpoint."});
+        }
         case behind:
         case not_inserted:
         case post_failed:
@@ -126,6 +139,7 @@ Advice advice_for_start(const Diagnosis& d) {
                 const auto& head = member.report->head;
                 return head && report.head && head->number > report.head->number;
             };
+            if (is_being_repaired(report)) return {Action::wait};
             return move_on(d, nearer).value_or(Advice{Action::resync_node, {leader.id}});
         }
         case peer_overridden:  // the member has denied it, or an earlier check would have found it
@@ -216,17 +230,62 @@ void check_production(Diagnosis& d, const Member& producer) {
     if (!report.overridden && (report.offers_rival || d.cluster.forked(producer)))
         d.add(Severity::critical, report.offers_rival ? "offers_rival" : "forked", &producer,
               "The sequencer of the leader " + id + " builds on another branch than the replicated chain.",
-              cure({Action::resync_node, {id}}));
+              cure(advice_for_branch(producer)));
     if (!stands_still(report)) return;
     // A leader that is not paused hands over by itself. If the chain still stands, that has not helped.
     const auto age = newest_block_age_ms(d.cluster);
+    Advice advice{
+        Action::restart_node, {id}, {}, "If that does not help, check its execution client and its L1 node."};
+    if (above_the_log(report) && !builds_unstored(report) && report.head_age_ms && report.head_age_ms < age)
+        advice = {Action::inspect,
+                  {id},
+                  {},
+                  std::string{"Its node gets blocks that it does not commit. If it derives them from L1, the "
+                              "sequencing window has expired: "} +
+                      window_remedy + ". Otherwise restart op-node on " + id + "."};
     d.add(Severity::stopped, "chain_stalled", &producer,
           "The sequencer of " + id + " is active, but builds no block" +
               (age ? "; the newest one came " + span_text(*age) + " ago." : "."),
-          cure({Action::restart_node,
-                {id},
-                {},
-                "If that does not help, check its execution client and its L1 node."}));
+          cure(advice));
+}
+
+bool check_lost_head(Diagnosis& d) {
+    const auto lost = lost_head(d.cluster);
+    if (!lost) return false;
+    const auto& report = *d.leader->report;
+    const auto at = "block " + std::to_string(report.head->number);
+    const std::map<HeadLoss, std::string> doings{
+        {HeadLoss::left, "has gone back to " + at + ", because L1 has dropped the later ones"},
+        {HeadLoss::other_branch, "is at " + at + " on another branch"},
+        {HeadLoss::dropped, "is at " + at + ", and drops the stored blocks after it"},
+        {HeadLoss::refused, "is at " + at + ", and does not take the next stored block"},
+        {HeadLoss::behind, "is at " + at + ", and is not being repaired from the log"},
+        {HeadLoss::unseen, "refuses to build on it, although its execution client still has it"}};
+    d.add(Severity::stopped, "head_lost", d.leader,
+          "No node has the replicated head, block " + std::to_string(report.stored_head->number) +
+              ". The node of the leader " + d.leader->id + " " + doings.at(lost->loss) + ".",
+          lost->settled ? advice_for_lost_head(d.cluster, lost->loss) : Advice{Action::wait});
+    return true;
+}
+
+// The blocks come from a silent member's node, or from a sequencer outside the cluster.
+void report_other_sequencer(Diagnosis& d) {
+    Advice advice{
+        Action::decide,
+        {},
+        {},
+        "Find the sequencer that publishes these blocks, and stop it. The leader then starts by itself."};
+    for (const auto& member : d.cluster.members)
+        if (member.listed && !member.report) advice.members.push_back(member.id);
+    if (!advice.members.empty())
+        advice.remark = "Look at the node of " + text::join(advice.members, " and ") +
+                        " first, which may be overridden. " + advice.remark;
+    d.add(Severity::critical, "other_sequencer", nullptr,
+          "The leader " + d.leader->id +
+              " does not start, because its stopped node gets blocks that the log lacks. Another sequencer "
+              "produces "
+              "them, and they are not stored.",
+          advice);
 }
 
 // The leader does not start while another member is overridden, or was when it was last seen.
@@ -289,6 +348,8 @@ void check_idle_leader(Diagnosis& d) {
                      paused + (node_is_silent(*d.leader) ? ", and the node of " + id + " does not respond."
                                                          : ", and no sequencer produces blocks."),
                      advice_for_paused_leader(d));
+    if (report.start_obstacle && report.start_obstacle->reason == StartReason::other_sequencer)
+        return report_other_sequencer(d);
     d.add(Severity::stopped, "no_sequencer", d.leader,
           "The leader " + id + " does not produce blocks" +
               (report.start_error.empty() ? "." : ": " + report.start_error),
@@ -330,7 +391,9 @@ Advice advice_for_override(const Diagnosis& d, const Member& member) {
 }
 
 void check_chain(Diagnosis& d) {
+    const bool head_is_lost = check_lost_head(d);
     check_sequencers(d);
+    if (head_is_lost) return;
     for (const auto* member : d.sequencing)
         if (member == d.leader || member->report->overridden) check_production(d, *member);
     if (d.leader == nullptr) return;

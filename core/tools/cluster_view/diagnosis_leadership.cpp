@@ -105,7 +105,9 @@ const Member* override_candidate(const Diagnosis& d) {
     for (const auto* member : d.responding) {
         if (member->report->overridden) return member;
         if (!member->report->held_overrides.empty()) return nullptr;
-        if (member->listed && d.cluster.lag(*member) == 0U && (best == nullptr || best->report->vote_held))
+        // A nonvoter comes last, because it cannot lead if its last blocks reach no other node.
+        const auto rank = [](const Member& one) { return std::pair{one.voter, !one.report->vote_held}; };
+        if (member->listed && d.cluster.lag(*member) == 0U && (best == nullptr || rank(*member) > rank(*best)))
             best = member;
     }
     return best;

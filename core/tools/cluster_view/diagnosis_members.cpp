@@ -59,7 +59,7 @@ void check_silent(Diagnosis& d, const Member& member) {
                   {member.id},
                   {},
                   "It is not a member. Remove its address from the cluster file, peers.rpc or --rpc."};
-    } else if (d.leader != nullptr) {
+    } else if (d.leader != nullptr && !d.has("override_held", member.id) && !d.has("other_sequencer", "")) {
         advice.remark += std::string{advice.remark.empty() ? "" : " "} +
                          "If it is gone for good: " + command_for("member replace", member.id) +
                          " NEW_ID RAFT_ADDRESS";
@@ -122,7 +122,16 @@ bool node_hangs(const Member& member) {
 void check_node(Diagnosis& d, const Member& member, const Report& report) {
     const auto& id = member.id;
     if (d.has("forked", id) || d.has("offers_rival", id)) return;
+    // The nodes are not at fault, and each of them looks forked, behind or unhealthy.
+    if (d.leader != nullptr && d.has("head_lost", d.leader->id) && !node_is_silent(member)) return;
     const auto* producer = d.cluster.override_producer();
+    if (report.left && d.cluster.forked(member))
+        return d.add(
+            Severity::warning, "forked", &member,
+            "The node of " + id +
+                " has left the replicated chain, because by its view of L1 those blocks were dropped. It "
+                "cannot take over.",
+            advice_for_branch(member));
     if (d.cluster.forked(member))
         return d.add(
             Severity::warning, "forked", &member,

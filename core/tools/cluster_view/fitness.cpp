@@ -28,7 +28,7 @@ std::optional<Hindrance> why_unfit(const Cluster& cluster, const Member& member)
     const Advice ask_doctor{.doctor = true};
     if (!report.not_ready.empty()) return Hindrance{id + " is not ready: " + report.not_ready, ask_doctor};
     if (cluster.forked(member))
-        return Hindrance{"the node of " + id + " is on another branch", {Action::resync_node, {id}}};
+        return Hindrance{"the node of " + id + " is on another branch", advice_for_branch(member)};
     if (report.offers_rival)
         return Hindrance{"the node of " + id + " offers a rival of a stored block",
                          {Action::resync_node, {id}}};
@@ -162,6 +162,17 @@ Advice advice_for_silence(const Member& member) {
 Advice advice_for_health(const Member& member) {
     if (node_is_silent(member)) return {Action::restart_node, {member.id}};
     return {Action::inspect, {member.id}, {}, command_for("health", member.id)};
+}
+
+// A node that has left follows its own view of L1, and would leave again after a restart.
+Advice advice_for_branch(const Member& member) {
+    if (!member.report || !member.report->left) return {Action::resync_node, {member.id}};
+    return {Action::inspect,
+            {member.id},
+            {},
+            "Check the L1 endpoint of op-node on " + member.id +
+                ": compare its newest blocks with those of the other nodes' endpoints. If L1 was just "
+                "reorganised, the other nodes follow by themselves."};
 }
 
 // op-node reports neither its override nor its start time, so the advice stays until the member is resumed.

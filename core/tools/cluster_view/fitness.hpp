@@ -31,6 +31,8 @@ struct Hindrance {
 [[nodiscard]] Advice advice_for_silence(const Member& member);
 /// For a member whose health check fails.
 [[nodiscard]] Advice advice_for_health(const Member& member);
+/// For a member whose node is off the replicated chain, while another node is on it.
+[[nodiscard]] Advice advice_for_branch(const Member& member);
 /// For a paused member.
 [[nodiscard]] Advice advice_for_pause(const Member& member);
 /// advice_for_pause() as text.

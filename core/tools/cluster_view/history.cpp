@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <set>
 
+#include "core/tools/cluster_view/lost_head.hpp"
+#include "core/tools/cluster_view/progress.hpp"
+
 namespace conductor::cluster_view {
 
 namespace {
@@ -75,6 +78,36 @@ bool is_planned(const std::vector<Event>& events) {
            });
 }
 
+bool has_had_its_turn(const Cluster& cluster, const Member& member) {
+    const auto events = history(cluster);
+    for (auto event = events.rbegin(); event != events.rend() && event->kind != "sequencer_started"; ++event)
+        if (is_election(*event) && event->member == member.id) return true;
+    return false;
+}
+
+std::string recent_reorganisation(const Cluster& cluster) {
+    constexpr std::uint64_t recent_ms = 600'000;
+    constexpr std::size_t repeated = 3;
+    std::multimap<std::uint64_t, const Event*> by_age;
+    for (const auto& member : cluster.members) {
+        if (!member.report || !member.report->unix_ms) continue;
+        for (const auto& event : member.report->events) {
+            // Both times are from this member's clock.
+            const auto age = static_cast<std::uint64_t>(std::max(*member.report->unix_ms, event.unix_ms)) -
+                             static_cast<std::uint64_t>(event.unix_ms);
+            if (event.kind == "reorganisation" && age < recent_ms) by_age.emplace(age, &event);
+        }
+    }
+    if (by_age.empty()) return {};
+    const auto& [age, newest] = *by_age.begin();
+    auto text = span_text(static_cast<std::int64_t>(age)) + " ago, " + describe(*newest);
+    if (!text.ends_with('.')) text += '.';
+    if (by_age.size() >= repeated)
+        text += " There were " + std::to_string(by_age.size()) +
+                " within 10 minutes. If the sequencing window has expired, " + window_remedy + ".";
+    return text;
+}
+
 std::string describe(const Event& event) {
     static const std::map<std::string_view, std::string_view> verbs{
         {"unhealthy", "became unhealthy"},
@@ -96,6 +129,7 @@ std::string describe(const Event& event) {
         {"demoted", "lost its vote"},
         {"removed", "was removed"},
         {"head_reset", "reset the replicated head"},
+        {"reorganisation", "followed a reorganisation"},
         {"waived", "waived the check of the peers"},
         {"stopped", "was told to exit"}};
     const auto verb = verbs.find(event.kind);

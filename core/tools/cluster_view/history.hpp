@@ -11,6 +11,10 @@ namespace conductor::cluster_view {
 [[nodiscard]] std::vector<Event> last_failover(const Cluster& cluster);
 /// Whether these events of one election show a transfer that no fault has caused.
 [[nodiscard]] bool is_planned(const std::vector<Event>& events);
+/// The member was elected after the last start of any sequencer.
+[[nodiscard]] bool has_had_its_turn(const Cluster& cluster, const Member& member);
+/// Sentences about the reorganisations of the last 10 minutes. Empty if there was none.
+[[nodiscard]] std::string recent_reorganisation(const Cluster& cluster);
 /// One sentence, without the time.
 [[nodiscard]] std::string describe(const Event& event);
 

@@ -33,18 +33,25 @@ std::optional<std::int64_t> younger(std::optional<std::int64_t> one, std::option
 
 }  // namespace
 
+bool builds_unstored(const Report& report) {
+    return report.overridden ||
+           ((report.override_ended || report.publishes_unstored) && !report.left && !report.stranded);
+}
+
 std::optional<std::int64_t> newest_block_age_ms(const Cluster& cluster) {
     std::optional<std::int64_t> age;
     for (const auto& member : cluster.members) {
         if (!member.listed || !member.report) continue;
         age = younger(age, member.report->stored_head_age_ms);
-        if (member.report->sequencing == true) age = younger(age, member.report->head_age_ms);
+        if (member.report->sequencing == true && builds_unstored(*member.report))
+            age = younger(age, member.report->head_age_ms);
     }
     return age;
 }
 
 bool stands_still(const Report& report) {
-    const auto quiet = younger(younger(report.head_age_ms, report.stored_head_age_ms), report.watched_ms);
+    auto quiet = younger(report.stored_head_age_ms, report.watched_ms);
+    if (!report.leader || builds_unstored(report)) quiet = younger(quiet, report.head_age_ms);
     if (report.health == "stalled") return quiet.value_or(catching_up_ms) >= catching_up_ms;
     return quiet >= std::min(unsafe_interval_ms(report), missed_blocks_ms(report));
 }

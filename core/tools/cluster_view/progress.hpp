@@ -6,6 +6,10 @@
 
 namespace conductor::cluster_view {
 
+/// If the member's node sequences, its blocks reach no log. Otherwise only a stored block counts as produced,
+/// because an active node also gets the blocks that it derives.
+[[nodiscard]] bool builds_unstored(const Report& report);
+
 /// The time since a member last saw a block of the chain. Empty if none has seen one since its start.
 [[nodiscard]] std::optional<std::int64_t> newest_block_age_ms(const Cluster& cluster);
 

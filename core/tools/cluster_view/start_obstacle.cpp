@@ -7,10 +7,27 @@ namespace conductor::cluster_view {
 
 namespace {
 
-constexpr auto start_codes = std::to_array<std::string_view>(
-    {"unknown", "unconfirmed", "no_first_poll", "peer_overridden", "peer_active", "peer_ahead",
-     "no_unsafe_head", "head_unreadable", "behind", "not_inserted", "post_failed", "post_too_large",
-     "payload_corrupt", "fork", "rival_of_override", "payload_unavailable", "commit_failed", "start_failed", "left", "other_sequencer", "peer_silent"});
+constexpr auto start_codes = std::to_array<std::string_view>({"unknown",
+                                                              "unconfirmed",
+                                                              "no_first_poll",
+                                                              "peer_overridden",
+                                                              "peer_active",
+                                                              "peer_ahead",
+                                                              "no_unsafe_head",
+                                                              "head_unreadable",
+                                                              "behind",
+                                                              "not_inserted",
+                                                              "post_failed",
+                                                              "post_too_large",
+                                                              "payload_corrupt",
+                                                              "fork",
+                                                              "rival_of_override",
+                                                              "payload_unavailable",
+                                                              "commit_failed",
+                                                              "start_failed",
+                                                              "left",
+                                                              "other_sequencer",
+                                                              "peer_silent"});
 static_assert(start_codes.size() == static_cast<std::size_t>(StartReason::peer_silent) + 1);
 
 }  // namespace

@@ -200,6 +200,51 @@ TEST_CASE_METHOD(Three, "no transfer is advised to a member that has just failed
     CHECK(first().advice.action == Action::restart_node);
 }
 
+TEST_CASE_METHOD(Three, "a leader that waits for another sequencer is not told to start", "[cluster_view]") {
+    a.sequencing = false;
+    a.head = b.head = Block{104, "0x68"};
+    SECTION("blocks arrive") {
+        reports.erase("c");
+        a.start_obstacle = StartObstacle{StartReason::other_sequencer};
+        CHECK(first().code == "other_sequencer");
+        CHECK_FALSE(first().stopped);
+        CHECK(first().advice.members == Words{"c"});
+        for (const auto& problem : diagnose(cluster()))
+            CHECK_THAT(problem.fix, !Catch::Contains("waive") && !Catch::Contains("member replace"));
+    }
+    SECTION("a member gives the leader no report") {
+        a.start_obstacle = StartObstacle{StartReason::peer_silent, {"c"}};
+        CHECK(first().advice.action == Action::check_network);
+        CHECK_THAT(first().fix, Catch::EndsWith("nor has newer blocks: conductorctl waive-peer-check"));
+    }
+    SECTION("a silent member has the last blocks") {
+        reports.erase("c");
+        a.start_obstacle = StartObstacle{StartReason::peer_ahead, {"c"}};
+        CHECK(first().advice.action == Action::start_conductor);
+        CHECK_THAT(first().fix, Catch::EndsWith("waive-peer-check --force"));
+    }
+    SECTION("a nonvoter has them, and its promotion is for a person to decide") {
+        a.servers[2].voter = b.servers[2].voter = c.servers[2].voter = false;
+        c.head = Block{106, "0x6a"};
+        a.start_obstacle = StartObstacle{StartReason::peer_ahead, {"c"}};
+        CHECK(first().advice.action == Action::decide);
+        CHECK_THAT(first().fix, Catch::Contains("member promote c;"));
+    }
+}
+
+TEST_CASE_METHOD(Three, "a witness does not count among the nodes that follow an override", "[cluster_view]") {
+    reports.erase("a");
+    b.witness = true;
+    b.head.reset();
+    b.branch = Branch::unknown;
+    c.paused = c.overridden = true;
+    c.sequencing = true;
+    c.branch = Branch::forked;
+    c.head = Block{110, "0xff"};
+    const auto seen = cluster();
+    CHECK(seen.override_producer() == seen.find("c"));
+}
+
 TEST_CASE_METHOD(Three, "a drained member is shown with who, when and why", "[cluster_view]") {
     b.paused = true;
     b.pause = Pause{60'000, "10.0.0.9:4711", "new disk", true};

@@ -128,7 +128,8 @@ TEST_CASE("a report survives JSON, and other JSON is no report", "[cluster_view]
     auto report = *healthy_cluster().members[0].report;
     report.servers = {{"a", "a:1", true, ""}, {"b\"", "b:1", false, "http://b:2"}};
     report.override_ended = report.address_moved = true;
-    report.*GENERATE(&Report::left, &Report::follows_reorganisations, &Report::receives_blocks, &Report::stranded) = true;
+    report.*GENERATE(&Report::left, &Report::follows_reorganisations, &Report::receives_blocks,
+                     &Report::stranded) = true;
     report.start_obstacle = StartObstacle{StartReason::peer_ahead, {"b (new)", "c"}};
     report.settings = {{"raft.lease-timeout", "500ms"}};
     report.events = {{5, 2, "elected", "a", "timeout"}};

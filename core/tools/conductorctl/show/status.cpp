@@ -7,6 +7,7 @@
 #include <thread>
 
 #include "core/lib/runtime/clock.hpp"
+#include "core/tools/cluster_view/history.hpp"
 #include "core/tools/cluster_view/progress.hpp"
 #include "core/tools/cluster_view/status_table.hpp"
 #include "core/tools/conductorctl/commands.hpp"
@@ -80,8 +81,10 @@ std::string status_text(const Context& context, const Session& session) {
     const auto& cluster = session.cluster();
     const auto problems = problems_of(session);
     const auto state = chain_state(cluster, problems);
+    const auto reorganisation = recent_reorganisation(cluster);
     const auto head = context.paint(wrapped(production_text(cluster, state), 0, context.line_width()),
                                     state == cluster_view::ChainState::running ? Color::green : Color::red) +
+                      (reorganisation.empty() ? "" : '\n' + wrapped(reorganisation, 0, context.line_width())) +
                       "\n\n" + member_table(context, cluster) + '\n';
     if (!problems.empty() || cluster.leader() == nullptr) return head + problem_list(context, problems);
     const auto sequencers = static_cast<std::size_t>(std::ranges::count_if(
@@ -218,6 +221,7 @@ std::string status_json(const Session& session) {
         .add("newestBlockAgeMs", newest_block_age_ms(cluster))
         .add("severity", found.empty() ? "ok" : severity_of(found.front()))
         .add("blockTimeMs", cluster.block_time_ms())
+        .add("reorganisation", unless_empty(recent_reorganisation(cluster)))
         .text();
 }
 

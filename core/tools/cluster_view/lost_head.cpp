@@ -1,0 +1,145 @@
+#include "core/tools/cluster_view/lost_head.hpp"
+
+#include <algorithm>
+
+#include "core/lib/base/text.hpp"
+#include "core/tools/cluster_view/fitness.hpp"
+#include "core/tools/cluster_view/history.hpp"
+
+namespace conductor::cluster_view {
+
+namespace {
+
+// A leader follows a reorganisation within this time, and a repair from the log moves its node as often.
+constexpr std::int64_t reaction_ms = 3000;
+// A leader gives gossip `control.catchup-timeout`, which is 36 s, before it posts a long gap.
+constexpr std::int64_t long_repair_ms = 45'000;
+
+StartReason reason_of(const Report& report) {
+    return report.start_obstacle ? report.start_obstacle->reason : StartReason::unknown;
+}
+
+// An override may replace the replicated head, and the leader then takes its branch without a reset.
+bool override_is_involved(const Member& member) {
+    if (!member.report) return false;
+    const auto& report = *member.report;
+    const bool names_others = report.leader && report.start_obstacle && !report.start_obstacle->members.empty();
+    return report.overridden || !report.held_overrides.empty() || names_others ||
+           (report.override_ended && report.branch == Branch::forked && !report.left);
+}
+
+std::optional<HeadLoss> loss_of(const Report& report) {
+    using enum StartReason;
+    const auto reason = reason_of(report);
+    if (reason == other_sequencer) return std::nullopt;
+    if (report.head == report.stored_head)
+        return disowns_head(report) ? std::optional{HeadLoss::unseen} : std::nullopt;
+    if (report.left) return HeadLoss::left;
+    if (report.branch == Branch::forked || reason == fork) return HeadLoss::other_branch;
+    if (report.head->number > report.stored_head->number) return std::nullopt;
+    if (reason == left || report.offers_rival) return HeadLoss::dropped;
+    if (is_being_repaired(report)) return std::nullopt;
+    if (reason == not_inserted || reason == post_failed || reason == post_too_large) return HeadLoss::refused;
+    if (reason == behind || reason == payload_corrupt || report.stranded) return HeadLoss::behind;
+    return std::nullopt;
+}
+
+// As a leader it would be given the missing blocks. A node on the leader's block would fare no better.
+bool may_be_repaired(const Cluster& cluster, const Member& member) {
+    if (!member.voter || !member.report) return false;
+    const auto& report = *member.report;
+    return report.branch == Branch::on_chain && !report.offers_rival &&
+           report.head != cluster.leader()->report->head && !has_had_its_turn(cluster, member);
+}
+
+std::int64_t patience_ms(const Report& report, HeadLoss loss) {
+    if (loss == HeadLoss::behind && report.branch == Branch::on_chain) return long_repair_ms;
+    return loss == HeadLoss::left && !report.stranded ? reaction_ms : 0;
+}
+
+/// The members whose node may have the replicated head, although no report shows it.
+std::vector<std::string> unseen_nodes(const Cluster& cluster) {
+    std::vector<std::string> ids;
+    for (const auto& member : cluster.members)
+        if (member.listed && !member.is_witness() && (!member.report || !member.report->head))
+            ids.push_back(member.id);
+    return ids;
+}
+
+std::string condition_for(const Member& leader, HeadLoss loss) {
+    const auto block = "block " + std::to_string(leader.report->head->number + 1);
+    const auto window = std::string{"If the sequencing window has expired, first "} + window_remedy + ". ";
+    switch (loss) {
+        case HeadLoss::left:
+            return window + "If the L1 endpoint of " + leader.id + " is right";
+        case HeadLoss::other_branch:
+            return window + "If the branch of " + leader.id + " is the right one";
+        case HeadLoss::behind:
+            return window + "If no node outside the cluster has the replicated head either";
+        case HeadLoss::dropped:
+            return "The log of op-node on " + leader.id + " says why it drops " + block +
+                   ". If L1 was reorganised, or the block is invalid";
+        case HeadLoss::refused:
+            return "The log of the execution client of " + leader.id + " says why it does not take " + block +
+                   ". If the client is at fault, repair it. Only if the block is invalid";
+        case HeadLoss::unseen:
+            break;
+    }
+    return "If L1 was reorganised";
+}
+
+}  // namespace
+
+bool is_being_repaired(const Report& report) {
+    return report.branch == Branch::on_chain && report.head && report.stored_head &&
+           report.head->number < report.stored_head->number &&
+           report.head_age_ms.value_or(reaction_ms) < reaction_ms;
+}
+
+// Only a sentence tells this refusal from others. It is op-node's, and the same in all its versions.
+bool disowns_head(const Report& report) {
+    return !report.follows_reorganisations && reason_of(report) == StartReason::start_failed &&
+           report.start_error.find("block hash does not match") != std::string::npos;
+}
+
+bool keeps_head(const Cluster& cluster, const Member& member) {
+    const auto* leader = cluster.leader();
+    if (leader == nullptr || !leader->report->stored_head || !member.report || !member.report->head)
+        return false;
+    const auto& report = *member.report;
+    const auto& stored = *leader->report->stored_head;
+    if (report.left || report.offers_rival || disowns_head(report)) return false;
+    if (report.head != stored) return report.head->number > stored.number && report.branch != Branch::forked;
+    // An older member reports the head of its engine, which stays when the node goes back. Only a start shows
+    // that.
+    return report.follows_reorganisations || !member.conductord || !has_had_its_turn(cluster, member);
+}
+
+std::optional<LostHead> lost_head(const Cluster& cluster) {
+    const auto* leader = cluster.leader();
+    if (leader == nullptr || !leader->report->head || !leader->report->stored_head) return std::nullopt;
+    const auto& report = *leader->report;
+    const auto loss = loss_of(report);
+    if (!loss || std::ranges::any_of(cluster.members, override_is_involved)) return std::nullopt;
+    for (const auto& member : cluster.members)
+        if (&member != leader && (keeps_head(cluster, member) || may_be_repaired(cluster, member)))
+            return std::nullopt;
+    const auto stands_ms = report.stored_head_age_ms.value_or(report.watched_ms.value_or(0));
+    return LostHead{*loss, stands_ms >= patience_ms(report, *loss)};
+}
+
+Advice advice_for_lost_head(const Cluster& cluster, HeadLoss loss) {
+    const auto& leader = *cluster.leader();
+    Advice advice{Action::decide, {leader.id}};
+    if (const auto unseen = unseen_nodes(cluster); !unseen.empty())
+        advice.remark = "The node of " + text::join(unseen, " or ") +
+                        " cannot be seen and may have that block: if you can, bring it back first. ";
+    advice.remark +=
+        condition_for(leader, loss) +
+        (loss == HeadLoss::unseen ? ", this command asks op-node and names the way out: conductorctl reset-head"
+                                  : ", give up the replicated blocks that the node lacks: " +
+                                        command_for("reset-head", leader.report->head->hash));
+    return advice;
+}
+
+}  // namespace conductor::cluster_view
