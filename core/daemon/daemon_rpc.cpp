@@ -61,7 +61,8 @@ rpc::Answer bootstrap_response(const std::string& error) {
 
 Daemon::Started Daemon::start_rpc() {
     auto& loop = control_->control_loop();
-    rpc::add_read_methods(methods_, raft_gate_, loop, [this] { return node_probes_ > 0; });
+    rpc::add_read_methods(methods_, raft_gate_, loop,
+                          [this, &loop] { return node_probes_ > 0 || loop.stops_node(); });
     rpc::add_commit_method(methods_, commits_);
     rpc::add_control_methods(methods_, *overrides_, loop);
     rpc::add_cluster_methods(methods_, control_->cluster_admin(), settings_.compat_go);
@@ -75,8 +76,7 @@ Daemon::Started Daemon::start_rpc() {
         // Only a reset ends this standstill, and enabling the admin API would need a restart of every member.
         rpc::add_reset_method(
             methods_, control_->cluster_admin(), [this](const std::function<void(bool)>& done) {
-                control_->report(
-                    [done](const cluster_view::Report& state) { done(stopped_on_other_branch(state)); });
+                control_->report([done](const cluster_view::Report& state) { done(serves_reset(state)); });
             });
     }
     const auto answers = std::make_shared<http::MemoryBudget>(2 * answer_limit(settings_), uncounted_answer);

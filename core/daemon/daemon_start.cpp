@@ -120,7 +120,8 @@ Daemon::Started Daemon::create_control() {
                                     core_, *plugins_, *metrics_, raft_gate_, std::move(*peers), chain, version_,
                                     worker, [this] { stop(exit_ok); },
                                     [this](bool started) { overrides_->save_started_by_hand(started); },
-                                    [this](std::string text) { overrides_->save_history(std::move(text)); }});
+                                    [this](std::string text) { overrides_->save_history(std::move(text)); },
+                                    [this](bool unstored) { overrides_->save_unstored(unstored); }});
     restore_override();
     return {};
 }
@@ -212,7 +213,7 @@ asio::awaitable<void> Daemon::start_raft(std::unique_ptr<storage::LogStore> stor
     links_->open(*raft_node_, &*identity_);
     rejoin_check_->open(*raft_node_);
     raft_gate_.open(*raft_node_);
-    control_->open(*raft_node_);
+    control_->open(*raft_node_, read_overrides(files_, settings_.raft.data_directory()).unstored);
 
     const rpc::Pending<bool> log_read{core_.get_executor()};
     raft_node_->start([this, address, log_read] {

@@ -63,6 +63,7 @@ std::string Policy::fingerprint(Instant now) const {
         until((*pending)->deadline);
     }
     until(start_wait_);
+    if (s_.rebuilding_until > now) until(s_.rebuilding_until);
     until(retry_at_);
     until(recheck_at_);
     until(settle_until_);

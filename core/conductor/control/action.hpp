@@ -117,6 +117,7 @@ struct Confirmed {
     Term term;                                 ///< in which leadership was confirmed
     std::optional<Head> head;                  ///< the replicated payload; empty: no payload was ever committed
     std::optional<BlockNumber> postable_from;  ///< payloads from here up to `head` can be posted; empty: none
+    std::vector<ServerId> in_contact{};        ///< the members that have answered this leader in Raft lately
 };
 /// Further fields for the log lines of op-conductor's round-robin transfer.
 struct RoundRobin {

@@ -43,36 +43,56 @@ bool may_lead(const peer_status::Status& status) {
     return status.forked != Tristate::yes && status.offers_rival != Tristate::yes;
 }
 
+bool any_node_has(const peer_status::View& peers, const Head& replicated, bool held_here) {
+    return held_here || std::ranges::any_of(peers.rows, [&](const peer_status::PeerEntry& row) {
+               return has_block(row.status, replicated);
+           });
+}
+
+// One node may be wrong, for example about its parent chain, and published blocks must not depend on it. So it
+// takes a second node, if the cluster has one, and more that have left than keep the head. Silence is no
+// evidence. A node that merely lacks blocks counts for neither side. A member that cannot report evidence may
+// also misread the reset, so the operator decides then.
+bool protocol_overrules(const peer_status::View& peers, const Head& replicated) {
+    std::size_t nodes = 1, left = 1, keep = 0;
+    for (const auto& row : peers.rows) {
+        if (row.blind_to_reorganisations) return false;
+        if (!row.witness) ++nodes;
+        if (row.status.left == replicated) ++left;
+        if (has_block(row.status, replicated)) ++keep;
+    }
+    return left >= std::min<std::size_t>(nodes, 2) && left > keep;
+}
+
 // A node on another branch has published nothing that the log must take, with one exception: an override
 // replaces the block that was being committed when the majority was lost. That block was never published, so no
-// node has it. A start on it would fork the chain.
-const peer_status::PeerEntry* voter_ahead(const peer_status::View& peers, const Head& replicated,
-                                          bool held_here) {
-    const bool published = held_here || std::ranges::any_of(peers.rows, [&](const peer_status::PeerEntry& row) {
-                               return has_block(row.status, replicated);
-                           });
+// node has it. A start on it would fork the chain. A nonvoter can be overridden too. But it cannot be given
+// leadership to store its blocks, so it counts only if it says that it has published them.
+const peer_status::PeerEntry* member_ahead(const peer_status::View& peers, const Head& replicated,
+                                           bool held_here) {
+    const bool published = any_node_has(peers, replicated, held_here);
     const peer_status::PeerEntry* highest = nullptr;
     std::optional<BlockNumber> height;
     for (const auto& row : peers.rows) {
         const auto& status = row.status;
-        if (!row.member.voter || !status.head) continue;
+        if (!status.head || (!row.member.voter && status.unstored != Tristate::yes)) continue;
         const auto number = status.head->number;
         const bool ahead = status.forked == Tristate::yes
                                ? status.unstored == Tristate::yes && !published && number >= replicated.number
                                : number > replicated.number;
-        if (!ahead || (height && number <= *height)) continue;
+        if (!ahead || (height && (number < *height || (number == *height && highest->member.voter)))) continue;
         highest = &row;
         height = number;
     }
     return highest;
 }
 
-const peer_status::PeerEntry* voter_with_unstored(const peer_status::View& peers, BlockNumber above,
-                                                  BlockNumber up_to) {
+const peer_status::PeerEntry* member_with_unstored(const peer_status::View& peers, BlockNumber above,
+                                                   BlockNumber up_to) {
     const peer_status::PeerEntry* highest = nullptr;
     for (const auto& row : peers.rows) {
         const auto& status = row.status;
-        if (!row.member.voter || status.unstored != Tristate::yes || status.forked == Tristate::yes) continue;
+        if (status.unstored != Tristate::yes || status.forked == Tristate::yes) continue;
         if (!status.head || status.head->number <= above || status.head->number > up_to) continue;
         highest = &row;
         above = status.head->number;

@@ -23,11 +23,32 @@ struct StoredChain {
     std::function<std::optional<BlockHash>(BlockNumber)> hash_at;
 };
 
+/// A head that has not moved for this long is not being built on. It is more than two blocks of any chain.
+inline constexpr Duration quiet_span = std::chrono::seconds{5};
+
+/// The node builds on `own`, although its execution client still has the descendant `newest` as its head.
+struct Rewind {
+    Head newest;
+    Head own;
+    friend bool operator==(const Rewind&, const Rewind&) = default;
+};
+
+/// The node's head at the last look.
+struct Sighting {
+    Head head;                       ///< zero until the node has answered
+    std::optional<Instant> arrived;  ///< when it was first seen, unless the node has built or derived it itself
+    bool first{true};                ///< no other head was seen before, so it may be much older
+    friend bool operator==(const Sighting&, const Sighting&) = default;
+};
+
 /// What a member knows about its own node.
 struct Standing {
     std::optional<Head> forked_at{};  ///< the node's head, if that is on another branch than the log
     bool offers_rival{false};         ///< it keeps committing blocks that contradict the log
     bool unstored{false};  ///< it may have published blocks under an override, and the log has not passed them
+    std::optional<Rewind> rewind{};
+    std::optional<Instant> left_since{};  ///< it has dropped stored blocks, so it counts as forked
+    std::optional<Sighting> seen{};       ///< empty if nobody watches the node
     [[nodiscard]] bool may_lead() const { return !forked_at && !offers_rival; }
     friend bool operator==(const Standing&, const Standing&) = default;
 };
@@ -49,13 +70,17 @@ enum class Descent : std::uint8_t {
 [[nodiscard]] bool has_block(const peer_status::Status& status, const Head& replicated);
 /// The member does not report a node that is forked or offers rivals.
 [[nodiscard]] bool may_lead(const peer_status::Status& status);
-/// The voter with the highest node among those that may have published blocks which the log lacks; null if
+/// Whether a node is known to have `replicated`, so that block was published. `held_here`: the own node has it.
+[[nodiscard]] bool any_node_has(const peer_status::View& peers, const Head& replicated, bool held_here);
+/// Whether the log must give up `replicated`, which the leader's own node has left on its driver's evidence.
+[[nodiscard]] bool protocol_overrules(const peer_status::View& peers, const Head& replicated);
+/// The member with the highest node among those that may have published blocks which the log lacks; null if
 /// there is none. `held_here`: this member's own node has the replicated head.
-[[nodiscard]] const peer_status::PeerEntry* voter_ahead(const peer_status::View& peers, const Head& replicated,
-                                                        bool held_here);
-/// The voter with the highest node in (`above`, `up_to`] among those that report unstored blocks on top of the
+[[nodiscard]] const peer_status::PeerEntry* member_ahead(const peer_status::View& peers, const Head& replicated,
+                                                         bool held_here);
+/// The member with the highest node in (`above`, `up_to`] among those that report unstored blocks on top of the
 /// log; null if there is none.
-[[nodiscard]] const peer_status::PeerEntry* voter_with_unstored(const peer_status::View& peers,
-                                                                BlockNumber above, BlockNumber up_to);
+[[nodiscard]] const peer_status::PeerEntry* member_with_unstored(const peer_status::View& peers,
+                                                                 BlockNumber above, BlockNumber up_to);
 
 }  // namespace conductor::control

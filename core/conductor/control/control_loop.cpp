@@ -188,6 +188,7 @@ void ControlLoop::set_alarm() {
 void ControlLoop::carry_out(const Decision& decision) {
     paused_.store(policy_.situation().paused);
     healthy_.store(policy_.situation().health.healthy);
+    stops_node_.store(policy_.stops_node());
     for (const auto call : decision.abandon)
         if (const auto pending = in_flight_.extract(call)) port(pending.mapped()).abandon(call);
     for (const auto& reply : decision.replies) {

@@ -79,6 +79,10 @@ public:
     [[nodiscard]] bool sequencer_healthy() const override { return healthy_.load(); }
     [[nodiscard]] bool leader_overridden() const override { return overridden_.load(); }
 
+    /// While this holds, `conductor_leader` must answer `false`. Otherwise op-node's stop waits until its head
+    /// is the block that it sealed last, which after a reorganisation never happens. Any thread.
+    [[nodiscard]] bool stops_node() const { return stops_node_.load(); }
+
     /// Core thread.
     [[nodiscard]] const Policy& policy() const noexcept { return policy_; }
     [[nodiscard]] std::vector<CheckReport> health_report() const { return scheduler_.report(deps_.core.now()); }
@@ -128,6 +132,7 @@ private:
     std::atomic<bool> stopped_{false};
     std::atomic<bool> healthy_{true};
     std::atomic<bool> overridden_{false};
+    std::atomic<bool> stops_node_{false};
 
     std::shared_ptr<void> alive_{std::make_shared<bool>()};  // last member, so callbacks are disabled first
 };

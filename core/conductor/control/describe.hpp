@@ -47,6 +47,7 @@ enum class Milestone : std::uint8_t {
     sequencer_started,
     override_set,
     override_cleared,
+    reorganised,
 };
 
 /// One log line. `event` is its stable key (docs/log-events.md), or empty.
@@ -56,18 +57,20 @@ struct Line {
     const char* event{""};
     std::vector<LogField> fields;
     Milestone milestone{Milestone::none};
-    std::string cause{};  ///< why leadership is given up, or the caller that has changed the override
+    std::string
+        cause{};  ///< why leadership or blocks are given up, or the caller that has changed the override
 };
 
 enum class Counter : std::uint8_t {
-    starts,          ///< sequencer_starts_count; success=false: it was running already
-    stops,           ///< sequencer_stops_count; success=false: it was stopped already
-    transfers,       ///< leader_transfers_count
-    state_changes,   ///< state_changes_count, with `loop_state`
-    start_failures,  ///< sequencer_start_failures_total
-    stop_failures,   ///< sequencer_stop_failures_total
-    failures,        ///< action_failures_total, with action and reason
-    two_active,      ///< elected while another sequencer is known to be active
+    starts,           ///< sequencer_starts_count; success=false: it was running already
+    stops,            ///< sequencer_stops_count; success=false: it was stopped already
+    transfers,        ///< leader_transfers_count
+    state_changes,    ///< state_changes_count, with `loop_state`
+    start_failures,   ///< sequencer_start_failures_total
+    stop_failures,    ///< sequencer_stop_failures_total
+    failures,         ///< action_failures_total, with action and reason
+    two_active,       ///< elected while another sequencer is known to be active
+    reorganisations,  ///< reorganisations_total, with `reason` as its cause, and `depth`
 };
 struct Count {
     Counter counter{};
@@ -75,6 +78,7 @@ struct Count {
     LoopState loop_state{};  ///< of state_changes
     const char* action{""};  ///< of failures; from a fixed set
     const char* reason{""};  ///< of failures; from a fixed set
+    std::uint64_t depth{0};
 };
 
 /// Lets a repeated error through once, and then every 30 s.

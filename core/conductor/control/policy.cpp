@@ -135,6 +135,7 @@ void Policy::on(const HealthReported& event) {
     if (event.health.healthy) {
         s_.transfer_failed = s_.wait_is_over = false;
         s_.waiting_since.reset();
+        if (!before.healthy) s_.rebuilding_until.reset();
     }
     if (event.health.healthy != before.healthy || event.health.fault != before.fault) reset_backoff();
 }
@@ -154,14 +155,19 @@ void Policy::on(const PeersSeen& event) {
 }
 
 void Policy::on(const HeadMoved& event) {
-    if (!newest_ || event.head.number > newest_->number) {
+    const bool rises = !newest_ || event.head.number > newest_->number;
+    if (rises) {
         s_.progress_at = now_;
         transfer_rate_.reset();
-    } else if (s_.leads && event.head != *newest_) {
-        // Only an operator's reset moves the head without raising it. Nodes above the new head are on the
-        // abandoned branch and must not prevent the start.
-        waived_ = true;
     }
+    // Only a reset moves the head without raising it. Nodes above the new head are on the abandoned branch and
+    // must not prevent the start, until the new branch has a block.
+    const bool reset = !rises && event.head != *newest_;
+    if (s_.leads && (reset || s_.active == Active::yes)) waived_ = reset;
+    if (reset || s_.rebuilding_until > now_) s_.rebuilding_until = now_ + settings_.rules.progress_span;
+    if (reset) reset_backoff();
+    started_on_newest_ = false;
+    futile_starts_ = 0;
     newest_ = event.head;
     offered_ = event.head.number;
     watch_.block_stored(now_, event.head.number);
@@ -192,12 +198,19 @@ void Policy::on(const MembershipChanged& event) {
 
 void Policy::on(const SiblingRefused&) {
     // While paused, the operator controls the sequencer. Its next conflicting payload is refused too.
-    if (s_.leads && !paused_or_not_ready()) s_.sibling = true;
+    if (!s_.leads || paused_or_not_ready()) return;
+    s_.sibling = true;
+    if (!std::exchange(started_on_newest_, false)) return;
+    ++futile_starts_;
+    futile_at_ = now_;
 }
 
 void Policy::on(const NodeJudged& event) {
     if (!goes_by_ancestry()) return;
     if (s_.leads && event.standing.may_lead() != s_.node.may_lead()) retry_at_.reset();
+    if (start_failure_ && start_failure_->why == StartRefusal::other_sequencer) retry_at_.reset();
+    if (event.standing.left_since && !s_.node.left_since)
+        s_.rebuilding_until = now_ + settings_.rules.progress_span;
     s_.node = event.standing;
 }
 
@@ -453,7 +466,7 @@ bool Policy::uncontested(const Head& offered, const std::optional<Head>& newest)
         }))
         return false;
     if (!newest || waived_) return true;
-    const auto* ahead = voter_ahead(s_.peers, *newest, offered.number == newest->number.next());
+    const auto* ahead = member_ahead(s_.peers, *newest, offered.number == newest->number.next());
     return !ahead || !ahead->status.head || ahead->status.head->number < offered.number ||
            ahead->status.head == offered;
 }

@@ -150,6 +150,10 @@ public:
     /// Whether the node may have `offered` acknowledged although this policy has not started it. It may not if
     /// another member holds back a start. `newest` is the newest block in the log.
     [[nodiscard]] bool uncontested(const Head& offered, const std::optional<Head>& newest) const;
+    /// A stop is in flight. Never under `compat=go`.
+    [[nodiscard]] bool stops_node() const {
+        return goes_by_ancestry() && node_ && std::holds_alternative<StopSequencer>(node_->task);
+    }
     /// False under `compat=go`.
     [[nodiscard]] bool goes_by_ancestry() const { return settings_.start.waits_for_peers; }
     /// The state relative to `now`: policies with equal texts behave equally. Defined in
@@ -271,6 +275,9 @@ private:
     std::vector<OperatorRequestId> resumes_;
     std::optional<Head> newest_;
     bool waived_{false};
+    bool started_on_newest_{false};  ///< and the node has offered no rival since
+    unsigned futile_starts_{0};      ///< on `newest_`; each was followed by a rival
+    Instant futile_at_{};
 
     bool prev_presumed_{false};  ///< `prev.active` is a guess until the node responds
     bool elected_idle_{false};   ///< paused or not ready ever since the election

@@ -61,13 +61,18 @@ StartInputs Policy::start_inputs() const {
     constexpr Duration usual = std::chrono::seconds{2};
     const auto block_time = settings_.depth_by_block_time ? watch_.block_time().value_or(usual) : usual;
     const auto factor = static_cast<std::uint64_t>(usual * 11 / 10 / std::clamp(block_time, usual / 10, usual));
+    // One rival after a start may be a crash of the node. After two it drops what it is given, for a reason
+    // that its driver does not show. It gets another try now and then, because that reason may pass.
+    const bool drops_posted = futile_starts_ >= 2 && now_ < futile_at_ + settings_.target_memory;
     return {s_.term,
             s_.peers,
             waived_,
             newest_,
             s_.node,
             !transfer_held_until(),
-            std::min<std::uint64_t>(factor, 10)};
+            std::min<std::uint64_t>(factor, 10),
+            drops_posted,
+            now_ < s_.grace_from + quiet_span};
 }
 
 void Policy::carry_out(StartStep step) {
@@ -96,6 +101,7 @@ void Policy::started(const Started& started) {
     if (!started.already) s_.wait_is_over = false;  // give it time to make a block
     if (!started.already) watch_.node_worked(now_);
     waived_ = false;
+    started_on_newest_ = !started.already;
     start_failure_.reset();
     start_failing_since_.reset();
     out_.counts.push_back({Counter::starts, !started.already});

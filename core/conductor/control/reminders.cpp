@@ -74,7 +74,12 @@ std::vector<Line> Reminders::check(Instant now, const Situation& situation, cons
                     "the node keeps offering a block that contradicts the log, this member cannot lead",
                     "offers_rival",
                     {node, stored, fix_field("restart the sequencer node")}});
-    if (s.node.forked_at)
+    if (s.node.left_since)
+        remind(settling_time, {Level::error,
+                               "the node has dropped stored blocks, this member cannot lead",
+                               "node_left",
+                               {node, stored, fix_field("conductorctl status names the cure")}});
+    else if (s.node.forked_at)
         remind(settling_time, {Level::error,
                                "the node is on another branch than the log, this member cannot lead",
                                "node_forked",

@@ -4,6 +4,7 @@
 #include <functional>
 #include <utility>
 
+#include "core/conductor/control/other_sequencer.hpp"
 #include "core/lib/base/check.hpp"
 
 namespace conductor::control {
@@ -21,6 +22,11 @@ template <class T>
 const T& result_in(const Answer& answer) {
     CONDUCTOR_CHECK(std::holds_alternative<T>(answer));
     return std::get<T>(answer);
+}
+
+// The block on which the node would build.
+Head own_head(const Head& newest, const Standing& node) {
+    return node.rewind && node.rewind->newest == newest ? node.rewind->own : newest;
 }
 
 // True if the node responded with an error, so it has certainly not started.
@@ -80,13 +86,15 @@ StartAction SequencerStart::next_step(Instant now, const Answer& answer, const S
         case Phase::starting:
             return started(answer);
         case Phase::idle:
+        case Phase::awaiting_opinions:
             break;
     }
     CONDUCTOR_CHECK(phase_ != Phase::idle);  // every response belongs to an attempt
     return {};
 }
 
-StartStep SequencerStart::waited() const {
+StartStep SequencerStart::waited() {
+    if (phase_ == Phase::awaiting_opinions) return {confirm(), {}};
     CONDUCTOR_CHECK(phase_ == Phase::inserting);
     return {Task{AskHead{}}, {}};
 }
@@ -115,6 +123,7 @@ StartAction SequencerStart::confirmed(const Answer& answer, const StartInputs& i
         return refuse({.why = StartRefusal::unconfirmed, .text = prefix + "leadership changed meanwhile"});
     replicated_ = confirmed.head;
     postable_from_ = confirmed.postable_from;
+    in_contact_ = confirmed.in_contact;
     if (!replicated_ && !settings_.starts_on_empty_log)
         return refuse({.why = StartRefusal::no_unsafe_head, .text = "no unsafe head"});
     phase_ = Phase::reading_head;
@@ -127,7 +136,10 @@ StartAction SequencerStart::head_read(Instant now, const Answer& answer, const S
                        .text = "failed to get latest unsafe block from EL during compareUnsafeHead phase: " +
                                failed->text,
                        .alarm = failed->kind == FailureKind::bad_config});
-    node_ = result_in<HeadIs>(answer).head;
+    node_ = own_head(result_in<HeadIs>(answer).head, inputs.node);
+    if (replicated_ && inputs.node.left_since) return on_departure(now, inputs);
+    if (settings_.waits_for_peers && !inputs.waived)
+        if (auto held = other_sequencer(now, {replicated_, node_, in_contact_}, inputs)) return refuse(*held);
     if (settings_.waits_for_peers) warn_unknown(inputs);
     return replicated_ ? compare(now, inputs) : from_empty(now, inputs);
 }
@@ -144,14 +156,14 @@ StartAction SequencerStart::compare(Instant now, const StartInputs& inputs) {
     // (docs/design/control-loop.md#override-and-start). If this node is as high, this member commits its head
     // itself.
     if (settings_.waits_for_peers && !inputs.waived) {
-        const auto* highest = voter_ahead(inputs.peers, head, head.hash == node_.hash);
+        const auto* highest = member_ahead(inputs.peers, head, head.hash == node_.hash);
         if (highest && highest->status.head && highest->status.head->number > node_.number) {
-            const StartFailure because{
-                .why = StartRefusal::peer_ahead,
-                .text = "voter " + highest->member.id.text() + " is above the replicated head",
-                .blocked_by = {highest->member.id},
-                .hold = true,
-                .alarm = true};
+            const StartFailure because{.why = StartRefusal::peer_ahead,
+                                       .text = (highest->member.voter ? "voter " : "nonvoter ") +
+                                               highest->member.id.text() + " is above the replicated head",
+                                       .blocked_by = {highest->member.id},
+                                       .hold = true,
+                                       .alarm = true};
             if (auto hand_over = transfer_to(now, {highest}, because)) return *hand_over;
             return refuse(because);
         }
@@ -167,6 +179,7 @@ StartAction SequencerStart::compare(Instant now, const StartInputs& inputs) {
                        {"node_num", node_.number.value()}}});
     // No posted payload can extend a node that is below the head on another branch.
     if (node_.number < head.number && inputs.node.forked_at == node_) return on_fork(inputs);
+    if (node_.number < head.number && inputs.drops_posted) return on_fork(inputs, StartRefusal::left);
     if (node_.number < head.number) return repair_gap(now, inputs);
     if (!settings_.repairs) return refuse({.why = StartRefusal::behind, .text = mismatch});
     if (node_.number == head.number) return on_fork(inputs);
@@ -286,7 +299,7 @@ StartAction SequencerStart::posted(Instant now, const Answer& answer, const Star
 // returned.
 StartAction SequencerStart::inserted(Instant now, const Answer& answer, const StartInputs& inputs) {
     if (const auto* head = std::get_if<HeadIs>(&answer)) {
-        node_ = head->head;
+        node_ = own_head(head->head, inputs.node);
         if (node_.number >= posting_)
             return node_.number >= replicated_->number ? confirm() : repair_gap(now, inputs);
     }
@@ -318,7 +331,7 @@ StartAction SequencerStart::block_read(const Answer& answer, const StartInputs& 
 // Two branches can both descend from the replicated head. The one of the override was published, so a longer
 // branch must not replace it.
 StartAction SequencerStart::check_unstored(const StartInputs& inputs) {
-    const auto* overrider = voter_with_unstored(inputs.peers, replicated_->number, node_.number);
+    const auto* overrider = member_with_unstored(inputs.peers, replicated_->number, node_.number);
     if (overrider == nullptr || !settings_.waits_for_peers || inputs.waived) return fetch_head();
     overrider_ = overrider->member.id;
     unstored_ = *overrider->status.head;
@@ -380,11 +393,21 @@ StartAction SequencerStart::committed(const Answer& answer) {
     return confirm();
 }
 
+// op-node would take the blocks that it has dropped, and drop them again. If the other nodes have left them
+// too, the head is reset in a moment. If not, another node is the second opinion: it either continues the
+// chain, or leaves it as well once it builds.
+StartAction SequencerStart::on_departure(Instant now, const StartInputs& inputs) {
+    if (now >= *inputs.node.left_since + settings_.second_opinion_limit)
+        return on_fork(inputs, StartRefusal::left);
+    phase_ = Phase::awaiting_opinions;
+    return WaitUntil{now + settings_.poll_period};
+}
+
 // Another voter can continue the chain: best one whose node has the replicated head, or else one whose node can
 // be repaired. After an override this node's branch may be the published one, and the latter would not start
-// (voter_ahead()).
-StartAction SequencerStart::on_fork(const StartInputs& inputs) {
-    HandOver hand_over{{}, {.why = StartRefusal::fork, .text = mismatch, .alarm = true}};
+// (member_ahead()).
+StartAction SequencerStart::on_fork(const StartInputs& inputs, StartRefusal why) {
+    HandOver hand_over{{}, {.why = why, .text = mismatch, .alarm = true}};
     std::vector<ServerId> behind;
     for (const auto& row : inputs.peers.rows) {
         const auto& status = row.status;
@@ -487,7 +510,7 @@ std::optional<StartAction> SequencerStart::transfer_to(Instant now,
                                                        const StartFailure& because) {
     HandOver hand_over{{}, because};
     for (const auto* row : voters) {
-        if (!can_take_over(row->status) || tried(now, row->member.id)) continue;
+        if (!row->member.voter || !can_take_over(row->status) || tried(now, row->member.id)) continue;
         hand_over.targets.push_back(row->member.id);
         tried_[row->member.id] = now;
     }
@@ -507,12 +530,26 @@ StartAction SequencerStart::refuse(StartFailure refusal) {
 }
 
 const char* name_of(StartRefusal why) noexcept {
-    constexpr const char* names[] = {
-        "unconfirmed",  "no_first_poll",     "peer_overridden",     "peer_active",
-        "peer_ahead",   "no_unsafe_head",    "head_unreadable",     "behind",
-        "not_inserted", "post_failed",       "post_too_large",      "payload_corrupt",
-        "fork",         "rival_of_override", "payload_unavailable", "commit_failed",
-        "start_failed"};
+    constexpr const char* names[] = {"unconfirmed",
+                                     "no_first_poll",
+                                     "peer_overridden",
+                                     "peer_active",
+                                     "peer_ahead",
+                                     "no_unsafe_head",
+                                     "head_unreadable",
+                                     "behind",
+                                     "not_inserted",
+                                     "post_failed",
+                                     "post_too_large",
+                                     "payload_corrupt",
+                                     "fork",
+                                     "rival_of_override",
+                                     "payload_unavailable",
+                                     "commit_failed",
+                                     "start_failed",
+                                     "left",
+                                     "other_sequencer",
+                                     "peer_silent"};
     return names[static_cast<std::size_t>(why)];
 }
 

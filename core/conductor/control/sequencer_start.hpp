@@ -26,6 +26,8 @@ struct StartSettings {
     std::uint64_t depth{32};         ///< `unsafe-repair-depth`; a larger gap is left to gossip if possible
     Duration catchup_timeout{std::chrono::seconds{9}};  ///< `control.catchup-timeout`
     Duration insert_limit{std::chrono::seconds{2}};     ///< for a posted payload to become the node's head
+    /// For the other members to report that their nodes have left the replicated head too.
+    Duration second_opinion_limit{std::chrono::seconds{1}};
     Duration poll_period{std::chrono::milliseconds{50}};
     Duration target_memory{std::chrono::seconds{30}};  ///< minimum time between transfers to one member
 };
@@ -48,6 +50,9 @@ enum class StartRefusal : std::uint8_t {
     payload_unavailable,  ///< the node is ahead, and its payload cannot be read
     commit_failed,
     start_failed,
+    left,             ///< the node has dropped stored blocks, so they are not posted to it again
+    other_sequencer,  ///< a stopped node is getting blocks that the log lacks
+    peer_silent,      ///< a member answers in Raft, but does not tell whether it is overridden
 };
 [[nodiscard]] const char* name_of(StartRefusal why) noexcept;
 
@@ -87,6 +92,8 @@ struct StartInputs {
     Standing node{};
     bool may_transfer{true};        ///< the rate limit on transfers does not apply
     std::uint64_t depth_factor{1};  ///< for StartSettings::depth
+    bool drops_posted{false};       ///< the node has been started on this head in vain, more than once
+    bool just_began{false};         ///< this member has been ready for less than `quiet_span`
 };
 
 class SequencerStart {
@@ -98,7 +105,7 @@ public:
     /// Processes the result of the last call.
     [[nodiscard]] StartStep answered(Instant now, const Answer& answer, const StartInputs& inputs);
     /// Continues after a WaitUntil.
-    [[nodiscard]] StartStep waited() const;
+    [[nodiscard]] StartStep waited();
     /// Ends the attempt, and keeps the state that belongs to the term.
     void abandon() { phase_ = Phase::idle; }
     /// Also clears the state of the term. Call it when leadership is lost or the sequencer runs.
@@ -118,7 +125,8 @@ private:
         inserting,
         fetching,
         committing,
-        starting
+        starting,
+        awaiting_opinions
     };
 
     [[nodiscard]] StartAction next_step(Instant now, const Answer& answer, const StartInputs& inputs);
@@ -139,7 +147,8 @@ private:
     [[nodiscard]] StartAction committed(const Answer& answer);
     [[nodiscard]] StartAction started(const Answer& answer);
     [[nodiscard]] StartAction start(const StartInputs& inputs, const Head& head);
-    [[nodiscard]] StartAction on_fork(const StartInputs& inputs);
+    [[nodiscard]] StartAction on_fork(const StartInputs& inputs, StartRefusal why = StartRefusal::fork);
+    [[nodiscard]] StartAction on_departure(Instant now, const StartInputs& inputs);
     [[nodiscard]] StartAction post_next(BlockNumber number);
     [[nodiscard]] bool voter_may_be_above_node(const StartInputs& inputs) const;
     [[nodiscard]] std::optional<StartFailure> peer_obstacle(const StartInputs& inputs) const;
@@ -158,6 +167,7 @@ private:
     Phase phase_{Phase::idle};
     std::optional<Head> replicated_;  ///< as confirmed in this attempt
     std::optional<BlockNumber> postable_from_;
+    std::vector<ServerId> in_contact_;
     Head node_;      ///< the node's newest block
     Head unstored_;  ///< the newest block of an override, on the node of `overrider_`
     ServerId overrider_;

@@ -109,10 +109,13 @@ Choice next_action(Instant now, const Situation& s, const LoopRules& rules) {
         std::ranges::any_of(s.peers.rows, peer_status::candidate))
         return {LoopAction::hand_over};
     const auto loop_state = s.loop_state();
-    if (loop_state.healthy) {
-        if (!loop_state.active) return {LoopAction::start};
-        if (s.sibling) return {LoopAction::stop_sibling};
-        return {LoopAction::sequence};
+    // A deep reorganisation makes every head old. Only new blocks cure that, so the leader that makes them
+    // stays.
+    const bool rebuilds = s.health.only_stale && s.rebuilding_until > now;
+    if (loop_state.healthy || rebuilds) {
+        const auto recheck_at = rebuilds ? s.rebuilding_until : std::nullopt;
+        if (s.active != Active::yes) return {LoopAction::start, recheck_at};
+        return {s.sibling ? LoopAction::stop_sibling : LoopAction::sequence, recheck_at};
     }
     return loop_state.active ? unhealthy_and_active(now, s, rules) : unhealthy_and_stopped(now, s, rules);
 }

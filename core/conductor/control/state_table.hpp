@@ -64,6 +64,7 @@ struct Situation {
     std::optional<Instant> waiting_since;
     std::optional<Instant> progress_at;  ///< the replicated head last moved
     std::optional<Instant> fault_transfer_at;
+    std::optional<Instant> rebuilding_until;  ///< until then a reorganisation explains an old head
     /// The end of the rate limit on transfers, if it applies (transfer_rate_limit.hpp).
     std::optional<Instant> transfer_held_until;
 

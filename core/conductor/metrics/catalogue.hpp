@@ -93,6 +93,12 @@ struct Catalogue {
     Gauges ready{registry, "op_conductor_ready", "1 while /readyz answers 200"};
     Gauges unstored_publishing{registry, "op_conductor_unstored_publishing",
                                "1 while the node of this leader publishes blocks without committing them"};
+    Gauges stranded{registry, "op_conductor_stranded",
+                    "1 while this member leads, the chain stands, and no node has the replicated head"};
+    Counters reorganisations{registry, "op_conductor_reorganisations_total",
+                             "Reorganisations for which this member, as leader, gave up stored blocks"};
+    Gauges reorganisation_depth{registry, "op_conductor_reorganisation_depth",
+                                "Stored blocks that this member gave up in its last reorganisation"};
     Gauges storage_free_bytes{registry, "op_conductor_storage_free_bytes",
                               "Free space on the volume of the Raft log"};
     Gauges storage_log_bytes{registry, "op_conductor_storage_log_bytes",

@@ -76,6 +76,7 @@ Metrics::Metrics(const std::string& version) {
         binary_commit_time.create(success_label(success));
     }
     for (const auto* result : {"success", "failure"}) commits.add({{"result", result}}, 0);
+    for (const auto* cause : {"dropped", "replaced"}) reorganisations.add({{"cause", cause}}, 0);
     for (const auto* transport : {"json", "binary"}) commit_time.create({{"transport", transport}});
     for (unsigned bits = 0; bits < 8; ++bits)
         state_changes.add(state_labels({(bits & 1U) != 0, (bits & 2U) != 0, (bits & 4U) != 0}), 0);

@@ -59,6 +59,9 @@ json::Object status_object(const ServerId& id, const Status& status) {
     if (status.gave_up) object.add("gaveUp", true);
     if (status.witness) object.add("witness", true);
     if (status.builder != Tristate::unknown) object.add("builder", nullable(status.builder));
+    if (status.left) object.add("left", nullable(status.left));
+    if (status.follows_reorganisations) object.add("followsReorganisations", true);
+    if (status.receives_blocks) object.add("receivesBlocks", true);
     return object;
 }
 
@@ -157,6 +160,9 @@ std::optional<Status> read_status(std::string_view text) {
     status.contains = field("contains", read_head);
     status.offers_rival = flag("offersRival");
     status.unstored = flag("unstored");
+    status.left = field("left", read_head);
+    status.follows_reorganisations = flag("followsReorganisations") == Tristate::yes;
+    status.receives_blocks = flag("receivesBlocks") == Tristate::yes;
     if (!valid || status.id.empty()) return std::nullopt;
     return status;
 }

@@ -163,6 +163,8 @@ View Table::view(Instant now) const {
         row.asked = record.asked;
         if (!record.heard) continue;
         row.age = now - *record.heard;
+        row.witness = record.status.witness;
+        row.blind_to_reorganisations = !record.status.follows_reorganisations;
         row.known = known(now, record);
         if (!row.known) continue;
         row.status = record.status;

@@ -77,6 +77,9 @@ struct Status {
     bool gave_up{false};  ///< it has handed over for lack of blocks, and no leader has done better since
     bool witness{false};  ///< it has no node
     Tristate builder{Tristate::unknown};  ///< a gate checks its builder
+    std::optional<Head> left{};  ///< its replicated head, if the chain's protocol has made the node drop that
+    bool follows_reorganisations{false};  ///< it would report `left`
+    bool receives_blocks{false};          ///< its stopped node is getting blocks that its log lacks
     friend bool operator==(const Status&, const Status&) = default;
 };
 
@@ -104,6 +107,9 @@ struct PeerEntry {
     std::optional<Duration> age;  ///< of its last response, even an expired one
     Status status;
     std::optional<Instant> expires{};  ///< from then on `status` is too old to count
+    // From its last response, however old.
+    bool witness{false};
+    bool blind_to_reorganisations{false};
 };
 
 /// The table at one moment, without this node itself, in the order of the membership.

@@ -183,6 +183,9 @@ asio::awaitable<std::string> ClusterAdmin::duplicate_address_error(ServerId id, 
 // Checked before and after the payload is fetched, because membership and leadership can change meanwhile.
 std::string ClusterAdmin::reason_not_to_reset() const {
     if (raft_node_ == nullptr || !raft_node_->holds_lease()) return not_leader;
+    // op-conductor ignores the reset, and keeps the old head until the new branch has passed it. That is better
+    // than a chain that no node can continue.
+    if (deps_.stranded && deps_.stranded()) return {};
     const auto view = deps_.peers();
     std::vector<std::string> others;
     for (const auto& server : raft_node_->membership().servers) {

@@ -22,12 +22,13 @@ public:
     /// Access to the other conductors and to the sequencer node. Called on the core thread.
     struct Dependencies {
         std::function<peer_status::View()> peers;
-        /// Fetches the payload of the node's newest block, which must have this hash. One call at a time; the
+        /// Fetches the payload of the node's head, which must have this hash. One call at a time; the
         /// callback runs on the core thread.
         std::function<void(BlockHash, PayloadDone)> newest_payload;
+        std::function<bool()> stranded{};  ///< optional: no node has the replicated head
     };
     /// `transfer_limit` is `raft.transfer-timeout`.
-    ClusterAdmin(boost::asio::io_context& core, ServerId self, Duration transfer_limit, Dependencies deps = {})
+    ClusterAdmin(boost::asio::io_context& core, ServerId self, Duration transfer_limit, Dependencies deps)
         : core_{core}, self_{std::move(self)}, transfer_limit_{transfer_limit}, deps_{std::move(deps)} {}
 
     /// Call on the core thread when the log is open. The argument must outlive stop().

@@ -26,6 +26,7 @@ public:
               std::function<void(peer_status::View)> on_view);
 
     void set_members(const control::MembershipView& membership);
+    void poll_now() { poller_.set_contacts(contacts_); }
     void set_cluster(std::string id) { table_.set_cluster(std::move(id)); }
     [[nodiscard]] peer_status::View view() const;
     [[nodiscard]] std::vector<metrics::PeerRpc> rpc_gauges() const;

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <boost/asio/post.hpp>
 #include "core/conductor/control/loop_interfaces.hpp"
+#include "core/daemon/rules/node_ports.hpp"
 #include "core/lib/runtime/clock.hpp"
 
 namespace conductor::daemon {
@@ -32,6 +33,26 @@ private:
 
     boost::asio::io_context& core_;
     boost::asio::steady_timer alarm_;
+};
+
+/// Each action has a timer of its own.
+class AsioClock final : public Clock {
+public:
+    explicit AsioClock(boost::asio::io_context& core) : core_{core} {}
+
+    [[nodiscard]] Instant now() const override { return conductor::now(); }
+    void after(Duration delay, std::function<void()> action) override {
+        const auto timer = std::make_shared<boost::asio::steady_timer>(core_, delay);
+        timer->async_wait([this, timer, action = std::move(action)](const auto& error) {
+            if (!error && !stopped_) action();
+        });
+    }
+    /// Drops all actions from now on.
+    void stop() { stopped_ = true; }
+
+private:
+    boost::asio::io_context& core_;
+    bool stopped_{false};
 };
 
 }  // namespace conductor::daemon

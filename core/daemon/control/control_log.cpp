@@ -28,6 +28,9 @@ void ControlLog::count(const control::Count& counted) {
             return metrics_.action_failed(counted.action, counted.reason);
         case control::Counter::two_active:  // not an action of the loop, so the label is fixed
             return metrics_.action_failed("fence", "two_active");
+        case control::Counter::reorganisations:
+            metrics_.reorganisation_depth.set(counted.depth);
+            return metrics_.reorganisations.add({{"cause", counted.reason}});
     }
 }
 

@@ -26,14 +26,13 @@ ControlRuntime::ControlRuntime(const config::Settings& settings, Dependencies de
       log_{settings.log.compat, deps_.metrics, deps_.plugins.plans()},
       node_{make_node_port()},
       cluster_port_{self_, fetched_payload_},
-      cluster_admin_{deps_.core,
-                     self_,
-                     settings.raft.transfer_timeout,
-                     {[this] { return peers_.view(); },
-                      [this](BlockHash hash, ClusterAdmin::PayloadDone done) {
-                          if (!node_) return done(ErrorText{"a witness has no node"});
-                          node_->newest_payload(hash, settings_.node.timeout, std::move(done));
-                      }}},
+      cluster_admin_{
+          deps_.core,
+          self_,
+          settings.raft.transfer_timeout,
+          {[this] { return peers_.view(); },
+           [this](BlockHash hash, ClusterAdmin::PayloadDone done) { read_own_head(hash, std::move(done)); },
+           [this] { return stranded(parts()); }}},
       control_loop_{
           policy_settings(settings, std::random_device{}(), deps_.chain),
           health_scheduler_settings(settings, deps_.plugins.plans()),
@@ -45,9 +44,17 @@ ControlRuntime::ControlRuntime(const config::Settings& settings, Dependencies de
              [this](peer_status::View view) {
                  if (settings_.raft.fast_failover) cluster_port_.peers_seen(view, settings_.raft.lease_timeout);
                  control_loop_.peers_seen(std::move(view));
+                 follower_.consider();
              }},
       // Half of the time that a polling member waits, which leaves the other half for the network.
-      node_watch_{deps_.core, node_calls_, control_loop_, settings.peers.poll_timeout / 2},
+      node_watch_{{clock_, node_queries_, control_loop_, [this] { return applied_chain(); },
+                   deps_.save_unstored, [this] { follower_.consider(); }},
+                  settings.peers.poll_timeout / 2},
+      follower_{{clock_, node_queries_, node_watch_, log_, deps_.cluster, [this] { return applied_chain(); },
+                 [this] { return peers_.view(); }, [this] { peers_.poll_now(); },
+                 [this](const payload::Envelope& head, control::CommitDone done) {
+                     raft_node_->reset_head(head, std::move(done));
+                 }}},
       chain_{node_calls_, settings, std::move(deps_.chain)} {
     control_loop_.membership_changed(false);  // until the log has been read
     cluster_admin_.on_transfer([this](const ServerId& target) { history_.operator_transfer(target); });
@@ -66,6 +73,17 @@ std::unique_ptr<NodePort> ControlRuntime::make_node_port() {
     };
     return std::make_unique<NodePort>(
         NodePort::Dependencies{core_loop_, *driver, fetched_payload_, stored_payload, deps_.worker});
+}
+
+control::StoredChain ControlRuntime::applied_chain() const {
+    return raft_node_ == nullptr ? control::StoredChain{} : raft_node_->applied_chain();
+}
+
+// The head of a node that has dropped blocks is not the newest block of its execution client.
+void ControlRuntime::read_own_head(BlockHash hash, ClusterAdmin::PayloadDone done) {
+    if (const auto head = node_watch_.standing().node_head(); !node_ || (head && head->hash == hash))
+        return node_queries_.read_payload(head.value_or(control::Head{}), std::move(done));
+    node_->newest_payload(hash, settings_.node.timeout, std::move(done));
 }
 
 void ControlRuntime::listen_to(chain_log::Events& events) {
@@ -97,6 +115,7 @@ void ControlRuntime::listen_to(chain_log::Events& events) {
             if (const auto took = outage_.head_moved(core_loop_.now(), newest->index))
                 deps_.metrics.failover_time.observe(*took);
         control_loop_.head_moved({head.number, head.hash});
+        node_watch_.stored_moved({head.number, head.hash});
     };
     events.applied = [this](Duration took) { deps_.metrics.apply_time.observe(took); };
     events.stored = [this](Duration took) { deps_.metrics.log_store_time.observe(took); };
@@ -105,14 +124,16 @@ void ControlRuntime::listen_to(chain_log::Events& events) {
         deps_.metrics.storage_log_bytes.set(stats.bytes_on_disk);
     };
     events.members_changed = [this] { update_members(); };
-    node_watch_.listen_to(events);
+    events.offered = [this](bool rival) { node_watch_.offered(rival); };
+    events.admits = std::bind_front(&control::ControlLoop::admits, &control_loop_);
+    events.check_skip = std::bind_front(&NodeWatch::check_skip, &node_watch_);
 }
 
-void ControlRuntime::open(chain_log::ChainLog& raft_node) {
+void ControlRuntime::open(chain_log::ChainLog& raft_node, bool unstored) {
     raft_node_ = &raft_node;
     cluster_port_.open(raft_node);
     cluster_admin_.open(raft_node);
-    node_watch_.open(raft_node, settings_.raft.data_directory());
+    node_watch_.open(unstored);
     tick();
     enable_loop_if_ready();
 }
@@ -229,6 +250,7 @@ void ControlRuntime::update_gauges() {
     deps_.metrics.active.set(situation.sequencing());
     deps_.metrics.ready.set(!control_loop_.stopped() && readiness_.not_ready().empty());
     deps_.metrics.unstored_publishing.set(reminders_.publishes_unstored());
+    deps_.metrics.stranded.set(stranded(parts()));
     deps_.metrics.paused.set(situation.paused);
     deps_.metrics.witness.set(settings_.witness);
     deps_.metrics.overridden.set(situation.overridden);
@@ -268,13 +290,14 @@ boost::asio::awaitable<void> ControlRuntime::stop() {
     stopping_ = true;
     probe_.reset();
     tick_loop_.cancel_alarm();
+    clock_.stop();
     if (probe_succeeded_) logging::info("stopping health monitor");
     co_await chain_.stop();
     co_await cluster_admin_.stop();
     save_history();
     co_await links_.stop();
     co_await peers_.stop();
-    co_await node_watch_.stop();
+    co_await node_queries_.stop();
     co_await node_calls_.stop();
     if (probe_succeeded_) logging::info("health monitor stopped");
 }

@@ -23,14 +23,15 @@
 #include "core/daemon/control/asio_loop.hpp"
 #include "core/daemon/control/control_log.hpp"
 #include "core/daemon/node/chain_check.hpp"
+#include "core/daemon/node/driver_queries.hpp"
 #include "core/daemon/node/fetched_payload.hpp"
 #include "core/daemon/node/no_node.hpp"
 #include "core/daemon/node/node_port.hpp"
 #include "core/daemon/node/node_probe.hpp"
-#include "core/daemon/node/node_watch.hpp"
 #include "core/daemon/operator/leadership_history.hpp"
 #include "core/daemon/plugins/plugin_manager.hpp"
 #include "core/daemon/rules/member_report.hpp"
+#include "core/daemon/rules/reorganisation_follower.hpp"
 #include "core/opstack/bindings/plugin_requests.hpp"
 
 namespace conductor::daemon {
@@ -49,6 +50,7 @@ public:
         std::function<void()> request_exit;                 ///< an operator asks the process to stop
         std::function<void(bool)> save_started_by_hand;     ///< keeps that fact across a restart
         std::function<void(std::string)> save_history;
+        std::function<void(bool)> save_unstored;
     };
     /// `settings` and all references in `deps` outlive this object.
     ControlRuntime(const config::Settings& settings, Dependencies deps);
@@ -85,8 +87,8 @@ public:
 
     /// Forwards Raft's events to the loop.
     void listen_to(chain_log::Events& events);
-    /// `raft_node` outlives this object.
-    void open(chain_log::ChainLog& raft_node);
+    /// `raft_node` outlives this object. `unstored` is what `save_unstored` has kept.
+    void open(chain_log::ChainLog& raft_node, bool unstored);
     /// Probes the node; the driver must be open. `done` receives a fatal error or an empty text. The loop
     /// begins to act once the probe has succeeded and open() has been called.
     void probe_node(std::function<void(std::string)> done);
@@ -106,6 +108,8 @@ private:
     [[nodiscard]] control::HealthReport health_report() const;
     [[nodiscard]] std::vector<control::PluginRow> plugin_rows() const;
     [[nodiscard]] std::unique_ptr<NodePort> make_node_port();
+    [[nodiscard]] control::StoredChain applied_chain() const;
+    void read_own_head(BlockHash hash, ClusterAdmin::PayloadDone done);
     void add_contacts(cluster_view::Report& report) const;
     void save_history();
     void enable_loop_if_ready();
@@ -140,7 +144,10 @@ private:
     control::ControlLoop control_loop_;
     PeerWatch peers_;
     LinkWatch links_{deps_.core, self_, !settings_.compat_go};
+    AsioClock clock_{deps_.core};
+    DriverQueries node_queries_{node_calls_, node_.get(), settings_.node.timeout};
     NodeWatch node_watch_;
+    ReorganisationFollower follower_;
     std::optional<NodeProbe> probe_;
     ChainCheck chain_;
     std::function<void(peer_status::Status&)> complete_status_;

@@ -117,11 +117,19 @@ void NodePort::newest_payload(BlockHash hash, Duration limit, PayloadDone done) 
         driver_.unsafe_head(time_left(),
                             while_alive([this, hash](const auto& head) { fetch_newest(head, hash); }));
     };
+    enqueue_fetch(begin, limit, std::move(done));
+}
+
+void NodePort::payload_of(const peer_status::Head& block, Duration limit, PayloadDone done) {
+    enqueue_fetch([this, block] { fetch(block); }, limit, std::move(done));
+}
+
+void NodePort::enqueue_fetch(std::function<void()> begin, Duration limit, PayloadDone done) {
     const auto answered = [this, done = std::move(done)](const Answer& answer) {
         if (const auto* failed = std::get_if<control::Failed>(&answer)) return done(ErrorText{failed->text});
         done(std::exchange(newest_payload_, {}));
     };
-    enqueue({Kind::newest, control::Call{}, begin, deps_.core.now() + limit, answered});
+    enqueue({Kind::newest, control::Call{}, std::move(begin), deps_.core.now() + limit, answered});
 }
 
 bool NodePort::take_turn(plugin::DriverTurn turn) {
@@ -199,7 +207,7 @@ void NodePort::queue_turn(const Turn& turn) {
 
 void NodePort::enqueue(QueuedCall queued) {
     const auto same_kind = [&](const QueuedCall& other) {
-        return !other.abandoned && other.kind == queued.kind;
+        return !other.abandoned && other.kind == queued.kind && queued.kind != Kind::newest;
     };
     CONDUCTOR_CHECK(!(current_ && same_kind(*current_)) && std::ranges::none_of(waiting_, same_kind));
     waiting_.push_back(std::move(queued));

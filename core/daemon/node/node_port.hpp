@@ -48,8 +48,10 @@ public:
     /// `unsupported` if the node lacks the method. Queued like other calls; at most one probe at a time.
     void probe(Duration limit, std::function<void(control::Answer)> done);
     /// Fetches and verifies the payload of the node's latest block, which must be `hash`. Queued like other
-    /// calls; at most one at a time.
+    /// calls; the caller limits their number.
     void newest_payload(BlockHash hash, Duration limit, PayloadDone done);
+    /// The same for any block on the node's chain.
+    void payload_of(const peer_status::Head& block, Duration limit, PayloadDone done);
 
 private:
     using Done = std::function<void(control::Answer)>;
@@ -84,6 +86,7 @@ private:
     void begin_in_lane(std::size_t lane);
     void queue_turn(const Turn& turn);
     void enqueue(QueuedCall queued);
+    void enqueue_fetch(std::function<void()> begin, Duration limit, PayloadDone done);
     /// Moves the waiting calls that yield to the end, and cancels the current one if it yields.
     void go_before(bool (*yields)(const QueuedCall&));
     void go_before_queries();
@@ -102,7 +105,7 @@ private:
     Dependencies deps_;
     plugin::SequencerDriver driver_;
     std::optional<QueuedCall> current_;  ///< running, possibly abandoned
-    std::deque<QueuedCall> waiting_;     ///< at most one of each kind, apart from commands and queries
+    std::deque<QueuedCall> waiting_;     ///< at most one call of the control loop, and one probe
     std::array<Lane, plugin::query_lanes> lanes_;
     std::deque<Turn> early_;  ///< wait for driver_opened()
     bool opened_{false};

@@ -123,6 +123,9 @@ void LeadershipHistory::observe(const control::Line& line, const control::Situat
         case sequencer_started:
             add("sequencer_started", {});
             return;
+        case reorganised:
+            add("reorganisation", line.cause);
+            return;
         case override_set:
         case override_cleared:
             add(line.milestone == override_set ? "override_on" : "override_off", {}).by = line.cause;

@@ -19,6 +19,7 @@ constexpr const char* ended_name{"override-ended"};
 constexpr const char* pause_name{"paused"};
 constexpr const char* by_hand_name{"started-by-hand"};
 constexpr const char* seen_name{"overrides-seen"};
+constexpr const char* unstored_name{"unstored-blocks"};
 constexpr const char* history_name{"history"};
 constexpr std::chrono::milliseconds writer_poll{1};
 
@@ -45,7 +46,8 @@ SavedOverrides read_overrides(storage::FileSystem& files, const std::string& dir
     };
     return {{record(override_name), record(pause_name), record(ended_name)},
             record(by_hand_name).has_value(),
-            peer_status::read_seen_overrides(find_setting(files, directory, seen_name).value_or(""))};
+            peer_status::read_seen_overrides(find_setting(files, directory, seen_name).value_or("")),
+            record(unstored_name).has_value()};
 }
 
 std::string read_history(storage::FileSystem& files, const std::string& directory) {
@@ -83,6 +85,10 @@ void PersistentOverrides::save_seen_overrides(const std::vector<peer_status::See
 
 void PersistentOverrides::save_history(std::string text) {
     writer_->store(history_name, std::move(text));
+}
+
+void PersistentOverrides::save_unstored(bool unstored) {
+    writer_->store(unstored_name, unstored ? std::optional{std::string{}} : std::nullopt);
 }
 
 // ---- requests -----------------------------------------------------------------------------------------------

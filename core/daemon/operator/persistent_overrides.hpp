@@ -22,6 +22,7 @@ namespace conductor::daemon {
 struct SavedOverrides : control::SavedOrders {
     bool started_by_hand{false};
     std::vector<peer_status::SeenOverride> seen{};
+    bool unstored{false};
 };
 /// The settings that the previous process saved; none if the directory does not exist.
 [[nodiscard]] SavedOverrides read_overrides(storage::FileSystem& files, const std::string& directory);
@@ -66,6 +67,7 @@ public:
     void save_started_by_hand(bool started);
     void save_seen_overrides(const std::vector<peer_status::SeenOverride>& seen);
     void save_history(std::string text);
+    void save_unstored(bool unstored);
 
     void pause(std::string by, control::OperatorDone done) override;
     void pause_for(control::PauseOrder order, control::OperatorDone done) override;

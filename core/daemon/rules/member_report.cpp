@@ -10,6 +10,7 @@ namespace {
 
 // Longer than a call takes on a busy machine. Its own limit is several times as long.
 constexpr Duration node_hangs_after = std::chrono::seconds{2};
+constexpr Duration stranded_after = std::chrono::seconds{3};
 
 std::string failing_gates(const control::ControlLoop& loop) {
     std::vector<std::string> gates;
@@ -67,6 +68,12 @@ cluster_view::StartReason reported_reason(control::StartRefusal why) {
             return To::commit_failed;
         case From::start_failed:
             return To::start_failed;
+        case From::left:
+            return To::left;
+        case From::other_sequencer:
+            return To::other_sequencer;
+        case From::peer_silent:
+            return To::peer_silent;
     }
     return To::unknown;
 }
@@ -91,6 +98,17 @@ peer_status::Health checked_health(const MemberParts& member) {
 }
 
 }  // namespace
+
+// A sound leader's node lacks the replicated head for a moment after each commit, hence the standstill.
+bool stranded(const MemberParts& member) {
+    const auto& policy = member.loop.policy();
+    const auto& situation = policy.situation();
+    const auto& stored = member.node.stored_head();
+    if (!member.cluster.holds_lease() || !stored || !member.node.node_head()) return false;
+    const bool gave_up = !situation.node.may_lead() || policy.start_refusal();
+    return gave_up && member.node.standstill(member.now) >= stranded_after &&
+           !control::any_node_has(situation.peers, *stored, member.node.has_stored_head());
+}
 
 peer_status::Status member_status(const MemberParts& member, Duration lease_timeout) {
     const auto& situation = member.loop.policy().situation();
@@ -149,6 +167,7 @@ cluster_view::Report member_report(const MemberParts& member,
         out.start_error = start_error_text(*failure);
     }
     member.node.fill(member.now, out);
+    out.stranded = stranded(member);
     return out;
 }
 

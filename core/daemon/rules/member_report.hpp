@@ -23,6 +23,8 @@ struct MemberParts {
     Instant now;
 };
 
+/// This member leads, the chain stands, and no node is known to have the replicated head.
+[[nodiscard]] bool stranded(const MemberParts& member);
 [[nodiscard]] peer_status::Status member_status(const MemberParts& member, Duration lease_timeout);
 /// Leaves to the caller: `unix_ms`, `term`, `address`, `address_moved`, `publishes_unstored`, `settings`,
 /// `events`, and the fields about identity, pause and override other than `paused` and `overridden`.

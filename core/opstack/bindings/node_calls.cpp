@@ -1,5 +1,6 @@
 #include "core/opstack/bindings/node_calls.hpp"
 
+#include <algorithm>
 #include <boost/asio/as_tuple.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
@@ -7,6 +8,7 @@
 #include <sstream>
 #include <utility>
 
+#include "core/lib/base/hex.hpp"
 #include "core/lib/base/json_view.hpp"
 #include "core/opstack/bindings/node_endpoints.hpp"
 
@@ -34,6 +36,18 @@ struct AwaitedCall {
 ChainPart part_of(const Result<std::string, http::RpcFailure>& reply, ChainFacts (*read)(std::string_view)) {
     if (reply) return {read(*reply), {}, false};
     return {{}, reply.error().message, reply.error().kind != http::RpcFailure::Kind::remote};
+}
+
+// op-node reports zeros while it resets.
+std::optional<control::Head> unsafe_head_in(const std::string& status) {
+    const auto block = json::View::parse(status)["unsafe_l2"];
+    const auto number = block["number"].u64();
+    const auto bytes = from_hex(block["hash"].string().value_or(""));
+    control::Head head;
+    if (!number || !bytes || bytes->size() != head.hash.bytes.size()) return std::nullopt;
+    head.number = BlockNumber{*number};
+    std::ranges::copy(*bytes, head.hash.bytes.begin());
+    return head.hash == BlockHash{} ? std::nullopt : std::optional{head};
 }
 
 }  // namespace
@@ -85,6 +99,24 @@ NodeCalls::Asked<std::optional<plugin::Block>> NodeCalls::block_at(BlockNumber n
         });
     };
     return ask<Found>(DriverUse::state, call_limit, begin);
+}
+
+NodeCalls::Asked<plugin::Reorganisation> NodeCalls::reorganisation(plugin::Block newest, Duration limit) {
+    const auto begin = [newest](SequencerDriver& driver, Duration left,
+                                SequencerDriver::Done<plugin::Reorganisation> done) {
+        driver.reorganisation(newest, left, std::move(done));
+    };
+    return ask<plugin::Reorganisation>(DriverUse::report, limit, begin);
+}
+
+asio::awaitable<std::optional<control::Head>> NodeCalls::own_head(Duration limit) {
+    auto asking = ask<std::string>(DriverUse::report, limit, &SequencerDriver::node_status);
+    const auto status = co_await std::move(asking);
+    if (status) co_return unsafe_head_in(*status);
+    if (status.error().status != CONDUCTOR_UNSUPPORTED) co_return std::nullopt;
+    const auto direct = co_await call(consensus_, "optimism_syncStatus", "[]", limit);
+    if (!direct) co_return std::nullopt;
+    co_return unsafe_head_in(*direct);
 }
 
 NodeCalls::Asked<bool> NodeCalls::active() {

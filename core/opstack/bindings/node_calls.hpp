@@ -33,6 +33,9 @@ public:
     Asked<plugin::Block> head(Duration limit);
     /// The node's own block of that height. Empty if it is above the node's head or pruned.
     Asked<std::optional<plugin::Block>> block_at(BlockNumber number);
+    Asked<plugin::Reorganisation> reorganisation(plugin::Block newest, Duration limit);
+    /// The block on which the node would build, from its status. Empty if it does not tell.
+    boost::asio::awaitable<std::optional<control::Head>> own_head(Duration limit);
     Asked<bool> active();
     Asked<control::Done> start_sequencer(std::optional<BlockHash> head);
     Asked<control::Done> stop_sequencer();

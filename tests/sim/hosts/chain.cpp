@@ -1,6 +1,7 @@
 #include "chain.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "core/lib/base/hex.hpp"
 #include "tests/sim/cluster/block.hpp"
@@ -10,13 +11,31 @@ namespace conductor::sim::hosts {
 Chain::Chain(const Schedule& schedule, std::uint64_t chain_id)
     : schedule_{schedule}, salt_{chain_id << 32U}, genesis_{&add(BlockNumber{}, BlockHash{})} {}
 
-const Block& Chain::add(BlockNumber number, const BlockHash& parent) {
+Block& Chain::add(BlockNumber number, const BlockHash& parent) {
     const Block block{*payload::envelope_from_ssz(make_block(number, parent, ++salt_)), schedule_.now()};
     return blocks_.emplace(block.hash, block).first->second;
 }
 
 const Block& Chain::build_on(const Block& parent) {
-    return add(parent.number.next(), parent.hash);
+    auto& block = add(parent.number.next(), parent.hash);
+    block.orphaned = parent.orphaned;
+    block.invalid = std::exchange(spoils_next_block, false);
+    return block;
+}
+
+const Block& Chain::rebuild_on(const Block& parent) {
+    auto& block = blocks_.at(build_on(parent).hash);
+    block.built = std::min(block.built, parent.built + block_time);
+    return block;
+}
+
+void Chain::orphan(const Block& block) {
+    ledger.dropped_by_l1(to_hex(block.hash));
+    for (auto& [hash, other] : blocks_) {
+        const Block* ancestor = &other;
+        while (ancestor->number > block.number) ancestor = find(ancestor->parent);
+        other.orphaned = other.orphaned || ancestor == &block;
+    }
 }
 
 const Block* Chain::find(const BlockHash& hash) const {
@@ -35,6 +54,7 @@ const Block* Chain::find(const std::string& hex) const {
 void Chain::publish(const std::string& node, const Block& block) {
     blocks_.at(block.hash).published = true;
     published_at_ = schedule_.now();
+    last_published_ = &block;
     sequencer_works(node);
     ledger.published({node, block.number.value(), to_hex(block.hash), to_hex(block.parent)});
 }

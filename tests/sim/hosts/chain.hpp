@@ -18,6 +18,8 @@ constexpr Duration block_time = std::chrono::seconds{1};
 struct Block : payload::Envelope {
     Instant built{};
     bool published{false};
+    bool orphaned{false};  ///< L1 has dropped it, or an ancestor
+    bool invalid{false};   ///< every engine refuses it
     [[nodiscard]] peer_status::Head head() const { return {number, hash}; }
 };
 
@@ -28,6 +30,10 @@ public:
     [[nodiscard]] const Block& genesis() const { return *genesis_; }
     /// No two calls give the same block.
     [[nodiscard]] const Block& build_on(const Block& parent);
+    /// The same with the timestamp that follows the parent's, as a sequencer that catches up builds it.
+    [[nodiscard]] const Block& rebuild_on(const Block& parent);
+    /// L1 no longer allows `block`, nor anything that is built on it.
+    void orphan(const Block& block);
     /// Null for a block of another chain.
     [[nodiscard]] const Block* find(const BlockHash& hash) const;
     [[nodiscard]] const Block* find(const std::string& hex) const;
@@ -35,6 +41,7 @@ public:
     /// Whether a block was published in the last two block times.
     [[nodiscard]] bool runs() const { return schedule_.now() - published_at_ <= 2 * block_time; }
     [[nodiscard]] Instant published_at() const { return published_at_; }
+    [[nodiscard]] const Block* last_published() const { return last_published_; }
 
     // An override is an accepted risk only as far as the others really run unseen. So the chain follows who
     // could know of it, from the messages that have arrived.
@@ -45,15 +52,17 @@ public:
     void sequencer_works(const std::string& member);
 
     test::Ledger ledger;
+    bool spoils_next_block{false};  ///< the next block that is built is invalid
 
 private:
-    const Block& add(BlockNumber number, const BlockHash& parent);
+    Block& add(BlockNumber number, const BlockHash& parent);
 
     const Schedule& schedule_;
     std::uint64_t salt_;
     std::map<BlockHash, Block> blocks_;
     const Block* genesis_;
     Instant published_at_{};
+    const Block* last_published_{nullptr};
     std::map<std::string, std::set<std::string>> told_;  // by overridden member: who could know
 };
 

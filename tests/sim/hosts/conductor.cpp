@@ -75,7 +75,16 @@ Conductor::Conductor(Host& its_host)
              }}},
       table_{{self_, settings_.local.settings.peers.poll_interval, settings_.raft.lease_timeout}},
       orders_{{.keep_pause = settings_.local.settings.values.flag("paused.persist")}},
-      standing_{now()},
+      watch_{{*this, *this, loop_, [this] { return raft_.state().applied_chain(); },
+              [this](bool unstored) { host.data.unstored = unstored; }, [this] { follower_.consider(); }},
+             settings_.local.settings.peers.poll_timeout / 2},
+      follower_{{*this, *this, watch_, *this, raft_, [this] { return raft_.state().applied_chain(); },
+                 [this] { return table_.view(now()); }, [this] { poll(); },
+                 [this](const payload::Envelope& head, const control::CommitDone& done) {
+                     propose(payload::reset_entry(head), [done](const std::string& error) {
+                         error.empty() ? done({}) : done(control::CommitError{error});
+                     });
+                 }}},
       rejoin_{membership_settings(its_host), *this},
       sole_voter_{membership_settings(its_host), *this} {}
 
@@ -83,7 +92,6 @@ void Conductor::begin() {
     loop_.membership_changed(false);
     carry_out(orders_.restore(order_facts(), control::SavedOrders{host.data.orders}));
     if (host.data.started_by_hand) loop_.started_by_hand();
-    if (host.data.unstored) standing_.restore_unstored();
     table_.restore(host.data.seen_overrides);
     readiness_.advertise(host.raft_address(), host.raft_address());
     sole_voter_.prepare();
@@ -96,7 +104,7 @@ void Conductor::start_raft(const std::optional<daemon::PeerAnswers>& early) {
     raft_.step(consensus::Tick{});
     sole_voter_.begin();
     rejoin_.begin({host.raft_address()}, early, [] {});
-    pass_on_standing();
+    watch_.open(host.data.unstored);
     carry_out(orders_.open(order_facts()));
     later(1ms, [this] { every_second(); });
 }
@@ -105,10 +113,13 @@ void Conductor::every_second() {
     later(1s, [this] { every_second(); });
     raft_.node_answered = raft_.node_answered || host.witness;
     if (host.node.up() && !std::exchange(raft_.node_answered, true)) loop_.node_ready();
-    look_at_node();
+    watch_.look([this] { check_reminders(); });
+}
+
+void Conductor::check_reminders() {
     const auto& situation = loop_.policy().situation();
-    const control::ReminderFacts facts{raft().term(), raft().leader().id, standing_.node_head(),
-                                       standing_.stored_head(), readiness_.address_mismatch()};
+    const control::ReminderFacts facts{raft().term(), raft().leader().id, standing().node_head(),
+                                       standing().stored_head(), readiness_.address_mismatch()};
     for (const auto& line : reminders_.check(now(), situation, facts)) write_log(line);
     host.data.started_by_hand = readiness_.listed() && !situation.hears_leader &&
                                 situation.started_by == control::StartedBy::other &&
@@ -153,8 +164,7 @@ void Conductor::stepped(const consensus::Output& out) {
 
 void Conductor::head_moved(const control::Head& head) {
     loop_.head_moved(head);
-    standing_.stored_moved(now(), head);
-    if (passed_on_.forked_at) pass_on_standing();
+    watch_.stored_moved(head);
 }
 
 void Conductor::members_changed() {
@@ -171,28 +181,37 @@ void Conductor::members_changed() {
     sole_voter_.members_changed();
 }
 
-// ---- the node and its commits, as core/daemon/node/node_watch.cpp and ChainLog::judge() ----
+// ---- the node and its commits, as core/daemon/node/driver_queries.cpp and ChainLog::judge() ----
 
-void Conductor::look_at_node() {
-    std::optional<control::Link> head;
-    if (host.node.up()) head = control::Link{host.node.head().head(), host.node.head().parent};
-    if (const auto stored = standing_.node_seen(now(), head, raft_.state().applied_chain()))
-        standing_.block_read(*stored, node_answer(control::AskBlock{stored->number}));
-    loop_.node_seen(standing_.node_head());
-    pass_on_standing();
+void Conductor::read_head(Duration /*limit*/, std::function<void(std::optional<control::Link>)> done) {
+    later(node_latency, [&node = host.node, done = std::move(done)] {
+        done(node.up() ? std::optional{control::Link{node.newest().head(), node.newest().parent}}
+                       : std::nullopt);
+    });
 }
 
-void Conductor::pass_on_standing() {
-    standing_.follow(loop_.policy().situation());
-    const auto current = standing_.standing(now());
-    if (std::exchange(passed_on_, current) != current) loop_.node_judged(current);
-    host.data.unstored = current.unstored;
+void Conductor::read_block(BlockNumber number, TakeAnswer done) {
+    later(node_latency,
+          [this, number, done = std::move(done)] { done(node_answer(control::AskBlock{number})); });
 }
 
-void Conductor::offered(bool rival) {
-    const bool reported = standing_.offered(now(), rival);
-    if (rival || passed_on_.offers_rival) pass_on_standing();
-    if (reported && raft_.holds_lease()) loop_.sibling_refused();
+void Conductor::read_evidence(const control::Link& newest,
+                              std::function<void(std::optional<daemon::Evidence>)> done) {
+    later(node_latency, [&node = host.node, newest, done = std::move(done)] {
+        if (!node.up() || node.newest().head() != newest.block) return done(std::nullopt);
+        daemon::Evidence evidence{.of_protocol = node.gives_evidence};
+        if (&node.head() != &node.newest()) evidence.own_head = node.head().head();
+        if (node.gives_evidence) evidence.settled = node.safe_head().head();
+        done(evidence);
+    });
+}
+
+void Conductor::read_payload(const control::Head& block, PayloadDone done) {
+    later(node_latency, [&node = host.node, block, done = std::move(done)] {
+        const auto* found = node.up() ? node.at(block.number) : nullptr;
+        if (found == nullptr || found->hash != block.hash) return done(ErrorText{"not found"});
+        done(static_cast<const payload::Envelope&>(*found));
+    });
 }
 
 void Conductor::commit(const payload::Envelope& block, const Respond<bool>& respond,
@@ -200,13 +219,13 @@ void Conductor::commit(const payload::Envelope& block, const Respond<bool>& resp
     const auto chain = raft_.state().logged_chain(raft_.applied());
     const auto descent = control::judge_commit({{block.number, block.hash}, block.parent}, chain);
     const bool unproven = descent == control::Descent::skips && chain.head != checked;
-    if (!unproven) offered(descent == control::Descent::rival);
+    if (!unproven) watch_.offered(descent == control::Descent::rival);
     if (raft().role() != consensus::Role::leader || descent == control::Descent::rival) return respond(false);
     if (unproven && chain.head) {
         const auto below = node_answer(control::AskBlock{chain.head->number});
         if (control::may_skip(*chain.head, below, loop_.policy().situation().active))
             return commit(block, respond, chain.head);
-        offered(true);
+        watch_.offered(true);
         return respond(false);
     }
     if (!loop_.admits(raft().term(), {block.number, block.hash}, chain.head)) return respond(false);
@@ -283,7 +302,7 @@ control::Answer Conductor::node_answer(const control::Task& task) {
     if (host.witness && std::holds_alternative<control::AskActive>(task)) return control::ActiveIs{false};
     if (!node.up()) return control::Failed{FailureKind::unreachable, "connection refused"};
     if (std::holds_alternative<control::AskActive>(task)) return control::ActiveIs{node.active()};
-    if (std::holds_alternative<control::AskHead>(task)) return control::HeadIs{node.head().head()};
+    if (std::holds_alternative<control::AskHead>(task)) return control::HeadIs{node.newest().head()};
     if (std::holds_alternative<control::StopSequencer>(task)) return node.stop();
     if (const auto* start = std::get_if<control::StartSequencer>(&task)) return node.start(start->head);
     if (const auto* wanted = std::get_if<control::AskBlock>(&task)) {
@@ -312,8 +331,11 @@ void Conductor::ask_raft(const control::Task& task, const TakeAnswer& done) {
     if (std::holds_alternative<control::ConfirmLeadership>(task))
         return raft_.submit(consensus::ReadIndexRequest{}, [this, done](const Refusal& refused) {
             if (refused) return done(failure_of(*refused));
-            done(control::Confirmed{raft().term(), raft_.state().applied_chain().head,
-                                    raft_.state().oldest_ancestor()});
+            control::Confirmed confirmed{raft().term(), raft_.state().applied_chain().head,
+                                         raft_.state().oldest_ancestor()};
+            for (const auto& contact : raft().contacts())
+                if (contact.at > now() - control::quiet_span) confirmed.in_contact.push_back(contact.id);
+            done(confirmed);
         });
     const auto* block = std::exchange(fetched_, nullptr);
     if (block == nullptr || !control::may_supersede(block->head(), raft_.state().logged_chain(raft_.applied())))

@@ -13,6 +13,7 @@
 #include "core/daemon/operator/leadership_history.hpp"
 #include "core/daemon/rules/member_report.hpp"
 #include "core/daemon/rules/rejoin.hpp"
+#include "core/daemon/rules/reorganisation_follower.hpp"
 #include "core/daemon/rules/sole_voter_watch.hpp"
 #include "core/lib/base/json_view.hpp"
 #include "raft_loop.hpp"
@@ -37,7 +38,9 @@ class Conductor final : public Process,
                         control::CallPort,
                         control::ControlObserver,
                         control::HealthCheck,
-                        daemon::MembershipPorts {
+                        daemon::MembershipPorts,
+                        daemon::Clock,
+                        daemon::NodeQueries {
 public:
     /// Stamps the host's data directory. Returns why the daemon does not start on it, or an empty text.
     [[nodiscard]] static std::string open_directory(Host& its_host);
@@ -46,7 +49,7 @@ public:
 
     // Calls of its node.
     [[nodiscard]] bool claims_leadership() const {
-        return (raft_.holds_lease() && node_probes_ == 0) || loop_.leader_overridden();
+        return (raft_.holds_lease() && node_probes_ == 0 && !loop_.stops_node()) || loop_.leader_overridden();
     }
     void commit(const payload::Envelope& block, const Respond<bool>& respond,
                 const std::optional<control::Head>& checked = {});
@@ -73,9 +76,13 @@ private:
     void head_moved(const control::Head& head);
     void members_changed();
     void every_second();
-    void look_at_node();
-    void pass_on_standing();
-    void offered(bool rival);
+    void check_reminders();
+    [[nodiscard]] const daemon::NodeStanding& standing() const { return watch_.standing(); }
+    void read_head(Duration limit, std::function<void(std::optional<control::Link>)> done) override;
+    void read_block(BlockNumber number, TakeAnswer done) override;
+    void read_evidence(const control::Link& newest,
+                       std::function<void(std::optional<daemon::Evidence>)> done) override;
+    void read_payload(const control::Head& block, PayloadDone done) override;
     void propose(const Bytes& command, const Done& done);
     void ask_node(const control::Task& task, Duration limit, const TakeAnswer& done);
     [[nodiscard]] control::Answer node_answer(const control::Task& task);
@@ -96,7 +103,8 @@ private:
 
     // ---- conductor_peers.cpp: what members tell each other ----
     [[nodiscard]] daemon::MemberParts parts() const;
-    [[nodiscard]] peer_status::Status own_status();
+    void own_status(const Respond<peer_status::Status>& respond);
+    [[nodiscard]] cluster_view::Report current_report();
     [[nodiscard]] const Host* peer_host(const ServerId& id) const;
     [[nodiscard]] std::string rpc_host(const ServerId& id) const;
     void poll();
@@ -148,7 +156,8 @@ private:
     peer_status::Table table_;
     control::Orders orders_;
     control::Reminders reminders_;
-    daemon::NodeStanding standing_;
+    daemon::NodeWatch watch_;
+    daemon::ReorganisationFollower follower_;
     daemon::Rejoin rejoin_;
     daemon::SoleVoterWatch sole_voter_;
 
@@ -158,7 +167,6 @@ private:
     }};
     bool raft_runs_{false};
     consensus::VoteHold vote_hold_{consensus::VoteHold::none};
-    control::Standing passed_on_;
     std::set<ServerId> fast_failover_peers_;
     const Block* fetched_{nullptr};
     std::uint64_t alarm_{0};

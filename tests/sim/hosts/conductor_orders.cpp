@@ -5,8 +5,8 @@ namespace conductor::sim::hosts {
 
 control::OrderFacts Conductor::order_facts() const {
     const control::OrderRecord::Wall time{std::chrono::milliseconds{world.unix_ms()}};
-    return control::order_facts(now(), time, loop_.policy().situation(), standing_.node_head(),
-                                standing_.stored_head(), reminders_.publishes_unstored());
+    return control::order_facts(now(), time, loop_.policy().situation(), standing().node_head(),
+                                standing().stored_head(), reminders_.publishes_unstored());
 }
 
 control::OperatorRequestId Conductor::track(Done done) {
@@ -64,11 +64,13 @@ void Conductor::perform(const control::order::ResumeLoop& effect) {
 
 void Conductor::perform(const control::order::StopNode& /*effect*/) {
     ask_node(control::StopSequencer{}, settings_.policy.node_limit, [this](const control::Answer& answer) {
-        look_at_node();
         const auto* stopped = std::get_if<control::Done>(&answer);
         const bool confirmed = stopped != nullptr || (host.node.up() && !host.node.active());
-        carry_out(orders_.node_stopped(order_facts(), confirmed && (stopped == nullptr || !stopped->already),
-                                       confirmed ? "" : std::get<control::Failed>(answer).text));
+        const auto report = [this, was_running = confirmed && (stopped == nullptr || !stopped->already),
+                             error = confirmed ? "" : std::get<control::Failed>(answer).text] {
+            carry_out(orders_.node_stopped(order_facts(), was_running, error));
+        };
+        watch_.look([this, report] { watch_.look(report); });
     });
 }
 

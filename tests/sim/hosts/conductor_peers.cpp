@@ -6,21 +6,25 @@
 namespace conductor::sim::hosts {
 
 daemon::MemberParts Conductor::parts() const {
-    return {self_, version_, loop_, standing_, raft_, readiness_, now()};
+    return {self_, version_, loop_, standing(), raft_, readiness_, now()};
 }
 
-peer_status::Status Conductor::own_status() {
-    look_at_node();
-    auto status = daemon::member_status(parts(), settings_.raft.lease_timeout);
-    daemon::add_orders(status, orders_, table_);
-    status.founding = rejoin_.founding();
-    status.cluster_id = to_text(raft_.admission().mark(raft()));
-    return status;
+void Conductor::own_status(const Respond<peer_status::Status>& respond) {
+    watch_.look([this, respond] {
+        auto status = daemon::member_status(parts(), settings_.raft.lease_timeout);
+        daemon::add_orders(status, orders_, table_);
+        status.founding = rejoin_.founding();
+        status.cluster_id = to_text(raft_.admission().mark(raft()));
+        respond(std::move(status));
+    });
 }
 
 void Conductor::report(const Respond<cluster_view::Report>& respond) {
+    watch_.look([this, respond] { respond(current_report()); });
+}
+
+cluster_view::Report Conductor::current_report() {
     readiness_.object(sole_voter_.objection());
-    look_at_node();
     auto out = daemon::member_report(parts(), [this](const ServerId& id) {
         return id == self_ ? std::string{} : "http://" + rpc_host(id) + ":8547";
     });
@@ -35,7 +39,7 @@ void Conductor::report(const Respond<cluster_view::Report>& respond) {
     out.vote_held = raft().vote_hold() == consensus::VoteHold::held;
     out.refused_leader = raft_.refused_leader();
     out.events = history_.events();
-    respond(std::move(out));
+    return out;
 }
 
 const Host* Conductor::peer_host(const ServerId& id) const {
@@ -55,21 +59,28 @@ void Conductor::poll() {
     later(peers.poll_interval, [this, round = ++poll_] {
         if (round == poll_) poll();
     });
-    const auto waiting = std::make_shared<std::size_t>(0);
+    // A round ends when all have answered, or at its time limit. An answer that comes later still counts.
+    const auto awaited = std::make_shared<std::set<ServerId>>();
     for (const auto& server : raft().latest_configuration().servers) {
         if (server.id == self_) continue;
-        ++*waiting;
+        awaited->insert(server.id);
         call<peer_status::Status>(
-            world.at(rpc_host(server.id)), peers.poll_timeout,
-            [](Conductor& other, const Respond<peer_status::Status>& respond) { respond(other.own_status()); },
-            [this, waiting, id = server.id](Result<peer_status::Status, Loss> status) {
+            world.loses_reports ? nullptr : world.at(rpc_host(server.id)), peers.poll_interval,
+            [](Conductor& other, const Respond<peer_status::Status>& respond) { other.own_status(respond); },
+            [this, awaited, id = server.id](Result<peer_status::Status, Loss> status) {
                 table_.set_cluster(to_text(identity().cluster));
                 if (status) host.chain.status_arrived(status->id.text(), host.id);
                 (void)(status ? table_.answered(now(), id, std::move(*status)) : table_.silent(now(), id));
-                if (--*waiting == 0) publish_view();
+                awaited->erase(id);
+                if (awaited->empty()) publish_view();
             });
     }
-    if (*waiting == 0) publish_view();
+    if (awaited->empty()) return publish_view();
+    later(peers.poll_timeout + 2 * world.distance, [this, awaited] {
+        if (awaited->empty()) return;
+        for (const auto& id : std::exchange(*awaited, {})) (void)table_.silent(now(), id);
+        publish_view();
+    });
 }
 
 void Conductor::publish_view() {
@@ -79,6 +90,7 @@ void Conductor::publish_view() {
         if (row.known) fast_failover_peers_.insert(row.member.id);
     raft_.raft().set_fast_failover_peers(fast_failover_peers_);
     loop_.peers_seen(std::move(view));
+    follower_.consider();
 }
 
 peer_status::PeerAnswer Conductor::answer_membership(const Host& asking) {
@@ -104,7 +116,7 @@ void Conductor::ask(Purpose /*purpose*/, Answered done) {
     for (const auto* peer : host.peers) {
         if (peer == &host) continue;
         call<PeerAnswer>(
-            world.at(peer->ip), settings_.local.settings.peers.poll_timeout,
+            world.at(peer->ip), settings_.local.settings.peers.poll_timeout + 2 * world.distance,
             [&asking = host](Conductor& other, const Respond<PeerAnswer>& respond) {
                 respond(other.answer_membership(asking));
             },

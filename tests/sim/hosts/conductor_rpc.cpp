@@ -53,7 +53,8 @@ void Conductor::serve(const RpcRequest& request, const Respond<RpcAnswer>& respo
 
     if (method == "conductor_status")
         return report([respond](const cluster_view::Report& state) { respond({to_json(state)}); });
-    if (method == "conductor_peerStatus") return respond({peer_status::status_json(own_status())});
+    if (method == "conductor_peerStatus")
+        return own_status([respond](const peer_status::Status& status) { respond({status_json(status)}); });
     if (method == "conductor_peers") return respond({peer_status::table_json(table_.view(now()))});
     if (method == "conductor_active") return respond({loop_.paused() ? "false" : "true"});
     if (method == "conductor_pause")
@@ -78,7 +79,8 @@ void Conductor::serve(const RpcRequest& request, const Respond<RpcAnswer>& respo
         return change_members(change->second, params, done);
     if (method == "conductor_transferLeaderToServer")
         return transfer(ServerId{param(0).string().value_or("")}, done);
-    if (method == "conductor_resetUnsafeHead") return reset_head(param(0).string().value_or(""), done);
+    if (method == "conductor_resetUnsafeHead" && serves_reset(current_report()))
+        return reset_head(param(0).string().value_or(""), done);
     if (method == "conductor_callNode")
         return call_node(param(0).string().value_or(""), param(1).string().value_or(""), respond);
     respond({"the method " + method + " does not exist/is not available", method_not_found});
@@ -138,7 +140,7 @@ void Conductor::await_successor(const ServerId& target, LogIndex last, Instant u
 
 void Conductor::reset_head(const std::string& hash, const Done& done) {
     if (!raft_.holds_lease()) return done(not_leader);
-    if (!std::ranges::all_of(table_.view(now()).rows, &peer_status::PeerEntry::known))
+    if (!stranded(parts()) && !std::ranges::all_of(table_.view(now()).rows, &peer_status::PeerEntry::known))
         return done("cannot reset: not every member is known to be conductord");
     if (!host.node.up() || to_hex(host.node.head().hash) != hash)
         return done("cannot reset: the newest block of the execution layer is another one");

@@ -69,6 +69,25 @@ plant(fork_leader_resumes_an_overridden_node conductor/control/orders.cpp
 plant(fork_longer_branch_replaces_an_override conductor/control/sequencer_start.cpp
   [[    if (overrider == nullptr || !settings_.waits_for_peers]] [[    if (PLANTED || overrider == nullptr || !settings_.waits_for_peers]])
 
+plant(fork_start_beside_arriving_blocks conductor/control/other_sequencer.cpp
+  [[    if (auto refusal = arriving_blocks(now, read, inputs)) return refusal;]]
+  [[    if (auto refusal = arriving_blocks(now, read, inputs); refusal && !PLANTED) return refusal;]])
+plant(fork_silence_denies_an_override conductor/control/other_sequencer.cpp
+  [[    return silent_members(read, inputs);]] [[    return PLANTED ? std::nullopt : silent_members(read, inputs);]])
+plant(fork_override_of_a_nonvoter conductor/control/ancestry.cpp
+  [[(!row.member.voter && status.unstored != Tristate::yes)]] [[(!row.member.voter && (PLANTED || status.unstored != Tristate::yes))]])
+plant(fork_one_node_overrules_the_log conductor/control/ancestry.cpp
+  [[    return left >= std::min]] [[    if (PLANTED) return true;
+    return left >= std::min]])
+
+plant(reorganisation_stops_the_chain daemon/rules/reorganisation_follower.cpp
+  [[    if (resetting_) return;]] [[    if (PLANTED || resetting_) return;]])
+plant(derived_blocks_stop_the_chain daemon/rules/node_standing.cpp
+  [[    if (!settled) return std::nullopt;]] [[    if (PLANTED || !settled) return std::nullopt;]])
+plant(deep_reorganisation_moves_leadership conductor/control/state_table.cpp
+  [[    const bool rebuilds = ]] [[    const bool rebuilds = !PLANTED && ]])
+plant(stop_hangs_after_a_rewind conductor/control/control_loop.cpp
+  [[policy_.stops_node());]] [[!PLANTED && policy_.stops_node());]])
 plant(stall_goes_unnoticed conductor/control/block_watch.cpp
   [[    if (const auto due = deadline(); due &&]] [[    if (const auto due = deadline(); !PLANTED && due &&]])
 plant(lost_gossip_goes_unnoticed conductor/control/block_watch.cpp

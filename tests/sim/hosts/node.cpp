@@ -17,7 +17,8 @@ void Node::kill() {
     ++run_;
     up_ = active_ = overridden_ = committing_ = stalled = unhealthy = withholds_ = false;
     failing_stops = 0;
-    sealed_ = nullptr;
+    sealed_ = rewound_to_ = nullptr;
+    stop_waits_ = false;
 }
 
 void Node::restart(bool sequencing, std::size_t lost) {
@@ -25,18 +26,50 @@ void Node::restart(bool sequencing, std::size_t lost) {
     blocks_.resize(blocks_.size() - std::min(lost, blocks_.size() - 1));
     up_ = !host_.witness;
     active_ = sequencing && up_;
+    safe_ = std::min(safe_, newest().number.value());
+    notice_l1();
+}
+
+bool Node::allows(const Block& block) const {
+    const bool distrusts = distrusted != nullptr && at(distrusted->number) == distrusted;
+    return !block.orphaned && !(distrusts && block.number >= distrusted->number);
+}
+
+void Node::notice_l1() {
+    if (!up_ || allows(head())) return;
+    const auto allowed = std::ranges::find_if(blocks_.rbegin(), blocks_.rend(),
+                                              [this](const Block* block) { return allows(*block); });
+    rewound_to_ = *allowed;
+    host_.say("its node goes back to block " + std::to_string(head().number.value()));
+    if (engine_rewinds) blocks_.resize(std::exchange(rewound_to_, nullptr)->number.value() + 1);
+    rebuilds_ = stop_waits_ = true;
+    sealed_ = committing_ ? sealed_ : nullptr;
+}
+
+void Node::derive(const std::vector<const Block*>& derived) {
+    const auto first = derived.front()->number.value();
+    if (!up_ || blocks_.size() < first || blocks_[first - 1]->hash != derived.front()->parent) return;
+    blocks_.resize(first);
+    blocks_.insert(blocks_.end(), derived.begin(), derived.end());
+    rewound_to_ = nullptr;
+    safe_ = newest().number.value();
+    host_.say("its node derives block " + std::to_string(safe_));
+    stop_waits_ = true;
+    sealed_ = committing_ ? sealed_ : nullptr;
 }
 
 void Node::branch_off(std::size_t back, std::size_t length) {
+    rewound_to_ = nullptr;
     blocks_.resize(blocks_.size() - std::min(back, blocks_.size() - 1));
     for (; length > 0; --length) blocks_.push_back(&host_.chain.build_on(head()));
     sealed_ = committing_ ? sealed_ : nullptr;
 }
 
-void Node::resync(const Block& newest) {
+void Node::resync(const Block& last) {
     restart();
+    rewound_to_ = nullptr;
     blocks_.clear();
-    for (const auto* block = &newest; block != nullptr; block = host_.chain.find(block->parent))
+    for (const auto* block = &last; block != nullptr; block = host_.chain.find(block->parent))
         blocks_.push_back(block);
     std::ranges::reverse(blocks_);
 }
@@ -57,9 +90,20 @@ control::Answer Node::start(const BlockHash& on) {
     active_ = true;
     withholds_ = false;
     ++starts;
-    host_.chain.sequencer_works(host_.id);
+    works();
     host_.say("its node starts on block " + std::to_string(head().number.value()));
     return control::Done{};
+}
+
+// An override does not run unseen by a member whose node is getting its blocks.
+void Node::works() {
+    for (const auto& other : host_.world.hosts) {
+        const auto& node = other.node;
+        if (node.overridden_ && node.active_ && !node.stalled && hears(other) &&
+            node.at(head().number) == &head() && head().built >= node.overridden_at_)
+            host_.chain.status_arrived(other.id, host_.id);
+    }
+    host_.chain.sequencer_works(host_.id);
 }
 
 control::Answer Node::stop() {
@@ -68,6 +112,10 @@ control::Answer Node::stop() {
         --failing_stops;
         return control::Failed{FailureKind::remote_error, "HTTP status 503"};
     }
+    // op-node waits until its head is the block that it sealed last, for as long as its conductor leads.
+    if (kind == NodeKind::op_node && active_ && stop_waits_ && host_.awake() &&
+        host_.conductor->claims_leadership())
+        return control::Failed{FailureKind::timed_out, "context deadline exceeded"};
     const bool was_active = std::exchange(active_, false);
     if (was_active) host_.say("its node stops");
     if (was_active && overridden_ && std::exchange(loses_last_gossip, false)) {
@@ -83,6 +131,7 @@ control::Answer Node::stop() {
 control::Answer Node::override_conductor() {
     if (kind != NodeKind::op_node && host_.conductor) host_.conductor->node_calls_back();
     overridden_ = kind == NodeKind::op_node;
+    overridden_at_ = host_.world.schedule.now();
     // If this node gets the blocks of another, that one does not run unseen.
     const auto is_seen = [this](const Host& other) { return other.node.active() && hears(other); };
     if (overridden_ && !(host_.chain.runs() && std::ranges::any_of(host_.world.hosts, is_seen)))
@@ -91,13 +140,20 @@ control::Answer Node::override_conductor() {
 }
 
 void Node::insert(const Block& block) {
-    if (block.parent == head().hash) blocks_.push_back(&block);
+    if (block.parent != head().hash || block.invalid) return;
+    // op-node does not check the origin, so it also takes a block that it has dropped.
+    if (at(block.number) != &block) {
+        blocks_.resize(block.number.value());
+        blocks_.push_back(&block);
+    }
+    rewound_to_ = &block == &newest() ? nullptr : &block;
 }
 
 // ---- building and gossip ----
 
 void Node::tick() {
-    host_.world.schedule.after(block_time, [this] { tick(); });
+    rebuilds_ = rebuilds_ && head().built + 2 * block_time < host_.world.schedule.now();
+    host_.world.schedule.after(rebuilds_ && active_ ? block_time / 4 : block_time, [this] { tick(); });
     if (!up_ || committing_) return;
     if (kind == NodeKind::base && sealed_ != nullptr) return commit();
     if (!active_) {
@@ -106,9 +162,10 @@ void Node::tick() {
         return;
     }
     if (stalled) return;
+    if (!allows(head())) return notice_l1();
     // After a failed commit op-node seals again, which may give another block.
     if (sealed_ == nullptr || sealed_->parent != head().hash || host_.world.one_in(4))
-        sealed_ = &host_.chain.build_on(head());
+        sealed_ = rebuilds_ ? &host_.chain.rebuild_on(head()) : &host_.chain.build_on(head());
     if (overridden_) return committed(true);
     commit();
 }
@@ -137,6 +194,7 @@ void Node::publish(const Block& block) {
     host_.say("publishes block " + std::to_string(block.number.value()) + " " +
               to_hex(block.hash).substr(0, 8));
     host_.chain.publish(host_.id, block);
+    stop_waits_ = block.invalid || block.parent != head().hash;
     insert(block);
     // A sequencer is building its own block of that number already.
     host_.world.schedule.after(host_.world.random.between(1ms, 50ms), [this, &block] {
@@ -154,9 +212,11 @@ bool Node::hears(const Host& other) const {
 // A node fetches what it has missed, but never leaves its own branch.
 void Node::catch_up(const Node& other) {
     if (other.at(head().number) != &head()) return;
-    const auto newest = std::ranges::find_if(other.blocks_.rbegin(), other.blocks_.rend(), &Block::published);
-    if (newest == other.blocks_.rend()) return;
-    while (head().number < (*newest)->number) blocks_.push_back(other.at(head().number.next()));
+    const auto last = std::ranges::find_if(
+        other.blocks_.rbegin(), other.blocks_.rend(),
+        [&](const Block* block) { return block->published && block->number <= other.head().number; });
+    if (last == other.blocks_.rend() || (rewound_to_ != nullptr && !allows(**last))) return;
+    while (head().number < (*last)->number) insert(*other.at(head().number.next()));
 }
 
 }  // namespace conductor::sim::hosts

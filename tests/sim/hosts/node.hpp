@@ -2,6 +2,7 @@
 // on when its conductor ends.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <vector>
 
@@ -27,10 +28,15 @@ public:
     void restart(bool sequencing = false, std::size_t lost = 0);
     /// Replaces its newest `back` blocks by `length` others, which nobody has published.
     void branch_off(std::size_t back, std::size_t length);
-    /// Replaces its chain by that which ends in `newest`.
-    void resync(const Block& newest);
+    /// Replaces its chain by that which ends in `last`.
+    void resync(const Block& last);
     /// Makes it a sequencer that has no conductor.
     void run_alone() { active_ = overridden_ = true; }
+
+    /// op-node resets: it goes back to the last block that its L1 allows. A sequencer does so by itself.
+    void notice_l1();
+    /// It derives these blocks from L1, in place of those that it has of their numbers.
+    void derive(const std::vector<const Block*>& derived);
 
     // The calls of the driver.
     [[nodiscard]] control::Answer start(const BlockHash& on);
@@ -39,7 +45,11 @@ public:
     /// Ignores a block that does not follow the head.
     void insert(const Block& block);
 
-    [[nodiscard]] const Block& head() const { return *blocks_.back(); }
+    /// The block on which op-node builds.
+    [[nodiscard]] const Block& head() const { return rewound_to_ != nullptr ? *rewound_to_ : newest(); }
+    /// The head of the engine. After a reset it stays where it was, until a block is inserted.
+    [[nodiscard]] const Block& newest() const { return *blocks_.back(); }
+    [[nodiscard]] const Block& safe_head() const { return *blocks_[std::min(safe_, head().number.value())]; }
     [[nodiscard]] const Block* at(BlockNumber number) const;
     [[nodiscard]] bool up() const { return up_; }
     [[nodiscard]] bool active() const { return active_; }
@@ -51,10 +61,13 @@ public:
     bool gossips{true};  ///< it sends and receives blocks
     /// Once: its last block under an override reaches no other node, until it sequences again or restarts.
     bool loses_last_gossip{false};
-    bool stalled{false};        ///< it responds, but builds nothing
-    bool unhealthy{false};      ///< its health check fails
-    unsigned failing_stops{0};  ///< so many calls to stop it get an error
-    unsigned starts{0};         ///< counts the starts of its sequencer
+    bool engine_rewinds{false};        ///< its engine goes back with op-node, so no evidence remains
+    bool gives_evidence{true};         ///< its driver has the function `reorganisation`
+    const Block* distrusted{nullptr};  ///< its L1 endpoint wrongly lacks the origin of this block
+    bool stalled{false};               ///< it responds, but builds nothing
+    bool unhealthy{false};             ///< its health check fails
+    unsigned failing_stops{0};         ///< so many calls to stop it get an error
+    unsigned starts{0};                ///< counts the starts of its sequencer
 
 private:
     void tick();
@@ -63,11 +76,18 @@ private:
     void publish(const Block& block);
     void catch_up(const Node& other);
     [[nodiscard]] bool hears(const Host& other) const;
+    [[nodiscard]] bool allows(const Block& block) const;
+    void works();
 
     Host& host_;
     std::vector<const Block*> blocks_;  // by number
     const Block* sealed_{nullptr};      // built, and not published yet
-    std::uint64_t run_{0};              // counts its ends
+    const Block* rewound_to_{nullptr};
+    std::uint64_t safe_{0};
+    Instant overridden_at_{};
+    bool rebuilds_{false};    ///< its head has fallen, and it has not caught up with the clock
+    bool stop_waits_{false};  ///< its head has fallen since it last sealed a block
+    std::uint64_t run_{0};    // counts its ends
     bool up_{true};
     bool active_{false};
     bool overridden_{false};

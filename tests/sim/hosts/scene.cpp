@@ -1,6 +1,7 @@
 #include "scene.hpp"
 
 #include <algorithm>
+#include <array>
 
 #include "core/lib/base/text.hpp"
 
@@ -52,6 +53,31 @@ Hosts found_cluster(World& world, NodeKind kind, const std::string& prefix) {
     world.actors.sleep(world.random.between(3s, 6s));
     std::iter_swap(hosts.begin(), std::ranges::find(hosts, &sequencer_of(hosts)));
     if (world.one_in(2)) std::swap(hosts[1], hosts[2]);
+    return hosts;
+}
+
+Hosts found_cluster_of_any_shape(World& world) {
+    struct Shape {
+        std::size_t members, witnesses;
+        bool nonvoter;
+    };
+    constexpr std::array<Shape, 6> shapes{
+        {{3, 0, false}, {3, 1, false}, {4, 0, true}, {4, 1, true}, {5, 0, false}, {5, 2, false}}};
+    const auto shape = shapes.at(world.below(shapes.size()));
+    if (world.one_in(4)) world.distance = 150ms;
+    std::vector<std::string> ids;
+    while (ids.size() < shape.members) ids.push_back("seq-" + std::to_string(ids.size() + 1));
+    auto hosts = world.add_cluster(ids, NodeKind::op_node);
+    for (std::size_t i = 1; i <= shape.witnesses; ++i) {
+        hosts[i]->witness = true;
+        hosts[i]->node.kill();
+    }
+    std::ranges::for_each(hosts, &Host::start);
+    world.actors.sleep(3s);
+    require_done(command(*hosts.front(), {"bootstrap"}), "bootstrap");
+    if (shape.nonvoter)
+        require_done(command(*hosts.front(), {"member", "demote", hosts.back()->id}), "member demote");
+    world.actors.sleep(8s);
     return hosts;
 }
 

@@ -6,6 +6,8 @@
 #include "conductor.hpp"
 #include "core/lib/base/json_write.hpp"
 #include "core/lib/base/text.hpp"
+#include "override_stories.hpp"
+#include "reorganisation_stories.hpp"
 #include "scene.hpp"
 #include "slow_stories.hpp"
 
@@ -454,7 +456,7 @@ void two_operators(World& world, Twists& /*twists*/) {
     mend(hosts);
 }
 
-constexpr std::array<Story, 17> all_stories{{{"storm", 5, storm},
+constexpr std::array<Story, 21> all_stories{{{"storm", 5, storm},
                                              {"override", 6, overridden},
                                              {"override_ended", 2, override_ended},
                                              {"override_outgrown", 1, override_outgrown},
@@ -470,7 +472,11 @@ constexpr std::array<Story, 17> all_stories{{{"storm", 5, storm},
                                              {"two_operators", 2, two_operators},
                                              {"silent_fault", 1, silent_fault},
                                              {"common_stall", 1, common_stall},
-                                             {"witness", 1, with_witness}}};
+                                             {"witness", 1, with_witness},
+                                             {"override_anywhere", 4, override_anywhere},
+                                             {"l1_reorganised", 3, l1_reorganised},
+                                             {"window_expired", 1, window_expired},
+                                             {"confused_node", 1, confused_node}}};
 
 }  // namespace
 

@@ -86,6 +86,7 @@ void World::isolate(const Host& host) {
 void World::heal() {
     say("the network heals");
     cuts_.clear();
+    loses_reports = false;
     for (auto& host : hosts) routes_[host.ip] = &host;
 }
 

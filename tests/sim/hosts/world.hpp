@@ -95,7 +95,9 @@ public:
     Trace trace;
     std::deque<Chain> chains;
     std::deque<Host> hosts;
-    bool cuts_reject{false};  ///< a cut is a firewall that refuses connections, and no silent loss
+    bool cuts_reject{false};    ///< a cut is a firewall that refuses connections, and no silent loss
+    bool loses_reports{false};  ///< Raft works, but no member gets the status of another
+    Duration distance{};        ///< the time that a message between two hosts takes in addition; set it first
 
 private:
     void deliver(Host& to, std::function<void(Conductor&)> work);
@@ -114,17 +116,18 @@ void World::call(const Host& from, Host* to, Duration limit,
     const auto end = [waiting](Outcome outcome) {
         if (*waiting) std::exchange(*waiting, nullptr)(std::move(outcome));
     };
+    const auto latency = latency_ + (to == &from ? Duration{} : distance);
     if (rejects(from, to))
         return schedule.after(latency_, [end] { end(Outcome{boost::system::in_place_error, Loss::refused}); });
     schedule.after(limit, [end] { end(Outcome{boost::system::in_place_error, Loss::timed_out}); });
     if (!reaches(from, to)) return;
-    schedule.after(latency_, [this, &from, to, end, serve = std::move(serve)]() mutable {
+    schedule.after(latency, [this, &from, to, end, latency, serve = std::move(serve)]() mutable {
         if (!to->powered) return;
         if (!to->conductor) return end(Outcome{boost::system::in_place_error, Loss::refused});
-        deliver(*to, [this, &from, to, end, serve = std::move(serve)](Conductor& conductor) {
-            serve(conductor, [this, &from, to, end](Reply reply) {
+        deliver(*to, [this, &from, to, end, latency, serve = std::move(serve)](Conductor& conductor) {
+            serve(conductor, [this, &from, to, end, latency](Reply reply) {
                 if (!reaches(*to, &from)) return;
-                schedule.after(latency_, [end, reply = std::move(reply)]() mutable {
+                schedule.after(latency, [end, reply = std::move(reply)]() mutable {
                     end(Outcome{boost::system::in_place_value, std::move(reply)});
                 });
             });

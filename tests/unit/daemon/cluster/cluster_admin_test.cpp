@@ -221,7 +221,7 @@ TEST_CASE("a second transfer is rejected, also after TimeoutNow was sent", "[dae
     const logging::Capture quiet;
     MemoryDisk disk;
     raft_node::test::ScriptedCluster cluster{disk};
-    ClusterAdmin cluster_admin{cluster.core, ServerId{"a"}, 5s};
+    ClusterAdmin cluster_admin{cluster.core, ServerId{"a"}, 5s, {}};
     cluster.lead();
     cluster_admin.open(*cluster.raft_node);
     cluster_admin.transfer(ServerId{"b"}, {}, [](const std::string&) {});
@@ -252,7 +252,7 @@ TEST_CASE("a transfer succeeds only if the named member leads, also after a time
     options.raft.heartbeat_timeout = 200ms;
     options.raft.election_timeout = late ? 200ms : 20s;
     raft_node::test::ScriptedCluster cluster{disk, options};
-    ClusterAdmin cluster_admin{cluster.core, ServerId{"a"}, 20s};
+    ClusterAdmin cluster_admin{cluster.core, ServerId{"a"}, 20s, {}};
     cluster.lead();
     cluster_admin.open(*cluster.raft_node);
     const auto last = cluster.raft_node->raft().last();
@@ -287,7 +287,7 @@ TEST_CASE("a transfer to a member that does not catch up fails without further w
     chain_log::Options options;
     options.raft.heartbeat_timeout = options.raft.election_timeout = 200ms;
     raft_node::test::ScriptedCluster cluster{disk, options};
-    ClusterAdmin cluster_admin{cluster.core, ServerId{"a"}, 30s};
+    ClusterAdmin cluster_admin{cluster.core, ServerId{"a"}, 30s, {}};
     cluster.lead();
     cluster_admin.open(*cluster.raft_node);
     cluster.lagging.insert(ServerId{"b"});

@@ -1,0 +1,23 @@
+// Looks for signs that a sequencer runs, or may run, which no member reports
+// (docs/design/control-loop.md#override-and-start). A start beside it would publish its numbers again. Pure.
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "core/conductor/control/sequencer_start.hpp"
+
+namespace conductor::control {
+
+/// What an attempt to start has read.
+struct StartReadings {
+    std::optional<Head> replicated;
+    Head node;
+    const std::vector<ServerId>& in_contact;
+};
+
+/// Why the leader must not start now; empty if there is no such sign.
+[[nodiscard]] std::optional<StartFailure> other_sequencer(Instant now, const StartReadings& read,
+                                                          const StartInputs& inputs);
+
+}  // namespace conductor::control

@@ -1,0 +1,79 @@
+#include "core/daemon/node/driver_queries.hpp"
+
+#include <utility>
+
+#include "core/lib/runtime/clock.hpp"
+
+namespace conductor::daemon {
+
+namespace {
+
+constexpr Duration evidence_limit = std::chrono::seconds{1};
+// A node's own head lags behind that of its execution client for a moment after each block.
+constexpr Duration own_head_settles_after = std::chrono::seconds{3};
+
+std::optional<control::Head> head_if_any(const std::optional<plugin::Block>& block) {
+    return block ? std::optional{control::Head{block->number, block->hash}} : std::nullopt;
+}
+
+}  // namespace
+
+void DriverQueries::read_head(Duration limit, std::function<void(std::optional<control::Link>)> done) {
+    tasks_.spawn(node_.executor(), head(limit, std::move(done)));
+}
+
+DriverQueries::Task DriverQueries::head(Duration limit,
+                                        std::function<void(std::optional<control::Link>)> done) {
+    const auto found = co_await node_.head(limit);
+    if (!found) co_return done(std::nullopt);
+    if (std::exchange(newest_, *found) != *found) newest_since_ = now();
+    done(control::Link{{found->number, found->hash}, found->parent});
+}
+
+// A commit may wait for this answer, and needs its response even during the shutdown.
+void DriverQueries::read_block(BlockNumber number, std::function<void(control::Answer)> done) {
+    if (!tasks_.spawn(node_.executor(), block(number, done))) done(control::Failed{});
+}
+
+DriverQueries::Task DriverQueries::block(BlockNumber number, std::function<void(control::Answer)> done) {
+    control::Answer answer = control::Failed{control::FailureKind::not_found, {}};
+    try {
+        const auto found = co_await node_.block_at(number);
+        if (!found) {
+            answer = failure_of(found.error());
+        } else if (const auto held = head_if_any(*found)) {
+            answer = control::HeadIs{*held};
+        }
+    } catch (const boost::system::system_error&) {
+        answer = control::Failed{};  // stop() has cancelled the call
+    }
+    done(std::move(answer));
+}
+
+void DriverQueries::read_evidence(const control::Link& newest,
+                                  std::function<void(std::optional<Evidence>)> done) {
+    if (newest.block.hash != newest_.hash) return done(std::nullopt);
+    tasks_.spawn(node_.executor(), evidence(newest_, std::move(done)));
+}
+
+// Without the driver's evidence the node's own head is still worth knowing: the operator can reset to it.
+DriverQueries::Task DriverQueries::evidence(plugin::Block newest,
+                                            std::function<void(std::optional<Evidence>)> done) {
+    const auto found = co_await node_.reorganisation(newest, evidence_limit);
+    if (found) co_return done(Evidence{head_if_any(found->head), head_if_any(found->settled)});
+    if (found.error().status != CONDUCTOR_UNSUPPORTED) co_return done(std::nullopt);
+    Evidence unproven{.of_protocol = false};
+    if (now() - newest_since_ >= own_head_settles_after) {
+        const auto own = co_await node_.own_head(evidence_limit);
+        if (own && own->number < newest.number) unproven.own_head = own;
+    }
+    done(unproven);
+}
+
+// The call may have to wait for a stop that hangs.
+void DriverQueries::read_payload(const control::Head& block, PayloadDone done) {
+    if (port_ == nullptr) return done(ErrorText{"a witness has no node"});
+    port_->payload_of(block, 2 * limit_, std::move(done));
+}
+
+}  // namespace conductor::daemon

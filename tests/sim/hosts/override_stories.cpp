@@ -1,0 +1,83 @@
+#include "override_stories.hpp"
+
+#include <algorithm>
+
+#include "conductor.hpp"
+#include "scene.hpp"
+
+namespace conductor::sim::hosts {
+
+using namespace std::chrono_literals;
+
+namespace {
+
+/// One member is overridden, and the conductors of all others are down.
+struct Disaster {
+    Hosts hosts;
+    Host& survivor;
+    Hosts others;
+
+    void others_return() const { std::ranges::for_each(others, &Host::start); }
+    void wait(Duration time) const { survivor.world.actors.sleep(time); }
+};
+
+// No member ever hears of the override. Only its blocks tell.
+void conductor_is_down_at_the_return(const Disaster& disaster) {
+    disaster.survivor.kill();
+    disaster.others_return();
+}
+
+void dead_member_is_removed(const Disaster& disaster) {
+    disaster.others_return();
+    disaster.wait(6s);
+    disaster.survivor.kill();
+    disaster.wait(3s);
+    command(*disaster.others.front(), {"member", "remove", disaster.survivor.id, "--wait", "10s"});
+}
+
+// The others have some of its blocks, and it answers them in Raft. So they could know.
+void reports_and_gossip_get_lost(const Disaster& disaster) {
+    auto& survivor = disaster.survivor;
+    survivor.world.loses_reports = true;
+    survivor.node.gossips = false;
+    for (const auto* host : disaster.others) survivor.chain.status_arrived(survivor.id, host->id);
+    disaster.others_return();
+}
+
+void last_blocks_reach_no_node(const Disaster& disaster) {
+    disaster.survivor.node.gossips = false;
+    disaster.others_return();
+    disaster.wait(8s);
+    disaster.survivor.conductor->serve({"conductor_overrideLeader", "[false]", "", "operator:1"},
+                                       [](const RpcAnswer&) {});
+}
+
+void ends_as_documented(const Disaster& disaster) {
+    disaster.others_return();
+    disaster.wait(6s);
+    command(disaster.survivor, {"override", "off", "--wait", "20s"});
+}
+
+}  // namespace
+
+void override_anywhere(World& world, Twists& twists) {
+    const auto hosts = found_cluster_of_any_shape(world);
+    auto* survivor = world.one_in(2) ? hosts.back() : &any_of(hosts);
+    while (survivor->witness) survivor = &any_of(hosts);
+    Disaster disaster{hosts, *survivor, hosts};
+    std::erase(disaster.others, survivor);
+    std::ranges::for_each(disaster.others, &Host::kill);
+    disaster.wait(6s);
+    if (command(*survivor, {"override", "on", survivor->id, "--wait", "10s"}).done()) {
+        disaster.wait(3s);
+        std::vector<std::function<void()>> courses;
+        for (const auto course : {conductor_is_down_at_the_return, dead_member_is_removed,
+                                  reports_and_gossip_get_lost, last_blocks_reach_no_node, ends_as_documented})
+            courses.emplace_back([&disaster, course] { course(disaster); });
+        twists.draw(1, 1, courses);
+        disaster.wait(15s);
+    }
+    mend(hosts);
+}
+
+}  // namespace conductor::sim::hosts

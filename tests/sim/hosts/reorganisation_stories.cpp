@@ -1,0 +1,130 @@
+#include "reorganisation_stories.hpp"
+
+#include <algorithm>
+
+namespace conductor::sim::hosts {
+
+using namespace std::chrono_literals;
+
+namespace {
+
+const Block& block_at_depth(const Node& node, std::uint64_t depth) {
+    const auto height = node.head().number.value();
+    return *node.at(BlockNumber{height - std::min(depth, height) + 1});
+}
+
+/// A cluster of op-nodes whose chain is longer than `healthcheck.unsafe-interval`.
+Hosts cluster_with_a_past(World& world) {
+    auto hosts = found_cluster(world, NodeKind::op_node);
+    world.actors.sleep(20s);
+    return hosts;
+}
+
+// Blocks on the dropped branch do not count.
+void require_new_branch(const Hosts& hosts, Duration limit, const std::string& when) {
+    auto& world = hosts.front()->world;
+    const auto end = world.schedule.now() + limit;
+    const auto began = world.schedule.now();
+    const auto goes_on = [&](const Host* host) {
+        const auto& head = host->node.head();
+        return host->node.active() && !head.orphaned && head.published && host->chain.published_at() > began &&
+               host->chain.last_published() == &head;
+    };
+    while (std::ranges::none_of(hosts, goes_on)) {
+        require(world.schedule.now() < end, "progress: no block of the new branch " + when);
+        world.actors.sleep(100ms);
+    }
+}
+
+}  // namespace
+
+void reorganise_l1(const Hosts& hosts, std::uint64_t depth, bool all_notice) {
+    auto& world = hosts.front()->world;
+    const auto& first = block_at_depth(sequencer_of(hosts).node, depth);
+    world.say("L1 drops block " + std::to_string(first.number.value()));
+    hosts.front()->chain.orphan(first);
+    for (auto* host : hosts)
+        if (all_notice)
+            world.schedule.after(world.random.between(1ms, 900ms), [host] { host->node.notice_l1(); });
+}
+
+void expire_window(const Hosts& hosts, std::uint64_t depth, std::uint64_t length) {
+    auto& world = hosts.front()->world;
+    auto& chain = hosts.front()->chain;
+    const auto& first = block_at_depth(sequencer_of(hosts).node, depth);
+    world.say("L1 replaces block " + std::to_string(first.number.value()));
+    chain.orphan(first);
+    std::vector<const Block*> derived{&chain.rebuild_on(*chain.find(first.parent))};
+    while (derived.size() < length) derived.push_back(&chain.rebuild_on(*derived.back()));
+    for (auto* host : hosts) host->node.derive(derived);
+}
+
+void l1_reorganised(World& world, Twists& twists) {
+    const auto hosts = cluster_with_a_past(world);
+    const auto depth = [&] { return world.one_in(3) ? 14 + world.below(5) : 1 + world.below(6); };
+    const auto all_notice = [&] {
+        const auto& leader = sequencer_of(hosts);
+        const auto others_started = [&] {
+            unsigned starts = 0;
+            for (const auto* host : hosts) starts += host == &leader ? 0 : host->node.starts;
+            return starts;
+        };
+        const auto before = others_started();
+        reorganise_l1(hosts, depth());
+        require_new_branch(hosts, 4s, "although all nodes have noticed");
+        world.actors.sleep(20s);
+        require(others_started() == before, "stable leader: a reorganisation has moved the sequencer");
+    };
+    const auto only_the_sequencer_notices = [&] {
+        reorganise_l1(hosts, depth(), false);
+        require_new_branch(hosts, 7s, "although the standbys notice when they build");
+        for (auto* host : hosts) host->node.notice_l1();
+        world.actors.sleep(20s);
+    };
+    const auto leader_fails_meanwhile = [&] {
+        auto& leader = sequencer_of(hosts);
+        reorganise_l1(hosts, depth());
+        world.actors.sleep(world.random.between(0ms, 2500ms));
+        world.one_in(2) ? leader.kill() : leader.power_off();
+        require_new_branch(hosts, 12s, "after the loss of the leader");
+        leader.start();
+        world.actors.sleep(20s);
+    };
+    twists.draw(1, 2, {all_notice, all_notice, only_the_sequencer_notices, leader_fails_meanwhile});
+    mend(hosts);
+}
+
+void window_expired(World& world, Twists& twists) {
+    const auto hosts = cluster_with_a_past(world);
+    twists.draw(1, 2, {[&] {
+                    const auto depth = 2 + world.below(8);
+                    expire_window(hosts, depth, 1 + world.below(depth + 3));
+                    require_new_branch(hosts, 5s, "on top of the derived ones");
+                    world.actors.sleep(15s);
+                }});
+    mend(hosts);
+}
+
+// The ledger knows that L1 has dropped nothing, so it excuses no reset.
+void confused_node(World& world, Twists& twists) {
+    const auto hosts = cluster_with_a_past(world);
+    auto& confused = world.one_in(3) ? any_of(hosts) : sequencer_of(hosts);
+    // Another node that has merely lost its blocks is no second opinion.
+    if (auto& other = any_of(hosts); &other != &confused && !other.node.active() && world.one_in(2)) {
+        other.node.restart(false, 8);
+        other.node.gossips = false;
+    }
+    confused.node.distrusted = &block_at_depth(confused.node, 1 + world.below(6));
+    confused.node.notice_l1();
+    twists.draw(0, 1, {[&] {
+                    confused.kill();
+                    confused.start();
+                }});
+    world.actors.sleep(4s);
+    require_blocks(hosts, 10s, "beside one confused node");
+    confused.node.distrusted = nullptr;
+    confused.node.restart();
+    mend(hosts);
+}
+
+}  // namespace conductor::sim::hosts
