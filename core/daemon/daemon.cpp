@@ -6,7 +6,6 @@
 
 #include <boost/asio/executor_work_guard.hpp>
 #include <csignal>
-#include "core/lib/raft/consensus/describe.hpp"
 #include "core/lib/runtime/logging.hpp"
 
 namespace conductor::daemon {
@@ -18,7 +17,6 @@ namespace {
 constexpr unsigned net_threads = 2;
 constexpr unsigned worker_threads = 1;
 constexpr auto gauge_interval = 1s;
-constexpr const char* founding_pause{"it has founded the cluster"};
 
 rpc::CommitRules commit_rules(const config::Resolved& values) {
     return {payload::Strictness{values.flag("commit.strict")}, values.text("commit.check-hash") == "sync"};
@@ -75,41 +73,16 @@ void Daemon::update_gauges() {
 }
 
 // One line for `systemctl status`.
-std::string Daemon::status() const {
+std::string Daemon::status() {
     if (!control_) return "starting";
-    const auto& loop = control_->control_loop();
-    const auto waits_for = control_->readiness().not_ready();
+    const auto& loop = control_->member().loop();
+    const auto waits_for = control_->member().readiness().not_ready();
     std::string out = raft_gate_.holds_lease() ? "leads" : "follows";
     if (loop.paused()) out += ", paused";
     if (loop.leader_overridden()) out += ", overridden";
     out += loop.sequencer_healthy() ? ", sequencer healthy" : ", sequencer not healthy";
     if (!waits_for.empty()) out += "; not ready: " + waits_for;
     return out;
-}
-
-void Daemon::bootstrap_on_request(const control::OperatorDone& done) {
-    rejoin_check_->allow_bootstrap([this, done](const std::string& refusal) {
-        if (!refusal.empty()) return done(refusal);
-        // The pause comes first, so that the new member does not stop a running sequencer before its election.
-        pause_because(founding_pause, [this, done](const std::string&) { bootstrap_cluster(done); });
-    });
-}
-
-void Daemon::bootstrap_cluster(const control::OperatorDone& done) {
-    const auto address = control_->readiness().advertised();
-    logging::info("Bootstrapping raft consensus cluster with self", {{"addr", address}});
-    consensus::Configuration self{{{ServerId{settings_.raft.server_id}, address, consensus::Suffrage::voter}}};
-    raft_node_->bootstrap(std::move(self), [this, done](std::optional<consensus::RejectReason> refusal) {
-        if (!refusal) {
-            pause_because(founding_pause, [](const std::string&) {});
-            logging::warn("Raft cluster bootstrapped, pausing conductor.");
-        } else if (refusal == consensus::RejectReason::already_bootstrapped) {
-            logging::warn("Raft cluster already exists, skipping bootstrap");
-        } else {
-            logging::error("bootstrap refused", {{"err", consensus::client_text(*refusal, {})}});
-        }
-        done(refusal ? consensus::client_text(*refusal, {}) : std::string{});
-    });
 }
 
 void Daemon::reload() {

@@ -22,10 +22,8 @@
 #include "core/daemon/cluster/hash_check.hpp"
 #include "core/daemon/cluster/raft_node_gate.hpp"
 #include "core/daemon/cluster/raft_port.hpp"
-#include "core/daemon/cluster/rejoin_check.hpp"
 #include "core/daemon/control/control_runtime.hpp"
 #include "core/daemon/locks/locks.hpp"
-#include "core/daemon/operator/persistent_overrides.hpp"
 #include "core/daemon/plugins/plugin_manager.hpp"
 #include "core/daemon/plugins/reloader.hpp"
 #include "core/daemon/rpc_log.hpp"
@@ -73,8 +71,8 @@ private:
     static constexpr std::chrono::seconds first_start_wait{5};
 
     /// Any thread.
-    [[nodiscard]] bool acts_as_leader() const {
-        return raft_gate_.holds_lease() || control_->control_loop().leader_overridden();
+    [[nodiscard]] bool acts_as_leader() {
+        return raft_gate_.holds_lease() || control_->member().loop().leader_overridden();
     }
 
     /// An error is the text of the last log line.
@@ -91,36 +89,25 @@ private:
     boost::asio::awaitable<StoreOpener::Opened> open_store();
     boost::asio::awaitable<Result<RaftAddress, ErrorText>> ask_members_and_open_raft_port(
         const storage::LogStore& store);
+    void restore_member();
+    void create_identity(const storage::LogStore& store, chain_log::Events& events);
     boost::asio::awaitable<void> start_raft(std::unique_ptr<storage::LogStore> store, RaftAddress address);
 
     // daemon.cpp
     [[nodiscard]] control::Committer& committer();
-    void bootstrap_cluster(const control::OperatorDone& done);
-    void bootstrap_on_request(const control::OperatorDone& done);
     void update_gauges();
-    [[nodiscard]] std::string status() const;
+    [[nodiscard]] std::string status();
     void reload();
-
-    // daemon_identity.cpp
-    [[nodiscard]] RejoinCheck::Hooks rejoin_hooks();
-    void create_identity(const storage::LogStore& store, chain_log::Events& events);
-    void add_identity(peer_status::Status& status) const;
-    void add_identity(cluster_view::Report& report) const;
 
     // daemon_locks.cpp
     [[nodiscard]] Started load_locks();
     std::vector<std::string> apply_locks(LockFiles files);
     [[nodiscard]] diagnostics::LockState lock_state() const;
 
-    // daemon_orders.cpp
-    void restore_override();
-    void restore_pause();
-    void pause_because(std::string reason, control::OperatorDone done);
-    [[nodiscard]] opstack::NodeAdmin node_admin();
-
     // daemon_rpc.cpp
     [[nodiscard]] Started start_rpc();
     void add_conductorctl_methods();
+    [[nodiscard]] opstack::NodeAdmin node_admin();
     [[nodiscard]] Started add_proxy(const boost::asio::any_io_executor& thread,
                                     std::shared_ptr<http::MemoryBudget> answers);
     void admit_clients_after(Duration limit);
@@ -166,15 +153,12 @@ private:
     RaftNodeGate raft_gate_;
     std::optional<HashCheck> hash_check_;  ///< empty unless `commit.check-hash` is `async`
     std::optional<ControlRuntime> control_;
-    std::optional<PersistentOverrides> overrides_;
-    std::optional<RejoinCheck> rejoin_check_;
     std::optional<DaemonReloader> reloader_;
 
     RpcLog rpc_log_;
     rpc::MetricsObserver rpc_observer_;
     rpc::CommitHandler commits_;
     std::optional<rpc::NodeUpstream> upstream_;
-    TaskGroup expiry_tasks_;  ///< calls to the node at and after the end of an override
     std::optional<cluster_view::LivePage> page_;
     rpc::MethodTable methods_;
     std::optional<rpc::Routes> routes_;

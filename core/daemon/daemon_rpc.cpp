@@ -10,9 +10,9 @@
 #include "core/conductor/rpc/operator_methods.hpp"
 #include "core/conductor/rpc/status_methods.hpp"
 #include "core/daemon/daemon.hpp"
-#include "core/daemon/operator/order_report.hpp"
 #include "core/daemon/startup/part_options.hpp"
 #include "core/lib/runtime/logging.hpp"
+#include "core/opstack/bindings/node_call_facts.hpp"
 #include "core/opstack/bindings/node_endpoints.hpp"
 #include "core/opstack/bindings/proxy_log.hpp"
 
@@ -60,11 +60,11 @@ rpc::Answer bootstrap_response(const std::string& error) {
 }  // namespace
 
 Daemon::Started Daemon::start_rpc() {
-    auto& loop = control_->control_loop();
-    rpc::add_read_methods(methods_, raft_gate_, loop,
-                          [this, &loop] { return node_probes_ > 0 || loop.stops_node(); });
+    auto& member = control_->member();
+    const auto& loop = member.loop();
+    rpc::add_read_methods(methods_, raft_gate_, loop, [&member] { return member.denies_leadership(); });
     rpc::add_commit_method(methods_, commits_);
-    rpc::add_control_methods(methods_, *overrides_, loop);
+    rpc::add_control_methods(methods_, member.orders(), loop);
     rpc::add_cluster_methods(methods_, control_->cluster_admin(), settings_.compat_go);
     rpc::add_status_methods(methods_, *control_);
     add_conductorctl_methods();
@@ -85,7 +85,7 @@ Daemon::Started Daemon::start_rpc() {
     rpc_log_.on_change([this](std::string method, std::string params, std::string by) {
         boost::asio::post(core_,
                           [this, method = std::move(method), params = std::move(params), by = std::move(by)] {
-                              control_->history().operator_call(method, params, by);
+                              control_->member().history().operator_call(method, params, by);
                           });
     });
     rpc::add_server_methods(methods_, version_);
@@ -101,7 +101,7 @@ Daemon::Started Daemon::start_rpc() {
     options.tls = locks_.tls();
     options.callers = locks_.callers();
     if (settings_.values.flag("rpc.status-page")) options.status_page = [this] { return page_->html(); };
-    routes_.emplace(rpc::Routes::Parts{methods_, commits_, control_->readiness(), loop, rpc_observer_},
+    routes_.emplace(rpc::Routes::Parts{methods_, commits_, member.readiness(), loop, rpc_observer_},
                     std::move(options));
     logging::info("starting JSON-RPC server");
     auto server_options = rpc_server_options(settings_.rpc);
@@ -114,7 +114,7 @@ Daemon::Started Daemon::start_rpc() {
     if (!port) return ErrorText{"failed to start: failed to start JSON-RPC server: " + port.error().text};
     logging::info("Started RPC server",
                   {{"endpoint", "http://" + settings_.rpc.addr + ":" + std::to_string(*port)}});
-    page_.emplace(page_contacts(settings_, *port, control_->peer_addresses(), locks_), locks_.credentials());
+    page_.emplace(page_contacts(settings_, *port, control_->peer_watch().book(), locks_), locks_.credentials());
     std::error_code ignored;
     admit_clients_after(std::filesystem::exists(settings_.raft.data_directory(), ignored) ? recovery_wait
                                                                                           : first_start_wait);
@@ -127,19 +127,27 @@ void Daemon::add_conductorctl_methods() {
     opstack::add_node_admin_method(methods_, node_admin());
     const auto report = [this](const auto& done) {
         control_->report([this, done](cluster_view::Report state) {
-            add_identity(state);
             if (relay_) state.relay_connected = relay_->builder_connected();
-            add_orders(state, overrides_->orders(), control_->peer_watch().table());
             done(std::move(state));
         });
     };
     methods_.add<>("conductor_status", rpc::Access::read(auth::Role::monitor | auth::Role::member),
                    [report] { return rpc::answer_from_callback(report, &cluster_view::to_json); });
     const auto bootstrap = [this](const control::OperatorDone& done) {
-        boost::asio::post(core_, [this, done] { bootstrap_on_request(done); });
+        boost::asio::post(core_, [this, done] { control_->member().bootstrap(done); });
     };
     methods_.add<>("conductor_bootstrap", rpc::operator_only,
                    [bootstrap] { return rpc::answer_from_callback(bootstrap, &bootstrap_response); });
+}
+
+opstack::NodeAdmin Daemon::node_admin() {
+    const auto facts = [this] {
+        auto found = opstack::node_call_facts(control_->member());
+        found.admin_enabled = settings_.values.flag("rpc.enable-admin");
+        found.needs_probe = found.needs_probe && opstack::can_probe_override(settings_);
+        return found;
+    };
+    return {control_->node_calls(), facts, node_probes_};
 }
 
 // RPC clients wait for the Raft port: operators add a member as soon as its RPC responds, and the leader then

@@ -69,7 +69,7 @@ void Daemon::stop(int code) {
         return stop_the_rest();
     }
     exit_after(stop_limit, exit_failed);
-    control_->shut_down(stop_the_rest);
+    control_->member().shut_down(stop_the_rest);
 }
 
 // After a failed start some parts do not exist. A thread that hangs in a disk call or in a plugin is abandoned;
@@ -88,8 +88,6 @@ asio::awaitable<void> Daemon::stop_parts() {
     co_await control_->stop();  // before Raft, which its tasks call
 
     if (raft_node_ && !raft_node_->stop(store_close_limit)) thread_stuck_ = true;
-    co_await expiry_tasks_.stop();
-    co_await rejoin_check_->stop();
     if (links_) co_await links_->stop();
 
     const rpc::Pending<bool> plugins_closed{core_.get_executor()};

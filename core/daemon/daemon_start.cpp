@@ -3,6 +3,7 @@
 
 #include <boost/asio/post.hpp>
 #include <cstdio>
+#include <random>
 #include <utility>
 
 #include "core/conductor/rpc/pending.hpp"
@@ -66,7 +67,7 @@ asio::awaitable<void> Daemon::start() {
     auto store = co_await open_store();
     if (stopping_) co_return;
     if (!store) co_return fail(consensus_failure(store.error().text));
-    restore_pause();
+    restore_member();
 
     const auto address = co_await ask_members_and_open_raft_port(**store);
     if (stopping_) co_return;
@@ -79,7 +80,7 @@ asio::awaitable<void> Daemon::start() {
     admit_clients();
     service_manager_.ready();
     logging::info("OpConductor started");
-    overrides_->open();
+    control_->member().started();
 }
 
 void Daemon::fail(ErrorText reason) {
@@ -115,14 +116,9 @@ Daemon::Started Daemon::create_control() {
     diagnostics::add_diagnostics_method(methods_, raft_gate_,
                                         {settings_, *peers, chain, read_chain, read_locks, locks_.tls()});
     const auto worker = [this](std::function<void()> work) { asio::post(workers_.next(), std::move(work)); };
-    rejoin_check_.emplace(core_, settings_, *peers, rejoin_hooks());
-    control_.emplace(settings_, ControlRuntime::Dependencies{
-                                    core_, *plugins_, *metrics_, raft_gate_, std::move(*peers), chain, version_,
-                                    worker, [this] { stop(exit_ok); },
-                                    [this](bool started) { overrides_->save_started_by_hand(started); },
-                                    [this](std::string text) { overrides_->save_history(std::move(text)); },
-                                    [this](bool unstored) { overrides_->save_unstored(unstored); }});
-    restore_override();
+    control_.emplace(settings_, ControlRuntime::Dependencies{core_, *plugins_, *metrics_, raft_gate_, files_,
+                                                             node_probes_, std::move(*peers), chain, version_,
+                                                             worker, [this] { stop(exit_ok); }});
     return {};
 }
 
@@ -183,9 +179,9 @@ asio::awaitable<Result<RaftAddress, ErrorText>> Daemon::ask_members_and_open_raf
     options.inbound.max_connections = descriptor_plan(settings_).raft;
     links_.emplace(core_, ServerId{settings_.raft.server_id}, std::move(options));
     const rpc::Pending<bool> responses{core_.get_executor()};
-    bool asking =
-        rejoin_check_->query_before_listening(store.recovered(), [responses] { responses.give(true); });
+    bool asking = control_->member().asks_before_listening(store.recovered());
     if (asking) {
+        control_->peer_watch().queries().ask_early([responses] { responses.give(true); });
         admit_clients_after(first_start_wait);
         const auto responded = co_await within(membership_query_wait, arrival_of(responses));
         asking = !responded;
@@ -193,7 +189,7 @@ asio::awaitable<Result<RaftAddress, ErrorText>> Daemon::ask_members_and_open_raf
 
     auto address = co_await open_raft_port(settings_.consensus, settings_.compat_go, *links_);
     if (!address) co_return address;
-    control_->readiness().advertise(address->configured, address->header);
+    control_->member().readiness().advertise(address->configured, address->header);
 
     if (asking) {
         admit_clients();  // the members that have not responded may be waiting for this one's response
@@ -202,23 +198,44 @@ asio::awaitable<Result<RaftAddress, ErrorText>> Daemon::ask_members_and_open_raf
     co_return address;
 }
 
+// Runs under the directory's lock, and before the control loop acts.
+void Daemon::restore_member() {
+    control_->member().restore();
+    if (!plugins_->gate_missing()) return;
+    logging::warn("starting paused: a gate health check is disabled", {{"event", "paused_without_gate"}});
+    control_->member().orders().pause_for({.reason = "a gate health check is disabled"},
+                                          [](const std::string&) {});
+}
+
+void Daemon::create_identity(const storage::LogStore& store, chain_log::Events& events) {
+    std::random_device device;
+    const auto random = std::uniform_int_distribution<std::uint64_t>{}(device);
+    identity_.emplace(consensus::Admission{opener_->identity(), store.recovered(), random}, files_,
+                      settings_.raft.data_directory(), [this](const consensus::ClusterId& id) {
+                          control_->member().table().set_cluster(consensus::to_text(id));
+                      });
+    events.elected = [this, next = std::move(events.elected)](Term term) {
+        identity_->elected();
+        next(term);
+    };
+}
+
 asio::awaitable<void> Daemon::start_raft(std::unique_ptr<storage::LogStore> store, RaftAddress address) {
     auto events = raft_events();
     control_->listen_to(events);
-    rejoin_check_->listen_to(events);
     create_identity(*store, events);
     raft_node_.emplace(core_, raft_node_options(settings_, address.header), std::move(store), *links_,
                        std::move(events));
     identity_->open(*raft_node_);
     links_->open(*raft_node_, &*identity_);
-    rejoin_check_->open(*raft_node_);
-    raft_gate_.open(*raft_node_);
-    control_->open(*raft_node_, read_overrides(files_, settings_.raft.data_directory()).unstored);
+    control_->open(*raft_node_, *identity_);
+    raft_gate_.open(*raft_node_, control_->member());
 
     const rpc::Pending<bool> log_read{core_.get_executor()};
     raft_node_->start([this, address, log_read] {
         // Not after the wait: Raft could grant a vote in between, before the check has held it.
-        rejoin_check_->begin(address, [this] { bootstrap_cluster([](const std::string&) {}); });
+        control_->member().begin({address.configured, address.header},
+                                 control_->peer_watch().queries().introduce(address));
         log_read.give(true);
     });
     co_await log_read.wait();

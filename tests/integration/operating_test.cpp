@@ -3,7 +3,7 @@
 #include <catch2/catch.hpp>
 #include <csignal>
 
-#include "core/tools/cluster_view/report.hpp"
+#include "core/conductor/report/report.hpp"
 #include "tests/integration/sequencing.hpp"
 #include "tests/integration/three_hosts.hpp"
 

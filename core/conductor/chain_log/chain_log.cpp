@@ -10,14 +10,14 @@ namespace {
 
 using JsonText = Result<std::string, ErrorText>;
 
-constexpr const char* conflicting = "conflicting payload at head";
-constexpr const char* contested = "another member may have published a block of this number";
+control::CommitError as_commit_error(const raft_node::RequestError& error) {
+    return {error.text, error.from_state_machine, error.outcome_unknown};
+}
 
 raft_node::RequestDone as_request(control::CommitDone done) {
     return [done = std::move(done)](const Result<void, raft_node::RequestError>& result) {
         if (result) return done({});
-        const auto error = result.error();
-        done(control::CommitError{error.text, error.from_state_machine, error.outcome_unknown});
+        done(as_commit_error(result.error()));
     };
 }
 
@@ -36,44 +36,31 @@ ChainLog::ChainLog(boost::asio::io_context& core, const Options& options,
     : HeadState{events.head_moved},
       // NOLINTNEXTLINE(cppcoreguidelines-slicing): the loop gets only its own options and events
       NodeLoop{core, options, std::move(store), links, *this, events},
-      executor_{core.get_executor()},
-      refuse_siblings_{options.refuse_siblings},
-      offered_{events.offered},
-      admits_{events.admits},
-      check_skip_{events.check_skip} {}
+      executor_{core.get_executor()} {}
 
 void ChainLog::commit(payload::Envelope envelope, control::CommitDone done) {
-    boost::asio::post(executor_, [this, envelope = std::move(envelope), reply = as_request(std::move(done))] {
-        judge(envelope, reply, std::nullopt);
+    boost::asio::post(executor_, [this, envelope = std::move(envelope), done = std::move(done)]() mutable {
+        append(envelope, std::move(done));
     });
 }
 
-void ChainLog::judge(const payload::Envelope& envelope, const raft_node::RequestDone& reply,
-                     const std::optional<control::Head>& checked) {
-    const control::Head block{envelope.number, envelope.hash};
-    const auto chain = refuse_siblings_ ? logged_chain(applied_index()) : control::StoredChain{};
-    const auto descent = control::judge_commit({block, envelope.parent}, chain);
-    const bool unproven = descent == control::Descent::skips && chain.head != checked;
-    if (refuse_siblings_ && !unproven) offered_(descent == control::Descent::rival);
-    if (const auto error = check_proposal(envelope.ssz.size())) return reply(*error);
-    if (descent == control::Descent::rival) return reply(raft_node::RequestError{std::nullopt, conflicting});
-    if (unproven && chain.head)
-        return check_skip_(*chain.head, [this, envelope, reply, newest = chain.head](bool allowed) {
-            if (allowed) return judge(envelope, reply, newest);  // the log may have grown meanwhile
-            offered_(true);
-            reply(raft_node::RequestError{std::nullopt, conflicting});
-        });
-    if (refuse_siblings_ && !admits_(raft().term(), block, chain.head))
-        return reply(raft_node::RequestError{std::nullopt, contested});
+std::optional<control::CommitError> ChainLog::refusal(const payload::Envelope& envelope) const {
+    const auto error = check_proposal(envelope.ssz.size());
+    return error ? std::optional{as_commit_error(*error)} : std::nullopt;
+}
+
+void ChainLog::append(const payload::Envelope& envelope, control::CommitDone done) {
+    if (const auto error = refusal(envelope)) return done(*error);
+    const auto reply = as_request(std::move(done));
     // op-node repeats a commit that timed out. A second entry would add load to a disk that is already slow.
     if (!join_proposal(envelope.ssz, reply)) propose(envelope.ssz, reply);
 }
 
 void ChainLog::commit_compared(const payload::Envelope& envelope, control::CommitDone done) {
-    boost::asio::post(executor_, [this, envelope, reply = as_request(std::move(done))] {
-        if (!control::may_supersede({envelope.number, envelope.hash}, logged_chain(applied_index())))
-            return reply(raft_node::RequestError{std::nullopt, conflicting});
-        if (!join_proposal(envelope.ssz, reply)) propose(envelope.ssz, reply);
+    boost::asio::post(executor_, [this, envelope, done = std::move(done)] {
+        if (!control::may_supersede({envelope.number, envelope.hash}, logged_chain()))
+            return done(control::CommitError{control::conflict_error});
+        append(envelope, done);
     });
 }
 

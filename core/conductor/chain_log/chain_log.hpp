@@ -1,5 +1,5 @@
 // The Raft node of a conductor: the generic node loop with the unsafe head as its state machine. It commits
-// payloads, refuses those that contradict the log, and reads payloads back for a lagging sequencer. The
+// payloads, and reads payloads back for a lagging sequencer. The
 // methods of Committer and RaftView are thread-safe. All others run on the core thread.
 #pragma once
 
@@ -14,22 +14,10 @@
 
 namespace conductor::chain_log {
 
-struct Options : raft_node::NodeOptions {
-    bool refuse_siblings{true};  ///< `commit.on-sibling` is `refuse`
-};
+using Options = raft_node::NodeOptions;
 
 struct Events : raft_node::NodeEvents {
     HeadState::HeadMoved head_moved = [](const auto&) {};
-    // The rest is not called with `commit.on-sibling=go`.
-    /// A payload was offered to this member, as leader or not. A rival is refused.
-    std::function<void(bool rival)> offered = [](bool) {};
-    /// As ControlLoop::admits().
-    std::function<bool(Term, const control::Head& offered, const std::optional<control::Head>& newest)> admits =
-        [](Term, const auto&, const auto&) { return true; };
-    /// A payload skips numbers above `newest`. `done` must get the result of control::may_skip() in bounded
-    /// time.
-    std::function<void(const control::Head& newest, std::function<void(bool)> done)> check_skip =
-        [](const auto&, const auto& done) { done(true); };
 };
 
 /// The replicated head at a moment when a quorum confirmed this node as leader.
@@ -48,12 +36,18 @@ public:
     ChainLog(boost::asio::io_context& core, const Options& options, std::unique_ptr<storage::LogStore> store,
              raft_node::Links& links, const Events& events);
 
+    /// As append(), from any thread.
     void commit(payload::Envelope envelope, control::CommitDone done) override;
+    /// Stores the payload without comparing it with the log; member::CommitJudge does that.
+    void append(const payload::Envelope& envelope, control::CommitDone done);
+    /// Why append() would fail at once.
+    [[nodiscard]] std::optional<control::CommitError> refusal(const payload::Envelope& envelope) const;
+    [[nodiscard]] control::StoredChain logged_chain() const { return HeadState::logged_chain(applied_index()); }
     /// Commits the newest block of this member's node. The caller has compared that node with the replicated
     /// head, which the block may supersede (docs/design/control-loop.md#repairing-the-nodes-head).
     void commit_compared(const payload::Envelope& envelope, control::CommitDone done);
-    /// Makes `envelope` the head regardless of its number. The caller must have checked that all members run
-    /// conductord: op-conductor does not understand the entry and would keep the old head.
+    /// Makes `envelope` the head regardless of its number. op-conductor does not understand the entry, and
+    /// keeps the old head.
     void reset_head(const payload::Envelope& envelope, control::CommitDone done);
     /// Confirms the leadership and returns a head that includes every earlier commit.
     void confirm(std::function<void(Result<ConfirmedHead, raft_node::RequestError>)> done);
@@ -71,15 +65,7 @@ public:
     [[nodiscard]] control::MembershipView membership() const override;
 
 private:
-    /// `checked`: the node's chain is known to contain that block.
-    void judge(const payload::Envelope& envelope, const raft_node::RequestDone& reply,
-               const std::optional<control::Head>& checked);
-
     boost::asio::io_context::executor_type executor_;
-    bool refuse_siblings_;
-    decltype(Events::offered) offered_;
-    decltype(Events::admits) admits_;
-    decltype(Events::check_skip) check_skip_;
 };
 
 }  // namespace conductor::chain_log

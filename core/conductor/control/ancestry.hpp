@@ -53,6 +53,8 @@ struct Standing {
     friend bool operator==(const Standing&, const Standing&) = default;
 };
 
+inline constexpr const char* conflict_error = "conflicting payload at head";
+
 enum class Descent : std::uint8_t {
     on_chain,  ///< a stored block, the child of the head, or the first block of all
     rival,     ///< it contradicts the log, or lies below the head where the log cannot show it

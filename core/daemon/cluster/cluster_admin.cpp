@@ -7,6 +7,7 @@
 #include <boost/asio/use_awaitable.hpp>
 #include <memory>
 
+#include "core/conductor/member/head_reset.hpp"
 #include "core/conductor/rpc/pending.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/lib/raft/transport/dial.hpp"
@@ -183,19 +184,7 @@ asio::awaitable<std::string> ClusterAdmin::duplicate_address_error(ServerId id, 
 // Checked before and after the payload is fetched, because membership and leadership can change meanwhile.
 std::string ClusterAdmin::reason_not_to_reset() const {
     if (raft_node_ == nullptr || !raft_node_->holds_lease()) return not_leader;
-    // op-conductor ignores the reset, and keeps the old head until the new branch has passed it. That is better
-    // than a chain that no node can continue.
-    if (deps_.stranded && deps_.stranded()) return {};
-    const auto view = deps_.peers();
-    std::vector<std::string> others;
-    for (const auto& server : raft_node_->membership().servers) {
-        const auto* row = view.find(server.id);
-        const bool conductord =
-            row != nullptr && row->known && row->status.protocol == peer_status::Protocol::conductord;
-        if (server.id != self_ && !conductord) others.push_back(server.id.text());
-    }
-    return others.empty() ? ""
-                          : "cannot reset: not every member is known to be conductord: " + text::join(others);
+    return member::reason_not_to_reset(*raft_node_, self_, deps_.peers(), deps_.stranded && deps_.stranded());
 }
 
 void ClusterAdmin::reset_head(BlockHash hash, control::OperatorDone done) {

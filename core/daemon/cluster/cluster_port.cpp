@@ -62,17 +62,6 @@ void ClusterPort::set_strategy(plugin::LeaderTransfer& strategy, std::function<p
     peers_ = std::move(peers);
 }
 
-// A silent member keeps its last known state: a frozen leader does not answer RPC either.
-void ClusterPort::peers_seen(const peer_status::View& view, Duration lease_timeout) {
-    const auto before = std::exchange(fast_failover_peers_, {});
-    for (const auto& row : view.rows) {
-        const bool matches = row.status.protocol == peer_status::Protocol::conductord &&
-                             row.status.lease_timeout == lease_timeout;
-        if (row.known ? matches : before.contains(row.member.id)) fast_failover_peers_.insert(row.member.id);
-    }
-    if (raft_node_ != nullptr) raft_node_->set_fast_failover_peers(fast_failover_peers_);
-}
-
 void ClusterPort::make(const control::Action& action, Done done) {
     if (const auto* task = std::get_if<control::RankTargets>(&action.task))
         return rank(*task, action.limit, std::move(done));

@@ -5,7 +5,6 @@
 
 #include <functional>
 #include <optional>
-#include <set>
 
 #include "core/conductor/chain_log/chain_log.hpp"
 #include "core/conductor/control/loop_interfaces.hpp"
@@ -29,9 +28,6 @@ public:
     /// valid as long as this object.
     void set_strategy(plugin::LeaderTransfer& strategy, std::function<peer_status::View()> peers);
 
-    /// Tells consensus which members run conductord with this lease timeout (`raft.fast-failover`).
-    void peers_seen(const peer_status::View& view, Duration lease_timeout);
-
     void make(const control::Action& action, std::function<void(control::Answer)> done) override;
     void abandon(control::Call) override {}
 
@@ -49,7 +45,6 @@ private:
     std::optional<consensus::EligibilityChanged> eligibility_;
     plugin::LeaderTransfer* strategy_{nullptr};
     std::function<peer_status::View()> peers_;
-    std::set<ServerId> fast_failover_peers_;
 };
 
 }  // namespace conductor::daemon

@@ -6,9 +6,7 @@
 #include "core/lib/base/go_text.hpp"
 #include "core/lib/base/masked_url.hpp"
 #include "core/lib/http/endpoint.hpp"
-#include "core/lib/runtime/clock.hpp"
 #include "core/lib/runtime/logging.hpp"
-#include "core/opstack/bindings/plugin_requests.hpp"
 
 namespace conductor::daemon {
 
@@ -16,11 +14,6 @@ namespace {
 
 using peer_status::NoteKind;
 using peer_status::Reach;
-
-peer_status::Settings table_settings(const config::Settings& settings) {
-    return {ServerId{settings.raft.server_id}, settings.peers.poll_interval, settings.raft.lease_timeout,
-            opstack::checks_builder(settings)};
-}
 
 ErrorText entry_error(const config::PeerRpc& entry, const std::string& problem) {
     return ErrorText{"invalid peers rpc: " + go_quote(entry.id) + ": " + problem};
@@ -48,57 +41,27 @@ Result<peer_status::AddressBook, ErrorText> address_book(const config::Settings&
 }
 
 PeerWatch::PeerWatch(boost::asio::io_context& core, const config::Settings& settings,
-                     peer_status::AddressBook book, std::function<void(peer_status::View)> on_view)
-    : book_{std::move(book)},
-      on_view_{std::move(on_view)},
-      table_{table_settings(settings)},
-      poller_{core,
-              ServerId{settings.raft.server_id},
-              {settings.peers.poll_interval, settings.peers.poll_timeout},
-              table_,
-              {[this](const peer_status::Note& note) { log(note); }, [this] { publish(); }}},
-      allowed_{core, settings.raft} {}
+                     peer_status::AddressBook book)
+    : core_{core}, settings_{settings}, book_{std::move(book)} {}
+
+void PeerWatch::fill(peer_status::Table& table, std::function<void()> polled) {
+    poller_.emplace(core_, ServerId{settings_.raft.server_id},
+                    peer_status::PollerSettings{settings_.peers.poll_interval, settings_.peers.poll_timeout},
+                    table,
+                    peer_status::Poller::Callbacks{[this](const peer_status::Note& note) { log(note); },
+                                                   std::move(polled)});
+}
 
 boost::asio::awaitable<void> PeerWatch::stop() {
-    co_await poller_.stop();
+    co_await poller_->stop();
+    co_await queries_.stop();
     co_await allowed_.stop();
 }
 
-void PeerWatch::set_members(const control::MembershipView& membership) {
+void PeerWatch::poll(const control::MembershipView& membership) {
     contacts_ = book_.contacts(membership.servers);
-    poller_.set_contacts(contacts_);
-    publish();
+    poller_->set_contacts(contacts_);
     allowed_.set_members(membership.servers);
-}
-
-void PeerWatch::keep_overrides(const Seen& saved, std::function<void(const Seen&)> save) {
-    table_.restore(saved);
-    saved_ = saved;
-    save_ = std::move(save);
-}
-
-void PeerWatch::waive_overrides() {
-    table_.waive_overrides(now());
-    publish();
-}
-
-void PeerWatch::publish() {
-    if (save_ && saved_ != table_.seen_overrides()) {
-        saved_ = table_.seen_overrides();
-        save_(saved_);
-    }
-    on_view_(view());
-}
-
-peer_status::View PeerWatch::view() const {
-    return table_.view(now());
-}
-
-std::vector<metrics::PeerRpc> PeerWatch::rpc_gauges() const {
-    std::vector<metrics::PeerRpc> out;
-    for (const auto& row : view().rows)
-        out.push_back({row.member.id.text(), row.known, row.member.reach != Reach::configured});
-    return out;
 }
 
 std::string PeerWatch::rpc_url(const ServerId& id) const {

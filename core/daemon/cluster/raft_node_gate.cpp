@@ -3,7 +3,7 @@
 namespace conductor::daemon {
 
 void RaftNodeGate::commit(payload::Envelope envelope, control::CommitDone done) {
-    if (auto* raft_node = raft_node_.load()) return raft_node->commit(std::move(envelope), std::move(done));
+    if (auto* judge = judge_.load()) return judge->commit(std::move(envelope), std::move(done));
     done(control::CommitError{"node is not the leader", false, false});
 }
 

@@ -11,8 +11,11 @@ namespace conductor::daemon {
 
 class RaftNodeGate final : public control::Committer, public control::RaftView {
 public:
-    /// `raft_node` outlives every later call.
-    void open(chain_log::ChainLog& raft_node) { raft_node_.store(&raft_node); }
+    /// Commits go to `judge` from now on. Both arguments outlive every later call.
+    void open(chain_log::ChainLog& raft_node, control::Committer& judge) {
+        judge_.store(&judge);
+        raft_node_.store(&raft_node);
+    }
     /// The probe of op-node has succeeded. Until then not_ready() returns `starting`.
     void node_answered() { node_answered_.store(true); }
 
@@ -24,6 +27,7 @@ public:
 
 private:
     std::atomic<chain_log::ChainLog*> raft_node_{nullptr};
+    std::atomic<control::Committer*> judge_{nullptr};
     std::atomic<bool> node_answered_{false};
 };
 

@@ -1,4 +1,4 @@
-// Implements the control loop's event loop with the io_context of the core thread and one timer.
+// Implements a member's clock with the io_context of the core thread.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -6,13 +6,12 @@
 
 #include <algorithm>
 #include <boost/asio/post.hpp>
-#include "core/conductor/control/loop_interfaces.hpp"
-#include "core/daemon/rules/node_ports.hpp"
+#include "core/conductor/member/ports.hpp"
 #include "core/lib/runtime/clock.hpp"
 
 namespace conductor::daemon {
 
-class AsioLoop final : public control::CoreLoop {
+class AsioLoop final : public member::Clock {
 public:
     explicit AsioLoop(boost::asio::io_context& core) : core_{core}, alarm_{core} {}
 
@@ -26,6 +25,12 @@ public:
         });
     }
     void cancel_alarm() override { alarm_.cancel(); }
+    void after(Duration delay, std::function<void()> action) override {
+        const auto timer = std::make_shared<boost::asio::steady_timer>(core_, delay);
+        timer->async_wait([timer, action = std::move(action)](const auto& error) {
+            if (!error) action();
+        });
+    }
 
 private:
     /// A timer far in the future would overflow the clock. If woken early, the control loop sets it again.
@@ -33,26 +38,6 @@ private:
 
     boost::asio::io_context& core_;
     boost::asio::steady_timer alarm_;
-};
-
-/// Each action has a timer of its own.
-class AsioClock final : public Clock {
-public:
-    explicit AsioClock(boost::asio::io_context& core) : core_{core} {}
-
-    [[nodiscard]] Instant now() const override { return conductor::now(); }
-    void after(Duration delay, std::function<void()> action) override {
-        const auto timer = std::make_shared<boost::asio::steady_timer>(core_, delay);
-        timer->async_wait([this, timer, action = std::move(action)](const auto& error) {
-            if (!error && !stopped_) action();
-        });
-    }
-    /// Drops all actions from now on.
-    void stop() { stopped_ = true; }
-
-private:
-    boost::asio::io_context& core_;
-    bool stopped_{false};
 };
 
 }  // namespace conductor::daemon

@@ -35,7 +35,6 @@ void ControlLog::count(const control::Count& counted) {
 }
 
 void ControlLog::write_log(const control::Line& line) {
-    if (listener_) listener_(line);
     auto& logger = logging::global();
     if (!logger.enabled(line.level)) return;
     std::vector<logging::Field> fields;

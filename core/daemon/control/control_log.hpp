@@ -17,9 +17,6 @@ public:
     ControlLog(bool compat, metrics::Metrics& metrics, std::vector<control::CheckPlan> checks = {})
         : compat_{compat}, metrics_{metrics}, checks_{std::move(checks)}, repeats_(checks_.size()) {}
 
-    /// `listener` receives every line, regardless of the log level.
-    void on_line(std::function<void(const control::Line&)> listener) { listener_ = std::move(listener); }
-
     void write_log(const control::Line& line) override;
     void count(const control::Count& counted) override;
     void round_ended(const control::HealthStatus& health) override;
@@ -29,7 +26,6 @@ public:
 private:
     bool compat_;
     metrics::Metrics& metrics_;
-    std::function<void(const control::Line&)> listener_;
     std::vector<control::CheckPlan> checks_;
     std::vector<control::RepeatFilter> repeats_;  ///< one for each check
     bool was_healthy_{false};

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/opstack/bindings/plugin_requests.hpp"
+
 namespace conductor::daemon {
 
 using namespace std::chrono_literals;
@@ -58,6 +60,31 @@ control::HealthSchedulerSettings health_scheduler_settings(const config::Setting
     out.wall_tolerance = std::max<Duration>(settings.health.unsafe_interval, 1s);
     out.checks = std::move(plans);
     return out;
+}
+
+member::MembershipSettings membership_settings(const config::Settings& settings) {
+    const auto is_another = [&](const config::PeerRpc& entry) { return entry.id != settings.raft.server_id; };
+    return {ServerId{settings.raft.server_id},
+            settings.raft.bootstrap,
+            settings.raft.join == config::Join::fresh,
+            std::ranges::any_of(settings.peers.rpc, is_another),
+            settings.peers.poll_interval,
+            settings.compat_go};
+}
+
+member::Settings member_settings(const config::Settings& settings, std::string version, std::uint64_t seed,
+                                 const opstack::ChainFacts& chain, std::vector<control::CheckPlan> plans) {
+    return {std::move(version),
+            policy_settings(settings, seed, chain),
+            health_scheduler_settings(settings, std::move(plans)),
+            {settings.values.flag("paused.persist"), settings.compat_go},
+            membership_settings(settings),
+            {ServerId{settings.raft.server_id}, settings.peers.poll_interval, settings.raft.lease_timeout,
+             opstack::checks_builder(settings)},
+            // Half of the time that a polling member waits, which leaves the other half for the network.
+            settings.peers.poll_timeout / 2,
+            settings.values.text("commit.on-sibling") == "refuse",
+            settings.raft.fast_failover};
 }
 
 }  // namespace conductor::daemon

@@ -4,6 +4,7 @@
 #include "core/conductor/config/settings.hpp"
 #include "core/conductor/control/health_scheduler.hpp"
 #include "core/conductor/control/policy.hpp"
+#include "core/conductor/member/member.hpp"
 #include "core/opstack/bindings/chain_facts.hpp"
 
 namespace conductor::daemon {
@@ -13,5 +14,10 @@ namespace conductor::daemon {
                                                       const opstack::ChainFacts& chain = {});
 [[nodiscard]] control::HealthSchedulerSettings health_scheduler_settings(const config::Settings& settings,
                                                                          std::vector<control::CheckPlan> plans);
+[[nodiscard]] member::MembershipSettings membership_settings(const config::Settings& settings);
+/// All of them together.
+[[nodiscard]] member::Settings member_settings(const config::Settings& settings, std::string version,
+                                               std::uint64_t seed, const opstack::ChainFacts& chain,
+                                               std::vector<control::CheckPlan> plans);
 
 }  // namespace conductor::daemon

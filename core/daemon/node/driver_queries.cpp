@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/lib/runtime/clock.hpp"
+#include "core/opstack/bindings/node_admin.hpp"
 
 namespace conductor::daemon {
 
@@ -17,6 +18,19 @@ std::optional<control::Head> head_if_any(const std::optional<plugin::Block>& blo
 }
 
 }  // namespace
+
+control::CallPort& DriverQueries::node_calls() {
+    return port_ != nullptr ? static_cast<control::CallPort&>(*port_) : no_node_;
+}
+
+void DriverQueries::confirm_stop(StopConfirmed done) {
+    tasks_.spawn(node_.executor(), opstack::confirm_stop(node_, std::move(done)));
+}
+
+void DriverQueries::probe_override(std::function<void(bool)> done) {
+    if (!opstack::can_probe_override(settings_)) return done(false);
+    tasks_.spawn(node_.executor(), opstack::probe_override(node_, probes_, std::move(done)));
+}
 
 void DriverQueries::read_head(Duration limit, std::function<void(std::optional<control::Link>)> done) {
     tasks_.spawn(node_.executor(), head(limit, std::move(done)));
@@ -51,18 +65,18 @@ DriverQueries::Task DriverQueries::block(BlockNumber number, std::function<void(
 }
 
 void DriverQueries::read_evidence(const control::Link& newest,
-                                  std::function<void(std::optional<Evidence>)> done) {
+                                  std::function<void(std::optional<member::Evidence>)> done) {
     if (newest.block.hash != newest_.hash) return done(std::nullopt);
     tasks_.spawn(node_.executor(), evidence(newest_, std::move(done)));
 }
 
 // Without the driver's evidence the node's own head is still worth knowing: the operator can reset to it.
 DriverQueries::Task DriverQueries::evidence(plugin::Block newest,
-                                            std::function<void(std::optional<Evidence>)> done) {
+                                            std::function<void(std::optional<member::Evidence>)> done) {
     const auto found = co_await node_.reorganisation(newest, evidence_limit);
-    if (found) co_return done(Evidence{head_if_any(found->head), head_if_any(found->settled)});
+    if (found) co_return done(member::Evidence{head_if_any(found->head), head_if_any(found->settled)});
     if (found.error().status != CONDUCTOR_UNSUPPORTED) co_return done(std::nullopt);
-    Evidence unproven{.of_protocol = false};
+    member::Evidence unproven{.of_protocol = false};
     if (now() - newest_since_ >= own_head_settles_after) {
         const auto own = co_await node_.own_head(evidence_limit);
         if (own && own->number < newest.number) unproven.own_head = own;
@@ -73,7 +87,7 @@ DriverQueries::Task DriverQueries::evidence(plugin::Block newest,
 // The call may have to wait for a stop that hangs.
 void DriverQueries::read_payload(const control::Head& block, PayloadDone done) {
     if (port_ == nullptr) return done(ErrorText{"a witness has no node"});
-    port_->payload_of(block, 2 * limit_, std::move(done));
+    port_->payload_of(block, 2 * settings_.node.timeout, std::move(done));
 }
 
 }  // namespace conductor::daemon

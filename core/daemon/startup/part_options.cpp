@@ -33,7 +33,6 @@ chain_log::Options raft_node_options(const config::Settings& settings, const std
     raft.seed = std::random_device{}();
     options.stall_timeout = std::chrono::duration_cast<std::chrono::milliseconds>(
         settings.values.duration("storage.stall-timeout"));
-    options.refuse_siblings = settings.values.text("commit.on-sibling") == "refuse";
     return options;
 }
 

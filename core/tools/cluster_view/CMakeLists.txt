@@ -1,6 +1,6 @@
 conductor_module(cluster_view BATCH 9
-  SOURCES cluster.cpp diagnosis.cpp report.cpp status_page.cpp live_page.cpp member_query.cpp survey.cpp certificate_check.cpp
-          start_obstacle.cpp advice.cpp fitness.cpp kinship.cpp progress.cpp lost_head.cpp
+  SOURCES cluster.cpp diagnosis.cpp status_page.cpp live_page.cpp member_query.cpp survey.cpp certificate_check.cpp
+          advice.cpp fitness.cpp kinship.cpp progress.cpp lost_head.cpp
           diagnosis_chain.cpp diagnosis_leadership.cpp diagnosis_members.cpp diagnosis_reserve.cpp history.cpp status_table.cpp
-  LINK conductor_http)
+  LINK conductor_http conductor_report)
 conductor_rarely_run(conductor_cluster_view)

@@ -1,7 +1,7 @@
 // The reports of all members at one moment, and the questions that tools ask about them. Pure; any thread.
 #pragma once
 
-#include "core/tools/cluster_view/report.hpp"
+#include "core/conductor/report/report.hpp"
 
 namespace conductor::cluster_view {
 

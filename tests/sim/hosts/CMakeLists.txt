@@ -7,7 +7,7 @@ list(REMOVE_DUPLICATES planted_names)  # a fault may have several places
 planted_library(sim_hosts_planted LINK conductor_ctl conductor_daemon)
 target_compile_options(sim_hosts_planted PRIVATE ${CONDUCTOR_NOT_OPTIMISED})
 
-set(world actors.cpp chain.cpp conductor.cpp conductor_orders.cpp conductor_peers.cpp conductor_rpc.cpp node.cpp raft_loop.cpp
+set(world actors.cpp chain.cpp conductor.cpp conductor_rpc.cpp driver.cpp node.cpp peer_calls.cpp raft_loop.cpp
   world.cpp ../cluster/block.cpp)
 set(stories advice_proof.cpp main.cpp override_stories.cpp reorganisation_stories.cpp scene.cpp slow_stories.cpp stories.cpp)
 set(with_asio operator.cpp settings.cpp)

@@ -1,12 +1,12 @@
-// The methods that conductorctl calls, served as by core/daemon/cluster/cluster_admin.cpp and
-// core/opstack/bindings/node_admin.cpp.
+// The RPC server of a simulated conductor: the methods that conductorctl calls.
 #include "conductor.hpp"
+#include "core/conductor/member/head_reset.hpp"
 #include "core/conductor/peer_status/status_json.hpp"
 #include "core/lib/base/json_write.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/lib/http/addressee.hpp"
 #include "core/lib/raft/consensus/describe.hpp"
-#include "core/opstack/bindings/node_call_rule.hpp"
+#include "core/opstack/bindings/node_call_facts.hpp"
 
 namespace conductor::sim::hosts {
 
@@ -16,7 +16,6 @@ namespace {
 
 constexpr std::int64_t application_error = -32000;
 constexpr std::int64_t method_not_found = -32601;
-constexpr const char* not_leader = "node is not the leader";
 
 json::Object block_json(const Block& block) {
     json::Object out;
@@ -54,47 +53,31 @@ void Conductor::serve(const RpcRequest& request, const Respond<RpcAnswer>& respo
     if (method == "conductor_status")
         return report([respond](const cluster_view::Report& state) { respond({to_json(state)}); });
     if (method == "conductor_peerStatus")
-        return own_status([respond](const peer_status::Status& status) { respond({status_json(status)}); });
-    if (method == "conductor_peers") return respond({peer_status::table_json(table_.view(now()))});
-    if (method == "conductor_active") return respond({loop_.paused() ? "false" : "true"});
+        return member_.own_status(
+            [respond](const peer_status::Status& status) { respond({status_json(status)}); });
+    if (method == "conductor_peers") return respond({peer_status::table_json(member_.peers())});
+    if (method == "conductor_active") return respond({member_.loop().paused() ? "false" : "true"});
     if (method == "conductor_pause")
-        return pause({request.caller, param(0).is_object(), param(0)["reason"].string().value_or(""),
-                      param(0)["drain"].boolean() == true},
-                     done);
-    if (method == "conductor_resume") return resume(done);
+        return member_.orders().pause_for(
+            {request.caller, param(0).is_object(), param(0)["reason"].string().value_or(""),
+             param(0)["drain"].boolean() == true},
+            done);
+    if (method == "conductor_resume") return member_.orders().resume(done);
     if (method == "conductor_overrideLeader") {
         control::LeaderOverride order{param(0).boolean() == true, std::nullopt, request.caller};
         if (const auto seconds = param(1).i64()) order.lasts = std::chrono::seconds{*seconds};
-        return override_leader(order, done);
+        return member_.orders().override_leader(order, done);
     }
-    if (method == "conductor_waivePeerCheck" && sole_voter_.waive()) return done({});
-    if (method == "conductor_waivePeerCheck")
-        return loop_.waive_peer_check([this, done](const std::string& error) {
-            if (error.empty()) table_.waive_overrides(now());
-            publish_view();
-            done(error);
-        });
-    if (method == "conductor_bootstrap") return bootstrap(done);
+    if (method == "conductor_waivePeerCheck") return member_.orders().waive_peer_check(done);
+    if (method == "conductor_bootstrap") return member_.bootstrap(done);
     if (const auto change = changes.find(method); change != changes.end())
         return change_members(change->second, params, done);
     if (method == "conductor_transferLeaderToServer")
         return transfer(ServerId{param(0).string().value_or("")}, done);
-    if (method == "conductor_resetUnsafeHead" && serves_reset(current_report()))
-        return reset_head(param(0).string().value_or(""), done);
+    if (method == "conductor_resetUnsafeHead") return reset_head(param(0).string().value_or(""), respond);
     if (method == "conductor_callNode")
         return call_node(param(0).string().value_or(""), param(1).string().value_or(""), respond);
     respond({"the method " + method + " does not exist/is not available", method_not_found});
-}
-
-void Conductor::bootstrap(const Done& done) {
-    rejoin_.allow_bootstrap([this, done](const std::string& refusal) {
-        if (!refusal.empty()) return done(refusal);
-        pause({.reason = "it has founded the cluster"}, [this, done](const std::string&) {
-            raft_.bootstrap([done](const std::optional<consensus::Refused>& refused) {
-                done(refused ? consensus::client_text(*refused) : "");
-            });
-        });
-    });
 }
 
 void Conductor::change_members(consensus::Change change, const std::vector<json::View>& params,
@@ -115,10 +98,10 @@ void Conductor::change_members(consensus::Change change, const std::vector<json:
 
 void Conductor::transfer(const ServerId& target, const Done& done) {
     if (target == self_) return done("cannot transfer leadership to itself");
-    const auto until = now() + settings_.policy.transfer_limit;
+    const auto until = now() + settings_.member.policy.transfer_limit;
     raft_.submit(consensus::TransferLeadershipRequest{{}, target},
                  [this, target, done, until,
-                  last = raft().last().index](const std::optional<consensus::Refused>& refused) {
+                  last = raft_.raft().last().index](const std::optional<consensus::Refused>& refused) {
                      using consensus::RejectReason;
                      if (refused && refused->why != RejectReason::transfer_timeout &&
                          refused->why != RejectReason::timeout_now_failed &&
@@ -129,33 +112,33 @@ void Conductor::transfer(const ServerId& target, const Done& done) {
 }
 
 void Conductor::await_successor(const ServerId& target, LogIndex last, Instant until, const Done& done) {
-    const auto& leader = raft().leader().id;
-    const bool decided = raft().role() == consensus::Role::leader
+    const auto& leader = raft_.raft().leader().id;
+    const bool decided = raft_.raft().role() == consensus::Role::leader
                              ? raft_.holds_lease()
-                             : !leader.empty() && raft().commit_index() > last;
+                             : !leader.empty() && raft_.raft().commit_index() > last;
     if (!decided && now() < until)
         return later(5ms, [this, target, last, until, done] { await_successor(target, last, until, done); });
     done(leader == target ? "" : "leadership transfer failed: the leader is " + leader.text());
 }
 
-void Conductor::reset_head(const std::string& hash, const Done& done) {
-    if (!raft_.holds_lease()) return done(not_leader);
-    if (!stranded(parts()) && !std::ranges::all_of(table_.view(now()).rows, &peer_status::PeerEntry::known))
-        return done("cannot reset: not every member is known to be conductord");
-    if (!host.node.up() || to_hex(host.node.head().hash) != hash)
-        return done("cannot reset: the newest block of the execution layer is another one");
-    propose(payload::reset_entry(host.node.head()), done);
+void Conductor::reset_head(const std::string& hash, const Respond<RpcAnswer>& respond) {
+    member_.report([this, hash, respond](const cluster_view::Report& state) {
+        if (!serves_reset(state))
+            return respond(
+                {"the method conductor_resetUnsafeHead does not exist/is not available", method_not_found});
+        auto refusal = member::reason_not_to_reset(raft_, self_, member_.peers(), member_.stranded());
+        if (refusal.empty() && (!host.node.up() || to_hex(host.node.head().hash) != hash))
+            refusal = "cannot reset: the head of the node is another block";
+        if (!refusal.empty()) return respond({refusal, application_error});
+        raft_.reset_head(host.node.head(), [respond](const Result<void, control::CommitError>& stored) {
+            respond(stored ? RpcAnswer{} : RpcAnswer{stored.error().text, application_error});
+        });
+    });
 }
 
 void Conductor::call_node(const std::string& method, const std::string& argument,
                           const Respond<RpcAnswer>& respond) {
-    const auto& state = orders_.state();
-    const opstack::NodeCallFacts facts{.paused = loop_.paused(),
-                                       .overridden = state.overridden.has_value(),
-                                       .override_ending = orders_.ending(),
-                                       .override_ended = state.ended.has_value(),
-                                       .leads = raft_.holds_lease(),
-                                       .leader_known = !raft().leader().id.empty()};
+    const auto facts = opstack::node_call_facts(member_);
     if (const auto refusal = opstack::node_call_refusal(facts, method); !refusal.empty())
         return respond({refusal, application_error,
                         opstack::node_call_forks(facts, method) ? "" : json::quote("declined")});
@@ -176,11 +159,12 @@ void Conductor::call_node(const std::string& method, const std::string& argument
                              : control::Task{control::StopSequencer{}};
     const auto pass_on = [this, task, respond, starts](bool overridden) {
         if (overridden) return respond({opstack::override_kept, application_error});
-        ask_node(task, settings_.policy.node_limit, [respond, starts](const control::Answer& answer) {
+        driver_.ask(task, [respond, starts](const control::Answer& answer) {
             respond(node_result(answer, starts ? "sequencer already running" : "sequencer not running"));
         });
     };
-    starts&& orders_.needs_probe(order_facts()) ? probe_node(pass_on) : pass_on(false);
+    if (starts && facts.needs_probe) return driver_.probe_override(pass_on);
+    pass_on(false);
 }
 
 }  // namespace conductor::sim::hosts

@@ -2,10 +2,11 @@
 // snapshot; snapshots and damaged files are the business of tests/sim/cluster.
 #pragma once
 
+#include <map>
 #include <optional>
+#include <string>
 #include <vector>
 
-#include "core/conductor/control/orders.hpp"
 #include "core/lib/raft/consensus/cluster_id.hpp"
 #include "core/lib/raft/consensus/types.hpp"
 
@@ -14,11 +15,8 @@ namespace conductor::sim::hosts {
 struct DataDirectory {
     std::optional<consensus::Identity> identity{};
     consensus::HardState hard_state{};
-    std::vector<consensus::Entry> log{};  ///< from index 1
-    control::SavedOrders orders{};
-    std::vector<peer_status::SeenOverride> seen_overrides{};
-    bool started_by_hand{false};
-    bool unstored{false};
+    std::vector<consensus::Entry> log{};         ///< from index 1
+    std::map<std::string, std::string> files{};  ///< the saved state of its member
 };
 
 }  // namespace conductor::sim::hosts

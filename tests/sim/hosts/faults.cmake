@@ -24,10 +24,10 @@ plant(fork_rival_below_the_head conductor/control/ancestry.cpp
   [[    const auto number = offered.block.number;
     if (PLANTED && number < chain.head->number) return Descent::on_chain;]])
 
-plant(fork_sole_voter_asks_nobody daemon/rules/sole_voter_watch.cpp
+plant(fork_sole_voter_asks_nobody conductor/member/sole_voter_watch.cpp
   [[    if (!peer.other_voters) return false;]] [[    if (PLANTED || !peer.other_voters) return false;]])
 
-plant(fork_sole_voter_trusts_silence daemon/rules/sole_voter_watch.cpp
+plant(fork_sole_voter_trusts_silence conductor/member/sole_voter_watch.cpp
   [[    if (settings_.compat_go) return true;]] [[    if (PLANTED || settings_.compat_go) return true;]])
 
 plant(fork_override_beside_a_live_chain tools/conductorctl/change/overrides.cpp
@@ -42,7 +42,7 @@ plant(fork_several_founders tools/conductorctl/change/bootstrap.cpp
 plant(fork_several_founders tools/conductorctl/change/bootstrap.cpp
   [[                if (!member.report) return member.id + " does not respond: "]]
   [[                if (!PLANTED && !member.report) return member.id + " does not respond: "]])
-plant(fork_several_founders daemon/rules/rejoin.cpp
+plant(fork_several_founders conductor/member/rejoin.cpp
   [[        if (!response.founding ||]] [[        if (PLANTED || !response.founding ||]])
 
 plant(fork_directory_of_another_member lib/raft/consensus/cluster_id.cpp
@@ -80,9 +80,18 @@ plant(fork_one_node_overrules_the_log conductor/control/ancestry.cpp
   [[    return left >= std::min]] [[    if (PLANTED) return true;
     return left >= std::min]])
 
-plant(reorganisation_stops_the_chain daemon/rules/reorganisation_follower.cpp
+# These three lie in the member's own wiring.
+plant(fork_holds_are_not_saved conductor/member/member.cpp
+  [[    if (saved_overrides_ != table_]] [[    if (!PLANTED && saved_overrides_ != table_]])
+plant(fork_override_is_not_restored conductor/member/saved_state.cpp
+  [[    return {record(saved_name::overridden),]] [[    if (PLANTED) return {};
+    return {record(saved_name::overridden),]])
+plant(fork_commits_pass_unjudged conductor/member/member.cpp
+  [[        settings_.refuse_rivals ? judge_]] [[        settings_.refuse_rivals && !PLANTED ? judge_]])
+
+plant(reorganisation_stops_the_chain conductor/member/reorganisation_follower.cpp
   [[    if (resetting_) return;]] [[    if (PLANTED || resetting_) return;]])
-plant(derived_blocks_stop_the_chain daemon/rules/node_standing.cpp
+plant(derived_blocks_stop_the_chain conductor/member/node_standing.cpp
   [[    if (!settled) return std::nullopt;]] [[    if (PLANTED || !settled) return std::nullopt;]])
 plant(deep_reorganisation_moves_leadership conductor/control/state_table.cpp
   [[    const bool rebuilds = ]] [[    const bool rebuilds = !PLANTED && ]])

@@ -1,6 +1,7 @@
 #include "raft_loop.hpp"
 
 #include "conductor.hpp"
+#include "core/lib/raft/consensus/describe.hpp"
 
 namespace conductor::sim::hosts {
 
@@ -27,6 +28,26 @@ bool expects_reply(const consensus::Message& message) {
            std::holds_alternative<consensus::TimeoutNowRequest>(message);
 }
 
+control::Failed failure_of(const consensus::Refused& refused) {
+    using consensus::RejectReason;
+    auto kind = control::FailureKind::other;
+    if (refused.why == RejectReason::not_leader || refused.why == RejectReason::leadership_lost)
+        kind = control::FailureKind::not_leader;
+    if (refused.why == RejectReason::transfer_in_progress) kind = control::FailureKind::transfer_in_progress;
+    if (refused.why == RejectReason::transfer_timeout) kind = control::FailureKind::timed_out;
+    return {kind, consensus::client_text(refused)};
+}
+
+// In place of the transfer strategy, which is a plugin.
+control::Ranked by_health(const peer_status::View& view) {
+    control::Ranked ranked;
+    for (const bool healthy : {true, false})
+        for (const auto& row : view.rows)
+            if (peer_status::candidate(row) && peer_status::healthy_candidate(row) == healthy)
+                ranked.targets.push_back(row.member.id);
+    return ranked;
+}
+
 }  // namespace
 
 consensus::StoredState RaftLoop::stored_state(const DataDirectory& data) {
@@ -48,6 +69,12 @@ RaftLoop::RaftLoop(Process& process, consensus::Settings settings, Events events
         if (entry.type == consensus::EntryType::command)
             state_.entry_stored(entry.position.index, entry.data.span());
     save_identity();
+}
+
+void RaftLoop::start() {
+    runs_ = true;
+    stepping_ = false;
+    step(consensus::Tick{});
 }
 
 void RaftLoop::step(consensus::Input input) {
@@ -169,9 +196,56 @@ void RaftLoop::found_cluster() {
     save_identity();
 }
 
-void RaftLoop::bootstrap(const Done& done) {
+void RaftLoop::bootstrap(const std::string& address,
+                         std::function<void(std::optional<consensus::RejectReason>)> done) {
     founding_ = consensus::RequestId{last_request_ + 1};
-    submit(consensus::Bootstrap{{}, {{{ServerId{process_.host.id}, process_.host.raft_address()}}}}, done);
+    submit(consensus::Bootstrap{{}, {{{ServerId{process_.host.id}, address}}}},
+           [done = std::move(done)](const std::optional<consensus::Refused>& refused) {
+               done(refused ? std::optional{refused->why} : std::nullopt);
+           });
+}
+
+void RaftLoop::set_eligibility(const control::Eligibility& is) {
+    step(consensus::EligibilityChanged{is.eligible, is.other_eligible, is.why});
+}
+
+std::optional<control::CommitError> RaftLoop::refusal(const payload::Envelope& /*block*/) const {
+    if (raft_.role() == consensus::Role::leader) return std::nullopt;
+    return control::CommitError{control::not_leader_error};
+}
+
+void RaftLoop::propose(const Bytes& command, const control::CommitDone& done) {
+    submit(consensus::Proposed{{}, command}, [done](const std::optional<consensus::Refused>& refused) {
+        refused ? done(control::CommitError{consensus::client_text(*refused)}) : done({});
+    });
+}
+
+void RaftLoop::make(const control::Action& action, TakeAnswer done) {
+    const auto& task = action.task;
+    if (std::holds_alternative<control::RankTargets>(task)) return done(by_health(events_.peers()));
+    if (std::holds_alternative<control::ConfirmLeadership>(task)) return confirm(done);
+    if (const auto* handover = std::get_if<control::TransferLeadership>(&task))
+        return submit(consensus::TransferLeadershipRequest{{}, handover->target},
+                      [done](const std::optional<consensus::Refused>& refused) {
+                          refused ? done(failure_of(*refused)) : done(control::Done{});
+                      });
+    const auto* block = std::exchange(fetched, nullptr);
+    if (block == nullptr || !control::may_supersede(block->head(), logged_chain()))
+        return done(control::Failed{control::FailureKind::other, control::conflict_error});
+    append(*block, [done](const Result<void, control::CommitError>& stored) {
+        stored ? done(control::Done{})
+               : done(control::Failed{control::FailureKind::other, stored.error().text});
+    });
+}
+
+void RaftLoop::confirm(const TakeAnswer& done) {
+    submit(consensus::ReadIndexRequest{}, [this, done](const std::optional<consensus::Refused>& refused) {
+        if (refused) return done(failure_of(*refused));
+        control::Confirmed confirmed{raft_.term(), applied_chain().head, state_.oldest_ancestor()};
+        for (const auto& contact : raft_.contacts())
+            if (contact.at > now() - control::quiet_span) confirmed.in_contact.push_back(contact.id);
+        done(confirmed);
+    });
 }
 
 void RaftLoop::answer_requests(const consensus::Output& out) {
@@ -216,6 +290,12 @@ void RaftLoop::apply() {
 }
 
 // ---- the view ----
+
+std::optional<Instant> RaftLoop::leader_contact() const {
+    const auto contacts = raft_.contacts();
+    if (raft_.role() == consensus::Role::leader || contacts.empty()) return std::nullopt;
+    return contacts.front().at == Instant::min() ? std::nullopt : std::optional{contacts.front().at};
+}
 
 std::string RaftLoop::refused_leader() const {
     return now() - refused_at_ < 1min ? refused_leader_ : "";

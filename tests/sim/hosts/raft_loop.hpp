@@ -7,19 +7,21 @@
 #include <optional>
 
 #include "core/conductor/chain_log/head_state.hpp"
-#include "core/conductor/control/interfaces.hpp"
+#include "core/conductor/member/ports.hpp"
 #include "core/lib/raft/consensus/admission.hpp"
 #include "process.hpp"
 
 namespace conductor::sim::hosts {
 
-class RaftLoop final : public control::RaftView {
+class RaftLoop final : public member::RaftPort, private control::CallPort {
 public:
     /// Raised inside a step.
     struct Events {
         std::function<void(const consensus::Output&)> stepped;
         std::function<void(const payload::Envelope&)> head_moved;
         std::function<void()> members_changed;
+        std::function<peer_status::View()> peers;  ///< for the transfer strategy
+        std::function<void(const ServerId&)> hand_over;
     };
     /// Gets the reason if the request has failed.
     using Done = std::function<void(const std::optional<consensus::Refused>&)>;
@@ -39,27 +41,54 @@ public:
         requests_.emplace(request.request_id, std::move(done));
         step(std::move(request));
     }
-    void bootstrap(const Done& done);
-    void found_cluster();
+    void start();
     void receive(const consensus::Sender& from, const consensus::Message& request,
                  const Respond<Reply>& respond);
 
-    [[nodiscard]] consensus::Raft& raft() { return raft_; }
-    [[nodiscard]] const consensus::Raft& raft() const { return raft_; }
-    [[nodiscard]] const consensus::Admission& admission() const { return admission_; }
     [[nodiscard]] const chain_log::HeadState& state() const { return state_; }
-    [[nodiscard]] LogIndex applied() const { return applied_; }
-    /// The leader of another cluster that was refused in the last minute.
-    [[nodiscard]] std::string refused_leader() const;
+
+    [[nodiscard]] control::CallPort& raft_calls() override { return *this; }
+    void set_eligibility(const control::Eligibility& is) override;
+    [[nodiscard]] bool runs() const override { return runs_; }
+    [[nodiscard]] const consensus::Raft& raft() const override { return raft_; }
+    [[nodiscard]] std::optional<Instant> leader_contact() const override;
+    [[nodiscard]] const consensus::Identity& identity() const override { return admission_.identity(); }
+    [[nodiscard]] std::string cluster_id() const override { return to_text(admission_.mark(raft_)); }
+    [[nodiscard]] std::string refused_leader() const override;
+    [[nodiscard]] control::StoredChain applied_chain() const override { return state_.applied_chain(); }
+    [[nodiscard]] control::StoredChain logged_chain() const override { return state_.logged_chain(applied_); }
+    [[nodiscard]] std::optional<control::CommitError> refusal(const payload::Envelope& block) const override;
+    void append(const payload::Envelope& block, control::CommitDone done) override { propose(block.ssz, done); }
+    void reset_head(const payload::Envelope& head, control::CommitDone done) override {
+        propose(payload::reset_entry(head), done);
+    }
+    void bootstrap(const std::string& address,
+                   std::function<void(std::optional<consensus::RejectReason>)> done) override;
+    void found_cluster() override;
+    void hand_over(const ServerId& target) override { events_.hand_over(target); }
+    void set_vote_hold(consensus::VoteHoldChanged change) override { step(change); }
+    void set_campaign_bar(consensus::CampaignBarChanged change) override { step(change); }
+    void set_fast_failover_peers(std::set<ServerId> peers) override {
+        raft_.set_fast_failover_peers(std::move(peers));
+    }
+    void set_proposal_interval(std::optional<Duration> interval) override {
+        raft_.set_proposal_interval(interval);
+    }
 
     [[nodiscard]] bool holds_lease() const override { return raft_.holds_lease(now()); }
     [[nodiscard]] control::LeaderView leader() const override;
     [[nodiscard]] control::MembershipView membership() const override;
     [[nodiscard]] std::string not_ready() const override;
 
-    bool node_answered{false};  ///< until then the member is starting
+    bool node_answered{false};      ///< until then the member is starting
+    const Block* fetched{nullptr};  ///< the result of control::FetchPayload
 
 private:
+    using TakeAnswer = std::function<void(control::Answer)>;
+    void make(const control::Action& action, TakeAnswer done) override;
+    void abandon(control::Call /*call*/) override {}
+    void confirm(const TakeAnswer& done);
+    void propose(const Bytes& command, const control::CommitDone& done);
     [[nodiscard]] Instant now() const { return process_.world.schedule.now(); }
     [[nodiscard]] consensus::Sender self() const;
     void perform(consensus::Output out);
@@ -82,7 +111,8 @@ private:
     consensus::Configuration members_;
     std::map<ServerId, std::string> addresses_;  // also of removed members, which get a last message
     std::deque<consensus::Input> inputs_;
-    bool stepping_{false};
+    bool stepping_{true};  // inputs wait for start()
+    bool runs_{false};
     Instant armed_{Instant::max()};
 
     std::uint64_t last_request_{0};

@@ -158,6 +158,7 @@ void mend(const Hosts& hosts) {
         if (!host->node.up() || host->node.stalled || host->node.unhealthy) host->node.restart();
         host->node.gossips = true;
         host->node.failing_stops = 0;
+        host->saves_fail = false;
     }
     world.actors.sleep(5s);
     std::string last = "no problem";

@@ -29,8 +29,8 @@ HostSettings read_settings(const Host& host, const std::string& peers) {
     if (!out.local.problems.empty()) throw Violation{"settings: " + out.local.problems.front()};
     const auto& settings = out.local.settings;
     out.raft = daemon::raft_node_options(settings, host.raft_address()).raft;
-    out.policy = daemon::policy_settings(settings, 1, {});
-    out.health = daemon::health_scheduler_settings(settings, {control::CheckPlan{{.instance = "op-node"}}});
+    out.member =
+        daemon::member_settings(settings, "simulated", 1, {}, {control::CheckPlan{{.instance = "op-node"}}});
     return out;
 }
 

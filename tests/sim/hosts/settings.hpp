@@ -1,8 +1,7 @@
 // The settings of a host: those of the packaged conductord.env, read and converted by the daemon's own code.
 #pragma once
 
-#include "core/conductor/control/health_scheduler.hpp"
-#include "core/conductor/control/policy.hpp"
+#include "core/conductor/member/member.hpp"
 #include "core/lib/raft/consensus/raft.hpp"
 #include "core/tools/local_daemon/local_daemon.hpp"
 
@@ -13,8 +12,7 @@ struct Host;
 struct HostSettings {
     config::LocalDaemon local;
     consensus::Settings raft;
-    control::PolicySettings policy;
-    control::HealthSchedulerSettings health;
+    member::Settings member;
 };
 
 /// The seeds in the result are the same for all hosts.

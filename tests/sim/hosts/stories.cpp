@@ -68,6 +68,7 @@ std::vector<std::function<void()>> accidents(World& world, const Hosts& hosts) {
         [=] { victim().node.gossips = false; },
         [=] { victim().node.unhealthy = true; },
         [=] { victim().node.stalled = true; },
+        [=] { victim().saves_fail = true; },
         [=, &world] { victim().node.failing_stops = 1 + static_cast<unsigned>(world.below(3)); },
     };
 }
@@ -310,7 +311,7 @@ void founder_restored(World& world, Twists& twists) {
     require(found != hosts.end(), "command: bootstrap begins with something else than the founding");
     auto& founder = **found;
     auto copy = founder.data;
-    if (!world.one_in(3)) copy.orders = {};  // the copy has only the files of Raft
+    if (!world.one_in(3)) copy.files.clear();  // the copy has only the files of Raft
     require_done(command(any_of(hosts), {"bootstrap"}), "the repeated bootstrap");
     world.actors.sleep(3s);
     founder.kill();

@@ -45,6 +45,7 @@ struct Host {
     DataDirectory data;
     bool witness{false};  ///< set it before the first start; its node is then never up
     bool powered{true};
+    bool saves_fail{false};  ///< of its saved state; the log is not affected
     Instant frozen_until{};  ///< of conductord
     Node node;
     std::shared_ptr<Conductor> conductor;  ///< null while conductord does not run

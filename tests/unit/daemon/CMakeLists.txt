@@ -5,7 +5,6 @@ conductor_test(daemon
     cluster/hash_check_test.cpp cluster/outage_watch_test.cpp cluster/rejoin_check_test.cpp control/control_log_test.cpp
     control/control_settings_test.cpp node/chain_facts_test.cpp node/node_gauges_test.cpp node/node_port_test.cpp
     node/node_probe_test.cpp node/node_requests_test.cpp operator/persistent_overrides_test.cpp
-    operator/leadership_history_test.cpp
     plugins/check_plan_test.cpp plugins/network_lookup_test.cpp
     plugins/plugin_log_test.cpp plugins/plugin_plan_test.cpp plugins/plugin_rebuild_test.cpp
     plugins/plugin_requests_test.cpp rpc_log_test.cpp ${PROJECT_SOURCE_DIR}/tests/support/faulty_files.cpp

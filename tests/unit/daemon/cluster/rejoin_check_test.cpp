@@ -1,9 +1,13 @@
 // Voting after a start with an empty disk, with a real Raft node on a disk in memory and scripted conductors.
-#include "core/daemon/cluster/rejoin_check.hpp"
+#include "core/daemon/cluster/membership_queries.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <catch2/catch.hpp>
 
+#include "core/conductor/chain_log/chain_log.hpp"
+#include "core/conductor/member/rejoin.hpp"
+#include "core/daemon/control/asio_loop.hpp"
+#include "core/daemon/control/control_settings.hpp"
 #include "core/lib/runtime/logging.hpp"
 #include "tests/support/port.hpp"
 #include "tests/unit/http/peer.hpp"
@@ -58,31 +62,34 @@ config::Settings settings_of(bool bootstrap) {
 }
 
 /// A node that has just started on `disk`.
-class StartedNode {
+class StartedNode final : member::MembershipPorts {
 public:
     StartedNode(MemoryDisk& disk, const config::Settings& settings, const std::vector<std::uint16_t>& listed,
                 std::uint16_t rpc_port = 0)
-        : rejoin_check{
-              core,
-              settings,
-              book(listed, rpc_port),
-              {[this]() -> const consensus::Identity& { return identity; }, [] {}, [](const std::string&) {}}} {
+        : queries{core, settings, book(listed, rpc_port)}, rejoin{with_peers(settings, listed), *this} {
         chain_log::Options options;
         options.raft.self = {ServerId{"seq-1"}, own_address};
         options.raft.heartbeat_timeout = options.raft.election_timeout =
             60ms;  // a held vote means no responses for 2 election timeouts and a lease
         options.raft.lease_timeout = 50ms;
         chain_log::Events events;
-        rejoin_check.listen_to(events);
+        events.vote_waits = [this](const auto& asking) {
+            clock.post([this, asking] { rejoin.vote_requested(asking); });
+        };
+        events.members_changed = [this] { clock.post([this] { rejoin.members_changed(); }); };
+        events.vote_hold_changed = [this](VoteHold hold) { rejoin.vote_hold_changed(hold); };
         node.emplace(core, std::move(options), disk.open(), links, std::move(events));
-        rejoin_check.open(*node);
-        node->start([this] { rejoin_check.begin({own_address, own_address}, [this] { ++bootstraps; }); });
+        node->start([this] {
+            rejoin.begin({own_address}, queries.introduce({own_address, own_address}),
+                         [this] { ++bootstraps; });
+        });
         REQUIRE(until([&] { return node->vote_hold().has_value(); }));
     }
-    ~StartedNode() {
+    ~StartedNode() override {
         bool stopped = false;
+        rejoin.stop();
         node->stop(2s);
-        boost::asio::co_spawn(core, rejoin_check.stop(), [&](const std::exception_ptr&) { stopped = true; });
+        boost::asio::co_spawn(core, queries.stop(), [&](const std::exception_ptr&) { stopped = true; });
         CHECK(until([&] { return stopped; }));
         core.restart();
         core.poll();
@@ -141,17 +148,41 @@ public:
             return node->vote_hold() == VoteHold::none;
         });
     }
-    [[nodiscard]] bool logged(const std::string& text) const { return log.contains(text); }
+    [[nodiscard]] bool logged(const std::string& text) const { return lines.contains(text); }
 
-    logging::Capture log;
+    logging::Capture lines;
     boost::asio::io_context core;
     RecordingLinks links;
-    const consensus::Identity identity{ServerId{"seq-1"}};
+    const consensus::Identity own_identity{ServerId{"seq-1"}};
     int bootstraps{0};
-    RejoinCheck rejoin_check;
+    AsioLoop clock{core};
+    MembershipQueries queries;
+    member::Rejoin rejoin;
     std::optional<chain_log::ChainLog> node;
 
 private:
+    void ask(Purpose purpose, Answered done) override { queries.ask(purpose, std::move(done)); }
+    void ask_host_of(const consensus::Sender& asking, Answered done) override {
+        queries.ask_host_of(asking, std::move(done));
+    }
+    void after(Duration delay, std::function<void()> action) override { clock.after(delay, std::move(action)); }
+    [[nodiscard]] Instant now() const override { return clock.now(); }
+    void log(const member::MembershipLine& line) override {
+        logging::warn(line.message,
+                      {{line.key == nullptr ? "-" : line.key, line.value}, {"event", line.event}});
+    }
+    [[nodiscard]] const consensus::Raft& raft() const override { return node->raft(); }
+    [[nodiscard]] const consensus::Identity& identity() const override { return own_identity; }
+    void set_vote_hold(consensus::VoteHoldChanged change) override { node->set_vote_hold(change); }
+    void set_campaign_bar(consensus::CampaignBarChanged change) override { node->set_campaign_bar(change); }
+    void found_cluster() override {}
+
+    static member::MembershipSettings with_peers(const config::Settings& settings,
+                                                 const std::vector<std::uint16_t>& listed) {
+        auto out = membership_settings(settings);
+        out.has_peers = !listed.empty();
+        return out;
+    }
     static peer_status::AddressBook book(const std::vector<std::uint16_t>& listed, std::uint16_t rpc_port) {
         std::vector<peer_status::Listed> out;
         for (const auto port : listed)

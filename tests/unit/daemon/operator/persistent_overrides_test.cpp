@@ -1,5 +1,5 @@
 // Override and pause across restarts, on real files.
-#include "core/daemon/operator/persistent_overrides.hpp"
+#include "core/conductor/member/order_keeper.hpp"
 
 #include <unistd.h>
 
@@ -7,7 +7,10 @@
 #include <catch2/catch.hpp>
 #include <filesystem>
 
+#include "core/conductor/member/saved_state.hpp"
+#include "core/daemon/control/asio_loop.hpp"
 #include "core/daemon/control/control_log.hpp"
+#include "core/daemon/control/state_files.hpp"
 #include "core/lib/raft/storage/posix_files.hpp"
 #include "core/lib/runtime/clock.hpp"
 #include "core/lib/runtime/logging.hpp"
@@ -15,6 +18,10 @@
 
 using namespace conductor;
 using namespace conductor::daemon;
+using member::OrderKeeper;
+using member::OrderRecord;
+using member::parse_record;
+using member::to_text;
 namespace fs = std::filesystem;
 using namespace std::chrono_literals;
 
@@ -41,6 +48,11 @@ private:
     }
 };
 
+control::SavedOrders read_overrides(storage::FileSystem& files, const std::string& directory) {
+    StateFiles saved{files, directory};
+    return member::read_orders(saved);
+}
+
 class OverridesFixture {
 public:
     OverridesFixture() {
@@ -49,21 +61,21 @@ public:
     }
     ~OverridesFixture() { fs::remove_all(root_); }
     [[nodiscard]] std::string directory() const { return (root_ / "seq-1").string(); }
-    [[nodiscard]] SavedOverrides saved() { return read_overrides(files, directory()); }
+    [[nodiscard]] control::SavedOrders saved() { return read_overrides(files, directory()); }
 
     storage::PosixFiles files;
     boost::asio::io_context core;
+    AsioLoop clock{core};
     RecordingOperator loop;
 
     /// For a follower whose node is stopped.
-    [[nodiscard]] PersistentOverrides::Dependencies deps(storage::FileSystem& used) {
+    [[nodiscard]] OrderKeeper::Dependencies deps(StateFiles& used) {
         const auto facts = [] {
             return control::OrderFacts{now(), std::chrono::floor<std::chrono::milliseconds>(wall_clock())};
         };
-        return {core,
+        return {clock,
                 loop,
                 used,
-                directory(),
                 facts,
                 [this](const control::Line& line) { log.write_log(line); },
                 [](const auto& done) { done(false, ""); },
@@ -111,12 +123,14 @@ TEST_CASE("an override is on disk before it is acknowledged, and outlives the pr
     OverridesFixture fixture;
     CHECK_FALSE(fixture.saved().overridden.has_value());
     {
-        PersistentOverrides overrides{fixture.deps(fixture.files), {.keep_pause = false}};
+        StateFiles files_of_overrides{fixture.files, fixture.directory()};
+        OrderKeeper overrides{fixture.deps(files_of_overrides), {.keep_pause = false}};
         overrides.open();
         CHECK(fixture.answered([&](auto done) { overrides.override_leader({true}, done); }));
         CHECK(fixture.saved().overridden.has_value());
     }
-    PersistentOverrides again{fixture.deps(fixture.files), {.keep_pause = false}};
+    StateFiles files_of_again{fixture.files, fixture.directory()};
+    OrderKeeper again{fixture.deps(files_of_again), {.keep_pause = false}};
     again.open();
     CHECK(fixture.answered([&](auto done) { again.override_leader({true}, done); }));
     CHECK(fixture.answered([&](auto done) { again.override_leader({false}, done); }));
@@ -129,7 +143,8 @@ TEST_CASE("the end of an override is remembered across restarts until a resume s
     OverridesFixture fixture;
     const logging::Capture capture;
     {
-        PersistentOverrides overrides{fixture.deps(fixture.files), {.keep_pause = false}};
+        StateFiles files_of_overrides{fixture.files, fixture.directory()};
+        OrderKeeper overrides{fixture.deps(files_of_overrides), {.keep_pause = false}};
         overrides.open();
         CHECK(fixture.answered([&](auto done) { overrides.override_leader({false}, done); }));
         CHECK(fixture.answered([&](auto done) { overrides.override_leader({true}, done); }));
@@ -138,7 +153,8 @@ TEST_CASE("the end of an override is remembered across restarts until a resume s
         CHECK(fixture.answered([&](auto done) { overrides.override_leader(end, done); }));
         CHECK(fixture.until([&] { return fixture.saved().ended && !fixture.saved().overridden; }));
     }
-    PersistentOverrides again{fixture.deps(fixture.files), {.keep_pause = false}};
+    StateFiles files_of_again{fixture.files, fixture.directory()};
+    OrderKeeper again{fixture.deps(files_of_again), {.keep_pause = false}};
     again.open();
     again.restore(fixture.saved());
     fixture.loop.resume_error = "the node does not respond";
@@ -153,7 +169,8 @@ TEST_CASE("the end of an override is remembered across restarts until a resume s
 TEST_CASE("an override with a duration expires, and its file is removed", "[daemon][overrides]") {
     OverridesFixture fixture;
     const logging::Capture capture;
-    PersistentOverrides overrides{fixture.deps(fixture.files), {.keep_pause = false}};
+    StateFiles files_of_overrides{fixture.files, fixture.directory()};
+    OrderKeeper overrides{fixture.deps(files_of_overrides), {.keep_pause = false}};
     overrides.open();
     CHECK(fixture.answered([&](auto done) { overrides.override_leader({true, 1s, "10.0.0.9:4711"}, done); }));
     const auto record = fixture.saved().overridden;
@@ -172,12 +189,13 @@ TEST_CASE("after a restart an override lasts for its remaining time, if any", "[
     const bool expired = GENERATE(false, true);
     OverridesFixture fixture;
     const auto since = std::chrono::floor<std::chrono::milliseconds>(wall_clock()) - 10s;
-    const OverrideRecord record{since, since + (expired ? 9s : 11s), "10.0.0.9:4711"};
+    const OrderRecord record{since, since + (expired ? 9s : 11s), "10.0.0.9:4711"};
     REQUIRE(write_setting(fixture.files, fixture.directory(), "override", to_text(record)).has_value());
     REQUIRE(fixture.saved().overridden == record);
 
     const logging::Capture capture;
-    PersistentOverrides overrides{fixture.deps(fixture.files), {.keep_pause = false}};
+    StateFiles files_of_overrides{fixture.files, fixture.directory()};
+    OrderKeeper overrides{fixture.deps(files_of_overrides), {.keep_pause = false}};
     overrides.open();
     overrides.restore(fixture.saved());
     if (!expired) CHECK(fixture.loop.requests == std::vector<std::string>{"on"});
@@ -194,11 +212,12 @@ TEST_CASE("an unreadable file counts as an override without expiry", "[daemon][o
     CAPTURE(content);
     const auto record = parse_record(content);
     CHECK_FALSE(record.until.has_value());
-    CHECK(parse_record(to_text({OverrideRecord::Wall{1s}, OverrideRecord::Wall{2s}, "h:1"})) ==
-          OverrideRecord{OverrideRecord::Wall{1s}, OverrideRecord::Wall{2s}, "h:1"});
+    CHECK(parse_record(to_text({OrderRecord::Wall{1s}, OrderRecord::Wall{2s}, "h:1"})) ==
+          OrderRecord{OrderRecord::Wall{1s}, OrderRecord::Wall{2s}, "h:1"});
 
     OverridesFixture fixture;
-    PersistentOverrides overrides{fixture.deps(fixture.files), {.keep_pause = false}};
+    StateFiles files_of_overrides{fixture.files, fixture.directory()};
+    OrderKeeper overrides{fixture.deps(files_of_overrides), {.keep_pause = false}};
     overrides.open();
     overrides.restore({record, std::nullopt});
     CHECK(fixture.loop.requests == std::vector<std::string>{"on"});
@@ -211,12 +230,14 @@ TEST_CASE("a saved pause is restored with its age and its caller", "[daemon][ove
     const auto keep = GENERATE(false, true);
     OverridesFixture fixture;
     {
-        PersistentOverrides overrides{fixture.deps(fixture.files), {.keep_pause = true}};
+        StateFiles files_of_overrides{fixture.files, fixture.directory()};
+        OrderKeeper overrides{fixture.deps(files_of_overrides), {.keep_pause = true}};
         overrides.open();
         CHECK(fixture.answered([&](auto done) { overrides.pause("10.0.0.9:4711", done); }));
     }
     const logging::Capture capture;
-    PersistentOverrides overrides{fixture.deps(fixture.files), {.keep_pause = keep}};
+    StateFiles files_of_overrides{fixture.files, fixture.directory()};
+    OrderKeeper overrides{fixture.deps(files_of_overrides), {.keep_pause = keep}};
     overrides.open();
     overrides.restore(fixture.saved());
     CHECK(fixture.loop.requests.size() == (keep ? 2U : 1U));
@@ -228,7 +249,8 @@ TEST_CASE("a saved pause is restored with its age and its caller", "[daemon][ove
 TEST_CASE("a pause is saved only with paused.persist", "[daemon][overrides]") {
     OverridesFixture fixture;
     const auto keep = GENERATE(false, true);
-    PersistentOverrides overrides{fixture.deps(fixture.files), {.keep_pause = keep}};
+    StateFiles files_of_overrides{fixture.files, fixture.directory()};
+    OrderKeeper overrides{fixture.deps(files_of_overrides), {.keep_pause = keep}};
     overrides.open();
     CHECK(fixture.answered([&](auto done) { overrides.pause({}, done); }));
     // The response may have come before the write.
@@ -240,7 +262,8 @@ TEST_CASE("a pause is saved only with paused.persist", "[daemon][overrides]") {
 
 TEST_CASE("a failed resume keeps the saved pause", "[daemon][overrides]") {
     OverridesFixture fixture;
-    PersistentOverrides overrides{fixture.deps(fixture.files), {.keep_pause = true}};
+    StateFiles files_of_overrides{fixture.files, fixture.directory()};
+    OrderKeeper overrides{fixture.deps(files_of_overrides), {.keep_pause = true}};
     overrides.open();
     CHECK(fixture.answered([&](auto done) { overrides.pause({}, done); }));
     REQUIRE(fixture.until([&] { return fixture.saved().paused.has_value(); }));
@@ -269,19 +292,20 @@ TEST_CASE("with a hanging disk each request takes effect at once and is acknowle
           "[daemon][overrides]") {
     OverridesFixture fixture;
     conductor::test::FaultyFiles faulty{fixture.files};
-    PersistentOverrides overrides{fixture.deps(faulty), {.keep_pause = true}};
+    StateFiles files_of_overrides{faulty, fixture.directory()};
+    OrderKeeper overrides{fixture.deps(files_of_overrides), {.keep_pause = true}};
     overrides.open();
     faulty.hang_syncs("override");
     const logging::Capture capture;
     const auto overridden = fixture.answered([&](auto done) { overrides.override_leader({true}, done); });
     REQUIRE(overridden.has_value());
-    CHECK(*overridden >= PersistentOverrides::override_time_limit);
+    CHECK(*overridden >= OrderKeeper::override_time_limit);
     CHECK(fixture.loop.requests.back() == "on");
 
     // This write is queued behind the hanging one.
     const auto paused = fixture.answered([&](auto done) { overrides.pause({}, done); });
     REQUIRE(paused.has_value());
-    CHECK(*paused >= PersistentOverrides::pause_time_limit);
+    CHECK(*paused >= OrderKeeper::pause_time_limit);
     CHECK(fixture.loop.requests.back() == "pause");
     CHECK(capture.contains("in force but not saved yet"));
     CHECK_FALSE(fixture.saved().paused.has_value());
@@ -297,7 +321,8 @@ TEST_CASE("while the disk hangs only the newest content of each file is queued",
     OverridesFixture fixture;
     conductor::test::FaultyFiles faulty{fixture.files};
     faulty.count("open");
-    PersistentOverrides overrides{fixture.deps(faulty), {.keep_pause = true}};
+    StateFiles files_of_overrides{faulty, fixture.directory()};
+    OrderKeeper overrides{fixture.deps(files_of_overrides), {.keep_pause = true}};
     overrides.open();
     faulty.hang_syncs("override");
     const logging::Capture capture;
@@ -328,7 +353,8 @@ TEST_CASE("while the disk hangs only the newest content of each file is queued",
 TEST_CASE("without paused.persist a pause does not wait for the disk", "[daemon][overrides]") {
     OverridesFixture fixture;
     conductor::test::FaultyFiles faulty{fixture.files};
-    PersistentOverrides overrides{fixture.deps(faulty), {.keep_pause = false}};
+    StateFiles files_of_overrides{faulty, fixture.directory()};
+    OrderKeeper overrides{fixture.deps(files_of_overrides), {.keep_pause = false}};
     overrides.open();
     faulty.hang_syncs("override");
     overrides.override_leader({true}, [](const auto&) {});
@@ -346,7 +372,8 @@ TEST_CASE("an override that cannot be saved takes effect, with an error in the l
     OverridesFixture fixture;
     conductor::test::FaultyFiles faulty{fixture.files};
     faulty.plan({.operation = broken, .path_part = "override", .code = ENOSPC});
-    PersistentOverrides overrides{fixture.deps(faulty), {.keep_pause = false}};
+    StateFiles files_of_overrides{faulty, fixture.directory()};
+    OrderKeeper overrides{fixture.deps(files_of_overrides), {.keep_pause = false}};
     overrides.open();
     const logging::Capture capture;
     CAPTURE(broken);
@@ -358,7 +385,8 @@ TEST_CASE("an override that cannot be saved takes effect, with an error in the l
 
 TEST_CASE("requests that save nothing are passed on", "[daemon][overrides]") {
     OverridesFixture fixture;
-    PersistentOverrides overrides{fixture.deps(fixture.files), {.keep_pause = true}};
+    StateFiles files_of_overrides{fixture.files, fixture.directory()};
+    OrderKeeper overrides{fixture.deps(files_of_overrides), {.keep_pause = true}};
     overrides.open();
     CHECK(fixture.answered([&](auto done) { overrides.waive_peer_check(std::move(done)); }));
     overrides.stop([](const auto&) {});

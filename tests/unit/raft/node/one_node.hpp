@@ -1,11 +1,13 @@
 // One Raft node on a MemoryDisk. The test's thread runs its event loop.
 #pragma once
 
+#include <boost/asio/post.hpp>
 #include <catch2/catch.hpp>
 #include <set>
 #include <utility>
 
 #include "core/conductor/chain_log/chain_log.hpp"
+#include "core/conductor/member/commit_judge.hpp"
 #include "tests/support/checkout.hpp"
 #include "tests/support/recorded_blocks.hpp"
 #include "tests/unit/raft/node/memory_store.hpp"
@@ -70,7 +72,6 @@ struct Node {
         Events events;
         events.elected = [this](Term term) { elected.push_back(term); };
         events.stepped_down = [this](const auto&) { ++step_downs; };
-        events.offered = [this](bool rival) { siblings += rival ? 1 : 0; };
         events.unreadable = [this](LogIndex index, const auto&) { unreadable.insert(index); };
         events.store_failed = [this](const auto& error) { failure = error; };
         raft_node.emplace(core, std::move(options), disk.open(), links, std::move(events));
@@ -95,7 +96,7 @@ struct Node {
 
     Outcome commit(const payload::Envelope& envelope) {
         Outcome outcome;
-        raft_node->commit(envelope, outcome.done());
+        boost::asio::post(core, [this, envelope, done = outcome.done()] { judge.commit(envelope, done); });
         return outcome;
     }
     std::string committed(const payload::Envelope& envelope) {
@@ -113,6 +114,12 @@ struct Node {
     std::vector<Term> elected;
     int step_downs{0};
     int siblings{0};
+    member::CommitJudge judge{{[this] { return raft_node->logged_chain(); },
+                               [this](const auto& block) { return raft_node->refusal(block); },
+                               [this](const auto& block, const auto& done) { raft_node->append(block, done); },
+                               [this](bool rival) { siblings += rival ? 1 : 0; },
+                               [](const auto&, const auto&) { return true; },
+                               [](const auto&, const auto& done) { done(true); }}};
     std::set<LogIndex> unreadable;
     std::optional<storage::StoreError> failure;
     std::optional<ChainLog> raft_node;

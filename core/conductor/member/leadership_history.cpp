@@ -1,0 +1,156 @@
+#include "core/conductor/member/leadership_history.hpp"
+
+#include <algorithm>
+#include <map>
+
+#include "core/lib/base/json_view.hpp"
+
+namespace conductor::member {
+
+namespace {
+
+constexpr std::size_t longest_reason = 400;
+
+std::string reason_to_give_up(const control::Situation& situation) {
+    if (situation.stopping) return "the conductor is shutting down";
+    if (!situation.leads) return "it is not the leader";
+    if (situation.paused) return "it is paused";
+    if (!situation.ready) return "it is not ready";
+    return situation.health.text;
+}
+
+}  // namespace
+
+void LeadershipHistory::elected(bool by_transfer) {
+    const auto previous = std::exchange(previous_leader_, {});
+    const auto* const how = by_transfer ? "was handed leadership by " : "took over from ";
+    add("elected", previous.empty() ? "won the election" : how + previous.text()).planned = by_transfer;
+}
+
+void LeadershipHistory::stepped_down(Term term, std::string reason) {
+    add("stepped_down", std::move(reason));
+    events_.back().term = term.value();
+}
+
+void LeadershipHistory::leader_changed(const ServerId& leader, Duration silence) {
+    if (leader == followed_) return;
+    if (leader.empty()) {
+        const auto earliest = events_.back().unix_ms;
+        const auto silent_ms = std::chrono::floor<std::chrono::milliseconds>(silence).count();
+        add("leader_lost",
+            silent_ms > 0 ? "no message for " + std::to_string(silent_ms) + " ms" : "an election has begun",
+            followed_);
+        events_.back().unix_ms = std::max(earliest, events_.back().unix_ms - silent_ms);
+    }
+    followed_ = leader.text() == stamp_().member ? ServerId{} : leader;
+    if (followed_.empty()) return;
+    previous_leader_ = leader;
+    add("new_leader", {}, leader);
+}
+
+void LeadershipHistory::operator_transfer(const ServerId& target) {
+    add("transfer", "requested by an operator" + (target.empty() ? "" : ", to " + target.text())).planned =
+        true;
+}
+
+void LeadershipHistory::operator_call(std::string_view method, std::string_view params, std::string by) {
+    static const std::map<std::string_view, const char*> own_changes{
+        {"conductor_pause", "paused"},          {"conductor_resume", "resumed"},
+        {"conductor_bootstrap", "founded"},     {"conductor_resetUnsafeHead", "head_reset"},
+        {"conductor_waivePeerCheck", "waived"}, {"conductor_stop", "stopped"}};
+    static const std::map<std::string_view, const char*> changes_of_members{
+        {"conductor_addServerAsVoter", "voter_added"},
+        {"conductor_addServerAsNonvoter", "nonvoter_added"},
+        {"conductor_demoteVoter", "demoted"},
+        {"conductor_removeServer", "removed"}};
+    const auto arguments = json::View::parse(params).elements();
+    const auto argument = [&](std::size_t at) { return at < arguments.size() ? arguments[at] : json::View{}; };
+    cluster_view::Event* event = nullptr;
+    if (const auto own = own_changes.find(method); own != own_changes.end()) {
+        const auto order = argument(0);
+        event = &add(order["drain"].boolean() == true ? "drained" : own->second,
+                     order.string().value_or(order["reason"].string().value_or("")));
+    } else if (const auto other = changes_of_members.find(method); other != changes_of_members.end()) {
+        event =
+            &add(other->second, argument(1).string().value_or(""), ServerId{argument(0).string().value_or("")});
+    } else if (method.starts_with("conductor_transferLeader")) {
+        // The call ends after the election, and its event has the time of its beginning.
+        const auto begun =
+            std::ranges::find(events_.rbegin(), events_.rend(), "transfer", &cluster_view::Event::kind);
+        if (begun != events_.rend() && begun->planned && begun->by.empty()) event = &*begun;
+    }
+    if (event == nullptr) return;
+    event->by = std::move(by);
+    unsaved_ = true;
+}
+
+void LeadershipHistory::restore(std::string_view saved) {
+    events_ = cluster_view::read_events(saved);
+    if (events_.size() > capacity) events_.erase(events_.begin(), events_.end() - capacity);
+}
+
+std::optional<std::string> LeadershipHistory::take_unsaved() {
+    if (!std::exchange(unsaved_, false)) return std::nullopt;
+    auto text = cluster_view::events_json(events_);
+    for (; text.size() > most_bytes; text = cluster_view::events_json(events_))
+        events_.erase(events_.begin(), events_.begin() + 1 + std::ssize(events_) / 16);
+    return text;
+}
+
+void LeadershipHistory::observe(const control::Line& line, const control::Situation& situation) {
+    using enum control::Milestone;
+    const auto& health = situation.health;
+    switch (line.milestone) {
+        case none:
+            return;
+        case health_changed:
+            if (situation.leads && !health.healthy)
+                add("unhealthy", health.detail.empty() ? health.text : health.text + ": " + health.detail);
+            return;
+        case start_given_up:
+            start_error_ = line.cause;
+            return;
+        case transfer_begun:
+            add("transfer",
+                start_error_.empty() ? reason_to_give_up(situation) : std::exchange(start_error_, {}))
+                .planned = situation.stopping;
+            return;
+        case leadership_lost:
+            return start_error_.clear();
+        case sequencer_stopped:
+            add("sequencer_stopped", start_error_.empty() ? reason_to_give_up(situation) : start_error_);
+            return;
+        case sequencer_started:
+            add("sequencer_started", {});
+            return;
+        case reorganised:
+            add("reorganisation", line.cause);
+            return;
+        case override_set:
+        case override_cleared:
+            add(line.milestone == override_set ? "override_on" : "override_off", {}).by = line.cause;
+            return;
+    }
+}
+
+cluster_view::Event& LeadershipHistory::add(std::string kind, std::string reason, const ServerId& member) {
+    auto event = stamp_();
+    event.kind = std::move(kind);
+    event.reason = std::move(reason);
+    if (event.reason.size() > longest_reason) {
+        auto end = longest_reason;
+        while (end > 0 && (event.reason[end] & 0xc0) == 0x80) --end;  // not inside a character
+        event.reason.resize(end);
+    }
+    if (!member.empty()) event.member = member.text();
+    // Retries of a failing transfer, or a script that repeats its call, must not displace the earlier events.
+    if (!events_.empty() && (event.kind == "transfer" || event.kind == "paused" || event.kind == "resumed")) {
+        auto& last = events_.back();
+        if (last.kind == event.kind && last.term == event.term && last.reason == event.reason) return last;
+    }
+    unsaved_ = true;
+    if (events_.size() == capacity) events_.erase(events_.begin());
+    return events_.emplace_back(std::move(event));
+}
+
+}  // namespace conductor::member

@@ -1,0 +1,58 @@
+// The latest changes of leadership and the operators' changes, as this member saw them, for `conductor_status`.
+// The caller saves them in the data directory. Pure; core thread.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "core/conductor/control/state_table.hpp"
+#include "core/conductor/report/report.hpp"
+
+namespace conductor::member {
+
+class LeadershipHistory {
+public:
+    static constexpr std::size_t capacity = 256;
+    static constexpr std::size_t most_bytes = std::size_t{60} << 10U;  ///< of the saved text
+
+    /// `stamp` returns an event with the current time, the current term and this member's id.
+    explicit LeadershipHistory(std::function<cluster_view::Event()> stamp) : stamp_{std::move(stamp)} {}
+
+    void elected(bool by_transfer = false);
+    /// `term` is the term that this member led.
+    void stepped_down(Term term, std::string reason);
+    /// An empty `leader` means that no leader is known. The loss is dated back by `silence`, to the beginning
+    /// of the outage.
+    void leader_changed(const ServerId& leader, Duration silence = {});
+    /// An empty `target` means that Raft chooses.
+    void operator_transfer(const ServerId& target);
+    /// Records the milestone of a log line of the control loop, if it has one.
+    void observe(const control::Line& line, const control::Situation& situation);
+    /// Records a call that has succeeded, if it changes the cluster. `params` is JSON.
+    void operator_call(std::string_view method, std::string_view params, std::string by);
+
+    /// Replaces the events by those of an earlier process. A damaged text gives none.
+    void restore(std::string_view saved);
+    /// The text to save; empty if no event has come since the last call.
+    [[nodiscard]] std::optional<std::string> take_unsaved();
+
+    /// Oldest first.
+    [[nodiscard]] const std::vector<cluster_view::Event>& events() const { return events_; }
+
+private:
+    cluster_view::Event& add(std::string kind, std::string reason, const ServerId& member = {});
+
+    std::function<cluster_view::Event()> stamp_;
+    std::vector<cluster_view::Event> events_;
+    ServerId followed_;         ///< the other member that leads; empty if none is known
+    ServerId previous_leader_;  ///< the last other member that led
+    std::string start_error_;   ///< the reason for the transfer that follows
+    bool unsaved_{false};
+};
+
+}  // namespace conductor::member

@@ -1,0 +1,335 @@
+#include "core/conductor/member/member.hpp"
+
+#include <utility>
+
+#include "core/conductor/member/saved_state.hpp"
+#include "core/conductor/peer_status/status_json.hpp"
+#include "core/lib/raft/consensus/describe.hpp"
+
+namespace conductor::member {
+
+namespace {
+
+constexpr Duration tick_period = std::chrono::seconds{1};
+constexpr const char* founding_pause{"it has founded the cluster"};
+
+std::optional<std::string> marker(bool set) {
+    return set ? std::optional{std::string{}} : std::nullopt;
+}
+
+}  // namespace
+
+// ---- the parts ----------------------------------------------------------------------------------------------
+
+Member::Member(Settings settings, Ports ports)
+    : settings_{std::move(settings)},
+      ports_{std::move(ports)},
+      loop_{settings_.policy, settings_.health, loop_dependencies()},
+      watch_{{ports_.clock, ports_.node, loop_, [this] { return applied_chain(); },
+              [this](bool unstored) { ports_.saved.store(saved_name::unstored, marker(unstored)); },
+              [this] { follower_.consider(); }},
+             settings_.look_limit} {
+    loop_.membership_changed(false);  // until the log has been read
+    auto saved = read_orders(ports_.saved);
+    saved.paused.reset();  // the process that holds the directory may still resume
+    orders_.restore(saved);
+}
+
+control::ControlLoop::Dependencies Member::loop_dependencies() {
+    return {ports_.clock,
+            ports_.node.node_calls(),
+            ports_.raft.raft_calls(),
+            *this,
+            ports_.checks,
+            [this](const control::Eligibility& eligibility) { ports_.raft.set_eligibility(eligibility); },
+            ports_.request_exit,
+            [this] { return open_ ? ports_.raft.leader_contact() : std::nullopt; }};
+}
+
+OrderKeeper::Dependencies Member::order_dependencies() {
+    return {ports_.clock,
+            loop_,
+            ports_.saved,
+            [this] { return order_facts(); },
+            [this](const control::Line& line) { write_log(line); },
+            [this](const NodeQueries::StopConfirmed& done) { stop_node(done); },
+            [this](std::function<void(bool)> done) {
+                loop_.stopped() ? done(false) : ports_.node.probe_override(std::move(done));
+            },
+            [this](const ServerId& target) {
+                if (!loop_.stopped()) ports_.raft.hand_over(target);
+            },
+            [this] {
+                table_.waive_overrides(now());
+                peers_polled();
+            },
+            [this] {
+                const bool waived = sole_voter_.waive();
+                if (waived) readiness_.object(sole_voter_.objection());
+                return waived;
+            },
+            settings_.policy.witness};
+}
+
+CommitJudge::Dependencies Member::judge_dependencies() {
+    auto& log = ports_.raft;
+    return {[&log] { return log.logged_chain(); },
+            std::bind_front(&RaftPort::refusal, &log),
+            std::bind_front(&RaftPort::append, &log),
+            std::bind_front(&NodeWatch::offered, &watch_),
+            [this](const control::Head& offered, const std::optional<control::Head>& newest) {
+                return loop_.admits(raft().term(), offered, newest);
+            },
+            std::bind_front(&NodeWatch::check_skip, &watch_)};
+}
+
+ReorganisationFollower::Dependencies Member::follower_dependencies() {
+    return {ports_.clock, ports_.node, ports_.raft, ports_.peers, watch_, *this, [this] { return peers(); }};
+}
+
+control::StoredChain Member::applied_chain() const {
+    return open_ ? ports_.raft.applied_chain() : control::StoredChain{};
+}
+
+// ---- the start and the end ----------------------------------------------------------------------------------
+
+void Member::restore() {
+    auto& saved = ports_.saved;
+    orders_.restore(read_orders(saved));
+    history_.restore(saved.read(saved_name::history).value_or(""));
+    saved_by_hand_ = saved.read(saved_name::started_by_hand).has_value();
+    if (saved_by_hand_) loop_.started_by_hand();
+    saved_overrides_ = peer_status::read_seen_overrides(saved.read(saved_name::overrides_seen).value_or(""));
+    table_.restore(saved_overrides_);
+}
+
+bool Member::asks_before_listening(const consensus::StoredState& stored) {
+    return rejoin_.asks_before_listening(stored);
+}
+
+void Member::open() {
+    open_ = true;
+    sole_voter_.prepare();
+    watch_.open(ports_.saved.read(saved_name::unstored).has_value());
+    tick();
+    enable_loop_if_ready();
+}
+
+void Member::begin(std::vector<std::string> own_addresses, const std::optional<PeerAnswers>& early) {
+    sole_voter_.begin();
+    rejoin_.begin(std::move(own_addresses), early, [this] { create_cluster([](const std::string&) {}); });
+}
+
+void Member::node_confirmed() {
+    node_confirmed_ = true;
+    enable_loop_if_ready();
+}
+
+// The loop also waits for the store. A process that still holds the directory may be leading with the same
+// node, and its sequencer must not be stopped.
+void Member::enable_loop_if_ready() {
+    if (node_confirmed_ && open_ && !settings_.policy.witness) loop_.node_ready();
+}
+
+void Member::shut_down(std::function<void()> finished) {
+    if (const auto line = control::Reminders::at_shutdown(loop_.policy().situation(), settings_.policy.paused))
+        write_log(*line);
+    check_reminders();
+    loop_.shut_down(std::move(finished));
+}
+
+void Member::stop() {
+    stopped_ = true;
+    rejoin_.stop();
+    sole_voter_.stop();
+    save_history();
+}
+
+// ---- events of Raft -----------------------------------------------------------------------------------------
+
+void Member::elected(Term term) {
+    history_.elected(raft().elected_by_transfer());
+    loop_.elected(term);
+}
+
+void Member::stepped_down(const consensus::SteppedDown& down) {
+    history_.stepped_down(down.term, down.why);
+    loop_.stepped_down(down.term);
+}
+
+// This member's own leadership is reported later, by elected(). If it counted as a known leader now, the loop
+// would act as a follower and stop the sequencer that it found running after a restart.
+void Member::leader_changed(const ServerId& leader) {
+    const bool known = !leader.empty() && leader != self_;
+    if (known) readiness_.reached_by_leader();
+    // Less than a lease is the usual gap between heartbeats, as in a transfer.
+    const auto silence = now() - ports_.raft.leader_contact().value_or(now());
+    history_.leader_changed(leader, silence < settings_.peers.lease_timeout ? Duration::zero() : silence);
+    loop_.leader_changed(known);
+}
+
+void Member::head_moved(const control::Head& head) {
+    loop_.head_moved(head);
+    watch_.stored_moved(head);
+}
+
+// Posted, because the caller is inside a Raft step, and membership() changes only when the step ends.
+void Member::members_changed() {
+    ports_.clock.post([this] {
+        if (stopped_) return;
+        loop_.membership_changed(readiness_.listed().has_value());
+        ports_.peers.poll(ports_.raft.membership());
+        peers_polled();
+        rejoin_.members_changed();
+        sole_voter_.members_changed();
+        readiness_.object(sole_voter_.objection());
+    });
+}
+
+void Member::vote_requested(const consensus::Sender& candidate) {
+    ports_.clock.post([this, candidate] { rejoin_.vote_requested(candidate); });
+}
+
+// ---- the other members --------------------------------------------------------------------------------------
+
+void Member::peers_polled() {
+    if (saved_overrides_ != table_.seen_overrides()) {
+        saved_overrides_ = table_.seen_overrides();
+        ports_.saved.store(saved_name::overrides_seen,
+                           peer_status::seen_overrides_json(saved_overrides_) + "\n");
+    }
+    auto view = peers();
+    if (settings_.fast_failover) update_fast_failover(view);
+    loop_.peers_seen(std::move(view));
+    follower_.consider();
+}
+
+// A fast failover relies on the end of the old leader's lease, so that must be as long as this member's. A
+// silent member keeps its last known state: a frozen leader does not answer RPC either.
+void Member::update_fast_failover(const peer_status::View& view) {
+    const auto before = std::exchange(fast_failover_peers_, {});
+    for (const auto& row : view.rows) {
+        const bool matches = row.status.protocol == peer_status::Protocol::conductord &&
+                             row.status.lease_timeout == settings_.peers.lease_timeout;
+        if (row.known ? matches : before.contains(row.member.id)) fast_failover_peers_.insert(row.member.id);
+    }
+    if (open_) ports_.raft.set_fast_failover_peers(fast_failover_peers_);
+}
+
+void Member::ask(Purpose purpose, Answered done) {
+    ports_.peers.ask(purpose, [this, purpose, done = std::move(done)](const PeerAnswers& answers) {
+        done(answers);
+        if (purpose == Purpose::sole_voter) readiness_.object(sole_voter_.objection());
+    });
+}
+
+void Member::ask_host_of(const consensus::Sender& candidate, Answered done) {
+    ports_.peers.ask_host_of(candidate, std::move(done));
+}
+
+// ---- the node -----------------------------------------------------------------------------------------------
+
+void Member::commit(payload::Envelope envelope, control::CommitDone done) {
+    ports_.clock.post([this, envelope = std::move(envelope), done = std::move(done)] {
+        settings_.refuse_rivals ? judge_.commit(envelope, done) : ports_.raft.append(envelope, done);
+    });
+}
+
+// Once the shutdown has begun no call is made. The next process finds the saved order and continues.
+void Member::stop_node(const NodeQueries::StopConfirmed& done) {
+    if (loop_.stopped()) return;
+    ports_.node.confirm_stop([this, done](bool was_running, const std::string& error) {
+        if (loop_.stopped()) return;
+        // The status that denies the override must have the node's last block, or a leader could start below
+        // it. The first look may have begun before the stop.
+        const auto reported = [done, was_running, error] { done(was_running, error); };
+        watch_.look([this, reported] { watch_.look(reported); });
+    });
+}
+
+// ---- founding -----------------------------------------------------------------------------------------------
+
+void Member::bootstrap(const control::OperatorDone& done) {
+    rejoin_.allow_bootstrap([this, done](const std::string& refusal) {
+        if (!refusal.empty()) return done(refusal);
+        // The pause comes first, so that the new member does not stop a running sequencer before its election.
+        orders_.pause_for({.reason = founding_pause},
+                          [this, done](const std::string&) { create_cluster(done); });
+    });
+}
+
+void Member::create_cluster(const control::OperatorDone& done) {
+    using control::Level;
+    const auto address = readiness_.advertised();
+    write_log({Level::info, "Bootstrapping raft consensus cluster with self", "", {{"addr", address}}});
+    ports_.raft.bootstrap(address, [this, done](std::optional<consensus::RejectReason> refusal) {
+        const auto error = refusal ? consensus::client_text(*refusal, {}) : std::string{};
+        if (!refusal) {
+            orders_.pause_for({.reason = founding_pause}, [](const std::string&) {});
+            write_log({Level::warn, "Raft cluster bootstrapped, pausing conductor.", "", {}});
+        } else if (refusal == consensus::RejectReason::already_bootstrapped) {
+            write_log({Level::warn, "Raft cluster already exists, skipping bootstrap", "", {}});
+        } else {
+            write_log({Level::error, "bootstrap refused", "", {{"err", error}}});
+        }
+        done(error);
+    });
+}
+
+// ---- once a second ------------------------------------------------------------------------------------------
+
+void Member::after(Duration delay, std::function<void()> action) {
+    ports_.clock.after(delay, [this, action = std::move(action)] {
+        if (!stopped_) action();
+    });
+}
+
+void Member::tick() {
+    after(tick_period, [this] { tick(); });
+    save_history();
+    const auto& policy = loop_.policy();
+    const bool paced = policy.situation().sequencing() && !settings_.orders.compat_go;
+    if (raft_runs())
+        ports_.raft.set_proposal_interval(paced ? policy.block_watch().block_time() : std::nullopt);
+    if (std::exchange(looked_lately_, false)) return check_reminders();
+    watch_.look([this] { check_reminders(); });
+}
+
+// Not with each event, because the flush would compete with those of the election.
+void Member::save_history() {
+    if (!open_) return;  // another process may own the directory
+    if (auto text = history_.take_unsaved()) ports_.saved.store(saved_name::history, std::move(*text));
+}
+
+void Member::check_reminders() {
+    if (!raft_runs() || stopped_) return;
+    const auto& situation = loop_.policy().situation();
+    const control::ReminderFacts facts{raft().term(), readiness_.leader().id, node().node_head(),
+                                       node().stored_head(), readiness_.address_mismatch()};
+    for (const auto& line : reminders_.check(now(), situation, facts)) write_log(line);
+
+    // The next process must not stop a sequencer that an operator has started in an emergency.
+    const bool by_hand = readiness_.listed().has_value() && !situation.hears_leader &&
+                         situation.started_by == control::StartedBy::other &&
+                         situation.active != control::Active::no;
+    if (std::exchange(saved_by_hand_, by_hand) == by_hand) return;
+    ports_.saved.store(saved_name::started_by_hand,
+                       by_hand ? std::optional{to_text(OrderRecord{order_facts().wall})} : std::nullopt);
+}
+
+// ---- the log ------------------------------------------------------------------------------------------------
+
+void Member::write_log(const control::Line& line) {
+    history_.observe(line, loop_.policy().situation());
+    ports_.observer.write_log(line);
+}
+
+void Member::log(const MembershipLine& line) {
+    control::Line out{control::Level::info, line.message, line.event, {}};
+    if (line.level == MembershipLine::Level::warn) out.level = control::Level::warn;
+    if (line.level == MembershipLine::Level::error) out.level = control::Level::error;
+    if (line.key != nullptr) out.fields.push_back({line.key, line.value});
+    write_log(out);
+}
+
+}  // namespace conductor::member

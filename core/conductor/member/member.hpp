@@ -1,0 +1,181 @@
+// One member of the cluster: its control loop, its orders, its table of the others, its judgement of its node
+// and of commits, the rules for joining and founding a cluster, and what it reports. Every decision that can
+// stop or fork the chain is made in here, so the simulator proves the code that the daemon runs. It reaches the
+// world only through its ports. Pure; core thread, unless stated otherwise.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "core/conductor/control/control_loop.hpp"
+#include "core/conductor/control/reminders.hpp"
+#include "core/conductor/member/commit_judge.hpp"
+#include "core/conductor/member/leadership_history.hpp"
+#include "core/conductor/member/order_keeper.hpp"
+#include "core/conductor/member/readiness.hpp"
+#include "core/conductor/member/rejoin.hpp"
+#include "core/conductor/member/reorganisation_follower.hpp"
+#include "core/conductor/member/sole_voter_watch.hpp"
+
+namespace conductor::member {
+
+struct Settings {
+    std::string version;
+    control::PolicySettings policy;
+    control::HealthSchedulerSettings health;
+    control::OrderSettings orders;
+    MembershipSettings membership;
+    peer_status::Settings peers;
+    Duration look_limit{};     ///< for the node's answers in a report
+    bool refuse_rivals{true};  ///< `commit.on-sibling` is `refuse`
+    bool fast_failover{true};  ///< `raft.fast-failover`
+};
+
+/// All references outlive the member.
+struct Ports {
+    Clock& clock;
+    RaftPort& raft;
+    NodeQueries& node;
+    PeerPort& peers;
+    SavedState& saved;
+    control::ControlObserver& observer;
+    std::vector<control::HealthCheck*> checks;  ///< as Settings::health names them
+    std::function<void()> request_exit;         ///< an operator asks the process to stop
+};
+
+class Member final : public control::Committer, private MembershipPorts, private control::ControlObserver {
+public:
+    /// Restores a saved override at once, so that no other member ever misses it.
+    Member(Settings settings, Ports ports);
+    Member(const Member&) = delete;
+    Member& operator=(const Member&) = delete;
+
+    // ---- the start, in this order (member.cpp) ----
+    /// This process has locked the data directory, and reads the rest of its saved state.
+    void restore();
+    /// As Rejoin::asks_before_listening().
+    [[nodiscard]] bool asks_before_listening(const consensus::StoredState& stored);
+    /// The log is open, and Raft has not begun.
+    void open();
+    /// Raft runs, and has had no message yet. The arguments are as in Rejoin::begin().
+    void begin(std::vector<std::string> own_addresses, const std::optional<PeerAnswers>& early);
+    /// The start is complete, so orders may call the node.
+    void started() { orders_.open(); }
+    /// At any time: op-node has confirmed that it uses a conductor. The loop acts once the log is open too.
+    void node_confirmed();
+
+    // ---- the end ----
+    /// Hands over if necessary. `finished` follows in bounded time.
+    void shut_down(std::function<void()> finished);
+    /// The member makes no further call to a port.
+    void stop();
+
+    // ---- events of Raft, in its order; they may come from inside a step ----
+    void elected(Term term);
+    void stepped_down(const consensus::SteppedDown& down);
+    void leader_changed(const ServerId& leader);
+    void head_moved(const control::Head& head);
+    void members_changed();
+    void vote_requested(const consensus::Sender& candidate);
+    void vote_hold_changed(consensus::VoteHold hold) { rejoin_.vote_hold_changed(hold); }
+
+    /// A round of polls has put its results into table().
+    void peers_polled();
+
+    // ---- calls of the node; any thread ----
+    /// Only after open().
+    void commit(payload::Envelope envelope, control::CommitDone done) override;
+    /// `conductor_leader` must answer `false` although this member leads.
+    [[nodiscard]] bool denies_leadership() const { return ports_.node.probing() || loop_.stops_node(); }
+
+    // ---- calls of operators ----
+    [[nodiscard]] OrderKeeper& orders() { return orders_; }
+    void bootstrap(const control::OperatorDone& done);
+
+    // ---- reports (member_report.cpp); the first two ask the node for its head ----
+    void own_status(std::function<void(peer_status::Status)> done);
+    void report(std::function<void(cluster_view::Report)> done);
+    /// This member leads, the chain stands, and no node is known to have the replicated head.
+    [[nodiscard]] bool stranded() const;
+    [[nodiscard]] control::OrderFacts order_facts() const;
+    [[nodiscard]] peer_status::View peers() const { return table_.view(now()); }
+    [[nodiscard]] const control::ControlLoop& loop() const { return loop_; }
+    [[nodiscard]] const NodeStanding& node() const { return watch_.standing(); }
+    [[nodiscard]] bool publishes_unstored() const { return reminders_.publishes_unstored(); }
+    [[nodiscard]] peer_status::Table& table() { return table_; }
+    [[nodiscard]] Readiness& readiness() { return readiness_; }
+    [[nodiscard]] LeadershipHistory& history() { return history_; }
+
+private:
+    [[nodiscard]] control::ControlLoop::Dependencies loop_dependencies();
+    [[nodiscard]] OrderKeeper::Dependencies order_dependencies();
+    [[nodiscard]] CommitJudge::Dependencies judge_dependencies();
+    [[nodiscard]] ReorganisationFollower::Dependencies follower_dependencies();
+    [[nodiscard]] bool raft_runs() const { return open_ && ports_.raft.runs(); }
+    [[nodiscard]] control::StoredChain applied_chain() const;
+    void create_cluster(const control::OperatorDone& done);
+    void enable_loop_if_ready();
+    void stop_node(const NodeQueries::StopConfirmed& done);
+    void tick();
+    void check_reminders();
+    void save_history();
+    void update_fast_failover(const peer_status::View& view);
+
+    [[nodiscard]] cluster_view::Event event_stamp() const;
+    [[nodiscard]] peer_status::Health checked_health() const;
+    [[nodiscard]] peer_status::Status current_status() const;
+    [[nodiscard]] cluster_view::Report current_report() const;
+    void add_cluster(cluster_view::Report& report) const;
+    void add_orders(cluster_view::Report& report) const;
+
+    // The surroundings of `rejoin_` and `sole_voter_`.
+    void ask(Purpose purpose, Answered done) override;
+    void ask_host_of(const consensus::Sender& candidate, Answered done) override;
+    void after(Duration delay, std::function<void()> action) override;
+    [[nodiscard]] Instant now() const override { return ports_.clock.now(); }
+    void log(const MembershipLine& line) override;
+    [[nodiscard]] const consensus::Raft& raft() const override { return ports_.raft.raft(); }
+    [[nodiscard]] const consensus::Identity& identity() const override { return ports_.raft.identity(); }
+    void set_vote_hold(consensus::VoteHoldChanged change) override { ports_.raft.set_vote_hold(change); }
+    void set_campaign_bar(consensus::CampaignBarChanged change) override {
+        ports_.raft.set_campaign_bar(change);
+    }
+    void found_cluster() override { ports_.raft.found_cluster(); }
+
+    // The history is built from the log lines, so they pass through here.
+    void write_log(const control::Line& line) override;
+    void count(const control::Count& counted) override { ports_.observer.count(counted); }
+    void round_ended(const control::HealthStatus& health) override { ports_.observer.round_ended(health); }
+    void check_ended(std::size_t check, Duration took, const control::Finding& found) override {
+        ports_.observer.check_ended(check, took, found);
+    }
+    void turn_ended(Duration took) override { ports_.observer.turn_ended(took); }
+
+    const Settings settings_;
+    const ServerId self_{settings_.policy.self};
+    Ports ports_;
+    Readiness readiness_{ports_.raft, self_};
+    LeadershipHistory history_{[this] { return event_stamp(); }};
+    peer_status::Table table_{settings_.peers};
+    control::ControlLoop loop_;
+    control::Reminders reminders_;
+    NodeWatch watch_;
+    ReorganisationFollower follower_{follower_dependencies()};
+    CommitJudge judge_{judge_dependencies()};
+    Rejoin rejoin_{settings_.membership, *this};
+    SoleVoterWatch sole_voter_{settings_.membership, *this};
+    OrderKeeper orders_{order_dependencies(), settings_.orders};
+
+    std::set<ServerId> fast_failover_peers_;
+    std::vector<peer_status::SeenOverride> saved_overrides_;  ///< of other members, as last saved
+    bool saved_by_hand_{false};
+    bool looked_lately_{false};  ///< a report has asked the node since the last tick()
+    bool node_confirmed_{false};
+    bool open_{false};
+    bool stopped_{false};
+};
+
+}  // namespace conductor::member

@@ -1,0 +1,249 @@
+// What a member tells about itself: `conductor_peerStatus` for the other members, and `conductor_status` for
+// operators.
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "core/conductor/member/member.hpp"
+#include "core/lib/base/text.hpp"
+
+namespace conductor::member {
+
+namespace {
+
+// Longer than a call takes on a busy machine. Its own limit is several times as long.
+constexpr Duration node_hangs_after = std::chrono::seconds{2};
+constexpr Duration stranded_after = std::chrono::seconds{3};
+
+std::string failing_gates(const control::ControlLoop& loop) {
+    std::vector<std::string> gates;
+    for (const auto& check : loop.health_report()) {
+        const bool fails =
+            check.status == control::CheckStatus::unhealthy || check.status == control::CheckStatus::degraded;
+        if (check.role != control::CheckRole::gate || !fails) continue;
+        const auto& reason = check.detail.empty() ? check.reason : check.detail;
+        gates.push_back(check.instance + ": " + (reason.empty() ? "no result" : reason));
+    }
+    return text::join(gates, "; ");
+}
+
+std::string start_error_text(const control::StartFailure& failure) {
+    std::string members;
+    for (const auto& id : failure.blocked_by) members += " " + id.text();
+    return failure.text + " (" + name_of(failure.why) + (members.empty() ? "" : ":" + members) + ")";
+}
+
+cluster_view::StartReason reported_reason(control::StartRefusal why) {
+    using From = control::StartRefusal;
+    using To = cluster_view::StartReason;
+    switch (why) {
+        case From::unconfirmed:
+            return To::unconfirmed;
+        case From::no_first_poll:
+            return To::no_first_poll;
+        case From::peer_overridden:
+            return To::peer_overridden;
+        case From::peer_active:
+            return To::peer_active;
+        case From::peer_ahead:
+            return To::peer_ahead;
+        case From::no_unsafe_head:
+            return To::no_unsafe_head;
+        case From::head_unreadable:
+            return To::head_unreadable;
+        case From::behind:
+            return To::behind;
+        case From::not_inserted:
+            return To::not_inserted;
+        case From::post_failed:
+            return To::post_failed;
+        case From::post_too_large:
+            return To::post_too_large;
+        case From::payload_corrupt:
+            return To::payload_corrupt;
+        case From::fork:
+            return To::fork;
+        case From::rival_of_override:
+            return To::rival_of_override;
+        case From::payload_unavailable:
+            return To::payload_unavailable;
+        case From::commit_failed:
+            return To::commit_failed;
+        case From::start_failed:
+            return To::start_failed;
+        case From::left:
+            return To::left;
+        case From::other_sequencer:
+            return To::other_sequencer;
+        case From::peer_silent:
+            return To::peer_silent;
+    }
+    return To::unknown;
+}
+
+cluster_view::StartObstacle reported_obstacle(const control::StartFailure& failure) {
+    cluster_view::StartObstacle out{reported_reason(failure.why)};
+    for (const auto& id : failure.blocked_by) out.members.push_back(id.text());
+    return out;
+}
+
+std::optional<std::int64_t> unix_ms(const std::optional<control::OrderRecord::Wall>& when) {
+    return when ? std::optional<std::int64_t>{when->time_since_epoch().count()} : std::nullopt;
+}
+
+}  // namespace
+
+void Member::own_status(std::function<void(peer_status::Status)> done) {
+    watch_.look([this, done = std::move(done)] {
+        looked_lately_ = true;
+        done(current_status());
+    });
+}
+
+void Member::report(std::function<void(cluster_view::Report)> done) {
+    own_status([this, done = std::move(done)](const peer_status::Status&) { done(current_report()); });
+}
+
+control::OrderFacts Member::order_facts() const {
+    const control::OrderRecord::Wall wall{std::chrono::floor<std::chrono::milliseconds>(ports_.clock.wall())};
+    return control::order_facts(now(), wall, loop_.policy().situation(), node().node_head(),
+                                node().stored_head(), publishes_unstored());
+}
+
+cluster_view::Event Member::event_stamp() const {
+    return {.unix_ms = std::chrono::floor<std::chrono::milliseconds>(ports_.clock.wall()).count(),
+            .term = raft_runs() ? raft().term().value() : 0,
+            .member = self_.text()};
+}
+
+// A sound leader's node lacks the replicated head for a moment after each commit, hence the standstill.
+bool Member::stranded() const {
+    const auto& policy = loop_.policy();
+    const auto& situation = policy.situation();
+    const auto& stored = node().stored_head();
+    if (!ports_.raft.holds_lease() || !stored || !node().node_head()) return false;
+    const bool gave_up = !situation.node.may_lead() || policy.start_refusal();
+    return gave_up && node().standstill(now()) >= stranded_after &&
+           !control::any_node_has(situation.peers, *stored, node().has_stored_head());
+}
+
+// The loop assumes health until the first check has ended. Others must see "unknown" instead.
+peer_status::Health Member::checked_health() const {
+    if (!loop_.health_since()) return peer_status::Health::unknown;
+    const auto head = node().node_head();
+    auto needed = node().stored_head();
+    // After an override all nodes are above the replicated head, or beside it if the override has replaced that
+    // block. If that made them unfit, a chain that has stood still for a while would find no member to continue
+    // it. The branch is reported on its own.
+    if (needed && head && head->number >= needed->number && loop_.policy().goes_by_ancestry()) needed = head;
+    return control::own_health(loop_.policy().situation().health, head, needed);
+}
+
+peer_status::Status Member::current_status() const {
+    const auto& policy = loop_.policy();
+    const auto& situation = policy.situation();
+    peer_status::Status out;
+    out.id = self_;
+    out.protocol = peer_status::Protocol::conductord;
+    out.version = settings_.version;
+    out.lease_timeout = settings_.peers.lease_timeout;
+    out.founding = rejoin_.founding();
+    if (open_) out.cluster_id = ports_.raft.cluster_id();
+    out.ready = peer_status::tristate(ports_.raft.not_ready().empty() && !loop_.stopped());
+
+    out.paused = peer_status::tristate(situation.paused);
+    // The control loop learns of an override one turn later.
+    const auto& record = orders_.orders().state().overridden;
+    out.overridden = peer_status::tristate(situation.overridden || record);
+    if (record) out.override_since_ms = static_cast<std::uint64_t>(unix_ms(record->since).value_or(0));
+    out.seen_overrides = table_.seen_overrides();
+
+    out.health = checked_health();
+    if (situation.active == control::Active::no || situation.sequencing()) out.active = situation.active;
+    out.head = node().node_head();
+    out.gave_up = policy.block_watch().has_given_up(now());
+    out.witness = policy.witness();
+    if (policy.goes_by_ancestry()) node().fill(now(), out);
+    if (policy.goes_by_ancestry() && !out.witness) out.builder = peer_status::tristate(settings_.peers.builder);
+    // "Unhealthy" means "cannot lead" to every transfer strategy, and to members of older versions.
+    if (out.witness || !control::may_lead(out)) out.health = peer_status::Health::unhealthy;
+    return out;
+}
+
+cluster_view::Report Member::current_report() const {
+    const auto& policy = loop_.policy();
+    const auto& situation = policy.situation();
+    cluster_view::Report out;
+    out.id = self_.text();
+    out.version = settings_.version;
+    out.unix_ms = event_stamp().unix_ms;
+    out.events = history_.events();
+    add_cluster(out);
+    add_orders(out);
+
+    out.health = to_text(checked_health());
+    out.health_reason = failing_gates(loop_);
+    out.witness = policy.witness();
+    out.has_builder = settings_.peers.builder;
+    if (const auto block_time = policy.block_watch().block_time())
+        out.block_time_ms = std::chrono::round<std::chrono::milliseconds>(*block_time).count();
+    const auto asked = policy.node_asked_since();
+    const bool hangs = asked && now() - *asked >= node_hangs_after;
+    if (situation.active != control::Active::unknown && !situation.node_silent && !hangs)
+        out.sequencing = situation.sequencing();
+    if (const auto& failure = policy.start_refusal(); failure && situation.active != control::Active::yes) {
+        out.start_obstacle = reported_obstacle(*failure);
+        out.start_error = start_error_text(*failure);
+    }
+    node().fill(now(), out);
+    out.publishes_unstored = publishes_unstored();
+    out.stranded = stranded();
+    return out;
+}
+
+void Member::add_cluster(cluster_view::Report& report) const {
+    const auto& cluster = ports_.raft;
+    report.leader = cluster.holds_lease();
+    report.leader_id = cluster.leader().id.text();
+    const auto membership = cluster.membership();
+    for (const auto& server : membership.servers)
+        report.servers.push_back({server.id.text(), server.address,
+                                  server.suffrage == consensus::Suffrage::voter,
+                                  ports_.peers.rpc_url(server.id)});
+    report.membership_version = membership.version.value();
+    report.not_ready = loop_.stopped() ? "stopped" : readiness_.not_ready();
+    report.address = readiness_.advertised();
+    report.address_moved = !loop_.stopped() && readiness_.address_moved();
+    for (const auto& row : peers().rows)
+        if (!row.known && (row.asked || row.member.reach == peer_status::Reach::none))
+            report.unknown_peers.push_back(row.member.id.text());
+    if (!open_) return;
+    report.cluster_id = cluster.cluster_id();
+    report.refused_leader = cluster.refused_leader();
+    report.awaited_peers = sole_voter_.awaited();
+    if (!raft_runs()) return;
+    report.term = raft().term().value();
+    report.vote_held = raft().vote_hold() == consensus::VoteHold::held;
+    const auto committed = raft().commit_index();
+    for (const auto& contact : raft().contacts()) {
+        auto& out = report.contacts.emplace_back(cluster_view::RaftContact{contact.id.text()});
+        if (contact.at == Instant::min()) continue;
+        out.age_ms = std::chrono::floor<std::chrono::milliseconds>(now() - contact.at).count();
+        if (contact.match && *contact.match != LogIndex{})
+            out.lag = committed.value() - std::min(committed, *contact.match).value();
+    }
+}
+
+void Member::add_orders(cluster_view::Report& report) const {
+    const auto& state = orders_.orders().state();
+    report.paused = loop_.policy().situation().paused;
+    if (const auto& pause = state.paused; pause && report.paused)
+        report.pause = cluster_view::Pause{unix_ms(pause->since), pause->by, pause->reason, pause->drained};
+    report.overridden = loop_.leader_overridden();
+    if (state.overridden) report.override_until_ms = unix_ms(state.overridden->until);
+    report.override_ending = orders_.orders().ending();
+    report.override_ended = state.ended.has_value();
+    for (const auto& id : table_.held_overrides()) report.held_overrides.push_back(id.text());
+}
+
+}  // namespace conductor::member

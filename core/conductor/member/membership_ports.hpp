@@ -1,0 +1,61 @@
+// The surroundings of the rules that ask other conductors for their membership: Rejoin and SoleVoterWatch.
+// Member implements them. One thread; nothing calls back from inside a Raft step. Pure.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/conductor/peer_status/membership_answer.hpp"
+#include "core/lib/raft/consensus/cluster_id.hpp"
+#include "core/lib/raft/consensus/raft.hpp"
+
+namespace conductor::member {
+
+using PeerAnswers = std::vector<peer_status::PeerAnswer>;
+
+struct MembershipSettings {
+    ServerId self;
+    bool bootstrap{false};  ///< `raft.bootstrap`
+    bool join_new{false};   ///< `raft.join=new`
+    bool has_peers{false};  ///< `peers.rpc` names another conductor
+    Duration poll_interval{std::chrono::seconds{1}};
+    bool compat_go{false};
+};
+
+struct MembershipLine {
+    enum class Level : std::uint8_t { info, warn, error };
+    Level level{};
+    const char* message{""};
+    const char* event{""};
+    const char* key{nullptr};  ///< of the one further field, if there is one
+    std::string value{};
+};
+
+class MembershipPorts {
+public:
+    /// At most one query of each purpose runs at a time.
+    enum class Purpose : std::uint8_t { rejoin, bootstrap, sole_voter };
+    using Answered = std::function<void(const PeerAnswers&)>;
+    virtual ~MembershipPorts() = default;
+
+    /// Asks every conductor in `peers.rpc`, with a time limit. `done` may run before this returns.
+    virtual void ask(Purpose purpose, Answered done) = 0;
+    /// Asks the conductor on the candidate's host; no answer at all if its address cannot be guessed.
+    virtual void ask_host_of(const consensus::Sender& candidate, Answered done) = 0;
+    virtual void after(Duration delay, std::function<void()> action) = 0;
+    [[nodiscard]] virtual Instant now() const = 0;
+    virtual void log(const MembershipLine& line) = 0;
+
+    [[nodiscard]] virtual const consensus::Raft& raft() const = 0;
+    [[nodiscard]] virtual const consensus::Identity& identity() const = 0;
+    /// Both are inputs of Raft.
+    virtual void set_vote_hold(consensus::VoteHoldChanged change) = 0;
+    virtual void set_campaign_bar(consensus::CampaignBarChanged change) = 0;
+    /// Calls consensus::Admission::found().
+    virtual void found_cluster() = 0;
+};
+
+}  // namespace conductor::member

@@ -1,0 +1,247 @@
+#include "core/conductor/member/node_standing.hpp"
+
+#include <chrono>
+#include <utility>
+
+#include "core/lib/base/hex.hpp"
+
+namespace conductor::member {
+
+namespace {
+
+// op-node offers a refused block twice a second, and drops it when it is stopped. Base's node offers it without
+// a pause, stopped or not, until it is restarted.
+constexpr Duration rivals_persist_after = std::chrono::seconds{2};
+constexpr std::uint64_t rivals_flood = 16;
+constexpr Duration rivals_end_after = std::chrono::seconds{3};
+
+std::optional<cluster_view::Block> reported_block(const std::optional<control::Head>& head) {
+    if (!head) return std::nullopt;
+    return cluster_view::Block{head->number.value(), to_hex(head->hash)};
+}
+
+std::optional<std::int64_t> reported_age(Instant now, const std::optional<Instant>& since) {
+    if (!since) return std::nullopt;
+    return std::chrono::floor<std::chrono::milliseconds>(now - *since).count();
+}
+
+}  // namespace
+
+using cluster_view::Branch;
+
+void NodeStanding::stored_moved(Instant now, const control::Head& head) {
+    const auto before = std::exchange(stored_, head);
+    if (before && *before != head) stored_moved_at_ = now;
+    // A reset, or the commit of the node's own head, ends a fork at once.
+    if (node_ == head) judge(true, head);
+    if (own_ && own_->block == head) own_->branch = Branch::on_chain;
+    if (node_head() == head || (departure_ && head.number < departure_->block.number)) departure_.reset();
+}
+
+std::optional<control::Head> NodeStanding::node_seen(Instant now, const std::optional<control::Link>& node,
+                                                     const control::StoredChain& chain) {
+    answers_ = node.has_value();
+    if (!node) return std::nullopt;
+    const auto before = std::exchange(node_, node->block);
+    const bool moved = before != node->block;
+    if (before && moved) node_moved_at_ = now;
+    if (moved) {
+        own_.reset();
+        arrived_ = sequenced_ ? std::nullopt : std::optional{now};
+    }
+    const auto question = place_newest(*node, moved, chain);
+    if (!question) review_departure(chain);
+    return question;
+}
+
+std::optional<control::Head> NodeStanding::place_newest(const control::Link& node, bool moved,
+                                                        const control::StoredChain& chain) {
+    // A node that is not initialized yet reports a zero hash.
+    if (!chain.head || node.block.hash == BlockHash{}) {
+        branch_ = Branch::unknown;
+        against_.reset();
+        return std::nullopt;
+    }
+    if (node.block.number <= chain.head->number) {
+        // If the log no longer reaches down to a node that stands still, the last judgement holds.
+        if (const auto stored = chain.hash_at(node.block.number))
+            judge(*stored == node.block.hash, chain.head);
+        else if (moved)
+            branch_ = Branch::unknown;
+        if (node.block.number != chain.head->number) against_.reset();
+        return std::nullopt;
+    }
+    if (node.parent == chain.head->hash || (!moved && branch_ == Branch::on_chain && against_ == chain.head)) {
+        judge(true, chain.head);
+        return std::nullopt;
+    }
+    // A fork counts until the node's answer refutes it. A new head may be on any branch.
+    if (moved && branch_ == Branch::on_chain) branch_ = Branch::unknown;
+    against_.reset();
+    return chain.head;
+}
+
+void NodeStanding::block_read(const control::Head& stored, const control::Answer& node_block) {
+    const auto* found = std::get_if<control::HeadIs>(&node_block);
+    // Either head may have moved since the question. A head that has only grown leaves the answer valid.
+    if (!found || !node_ || node_->number <= stored.number || node_ == stored_) return;
+    judge(found->head == stored, stored);
+}
+
+void NodeStanding::judge(bool on_chain, const std::optional<control::Head>& against) {
+    branch_ = on_chain ? Branch::on_chain : Branch::forked;
+    against_ = against;
+}
+
+void NodeStanding::evidence_read(Instant now, const control::Head& newest, const Evidence& evidence,
+                                 const control::StoredChain& chain) {
+    if (node_ != newest) return;
+    own_.reset();
+    if (evidence.own_head) own_ = OwnHead{*evidence.own_head};
+    if (evidence.settled && evidence.settled->number >= newest.number) arrived_.reset();
+    review_departure(chain);
+    if (!departure_ && chain.head) departure_ = find_departure(now, evidence, chain);
+    evidence_ = {newest, evidence};
+}
+
+// The evidence may vanish with the first block of the new branch, so a departure is remembered. It ends when
+// the log has given the block up, when the node has it again, or when the node has lost it for good.
+void NodeStanding::review_departure(const control::StoredChain& chain) {
+    if (!chain.head) return;
+    if (own_) {
+        const auto stored = chain.hash_at(own_->block.number);
+        own_->branch = own_->block.number > chain.head->number ? branch_ : Branch::unknown;
+        if (stored) own_->branch = *stored == own_->block.hash ? Branch::on_chain : Branch::forked;
+    }
+    if (!departure_) return;
+    const auto& block = departure_->block;
+    const bool given_up = chain.hash_at(block.number).value_or(block.hash) != block.hash;
+    const bool over = own_branch() == Branch::on_chain && (!own_ || own_->block.number >= block.number);
+    if (given_up || over) departure_.reset();
+}
+
+std::optional<Departure> NodeStanding::find_departure(Instant now, const Evidence& evidence,
+                                                      const control::StoredChain& chain) const {
+    const auto& head = *chain.head;
+    const auto stored_at = [&](BlockNumber number) {
+        const auto hash = chain.hash_at(number);
+        return hash ? control::Head{number, *hash} : head;
+    };
+    const bool placed =
+        node_->number <= head.number ? chain.hash_at(node_->number).has_value() : against_ == head;
+    // The execution client still has stored blocks on which the node refuses to build.
+    if (own_ && own_->block.number < head.number && placed && branch_ == Branch::on_chain)
+        return Departure{stored_at(own_->block.number.next()), now};
+    const auto& settled = evidence.settled;
+    if (!settled) return std::nullopt;
+    if (placed) {
+        const auto contradicts = settled->number <= head.number
+                                     ? chain.hash_at(settled->number).value_or(settled->hash) != settled->hash
+                                     : branch_ == Branch::forked;
+        return contradicts ? std::optional{Departure{stored_at(settled->number), now, true}} : std::nullopt;
+    }
+    // The log does not reach down to the node, as after half a day without batches. A node that loses blocks
+    // never gains a settled one in the same step, so a head that falls onto a newly settled block was replaced.
+    const bool fell = evidence_ && evidence_->first.number > node_->number && evidence_->second.settled &&
+                      evidence_->second.settled->number < settled->number;
+    return fell && settled == node_ && node_->number < head.number ? std::optional{Departure{head, now, true}}
+                                                                   : std::nullopt;
+}
+
+bool NodeStanding::offered(Instant now, bool rival) {
+    if (!rival) {
+        rivals_.reset();
+        return false;
+    }
+    if (!rivals_ || now - rivals_->last > rivals_end_after) rivals_ = Rivals{now, now, now};
+    auto& rivals = *rivals_;
+    rivals.last = now;
+    ++rivals.count;
+    // Each report makes a leader stop and start its node, which has not helped so far.
+    if (rivals.count > rivals_flood && now - rivals.reported < rivals_persist_after) return false;
+    rivals.reported = now;
+    return true;
+}
+
+bool NodeStanding::offers_rival(Instant now) const {
+    return rivals_ && now - rivals_->last <= rivals_end_after &&
+           (rivals_->count >= rivals_flood || rivals_->last - rivals_->first >= rivals_persist_after);
+}
+
+// Without a leader a sequencer can be started only if the node itself is overridden, so that counts too.
+void NodeStanding::follow(const control::Situation& situation) {
+    const bool by_hand = situation.active == control::Active::yes && !situation.hears_leader &&
+                         situation.started_by == control::StartedBy::other;
+    sequenced_ = situation.active == control::Active::yes;
+    const auto head = node_head();
+    if (situation.overridden || by_hand) {
+        unstored_ = true;
+    } else if (head && stored_ && (head == stored_ || head->number < stored_->number)) {
+        unstored_ = false;
+    }
+}
+
+std::optional<control::Head> NodeStanding::node_head() const {
+    if (!answers_) return std::nullopt;
+    return own_ ? own_->block : node_;
+}
+
+std::optional<Departure> NodeStanding::proven_departure() const {
+    return answers_ && evidence_ && evidence_->second.of_protocol ? departure_ : std::nullopt;
+}
+
+Branch NodeStanding::own_branch() const {
+    return own_ ? own_->branch : branch_;
+}
+
+Branch NodeStanding::branch() const {
+    if (!answers_) return Branch::unknown;
+    return departure_ ? Branch::forked : own_branch();
+}
+
+std::optional<control::Head> NodeStanding::contained() const {
+    if (branch() != Branch::on_chain) return std::nullopt;
+    if (own_ && own_->block == stored_) return stored_;
+    const bool reaches = against_ && branch_ == Branch::on_chain && node_head()->number >= against_->number;
+    return reaches ? against_ : std::nullopt;
+}
+
+bool NodeStanding::receives_blocks(Instant now) const {
+    const bool in_log = stored_ && node_ && node_->number <= stored_->number && branch_ != Branch::forked;
+    return answers_ && !own_ && !in_log && node_moved_at_ && arrived_ && now < *arrived_ + control::quiet_span;
+}
+
+control::Standing NodeStanding::standing(Instant now) const {
+    control::Standing out{branch() == Branch::forked ? node_head() : std::nullopt, offers_rival(now),
+                          unstored_};
+    if (own_) out.rewind = {*node_, own_->block};
+    if (answers_ && departure_) out.left_since = departure_->since;
+    out.seen = {own_ ? own_->block : node_.value_or(control::Head{}), arrived_, !node_moved_at_};
+    return out;
+}
+
+void NodeStanding::fill(Instant now, peer_status::Status& status) const {
+    status.head = node_head();
+    if (branch() != Branch::unknown) status.forked = peer_status::tristate(branch() == Branch::forked);
+    status.contains = contained();
+    status.offers_rival = peer_status::tristate(offers_rival(now));
+    status.unstored = peer_status::tristate(unstored_);
+    if (proven_departure()) status.left = stored_;
+    status.follows_reorganisations = !evidence_ || evidence_->second.of_protocol;
+    status.receives_blocks = receives_blocks(now);
+}
+
+void NodeStanding::fill(Instant now, cluster_view::Report& report) const {
+    report.head = reported_block(node_head());
+    report.stored_head = reported_block(stored_);
+    report.branch = branch();
+    report.offers_rival = offers_rival(now);
+    report.left = answers_ && departure_;
+    report.follows_reorganisations = !evidence_ || evidence_->second.of_protocol;
+    report.receives_blocks = receives_blocks(now);
+    report.head_age_ms = reported_age(now, node_moved_at_);
+    report.stored_head_age_ms = reported_age(now, stored_moved_at_);
+    report.watched_ms = reported_age(now, began_);
+}
+
+}  // namespace conductor::member

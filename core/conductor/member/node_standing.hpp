@@ -1,0 +1,105 @@
+// Judges this member's node against this member's log (docs/design/control-loop.md#ancestry): which branch it
+// is on, whether it has left stored blocks, whether it keeps offering rivals, and whether it may have published
+// or received blocks that the log lacks. It also knows when each head last moved. Pure.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <utility>
+
+#include "core/conductor/control/ancestry.hpp"
+#include "core/conductor/control/state_table.hpp"
+#include "core/conductor/member/ports.hpp"
+#include "core/conductor/report/report.hpp"
+
+namespace conductor::member {
+
+/// The node had a stored block, and has dropped it. A node that has lost blocks shows no such thing.
+struct Departure {
+    control::Head block;
+    Instant since;
+    bool replaced{false};  ///< by a block that the protocol has derived
+};
+
+class NodeStanding {
+public:
+    explicit NodeStanding(Instant now) : began_{now} {}
+
+    /// The replicated head, as applied here.
+    void stored_moved(Instant now, const control::Head& head);
+    /// The result of a query of the node's newest block; empty if it failed. `chain` ends at the applied head.
+    /// If this returns a block, ask the node for its block of that number and call block_read().
+    [[nodiscard]] std::optional<control::Head> node_seen(Instant now, const std::optional<control::Link>& node,
+                                                         const control::StoredChain& chain);
+    /// `stored` is what node_seen() has returned, and `node_block` the result of AskBlock.
+    void block_read(const control::Head& stored, const control::Answer& node_block);
+    /// Call it after the two above. `newest` is the block about which the driver was asked.
+    void evidence_read(Instant now, const control::Head& newest, const Evidence& evidence,
+                       const control::StoredChain& chain);
+    /// The node has offered a block, to a leader or not. Returns true if the control loop must hear of a rival.
+    [[nodiscard]] bool offered(Instant now, bool rival);
+    /// Call it about once a second, and before standing() is passed on. Save standing().unstored if it changes.
+    void follow(const control::Situation& situation);
+    /// The previous process has saved that.
+    void restore_unstored() { unstored_ = true; }
+
+    [[nodiscard]] control::Standing standing(Instant now) const;
+    /// The block on which the node would build. Empty if the last query failed.
+    [[nodiscard]] std::optional<control::Head> node_head() const;
+    [[nodiscard]] const std::optional<control::Head>& stored_head() const { return stored_; }
+    /// Empty unless the chain's protocol is the reason.
+    [[nodiscard]] std::optional<Departure> proven_departure() const;
+    /// The node is known to be at the replicated head, or at a descendant.
+    [[nodiscard]] bool has_stored_head() const { return stored_ && contained() == stored_; }
+    /// For how long the replicated head has not moved, as far as this process has seen.
+    [[nodiscard]] Duration standstill(Instant now) const { return now - stored_moved_at_.value_or(began_); }
+    /// Sets `head` and the member's judgement of its node.
+    void fill(Instant now, peer_status::Status& status) const;
+    /// Sets the two heads, their ages, `watched_ms` and the same judgement.
+    void fill(Instant now, cluster_view::Report& report) const;
+
+private:
+    /// Rivals that were offered without a long gap, and without a good block between them.
+    struct Rivals {
+        Instant first;
+        Instant last;
+        Instant reported;  ///< to the control loop
+        std::uint64_t count{0};
+    };
+    /// The node's own head, while it is below the newest block of its execution client.
+    struct OwnHead {
+        control::Head block;
+        cluster_view::Branch branch{cluster_view::Branch::unknown};
+    };
+    [[nodiscard]] std::optional<control::Head> place_newest(const control::Link& node, bool moved,
+                                                            const control::StoredChain& chain);
+    void judge(bool on_chain, const std::optional<control::Head>& against);
+    void review_departure(const control::StoredChain& chain);
+    [[nodiscard]] std::optional<Departure> find_departure(Instant now, const Evidence& evidence,
+                                                          const control::StoredChain& chain) const;
+    [[nodiscard]] cluster_view::Branch own_branch() const;
+    [[nodiscard]] cluster_view::Branch branch() const;
+    [[nodiscard]] std::optional<control::Head> contained() const;
+    [[nodiscard]] bool offers_rival(Instant now) const;
+    [[nodiscard]] bool receives_blocks(Instant now) const;
+
+    Instant began_;
+    std::optional<control::Head> stored_;
+    std::optional<Instant> stored_moved_at_;
+    std::optional<control::Head> node_;  ///< the newest block of the execution client, as last seen
+    std::optional<Instant> node_moved_at_;
+    bool answers_{false};
+    cluster_view::Branch branch_{cluster_view::Branch::unknown};  ///< of `node_`
+    std::optional<control::Head>
+        against_;  ///< the replicated head that `branch_` is about, if `node_` reaches it
+    std::optional<OwnHead> own_;
+    /// The last evidence, and the newest block that it was about.
+    std::optional<std::pair<control::Head, Evidence>> evidence_;
+    std::optional<Departure> departure_;
+    std::optional<Rivals> rivals_;
+    bool unstored_{false};
+    bool sequenced_{false};           ///< at the last look
+    std::optional<Instant> arrived_;  ///< as control::Sighting::arrived
+};
+
+}  // namespace conductor::member

@@ -1,0 +1,284 @@
+#include "core/conductor/member/rejoin.hpp"
+
+#include <algorithm>
+
+namespace conductor::member {
+
+using consensus::VoteHold;
+using peer_status::MembershipAnswer;
+using peer_status::PeerAnswer;
+
+namespace {
+
+// While another conductor decides whether it founds the cluster.
+constexpr Duration founder_poll = std::chrono::milliseconds{50};
+constexpr Duration founder_wait = std::chrono::seconds{3};
+
+const char* const not_new = "bootstrap only works on new clusters";
+
+template <class Predicate>
+std::string peers_that(const PeerAnswers& responses, Predicate matches) {
+    std::string out;
+    for (const auto& response : responses)
+        if (matches(response)) out += (out.empty() ? "" : " ") + response.id.text();
+    return out;
+}
+
+bool list_this_member(const PeerAnswer& response) {
+    return response.membership == MembershipAnswer::listed;
+}
+
+bool are_in_a_cluster(const PeerAnswer& response) {
+    return list_this_member(response) || response.membership == MembershipAnswer::not_listed;
+}
+
+bool answer_as_another(const PeerAnswer& response) {
+    return !response.answers_as.empty() && response.answers_as != response.id;
+}
+
+// A server with another id may belong to another cluster. Its answer can hold a vote or prevent a bootstrap,
+// but it allows nothing.
+bool have_not_answered(const PeerAnswer& response) {
+    return response.membership == MembershipAnswer::silent || response.status_missing ||
+           answer_as_another(response);
+}
+
+// A founder announces itself before it asks, so of two founders at least one sees the other. The one with the
+// higher id gives up. The one with the lower id asks again, because the other may not have seen it.
+enum class Rival : std::uint8_t { none, must_give_up, goes_first };
+
+Rival rival_founder(const PeerAnswers& responses, const ServerId& self) {
+    auto rival = Rival::none;
+    for (const auto& response : responses) {
+        if (!response.founding || response.answers_as == self) continue;
+        if (response.answers_as < self) return Rival::goes_first;
+        rival = Rival::must_give_up;
+    }
+    return rival;
+}
+
+bool are_founding(const PeerAnswer& response) {
+    return response.founding;
+}
+
+}  // namespace
+
+// ---- the start ----
+
+bool Rejoin::asks_before_listening(const consensus::StoredState& stored) {
+    const bool has_state = stored.hard_state.term != Term{} || !stored.entries.empty() || stored.snapshot;
+    if (has_state || settings_.join_new || !settings_.has_peers) return false;
+    wants_to_found_ = settings_.bootstrap;
+    return true;
+}
+
+void Rejoin::begin(std::vector<std::string> own_addresses, const std::optional<PeerAnswers>& early,
+                   std::function<void()> bootstrap) {
+    if (stopped_) return;
+    begun_ = true;
+    own_addresses_ = std::move(own_addresses);
+    bootstrap_ = std::move(bootstrap);
+    const auto stored_hold = ports_.raft().vote_hold();
+    if (settings_.join_new && stored_hold != VoteHold::none) {
+        ports_.log({MembershipLine::Level::warn, "raft.join is new, releasing the held vote", "vote_lifted"});
+        ports_.set_vote_hold({VoteHold::none});
+    }
+    const bool founds_alone = settings_.bootstrap && !settings_.has_peers;
+    const bool settled = stored_hold == VoteHold::none && (!is_blank() || founds_alone);
+    if (settings_.join_new || stored_hold == VoteHold::held || settled) {
+        wants_to_found_ = false;
+        if (!settings_.bootstrap) return;
+        if (is_new()) found();
+        return bootstrap_();  // Raft refuses it unless the store is untouched
+    }
+
+    wants_to_found_ = settings_.bootstrap;
+    // If conductors can be asked, this member does not respond to leaders either until the query has ended,
+    // which takes less than a second. Otherwise it may well be a new member, whose leader needs responses at
+    // once.
+    const bool query_now = settings_.bootstrap || settings_.has_peers;
+    ports_.set_vote_hold({VoteHold::asking, query_now});
+    members_changed();
+    if (!asking() || !query_now) return;
+    if (!early) return query_peers();
+    peers_responded(*early);
+}
+
+bool Rejoin::asking() const {
+    return begun_ && !stopped_ && ports_.raft().vote_hold() == VoteHold::asking;
+}
+
+bool Rejoin::is_blank() const {
+    const auto& raft = ports_.raft();
+    return raft.term() == Term{} && raft.last() == consensus::Position{} && !raft.snapshot();
+}
+
+bool Rejoin::is_new() const {
+    return is_blank() && ports_.raft().vote_hold() != VoteHold::held;
+}
+
+// ---- bootstrap ----
+
+// `founded_` is never cleared. Another founder reads this member's membership first and its status second, and
+// must see the new cluster in one of them.
+void Rejoin::found() {
+    founded_ = true;
+    ports_.found_cluster();
+}
+
+// Returns whether the responses have been dealt with. A silent conductor does not prevent `raft.bootstrap`.
+bool Rejoin::bootstrap_at_start(const PeerAnswers& responses) {
+    const auto in_cluster = peers_that(responses, are_in_a_cluster);
+    const auto rival = rival_founder(responses, settings_.self);
+    if (in_cluster.empty() && rival == Rival::must_give_up) {
+        ports_.after(founder_poll, [this] { query_peers(); });
+        return true;
+    }
+    wants_to_found_ = false;
+    if (!in_cluster.empty()) {
+        ports_.log({MembershipLine::Level::warn, "another conductor is in a cluster already, not bootstrapping",
+                    "not_bootstrapping", "peers", in_cluster});
+        return false;
+    }
+    if (rival == Rival::goes_first) {
+        ports_.log({MembershipLine::Level::warn, "another conductor is founding the cluster, not bootstrapping",
+                    "not_bootstrapping", "peers", peers_that(responses, are_founding)});
+        return false;
+    }
+    release("no conductor reports a cluster, bootstrapping", responses);
+    if (is_new()) found();
+    bootstrap_();
+    return true;
+}
+
+void Rejoin::allow_bootstrap(const Allowed& done) {
+    if (stopped_ || !begun_) return done("cannot bootstrap while the conductor starts or stops");
+    if (!is_new()) return done(not_new);
+    if (std::exchange(bootstrapping_, true)) return done("another bootstrap is in progress");
+    ask_before_bootstrap(done, ports_.now() + founder_wait);
+}
+
+void Rejoin::ask_before_bootstrap(const Allowed& done, Instant until) {
+    ports_.ask(MembershipPorts::Purpose::bootstrap, [this, done, until](const PeerAnswers& responses) {
+        const bool undecided = peers_that(responses, are_in_a_cluster).empty() &&
+                               rival_founder(responses, settings_.self) == Rival::must_give_up;
+        if (undecided && !stopped_ && ports_.now() < until)
+            return ports_.after(founder_poll, [this, done, until] { ask_before_bootstrap(done, until); });
+        bootstrapping_ = false;
+        if (const auto reason = reason_not_to_found(responses); !reason.empty()) return done(reason);
+        ports_.set_vote_hold({VoteHold::none});
+        found();
+        done({});
+    });
+}
+
+// Unlike `raft.bootstrap`, `conductor_bootstrap` is refused if a conductor is silent. The RPC port has no
+// authentication, and a member that lost its disk must not be made to create a second cluster.
+std::string Rejoin::reason_not_to_found(const PeerAnswers& responses) const {
+    if (stopped_ || !is_new()) return not_new;
+    if (const auto members = peers_that(responses, are_in_a_cluster); !members.empty())
+        return std::string{not_new} + "; already in a cluster: " + members;
+    if (const auto others = peers_that(responses, answer_as_another); !others.empty())
+        return "cannot bootstrap while a conductor in peers.rpc responds under another id: " + others;
+    if (rival_founder(responses, settings_.self) != Rival::none)
+        return "another bootstrap is in progress: " + peers_that(responses, are_founding);
+    if (const auto silent = peers_that(responses, have_not_answered); !silent.empty())
+        return "cannot bootstrap while a conductor in peers.rpc does not respond: " + silent;
+    return {};
+}
+
+// ---- the vote ----
+
+void Rejoin::query_peers() {
+    if (!asking()) return;
+    querying_ = true;
+    ports_.ask(MembershipPorts::Purpose::rejoin, [this](const PeerAnswers& responses) {
+        querying_ = false;
+        peers_responded(responses);
+    });
+}
+
+void Rejoin::peers_responded(const PeerAnswers& responses) {
+    if (!asking()) return;
+    if (wants_to_found_ && bootstrap_at_start(responses)) return;
+    if (const auto listing = peers_that(responses, list_this_member); !listing.empty())
+        return hold("listed by " + listing);
+    // While a cluster is being formed, some conductors are not in it yet. It is enough that all have responded
+    // and one knows the membership.
+    if (std::ranges::none_of(responses, have_not_answered) && std::ranges::any_of(responses, are_in_a_cluster))
+        return release("no conductor lists this node, its vote is free", responses);
+    seen_unlisted_ = seen_unlisted_ || std::ranges::any_of(responses, [](const PeerAnswer& response) {
+                         return response.membership != MembershipAnswer::silent && !answer_as_another(response);
+                     });
+    refuse_for_now();
+    ports_.after(settings_.poll_interval, [this] { query_peers(); });
+}
+
+// Without `peers.rpc` only the candidate's host can be asked. If that fails too, this member votes as
+// op-conductor does, because it may be one of the first members of a new cluster.
+void Rejoin::vote_requested(const consensus::Sender& candidate) {
+    if (!asking() || querying_) return;  // the running query decides this vote too
+    if (settings_.has_peers) return refuse_for_now();
+    querying_ = true;
+    ports_.ask_host_of(candidate, [this](const PeerAnswers& responses) {
+        querying_ = false;
+        candidate_responded(responses);
+    });
+}
+
+void Rejoin::candidate_responded(const PeerAnswers& responses) {
+    if (!asking()) return;
+    if (const auto listing = peers_that(responses, list_this_member); !listing.empty())
+        return hold("listed by " + listing);
+    if (std::ranges::any_of(responses, are_in_a_cluster))
+        return release("no conductor lists this node, its vote is free", responses);
+    release("cannot ask any conductor whether this node was a member, voting anyway", responses);
+}
+
+// If a leader replicates a configuration that lists this member, the query ends and the vote is held.
+void Rejoin::members_changed() {
+    if (!asking()) return;
+    const auto is_here = [&](const consensus::Server& server) {
+        return server.id == settings_.self ||
+               std::ranges::find(own_addresses_, server.address) != own_addresses_.end();
+    };
+    if (std::ranges::none_of(ports_.raft().latest_configuration().servers, is_here)) return;
+    entries_received_ = true;
+    hold("a leader sends it entries");
+}
+
+void Rejoin::vote_hold_changed(VoteHold hold) {
+    using Level = MembershipLine::Level;
+    // A new member often receives entries before any conductor has responded. That needs no warning.
+    if (hold == VoteHold::held)
+        ports_.log({entries_received_ ? Level::info : Level::warn,
+                    "started without data but may be a member, not voting until the leader's log is stored",
+                    "vote_held", "why", why_held_});
+    if (hold == VoteHold::none && held_) ports_.log({Level::info, "this node votes again", "vote_free"});
+    held_ = hold == VoteHold::held;
+}
+
+// Refuses votes while no conductor lists this member and the responses are still incomplete.
+void Rejoin::refuse_for_now() {
+    ports_.set_vote_hold({VoteHold::asking, false});
+}
+
+// The second field of the request makes Raft ignore leaders for a while. A member that was not listed at its
+// start is being added now. It keeps responding, because its leader needs that.
+void Rejoin::hold(std::string why) {
+    wants_to_found_ = false;
+    why_held_ = std::move(why);
+    ports_.set_vote_hold({VoteHold::held, !entries_received_ && !seen_unlisted_});
+}
+
+void Rejoin::release(const char* message, const PeerAnswers& responses) {
+    const auto silent = peers_that(responses, have_not_answered);
+    if (silent.empty() && !responses.empty()) {
+        ports_.log({MembershipLine::Level::info, message, "vote_free"});
+    } else {
+        ports_.log({MembershipLine::Level::warn, message, "vote_free", "silent", silent});
+    }
+    ports_.set_vote_hold({VoteHold::none});
+}
+
+}  // namespace conductor::member

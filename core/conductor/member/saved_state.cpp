@@ -1,0 +1,67 @@
+#include "core/conductor/member/saved_state.hpp"
+
+#include <utility>
+
+#include "core/lib/base/text.hpp"
+
+namespace conductor::member {
+
+namespace {
+
+constexpr std::string_view since_key{"since_unix_ms "};
+constexpr std::string_view until_key{"until_unix_ms "};
+constexpr std::string_view by_key{"by "};
+constexpr std::string_view reason_key{"reason "};
+/// Each is a line of its own if it is true.
+constexpr std::pair<std::string_view, bool OrderRecord::*> record_flags[]{
+    {"drained", &OrderRecord::drained},
+    {"after_override", &OrderRecord::after_override},
+    {"sequenced", &OrderRecord::sequenced},
+    {"needs_probe", &OrderRecord::needs_probe},
+    {"called_back", &OrderRecord::called_back}};
+
+std::string line(std::string_view key, OrderRecord::Wall when) {
+    return std::string{key} + std::to_string(when.time_since_epoch().count()) + "\n";
+}
+
+std::optional<OrderRecord::Wall> wall_of(std::string_view digits) {
+    const auto value = text::to_integer<std::int64_t>(digits);
+    if (!value || *value < 0) return std::nullopt;
+    return OrderRecord::Wall{std::chrono::milliseconds{*value}};
+}
+
+}  // namespace
+
+std::string to_text(const OrderRecord& record) {
+    std::string out;
+    if (record.since) out += line(since_key, *record.since);
+    if (record.until) out += line(until_key, *record.until);
+    if (!record.by.empty()) out.append(by_key).append(record.by).append("\n");
+    if (!record.reason.empty()) out.append(reason_key).append(record.reason).append("\n");
+    for (const auto& [word, flag] : record_flags)
+        if (record.*flag) out.append(word).append("\n");
+    return out;
+}
+
+OrderRecord parse_record(std::string_view text) {
+    OrderRecord record;
+    for (const auto entry : text::split(text, '\n')) {
+        if (entry.starts_with(since_key)) record.since = wall_of(entry.substr(since_key.size()));
+        if (entry.starts_with(until_key)) record.until = wall_of(entry.substr(until_key.size()));
+        if (entry.starts_with(by_key)) record.by = entry.substr(by_key.size());
+        if (entry.starts_with(reason_key)) record.reason = entry.substr(reason_key.size());
+        for (const auto& [word, flag] : record_flags)
+            if (entry == word) record.*flag = true;
+    }
+    return record;
+}
+
+control::SavedOrders read_orders(SavedState& saved) {
+    const auto record = [&](const char* name) -> std::optional<OrderRecord> {
+        const auto text = saved.read(name);
+        return text ? std::optional{parse_record(*text)} : std::nullopt;
+    };
+    return {record(saved_name::overridden), record(saved_name::paused), record(saved_name::override_ended)};
+}
+
+}  // namespace conductor::member

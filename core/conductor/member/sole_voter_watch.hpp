@@ -1,0 +1,65 @@
+// A sole voter elects itself without asking anybody. If its directory is an old copy, the real cluster has gone
+// on without it, and both would produce blocks. So a sole voter keeps asking the conductors in `peers.rpc`, and
+// does not lead while one of them is in a later cluster, nor after a start until all of them have responded
+// (docs/design/identity.md#a-sole-voter). Without leadership it starts no sequencer, and refuses the commits of
+// one that runs. Pure.
+#pragma once
+
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/conductor/member/membership_ports.hpp"
+
+namespace conductor::member {
+
+/// Whether the answer shows that the cluster has gone on without a sole voter whose configuration has
+/// `version`.
+[[nodiscard]] bool supersedes(const peer_status::PeerAnswer& peer, const consensus::Identity& own,
+                              LogIndex version);
+
+class SoleVoterWatch {
+public:
+    /// How long a starting sole voter waits for the conductors whose silence it may accept.
+    static constexpr Duration silence_wait = std::chrono::seconds{2};
+
+    SoleVoterWatch(MembershipSettings settings, MembershipPorts& ports)
+        : settings_{std::move(settings)}, ports_{ports} {}
+
+    /// Call it before Raft's first Tick, at which a sole voter would elect itself. It only sets the bar.
+    void prepare();
+    /// Call it when Raft runs, before Rejoin::begin(): a founder has just asked, and need not wait.
+    void begin();
+    /// The latest configuration has changed.
+    void members_changed();
+    void stop() { stopped_ = true; }
+
+    /// The operator accepts the silence of awaited(). Returns false, and does nothing, if there is none.
+    bool waive();
+
+    /// The conductors whose silence alone keeps this member from leading.
+    [[nodiscard]] std::vector<std::string> awaited() const;
+    /// Why this member does not lead, with the cure; empty unless a conductor supersedes it or is awaited.
+    [[nodiscard]] std::string objection() const;
+
+private:
+    [[nodiscard]] bool is_alone() const;
+    [[nodiscard]] bool may_stay_silent(const ServerId& peer) const;
+    void lead_despite(const std::set<ServerId>& silent);
+    void ask();
+    void responded(const PeerAnswers& responses);
+    void bar(bool barred);
+
+    MembershipSettings settings_;
+    MembershipPorts& ports_;
+    std::set<ServerId> superseded_by_;
+    std::set<ServerId> awaited_;
+    Instant wait_until_;
+    bool waiting_{false};  ///< for a round in which every conductor responds or may stay silent
+    bool wait_logged_{false};
+    bool barred_{false};
+    bool stopped_{false};
+};
+
+}  // namespace conductor::member

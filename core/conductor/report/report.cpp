@@ -1,0 +1,250 @@
+#include "core/conductor/report/report.hpp"
+
+#include "core/lib/base/json_view.hpp"
+#include "core/lib/base/json_write.hpp"
+#include "core/lib/base/text.hpp"
+
+namespace conductor::cluster_view {
+
+namespace {
+
+std::string block_json(const std::optional<Block>& block) {
+    if (!block) return "null";
+    return json::Object{}.add("number", block->number).add("hash", block->hash).text();
+}
+
+std::string string_at(const json::View& object, std::string_view key) {
+    return object[key].string().value_or("");
+}
+
+std::optional<Block> read_block(const json::View& block) {
+    const auto number = block["number"].u64();
+    if (!number) return std::nullopt;
+    return Block{*number, string_at(block, "hash")};
+}
+
+std::string obstacle_json(const std::optional<StartObstacle>& obstacle) {
+    if (!obstacle) return "null";
+    json::Array members;
+    for (const auto& id : obstacle->members) members.add(id);
+    return json::Object{}.add("reason", code_of(obstacle->reason)).add("members", members).text();
+}
+
+std::optional<StartObstacle> read_obstacle(const json::View& obstacle) {
+    const auto code = obstacle["reason"].string();
+    if (!code) return std::nullopt;
+    StartObstacle out{read_start_reason(*code)};
+    for (const auto& id : obstacle["members"].elements()) out.members.push_back(id.string().value_or(""));
+    return out;
+}
+
+std::string pause_json(const std::optional<Pause>& pause) {
+    if (!pause) return "null";
+    return json::Object{}
+        .add("sinceMs", pause->since_ms)
+        .add("by", pause->by)
+        .add("reason", pause->reason)
+        .add("drained", pause->drained)
+        .text();
+}
+
+std::optional<Pause> read_pause(const json::View& pause) {
+    if (!pause.is_object()) return std::nullopt;
+    return Pause{pause["sinceMs"].i64(), string_at(pause, "by"), string_at(pause, "reason"),
+                 pause["drained"].boolean().value_or(false)};
+}
+
+std::string branch_json(Branch branch) {
+    if (branch == Branch::unknown) return "null";
+    return json::quote(branch == Branch::forked ? "forked" : "on_chain");
+}
+
+Branch read_branch(const std::string& code) {
+    if (code == "forked") return Branch::forked;
+    return code == "on_chain" ? Branch::on_chain : Branch::unknown;
+}
+
+// Version 0.1 sends only sentences. This is the one place that reads them. Its `startError` ends with
+// ` (code)` or ` (code: id id)`.
+void read_sentences_of_0_1(Report& report) {
+    report.address_moved = report.not_ready.starts_with("listed as ");
+    report.vote_held = report.not_ready == "vote is held";
+    const std::string_view error = report.start_error;
+    if (error.empty()) return;
+    auto& obstacle = report.start_obstacle.emplace();
+    const auto open = error.rfind(" (");
+    if (open == std::string_view::npos || !error.ends_with(')')) return;
+    const auto words = text::split(error.substr(open + 2, error.size() - open - 3), ' ');
+    if (words.empty()) return;
+    obstacle.reason = read_start_reason(text::trim(words.front(), ":"));
+    if (obstacle.reason != StartReason::unknown) obstacle.members.assign(words.begin() + 1, words.end());
+}
+
+}  // namespace
+
+std::uint64_t recovery_term(std::string_view cluster_id) {
+    const auto dash = cluster_id.find('-');
+    if (dash == std::string_view::npos) return 0;
+    return text::to_integer<std::uint64_t>(cluster_id.substr(dash + 1)).value_or(0);
+}
+
+std::string events_json(const std::vector<Event>& events) {
+    json::Array out;
+    for (const auto& event : events) {
+        json::Object entry;
+        entry.add("unixMs", event.unix_ms).add("term", event.term).add("kind", event.kind);
+        entry.add("member", event.member).add("reason", event.reason);
+        if (!event.by.empty()) entry.add("by", event.by);
+        if (event.planned) entry.add("planned", true);
+        out.add(entry);
+    }
+    return out.text();
+}
+
+std::vector<Event> read_events(std::string_view text) {
+    std::vector<Event> events;
+    for (const auto& event : json::View::parse(text).elements())
+        events.push_back({event["unixMs"].i64().value_or(0), event["term"].u64().value_or(0),
+                          string_at(event, "kind"), string_at(event, "member"), string_at(event, "reason"),
+                          string_at(event, "by"), event["planned"].boolean().value_or(false)});
+    return events;
+}
+
+std::string to_json(const Report& report) {
+    json::Array servers;
+    for (const auto& server : report.servers)
+        servers.add(json::Object{}
+                        .add("id", server.id)
+                        .add("address", server.address)
+                        .add("voter", server.voter)
+                        .add("rpc", server.rpc));
+    json::Object settings;
+    for (const auto& [name, value] : report.settings) settings.add(name, value);
+    json::Array contacts;
+    for (const auto& contact : report.contacts)
+        contacts.add(json::Object{}.add("id", contact.id).add("ageMs", contact.age_ms).add("lag", contact.lag));
+    return json::Object{}
+        .add("id", report.id)
+        .add("version", report.version)
+        .add("unixMs", report.unix_ms)
+        .add("leader", report.leader)
+        .add("leaderId", report.leader_id)
+        .add("term", report.term)
+        .add("address", report.address)
+        .add("servers", servers)
+        .add("membershipVersion", report.membership_version)
+        .add("clusterId", report.cluster_id)
+        .add("refusedLeader", report.refused_leader)
+        .add("voteHeld", report.vote_held)
+        .add("notReady", report.not_ready)
+        .add("addressMoved", report.address_moved)
+        .add("awaitedPeers", report.awaited_peers)
+        .add("health", report.health)
+        .add("healthReason", report.health_reason)
+        .add("paused", report.paused)
+        .raw("pause", pause_json(report.pause))
+        .add("overridden", report.overridden)
+        .add("overrideUntilMs", report.override_until_ms)
+        .add("overrideEnding", report.override_ending)
+        .add("heldOverrides", report.held_overrides)
+        .add("overrideEnded", report.override_ended)
+        .add("sequencing", report.sequencing)
+        .add("startError", report.start_error)
+        .raw("startObstacle", obstacle_json(report.start_obstacle))
+        .add("publishesUnstored", report.publishes_unstored)
+        .raw("head", block_json(report.head))
+        .raw("storedHead", block_json(report.stored_head))
+        .raw("branch", branch_json(report.branch))
+        .add("offersRival", report.offers_rival)
+        .add("left", report.left)
+        .add("followsReorganisations", report.follows_reorganisations)
+        .add("receivesBlocks", report.receives_blocks)
+        .add("stranded", report.stranded)
+        .add("headAgeMs", report.head_age_ms)
+        .add("storedHeadAgeMs", report.stored_head_age_ms)
+        .add("watchedMs", report.watched_ms)
+        .add("settings", settings)
+        .raw("events", events_json(report.events))
+        .add("blockTimeMs", report.block_time_ms)
+        .add("witness", report.witness)
+        .add("hasBuilder", report.has_builder)
+        .add("relayConnected", report.relay_connected)
+        .add("contacts", contacts)
+        .add("unreachablePeers", report.unreachable_peers)
+        .add("unknownPeers", report.unknown_peers)
+        .text();
+}
+
+std::optional<Report> read_report(std::string_view text) {
+    const auto in = json::View::parse(text);
+    const auto leader = in["leader"].boolean();
+    const auto paused = in["paused"].boolean();
+    Report report;
+    report.id = string_at(in, "id");
+    if (report.id.empty() || !leader || !paused) return std::nullopt;
+    report.version = string_at(in, "version");
+    report.unix_ms = in["unixMs"].i64();
+    report.leader = *leader;
+    report.leader_id = string_at(in, "leaderId");
+    report.term = in["term"].u64();
+    report.address = string_at(in, "address");
+    for (const auto& server : in["servers"].elements()) {
+        const auto voter = server["voter"].boolean();
+        if (!voter || string_at(server, "id").empty()) return std::nullopt;
+        report.servers.push_back(
+            {string_at(server, "id"), string_at(server, "address"), *voter, string_at(server, "rpc")});
+    }
+    report.membership_version = in["membershipVersion"].u64().value_or(0);
+    report.cluster_id = string_at(in, "clusterId");
+    report.refused_leader = string_at(in, "refusedLeader");
+    report.vote_held = in["voteHeld"].boolean().value_or(false);
+    report.not_ready = string_at(in, "notReady");
+    for (const auto& id : in["awaitedPeers"].elements())
+        report.awaited_peers.push_back(id.string().value_or(""));
+    report.health = string_at(in, "health");
+    report.health_reason = string_at(in, "healthReason");
+    report.paused = *paused;
+    report.overridden = in["overridden"].boolean().value_or(false);
+    report.pause = read_pause(in["pause"]);
+    report.override_until_ms = in["overrideUntilMs"].i64();
+    report.override_ending = in["overrideEnding"].boolean().value_or(false);
+    for (const auto& id : in["heldOverrides"].elements())
+        report.held_overrides.push_back(id.string().value_or(""));
+    report.override_ended = in["overrideEnded"].boolean().value_or(false);
+    report.sequencing = in["sequencing"].boolean();
+    report.start_error = string_at(in, "startError");
+    if (const auto moved = in["addressMoved"].boolean()) {
+        report.address_moved = *moved;
+        report.start_obstacle = read_obstacle(in["startObstacle"]);
+    } else {
+        read_sentences_of_0_1(report);
+    }
+    report.publishes_unstored = in["publishesUnstored"].boolean().value_or(false);
+    report.head = read_block(in["head"]);
+    report.stored_head = read_block(in["storedHead"]);
+    report.branch = read_branch(string_at(in, "branch"));
+    report.offers_rival = in["offersRival"].boolean().value_or(false);
+    report.left = in["left"].boolean().value_or(false);
+    report.follows_reorganisations = in["followsReorganisations"].boolean().value_or(false);
+    report.receives_blocks = in["receivesBlocks"].boolean().value_or(false);
+    report.stranded = in["stranded"].boolean().value_or(false);
+    report.head_age_ms = in["headAgeMs"].i64();
+    report.stored_head_age_ms = in["storedHeadAgeMs"].i64();
+    report.watched_ms = in["watchedMs"].i64();
+    for (const auto& [name, value] : in["settings"].members())
+        report.settings[name] = value.string().value_or("");
+    report.events = read_events(in["events"].raw());
+    report.block_time_ms = in["blockTimeMs"].i64();
+    report.witness = in["witness"].boolean().value_or(false);
+    report.has_builder = in["hasBuilder"].boolean().value_or(false);
+    report.relay_connected = in["relayConnected"].boolean();
+    for (const auto& contact : in["contacts"].elements())
+        report.contacts.push_back({string_at(contact, "id"), contact["ageMs"].i64(), contact["lag"].u64()});
+    for (const auto& id : in["unreachablePeers"].elements())
+        report.unreachable_peers.push_back(id.string().value_or(""));
+    for (const auto& id : in["unknownPeers"].elements())
+        report.unknown_peers.push_back(id.string().value_or(""));
+    return report;
+}
+
+}  // namespace conductor::cluster_view

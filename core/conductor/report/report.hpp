@@ -1,0 +1,156 @@
+// The state of one member as it reports it in `conductor_status` (docs/design/rpc.md#methods). The daemon
+// fills and writes a Report; conductorctl and the status page read it. An empty string or optional means
+// "unknown": op-conductor can tell only some of these facts. Pure; any thread.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/conductor/report/start_obstacle.hpp"
+
+namespace conductor::cluster_view {
+
+/// One server of the Raft configuration.
+struct Server {
+    std::string id{};
+    std::string address{};  ///< host:port of its Raft port
+    bool voter{true};
+    std::string rpc{};  ///< URL of its conductor, without credentials
+    friend bool operator==(const Server&, const Server&) = default;
+};
+
+struct Block {
+    std::uint64_t number{0};
+    std::string hash{};  ///< with 0x
+    friend bool operator==(const Block&, const Block&) = default;
+};
+
+/// One step of a change of leadership, or an operator's change, as this member saw it.
+struct Event {
+    std::int64_t unix_ms{0};
+    std::uint64_t term{0};
+    std::string kind{};    ///< describe() lists them
+    std::string member{};  ///< id of the member that the event is about
+    std::string reason{};
+    std::string by{};     ///< the caller, as `host:port` or `name@host:port`
+    bool planned{false};  ///< a transfer without a fault, or an election that the old leader has asked for
+    friend bool operator==(const Event&, const Event&) = default;
+};
+
+/// A leader has one for each other member, a follower one for its leader.
+struct RaftContact {
+    std::string id{};
+    std::optional<std::int64_t> age_ms{};  ///< of the last message
+    std::optional<std::uint64_t> lag{};    ///< committed entries that the other member lacks
+    friend bool operator==(const RaftContact&, const RaftContact&) = default;
+};
+
+/// How the head of a member's node relates to the member's own log, judged by hashes.
+enum class Branch : std::uint8_t {
+    unknown,
+    on_chain,  ///< one of the two heads descends from the other
+    forked,
+};
+
+/// Who paused a member, when and why.
+struct Pause {
+    std::optional<std::int64_t> since_ms{};  ///< unix time
+    std::string by{};
+    std::string reason{};
+    bool drained{false};  ///< an operator was told that the member may be stopped
+    friend bool operator==(const Pause&, const Pause&) = default;
+};
+
+// NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): few exist, so the members are ordered by subject
+struct Report {
+    std::string id{};
+    std::string version{};
+    std::optional<std::int64_t> unix_ms{};  ///< the member's wall clock
+
+    bool leader{false};  ///< it leads the Raft cluster; an override does not count
+    std::string leader_id{};
+    std::optional<std::uint64_t> term{};
+    std::string address{};          ///< the Raft address that it advertises
+    std::vector<Server> servers{};  ///< empty: it belongs to no cluster
+    std::uint64_t membership_version{0};
+    std::string cluster_id{};
+    std::string refused_leader{};  ///< id and address of another cluster's leader that it has refused lately
+    bool vote_held{false};         ///< it may have lost its data, and gives no vote
+    std::string not_ready{};       ///< the reason that /readyz gives; empty: ready
+    bool address_moved{false};     ///< it is not ready because the cluster lists it under another address
+    /// It is the only voter in its own data, and does not lead until these conductors of `peers.rpc` respond.
+    std::vector<std::string> awaited_peers{};
+
+    std::string health{};         ///< healthy, degraded, stalled or unhealthy, as in `conductor_peerStatus`
+    std::string health_reason{};  ///< the failing checks, each with its reason
+    bool paused{false};
+    std::optional<Pause> pause{};
+    bool overridden{false};
+    std::optional<std::int64_t> override_until_ms{};  ///< unix time of the expiry
+    /// The override has expired or was ended, and the node has not confirmed its stop yet.
+    bool override_ending{false};
+    /// Other members whose override it has seen, and that have not denied it since.
+    std::vector<std::string> held_overrides{};
+    /// An override has ended, and no resume has followed. op-node keeps its own override until it restarts.
+    bool override_ended{false};
+    std::optional<bool> sequencing{};
+    /// Why this leader's last attempt to start its sequencer failed.
+    std::optional<StartObstacle> start_obstacle{};
+    std::string start_error{};           ///< the same as a sentence, only for display
+    bool publishes_unstored{false};      ///< this leader's node makes blocks and does not commit them
+    std::optional<Block> head{};         ///< newest block of its node
+    std::optional<Block> stored_head{};  ///< the replicated head, as far as it has applied the log
+    Branch branch{Branch::unknown};
+    bool offers_rival{false};  ///< its node keeps committing a rival of a stored block
+    /// Its node has left the replicated head, because the chain's protocol has dropped that block. `branch` is
+    /// then `forked`, and `head` is the block on which the node would build, which may be an ancestor.
+    bool left{false};
+    bool follows_reorganisations{false};  ///< its driver can give the evidence that an automatic reset needs
+    /// Within the last 5 s, its stopped node has got a block that is neither stored nor derived.
+    bool receives_blocks{false};
+    /// Only on a leader: the replicated head has stood still for 3 s, the leader's node cannot continue it, and
+    /// no member that reports has it.
+    bool stranded{false};
+    // Times on the member's steady clock. An age is empty until this process has seen that head change.
+    std::optional<std::int64_t> head_age_ms{};
+    std::optional<std::int64_t> stored_head_age_ms{};
+    std::optional<std::int64_t> watched_ms{};     ///< for how long it has been watching the heads
+    std::optional<std::int64_t> block_time_ms{};  ///< as it has observed lately
+
+    bool witness{false};                    ///< it has no node
+    bool has_builder{false};                ///< a gate checks its builder
+    std::optional<bool> relay_connected{};  ///< to the builder; empty without a relay
+    std::vector<RaftContact> contacts{};
+    std::vector<std::string> unreachable_peers{};  ///< other followers whose Raft port it cannot reach
+    std::vector<std::string> unknown_peers{};      ///< members from which it gets no status
+
+    std::map<std::string, std::string> settings{};  ///< options that must be equal on all members, by name
+    std::vector<Event> events{};                    ///< oldest first
+    friend bool operator==(const Report&, const Report&) = default;
+};
+
+/// The term in which `recover` created the member's cluster; 0 if it was founded, or has no id.
+[[nodiscard]] std::uint64_t recovery_term(std::string_view cluster_id);
+
+[[nodiscard]] inline bool stopped_on_other_branch(const Report& report) {
+    return report.branch == Branch::forked && report.sequencing == false;
+}
+
+/// The states in which a leader serves `conductor_resetUnsafeHead`, with the hash of its `head`, without
+/// `rpc.enable-admin`. The chain stands in both, so the call cannot disturb a cluster that works.
+[[nodiscard]] inline bool serves_reset(const Report& report) {
+    return report.stranded || stopped_on_other_branch(report);
+}
+
+[[nodiscard]] std::string events_json(const std::vector<Event>& events);
+[[nodiscard]] std::vector<Event> read_events(std::string_view text);
+
+[[nodiscard]] std::string to_json(const Report& report);
+/// Empty unless `text` is a report. Unknown keys are ignored, because a later version may add some.
+[[nodiscard]] std::optional<Report> read_report(std::string_view text);
+
+}  // namespace conductor::cluster_view

@@ -1,0 +1,102 @@
+#include "core/daemon/control/state_files.hpp"
+
+#include <cerrno>
+#include <map>
+#include <mutex>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "core/lib/runtime/clock.hpp"
+#include "core/lib/runtime/logging.hpp"
+
+namespace conductor::daemon {
+
+namespace {
+
+constexpr std::size_t longest_setting = std::size_t{64} << 10U;
+constexpr Duration last_write_limit = std::chrono::seconds{1};
+
+}  // namespace
+
+storage::FileResult<void> write_setting(storage::FileSystem& files, const std::string& directory,
+                                        const std::string& name, const std::string& text) {
+    const auto path = directory + "/" + name;
+    const auto draft = path + ".new";
+    if (auto created = files.make_directory(directory); !created) return created;
+    auto file = files.open(draft, storage::OpenMode::create_new);
+    if (!file) return file.error();
+    if (auto written = storage::write_all(**file, 0, byte_view(text)); !written) return written;
+    if (auto synced = (*file)->sync(); !synced) return synced;
+    if (auto renamed = files.rename(draft, path); !renamed) return renamed;
+    return files.sync_directory(directory);
+}
+
+struct StateFiles::Writer {
+    Writer(storage::FileSystem& used, std::string path) : files{used}, directory{std::move(path)} {}
+    void write_pending();
+    void write(const std::string& name, const std::optional<std::string>& text) const;
+
+    storage::FileSystem& files;
+    const std::string directory;
+    std::mutex mutex;  // guards the members below; never held during a disk call
+    std::map<std::string, std::optional<std::string>> pending;
+    bool writing{false};
+};
+
+StateFiles::StateFiles(storage::FileSystem& files, std::string directory)
+    : writer_{std::make_shared<Writer>(files, std::move(directory))} {}
+
+StateFiles::~StateFiles() {
+    const auto deadline = now() + last_write_limit;
+    while (!StateFiles::idle() && now() < deadline) std::this_thread::sleep_for(std::chrono::milliseconds{1});
+}
+
+std::optional<std::string> StateFiles::read(const std::string& name) {
+    std::vector<std::uint8_t> bytes(longest_setting);
+    const auto file = writer_->files.open(writer_->directory + "/" + name, storage::OpenMode::read);
+    // A wrong `raft.storage.dir` must not count as an override.
+    const auto why = file ? 0 : file.error().code;
+    if (why == ENOENT || why == ENOTDIR || why == ENAMETOOLONG) return std::nullopt;
+    if (!file) return std::string{};  // the file may exist, so the setting stays in force
+    const auto size = storage::read_all(**file, 0, bytes);
+    if (!size) return std::string{};
+    return std::string{as_text({bytes.data(), *size})};
+}
+
+void StateFiles::store(const std::string& name, std::optional<std::string> text) {
+    const std::lock_guard lock{writer_->mutex};
+    writer_->pending[name] = std::move(text);
+    if (std::exchange(writer_->writing, true)) return;
+    std::thread{[writer = writer_] { writer->write_pending(); }}.detach();  // tidy: see idle()
+}
+
+bool StateFiles::idle() const {
+    const std::lock_guard lock{writer_->mutex};
+    return !writer_->writing;
+}
+
+void StateFiles::Writer::write_pending() {
+    std::unique_lock lock{mutex};
+    while (!pending.empty()) {
+        const auto batch = std::exchange(pending, {});
+        lock.unlock();
+        for (const bool exists : {true, false})
+            for (const auto& [name, text] : batch)
+                if (text.has_value() == exists) write(name, text);
+        lock.lock();
+    }
+    writing = false;
+}
+
+void StateFiles::Writer::write(const std::string& name, const std::optional<std::string>& text) const {
+    auto result = text ? write_setting(files, directory, name, *text) : files.unlink(directory + "/" + name);
+    if (!text && !result && result.error().code == ENOENT) return;
+    if (!text && result) result = files.sync_directory(directory);
+    if (result) return;
+    logging::error(text ? "cannot save the operator's setting, a restart will lose it"
+                        : "cannot remove the operator's setting, a restart will restore it",
+                   {{"order", name}, {"err", storage::to_string(result.error())}, {"event", "order_not_kept"}});
+}
+
+}  // namespace conductor::daemon

@@ -1,0 +1,110 @@
+#include "driver.hpp"
+
+namespace conductor::sim::hosts {
+
+namespace {
+
+constexpr Duration node_latency = std::chrono::microseconds{500};
+
+}  // namespace
+
+void Driver::ask(const control::Task& task, const TakeAnswer& done) {
+    process_.later(node_latency, [this, task, done] {
+        const bool changes = std::holds_alternative<control::StartSequencer>(task) ||
+                             std::holds_alternative<control::StopSequencer>(task);
+        if (changes && node_.committing())
+            return process_.later(10 * node_latency, [this, task, done] { ask(task, done); });
+        const auto result = answer(task);
+        const auto* failed = std::get_if<control::Failed>(&result);
+        const bool hangs = failed != nullptr && failed->kind == control::FailureKind::timed_out;
+        process_.later(hangs ? settings_.node.timeout : node_latency, [done, result] { done(result); });
+    });
+}
+
+control::Answer Driver::answer(const control::Task& task) {
+    using control::FailureKind;
+    const auto& host = process_.host;
+    if (host.witness && std::holds_alternative<control::AskActive>(task)) return control::ActiveIs{false};
+    if (!node_.up()) return control::Failed{FailureKind::unreachable, "connection refused"};
+    if (std::holds_alternative<control::AskActive>(task)) return control::ActiveIs{node_.active()};
+    if (std::holds_alternative<control::AskHead>(task)) return control::HeadIs{node_.newest().head()};
+    if (std::holds_alternative<control::StopSequencer>(task)) return node_.stop();
+    if (const auto* start = std::get_if<control::StartSequencer>(&task)) return node_.start(start->head);
+    if (const auto* wanted = std::get_if<control::AskBlock>(&task)) {
+        if (const auto* block = node_.at(wanted->number)) return control::HeadIs{block->head()};
+    } else if (const auto* fetch = std::get_if<control::FetchPayload>(&task)) {
+        log_.fetched = node_.at(fetch->block.number);
+        if (log_.fetched != nullptr && log_.fetched->hash == fetch->block.hash) return control::Done{};
+    } else {
+        const auto number = std::get<control::PostPayload>(task).number;
+        auto stored = log_.state().head_position();
+        if (!stored || stored->number != number) stored = log_.state().former_head(number);
+        if (!stored) return control::Failed{FailureKind::other, "the payload is not in the log"};
+        if (const auto* block = host.chain.find(stored->hash)) node_.insert(*block);
+        return control::Done{};
+    }
+    return control::Failed{FailureKind::not_found, "not found"};
+}
+
+void Driver::read_head(Duration /*limit*/, std::function<void(std::optional<control::Link>)> done) {
+    process_.later(node_latency, [this, done = std::move(done)] {
+        if (!node_.up()) return done(std::nullopt);
+        done(control::Link{node_.newest().head(), node_.newest().parent});
+    });
+}
+
+void Driver::read_evidence(const control::Link& newest,
+                           std::function<void(std::optional<member::Evidence>)> done) {
+    process_.later(node_latency, [this, newest, done = std::move(done)] {
+        if (!node_.up() || node_.newest().head() != newest.block) return done(std::nullopt);
+        member::Evidence evidence{.of_protocol = node_.gives_evidence};
+        if (&node_.head() != &node_.newest()) evidence.own_head = node_.head().head();
+        if (node_.gives_evidence) evidence.settled = node_.safe_head().head();
+        done(evidence);
+    });
+}
+
+void Driver::read_payload(const control::Head& block, PayloadDone done) {
+    process_.later(node_latency, [this, block, done = std::move(done)] {
+        const auto* found = node_.up() ? node_.at(block.number) : nullptr;
+        if (found == nullptr || found->hash != block.hash) return done(ErrorText{"not found"});
+        done(static_cast<const payload::Envelope&>(*found));
+    });
+}
+
+void Driver::confirm_stop(StopConfirmed done) {
+    ask(control::StopSequencer{}, [this, done = std::move(done)](const control::Answer& result) {
+        if (const auto* stopped = std::get_if<control::Done>(&result)) return done(!stopped->already, {});
+        const bool confirmed = node_.up() && !node_.active();
+        done(confirmed, confirmed ? "" : std::get<control::Failed>(result).text);
+    });
+}
+
+void Driver::probe_override(std::function<void(bool)> done) {
+    if (node_.kind != NodeKind::op_node) return done(false);
+    ++probes_;
+    ask(control::StartSequencer{}, [this, done = std::move(done)](const control::Answer& result) {
+        --probes_;
+        const auto* failed = std::get_if<control::Failed>(&result);
+        done(failed != nullptr && (failed->kind != control::FailureKind::remote_error ||
+                                   failed->text.starts_with("block hash does not match")));
+    });
+}
+
+void Driver::judge(Duration /*limit*/, std::function<void(std::optional<control::Finding>)> done) {
+    process_.later(node_latency, [this, done = std::move(done)] {
+        using control::FaultClass;
+        const auto fails = [&](FaultClass fault) {
+            done(control::Finding{control::CheckStatus::unhealthy, fault, {}, {}});
+        };
+        if (!process_.host.witness) {
+            if (!node_.up()) return fails(FaultClass::node_down);
+            if (node_.unhealthy) return fails(FaultClass::hard);
+            if (process_.world.schedule.now() - node_.head().built > settings_.health.unsafe_interval)
+                return fails(FaultClass::stale);
+        }
+        done(control::Finding{control::CheckStatus::healthy, {}, {}, {}});
+    });
+}
+
+}  // namespace conductor::sim::hosts

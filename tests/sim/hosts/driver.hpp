@@ -1,0 +1,42 @@
+// A member's port to its simulated node, and its health check.
+#pragma once
+
+#include "core/conductor/config/settings.hpp"
+#include "core/conductor/member/ports.hpp"
+#include "process.hpp"
+#include "raft_loop.hpp"
+
+namespace conductor::sim::hosts {
+
+class Driver final : public member::NodeQueries, public control::HealthCheck, private control::CallPort {
+public:
+    using TakeAnswer = std::function<void(control::Answer)>;
+    Driver(Process& process, RaftLoop& log, const config::Settings& settings)
+        : process_{process}, node_{process.host.node}, log_{log}, settings_{settings} {}
+
+    void ask(const control::Task& task, const TakeAnswer& done);
+
+    [[nodiscard]] control::CallPort& node_calls() override { return *this; }
+    void read_head(Duration limit, std::function<void(std::optional<control::Link>)> done) override;
+    void read_block(BlockNumber number, TakeAnswer done) override { ask(control::AskBlock{number}, done); }
+    void read_evidence(const control::Link& newest,
+                       std::function<void(std::optional<member::Evidence>)> done) override;
+    void read_payload(const control::Head& block, PayloadDone done) override;
+    void confirm_stop(StopConfirmed done) override;
+    void probe_override(std::function<void(bool)> done) override;
+    [[nodiscard]] bool probing() const override { return probes_ > 0; }
+    void judge(Duration limit, std::function<void(std::optional<control::Finding>)> done) override;
+
+private:
+    void make(const control::Action& action, TakeAnswer done) override { ask(action.task, done); }
+    void abandon(control::Call /*call*/) override {}
+    [[nodiscard]] control::Answer answer(const control::Task& task);
+
+    Process& process_;
+    Node& node_;
+    RaftLoop& log_;
+    const config::Settings& settings_;
+    int probes_{0};
+};
+
+}  // namespace conductor::sim::hosts

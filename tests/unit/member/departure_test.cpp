@@ -1,0 +1,117 @@
+// A node that has left stored blocks, against one that has lost them.
+#include "core/conductor/member/node_standing.hpp"
+
+#include "core/conductor/peer_status/status_json.hpp"
+#include "tests/unit/control/support.hpp"
+
+using namespace conductor;
+using namespace conductor::control::test;
+using control::Head;
+
+namespace {
+
+Head derived_block(std::uint64_t number) {
+    return {BlockNumber{number}, hash(150)};
+}
+
+/// A member whose log shows the blocks from 5 to its head.
+struct WatchedMember {
+    WatchedMember() { store(10); }
+    void store(std::uint64_t number) {
+        stored = block(number);
+        node.stored_moved(now, stored);
+    }
+    void look(const Head& newest, const member::Evidence& evidence = {}) {
+        const control::StoredChain chain{
+            stored, [this](BlockNumber number) {
+                const bool shown = number >= BlockNumber{5} && number <= stored.number;
+                return shown ? std::optional{block(number.value()).hash} : std::nullopt;
+            }};
+        if (const auto asked = node.node_seen(now, control::Link{newest, {}}, chain))
+            node.block_read(
+                *asked,
+                control::HeadIs{newest.hash == hash(150) ? derived_block(asked->number.value()) : *asked});
+        node.evidence_read(now, newest, evidence, chain);
+    }
+    /// As another member reads it.
+    [[nodiscard]] peer_status::Status status() const {
+        peer_status::Status out{.id = self,
+                                .protocol = peer_status::Protocol::conductord,
+                                .version = {},
+                                .lease_timeout = {},
+                                .head = {}};
+        node.fill(now, out);
+        return peer_status::read_status(peer_status::status_json(out)).value();
+    }
+    Instant now{start_of_time};
+    Head stored;
+    member::NodeStanding node{now};
+};
+
+}  // namespace
+
+TEST_CASE("a node has left the blocks that its execution client still has", "[member][reorganisation]") {
+    WatchedMember member;
+    member.look(block(10), {.own_head = block(7)});
+    CHECK(member.status().left == block(10));
+    CHECK(member.status().head == block(7));
+    CHECK_FALSE(control::has_block(member.status(), block(10)));
+
+    SECTION("the reset ends that, and the engine's head does not count as ahead") {
+        member.store(7);
+        member.look(block(10), {.own_head = block(7)});
+        CHECK_FALSE(member.status().left);
+        CHECK(member.status().forked == peer_status::Tristate::no);
+        CHECK(member.status().contains == block(7));
+    }
+    SECTION("the first block of the new branch does not erase the evidence") {
+        member.look(derived_block(8));
+        CHECK(member.status().left == block(10));
+    }
+    SECTION("a node that has the blocks again is back") {
+        member.look(block(10));
+        CHECK_FALSE(member.status().left);
+        CHECK(member.status().contains == block(10));
+    }
+}
+
+TEST_CASE("a node that has lost blocks, or is on another branch, has left nothing",
+          "[member][reorganisation]") {
+    WatchedMember member;
+    member.look(block(10), {.settled = block(6)});
+    for (const auto& head : {block(7), block(2), derived_block(9), derived_block(14)}) {
+        member.look(head, {.settled = block(std::min<std::uint64_t>(6, head.number.value()))});
+        CHECK_FALSE(member.status().left);
+    }
+}
+
+TEST_CASE("a settled block that contradicts the log is evidence at any height", "[member][reorganisation]") {
+    const auto number = GENERATE(3U, 8U, 10U, 14U);
+    WatchedMember member;
+    member.look(block(10), {.settled = block(2)});
+    member.look(derived_block(number), {.settled = derived_block(number)});
+    CHECK(member.status().left == block(10));
+    CHECK(member.node.proven_departure().value().replaced);
+}
+
+TEST_CASE("a driver without evidence shows the node's head, and proves nothing", "[member][reorganisation]") {
+    WatchedMember member;
+    member.look(block(10), {.own_head = block(7), .of_protocol = false});
+    CHECK(member.status().head == block(7));
+    CHECK(member.node.standing(member.now).left_since);
+    CHECK_FALSE(member.status().left);
+    CHECK_FALSE(member.status().follows_reorganisations);
+}
+
+TEST_CASE("a stopped node receives blocks unless the log has them or it derives them", "[member][override]") {
+    WatchedMember member;
+    member.look(block(9));
+    member.look(block(10));
+    CHECK_FALSE(member.status().receives_blocks);
+    member.look(block(11));
+    CHECK(member.status().receives_blocks);
+    member.now += control::quiet_span;
+    CHECK_FALSE(member.status().receives_blocks);
+    member.look(block(12), {.settled = block(12)});
+    CHECK_FALSE(member.status().receives_blocks);
+}
