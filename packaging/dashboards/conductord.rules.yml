@@ -112,6 +112,20 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'The node of {{ $labels.instance }} publishes blocks without storing them; restart op-node'
+      - alert: ReplicatedHeadLost
+        expr: op_conductor_stranded == 1
+        for: 10s
+        labels: {severity: critical}
+        annotations:
+          summary: 'No node has the replicated head, and the leader {{ $labels.instance }} cannot go on; run conductorctl status'
+      - alert: ChainReorganised
+        # The counter has the cause, and the gauge gives the alert its value.
+        expr: >-
+          op_conductor_reorganisation_depth + on (job, instance) group_right ()
+          0 * (increase(op_conductor_reorganisations_total[10m]) > 0)
+        labels: {severity: warning}
+        annotations:
+          summary: 'L1 has {{ $labels.cause }} stored blocks, and {{ $labels.instance }} has given up {{ $value }} of them; run conductorctl log'
       - alert: StorageAlmostFull
         expr: op_conductor_storage_free_bytes < 0.1 * op_conductor_storage_log_bytes or op_conductor_storage_free_bytes < 16 * 2^20
         for: 1m

@@ -20,8 +20,9 @@ def series(name, instance, before, after, labels=""):
 
 
 class Alerts(unittest.TestCase):
-    def expect(self, changes, alerts, minutes=(6, 30), extra=()):
-        """`alerts` are names, with `@instance` if the alert has one. Member a leads at first."""
+    def expect(self, changes, alerts, minutes=(6, 30), extra=(), texts=()):
+        """`alerts` are names, with `@instance` if the alert has one. Member a leads at first.
+        `texts` are entries of promtool's `alert_rule_test`."""
         scrapes = [series("up", "another-program", 1, 0), *extra]
         for member, before in {"a": FOLLOWER | LEADS, "b": FOLLOWER, "c": FOLLOWER}.items():
             after = before | changes.get(member, {})
@@ -33,7 +34,8 @@ class Alerts(unittest.TestCase):
                    "exp_samples": firing if minute > 5 else []} for minute in (4, *minutes)]
         with tempfile.NamedTemporaryFile("w") as file:
             json.dump({"rule_files": [str(RULES)], "evaluation_interval": "15s",
-                       "tests": [{"interval": "15s", "input_series": scrapes, "promql_expr_test": checks}]}, file)
+                       "tests": [{"interval": "15s", "input_series": scrapes, "promql_expr_test": checks,
+                                  "alert_rule_test": list(texts)}]}, file)
             file.flush()
             done = subprocess.run(["promtool", "test", "rules", file.name], capture_output=True, text=True, timeout=120)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
@@ -67,6 +69,19 @@ class Alerts(unittest.TestCase):
 
     def test_blocks_that_are_not_stored(self):
         self.expect({"a": {"unstored_publishing": 1}}, ["BlocksNotStored@a"])
+
+    def test_a_head_that_no_node_has(self):
+        self.expect({}, ["ReplicatedHeadLost@a"], extra=[series("op_conductor_stranded", m, 0, int(m == "a")) for m in "abc"])
+
+    def test_a_reorganisation_is_named_with_depth_and_cause_for_ten_minutes(self):
+        followed = [series("op_conductor_reorganisation_depth", member, 0, 4 * (member == "a")) for member in "abc"]
+        followed += [series("op_conductor_reorganisations_total", member, 0, int((member, cause) == ("a", "dropped")), f',cause="{cause}"')
+                     for member in "abc" for cause in ("dropped", "replaced")]
+        alert = {"exp_labels": {"severity": "warning", "job": "pods", "instance": "a", "cause": "dropped"},
+                 "exp_annotations": {"summary": "L1 has dropped stored blocks, and a has given up 4 of them; run conductorctl log"}}
+        self.expect({}, ["ChainReorganised@a"], minutes=[6, 14], extra=followed,
+                    texts=[{"eval_time": "6m", "alertname": "ChainReorganised", "exp_alerts": [alert]}])
+        self.expect({}, [], minutes=[16], extra=followed)
 
     def test_a_full_volume(self):
         self.expect({"b": {"storage_free_bytes": 5 * 10**7}}, ["StorageAlmostFull@b"])
