@@ -6,6 +6,7 @@
 #include "core/conductor/peer_status/status_json.hpp"
 #include "core/lib/base/check.hpp"
 #include "core/lib/base/json_view.hpp"
+#include "core/lib/http/member_call_limit.hpp"
 
 namespace conductor::peer_status {
 
@@ -43,7 +44,7 @@ MembershipAnswer read_membership(std::string_view text, const ServerId& self,
 }
 
 MembershipQuery::MembershipQuery(asio::io_context& core, ServerId self, Duration limit)
-    : core_{core}, self_{std::move(self)}, limit_{limit} {}
+    : core_{core}, self_{std::move(self)}, limit_{http::member_call_limit(limit)} {}
 
 void MembershipQuery::ask(std::vector<Contact> contacts, Done done) {
     CONDUCTOR_CHECK(asking_ == 0);

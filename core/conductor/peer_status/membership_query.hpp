@@ -21,7 +21,7 @@ namespace conductor::peer_status {
 class MembershipQuery {
 public:
     using Done = std::function<void(const std::vector<PeerAnswer>&)>;
-    /// `limit` is the timeout of each call.
+    /// `limit` is the timeout of each call. It is raised to what a distant conductor needs.
     MembershipQuery(boost::asio::io_context& core, ServerId self, Duration limit);
 
     /// Sets this member's Raft addresses. A server with another id at one of them counts as this member,

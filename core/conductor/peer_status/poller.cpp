@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/conductor/peer_status/status_json.hpp"
+#include "core/lib/http/member_call_limit.hpp"
 #include "core/lib/runtime/clock.hpp"
 
 namespace conductor::peer_status {
@@ -20,6 +21,8 @@ constexpr std::int64_t method_not_found = -32601;
 // op-conductor logs every unknown method, so it is not asked for `conductor_peerStatus` in every round. An
 // upgraded member is recognized after this many rounds, or at once if it missed a poll.
 constexpr int rounds_taken_for_go = 30;
+// For each member. With the default interval at most three are open.
+constexpr int max_open_polls = 4;
 constexpr std::size_t max_status_bytes = std::size_t{64} << 10U;
 
 bool does_not_know(const http::RpcFailure& failure) {
@@ -54,8 +57,9 @@ void Poller::set_contacts(std::vector<Contact> contacts) {
     std::vector<Known> known;
     known.reserve(contacts.size());
     for (auto& contact : contacts) {
-        auto* const before = find(contact);
-        known.push_back({std::move(contact), before != nullptr ? before->go_rounds : 0});
+        const auto* const before = find(contact);
+        known.push_back(before != nullptr ? *before : Known{});
+        known.back().contact = std::move(contact);
     }
     known_ = std::move(known);
     update_members();
@@ -80,18 +84,19 @@ Poller::Known* Poller::find(const Contact& contact) {
     return found == known_.end() ? nullptr : &*found;
 }
 
-// A round is reported only when all members have responded or timed out. An earlier report would contain
-// outdated responses from the previous round.
+// A round is reported only when all members have responded or its limit has passed. An earlier report would
+// contain outdated responses from the previous round.
 asio::awaitable<void> Poller::run() {
     while (true) {
-        const auto next = now() + settings_.interval;
+        const auto began = now();
+        const auto next = began + settings_.interval;
         poll_now_ = false;
-        begin_round();
-        while (asking_ > 0) {
-            timer_.expires_at(asio::steady_timer::time_point::max());
+        begin_round(began);
+        while (awaits_response() && now() < began + settings_.limit) {
+            timer_.expires_after(began + settings_.limit - now());
             (void)co_await timer_.async_wait(as_tuple(use_awaitable));
         }
-        callbacks_.round_ended();
+        end_round();
         while (!poll_now_ && now() < next) {
             timer_.expires_after(next - now());
             (void)co_await timer_.async_wait(as_tuple(use_awaitable));
@@ -99,47 +104,84 @@ asio::awaitable<void> Poller::run() {
     }
 }
 
-void Poller::begin_round() {
+// A member is asked although an earlier poll is still open, because that one may wait on a dead connection.
+void Poller::begin_round(Instant began) {
+    round_began_ = began;
     for (auto& peer : known_) {
-        if (peer.contact.member.reach == Reach::none) continue;
-        ++asking_;
+        peer.awaited = peer.contact.member.reach != Reach::none;
+        if (!peer.awaited || peer.open_polls >= max_open_polls) continue;
+        ++peer.open_polls;
         const bool known_as_go = peer.go_rounds > 0;
         if (known_as_go) --peer.go_rounds;
-        tasks_.spawn(core_.get_executor(), ask(peer.contact, known_as_go));
+        tasks_.spawn(core_.get_executor(), ask(peer.contact, began, known_as_go));
     }
 }
 
-asio::awaitable<void> Poller::ask(Contact contact, bool known_as_go) {
-    const auto until = now() + settings_.limit;
+bool Poller::awaits_response() const {
+    return std::ranges::any_of(known_, &Known::awaited);
+}
+
+void Poller::end_round() {
+    round_began_.reset();
+    for (auto& peer : known_) {
+        if (!std::exchange(peer.awaited, false)) continue;
+        for (auto& note : table_.silent(now(), peer.contact.member.id)) peer.unexplained = std::move(note);
+    }
+    callbacks_.round_ended();
+}
+
+asio::awaitable<void> Poller::ask(Contact contact, Instant asked, bool known_as_go) {
+    const auto limit = http::member_call_limit(settings_.limit);
     PollResult result;
     if (!known_as_go) {
-        auto call = contact.query("conductor_peerStatus", settings_.limit, max_status_bytes);
+        auto call = contact.query("conductor_peerStatus", limit, max_status_bytes);
         const auto answer = co_await rpc_.call(std::move(call));
         if (answer) result.status = read_status(*answer);
         result.found_go = !answer && does_not_know(answer.error());
         if (!answer && !result.found_go) result.why = answer.error().message;
     }
-    if (known_as_go || result.found_go) result.status = co_await poll_op_conductor(contact, until);
-    record_result(contact, std::move(result));
-    if (--asking_ == 0) timer_.cancel();
+    if (known_as_go || result.found_go) result.status = co_await poll_op_conductor(contact, asked + limit);
+
+    auto* const peer = find(contact);
+    if (peer == nullptr) co_return;                        // the member was removed, or its address has changed
+    peer->open_polls = std::max(peer->open_polls - 1, 0);  // it may have been removed and added again
+    if (asked < peer->settled) co_return;                  // a later poll has overtaken this one
+    const bool responded = result.status.has_value();
+    if (asked == round_began_) peer->awaited = false;
+    record_result(*peer, asked, std::move(result));
+    if (round_began_ && !awaits_response()) timer_.cancel();
+    if (!round_began_ && responded) callbacks_.round_ended();
 }
 
-void Poller::record_result(const Contact& contact, PollResult result) {
-    auto* const peer = find(contact);
-    if (peer == nullptr) return;  // the member was removed, or its address has changed
-    const auto& id = contact.member.id;
+// The member may have written its response at any time after `asked`, so the age counts from then.
+void Poller::record_result(Known& peer, Instant asked, PollResult result) {
+    const auto& id = peer.contact.member.id;
+    peer.settled = asked;
     if (!result.status) {
-        peer->go_rounds = 0;
-    } else if (result.found_go) {
-        peer->go_rounds = rounds_taken_for_go;
+        peer.go_rounds = 0;
+        return report(peer, table_.silent(now(), id, result.why), result.why);
     }
+    if (result.found_go) peer.go_rounds = rounds_taken_for_go;
     // The guessed address leads back to this member.
-    if (result.status && result.status->id == self_ && contact.member.reach == Reach::guessed) {
-        peer->contact.member.reach = Reach::none;
+    if (result.status->id == self_ && peer.contact.member.reach == Reach::guessed) {
+        peer.contact.member.reach = Reach::none;
+        peer.awaited = false;
         return update_members();
     }
-    const auto notes = result.status ? table_.answered(now(), id, std::move(*result.status))
-                                     : table_.silent(now(), id, result.why);
+    if (now() - asked > 2 * settings_.interval) {  // the table would not count it any more
+        const std::string why = "the response took more than two poll intervals";
+        return report(peer, table_.silent(now(), id, why), why);
+    }
+    report(peer, table_.answered(asked, id, std::move(*result.status)), {});
+}
+
+// A member whose late response has arrived gets neither the warning nor its end.
+void Poller::report(Known& peer, std::vector<Note> notes, const std::string& why) {
+    if (auto silence = std::exchange(peer.unexplained, std::nullopt)) {
+        if (!why.empty()) silence->detail += ": " + why;
+        if (std::erase_if(notes, [](const Note& note) { return note.kind == NoteKind::back; }) == 0)
+            notes.push_back(std::move(*silence));
+    }
     for (const auto& note : notes) callbacks_.noted(note);
 }
 

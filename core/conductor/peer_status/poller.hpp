@@ -1,8 +1,8 @@
 // Polls all other conductors in parallel, once per interval, and fills the table
 // (docs/design/control-loop.md#status-of-the-other-members). A conductord is asked for `conductor_peerStatus`.
-// A member without that method is an op-conductor, and gets three calls that it knows. A late or unreadable
-// response counts as silence, never as health or consent. Runs as coroutines on the core thread, with a
-// deadline for each member.
+// A member without that method is an op-conductor, and gets three calls that it knows. An unreadable response
+// counts as silence, never as health or consent. A poll may outlast its round. Its response is then used when
+// it arrives, and is as old as the request. Runs as coroutines on the core thread.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
@@ -22,8 +22,8 @@ namespace conductor::peer_status {
 
 struct PollerSettings {
     Duration interval{std::chrono::seconds{1}};
-    /// For all calls to one member together. It is capped at `interval`, or one hanging member would let the
-    /// responses of all others expire.
+    /// How long a round waits for its responses. It is capped at `interval`, or one hanging member would let
+    /// the responses of all others expire.
     Duration limit{std::chrono::milliseconds{300}};
 };
 
@@ -31,7 +31,7 @@ class Poller {
 public:
     struct Callbacks {
         std::function<void(const Note&)> noted;
-        std::function<void()> round_ended;  ///< the table has the results of the round
+        std::function<void()> round_ended;  ///< the table has the results of a round, or a late one
     };
     /// `table` outlives this object.
     Poller(boost::asio::io_context& core, ServerId self, PollerSettings settings, Table& table,
@@ -46,14 +46,21 @@ public:
 private:
     struct Known {
         Contact contact;
-        int go_rounds{0};  ///< remaining rounds in which it is assumed to be an op-conductor
+        int go_rounds{0};     ///< remaining rounds in which it is assumed to be an op-conductor
+        bool awaited{false};  ///< by the current round
+        int open_polls{0};
+        Instant settled{Instant::min()};    ///< when the newest poll with a recorded result began
+        std::optional<Note> unexplained{};  ///< its silence; reported when a poll ends with the cause
     };
     struct PollResult;
     boost::asio::awaitable<void> run();
-    boost::asio::awaitable<void> ask(Contact contact, bool known_as_go);
+    boost::asio::awaitable<void> ask(Contact contact, Instant asked, bool known_as_go);
     boost::asio::awaitable<std::optional<Status>> poll_op_conductor(const Contact& contact, Instant until);
-    void begin_round();
-    void record_result(const Contact& contact, PollResult result);
+    void begin_round(Instant began);
+    void end_round();
+    [[nodiscard]] bool awaits_response() const;
+    void record_result(Known& peer, Instant asked, PollResult result);
+    void report(Known& peer, std::vector<Note> notes, const std::string& why);
     void update_members();
     [[nodiscard]] Known* find(const Contact& contact);
 
@@ -66,7 +73,7 @@ private:
     http::JsonRpcClient rpc_{http_};
     std::vector<Known> known_;
     boost::asio::steady_timer timer_;
-    std::size_t asking_{0};
+    std::optional<Instant> round_began_;  ///< empty between two rounds
     bool running_{false};
     bool poll_now_{false};
     TaskGroup tasks_;

@@ -231,7 +231,9 @@ TEST_CASE("a hanging member is unknown after the timeout and delays no other", "
     CHECK_FALSE(view.all_voters_known());
     CHECK_FALSE(view.find(hanging)->known);
     CHECK(view.find(other)->known);
-    CHECK(watch.noted(NoteKind::silent) == 1);
+    // The warning waits for the call, which outlasts the round, so that it can name the cause.
+    REQUIRE(watch.until([&] { return watch.noted(NoteKind::silent) == 1; }));
+    CHECK(watch.notes.front().detail == "never answered: context deadline exceeded");
 }
 
 TEST_CASE("a dead host is unknown, and known again once it answers", "[peers][poller][S-63]") {
