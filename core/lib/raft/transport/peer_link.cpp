@@ -142,6 +142,11 @@ void PeerLink::send(Exchange exchange, const Message& request, std::span<const w
         outgoing.repeatable = false;             // would start two elections
         return ask(bulk_, std::move(outgoing));  // later entries must not overtake it
     }
+    if (outgoing.rpc == wire::Rpc::request_vote) {
+        // The winner needs a response within its lease. On a long link that leaves no time for a dial.
+        heartbeats_.renew(true);
+        bulk_.renew(true);
+    }
     if (outgoing.rpc != wire::Rpc::install_snapshot) return ask(elections_, std::move(outgoing));
 
     if (snapshots_under_way_ >= max_snapshots) return fail_later(exchange, "snapshots are under way already");

@@ -144,6 +144,13 @@ TEST_CASE("heartbeats, elections and appends have a connection each", "[transpor
     CHECK(connections.size() == 3);
 }
 
+TEST_CASE("a candidate opens the connections that it needs as leader", "[transport]") {
+    Member server;
+    LinkFixture client{server.address()};
+    client.send(1, consensus::VoteRequest{consensus::Ballot::vote, Term{3}, {}, false});
+    CHECK(eventually([&] { return server.connections() == 3; }));
+}
+
 TEST_CASE("a second append does not wait for the first one's answer, a third does", "[transport]") {
     Member member{{}, [](auto&, const auto&) {}};
     LinkFixture client{member.address()};
@@ -254,16 +261,17 @@ TEST_CASE("a request counts as sent even if its retry cannot connect", "[transpo
     boost::asio::io_context io;
     boost::asio::ip::tcp::acceptor listener{io, {boost::asio::ip::address_v4::loopback(), 0}};
     LinkFixture client{"127.0.0.1:" + std::to_string(listener.local_endpoint().port())};
-    client.send(1, consensus::VoteRequest{});
+    client.send(1, consensus::VoteRequest{consensus::Ballot::pre_vote, Term{3}, {}, false});
     auto peer = listener.accept();
     listener.close();
     std::array<char, 4096> some{};
     REQUIRE(peer.read_some(boost::asio::buffer(some)) != 0);
-    const auto granted = wire::encode(wire::reply_of(leader, wire::Rpc::request_vote, consensus::VoteReply{}));
+    const auto granted = wire::encode(wire::reply_of(
+        leader, wire::Rpc::request_pre_vote, consensus::VoteReply{consensus::Ballot::pre_vote, Term{3}, true}));
     boost::asio::write(peer, boost::asio::buffer(granted.data(), granted.size()));
     REQUIRE(client.outcomes.wait_for(1));
 
-    client.send(2, consensus::VoteRequest{});
+    client.send(2, consensus::VoteRequest{consensus::Ballot::pre_vote, Term{3}, {}, false});
     REQUIRE(peer.read_some(boost::asio::buffer(some)) != 0);
     peer.close();
     REQUIRE(client.outcomes.wait_for(2));
