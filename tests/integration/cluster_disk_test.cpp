@@ -240,6 +240,20 @@ TEST_CASE("when all three disks hang for three seconds no member exits, and a le
     cluster.verify_logs();
 }
 
+TEST_CASE("after a stall of all three disks the chain goes on, although the disks stay slow",
+          "[cluster][disk]") {
+    FaultyDiskCluster cluster{"cluster-stall-then-slow"};
+    for (std::size_t i = 0; i < 3; ++i) cluster.fault(i, "hold");
+    const auto block = small_block(++cluster.number);
+    (void)cluster.account.commit(*cluster.sites.at(cluster.leader).daemon.client(), block);
+    for (std::size_t i = 0; i < 3; ++i)
+        REQUIRE(
+            cluster.sites.at(i).daemon.process().line_with("event=storage_stalled", time_limit).has_value());
+    for (std::size_t i = 0; i < 3; ++i) cluster.fault(i, "slow 150");
+    cluster.commit(2);
+    cluster.verify_logs();
+}
+
 TEST_CASE("when all three disks are slow blocks come slowly, and the leader stays", "[cluster][disk]") {
     FaultyDiskCluster cluster{"cluster-all-slow"};
     for (std::size_t i = 0; i < 3; ++i) cluster.fault(i, "slow 300");

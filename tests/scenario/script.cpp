@@ -102,6 +102,10 @@ const SetupStep setup_steps[]{
     {"with fast failover", [](ClusterSetup& setup, const StepArguments&) { setup.fast_failover = true; }},
     {"with control loops", [](ClusterSetup& setup, const StepArguments&) { setup.control = true; }},
     {"with votes at once", [](ClusterSetup& setup, const StepArguments&) { setup.votes_at_once = true; }},
+    {"with flushes of T",
+     [](ClusterSetup& setup, const StepArguments& arguments) { setup.flush = arguments.span; }},
+    {"with round trips of T",
+     [](ClusterSetup& setup, const StepArguments& arguments) { setup.round_trip = arguments.span; }},
     {"with a snapshot after N entries",
      [](ClusterSetup& setup, const StepArguments& arguments) {
          setup.snapshot_threshold = arguments.numbers[0];

@@ -20,6 +20,8 @@ sim::Plan plan_of(const ClusterSetup& setup) {
     plan.spares = setup.spares;
     plan.bytes_declared = 4;  // a block does not fit into one frame
     plan.block_time = 1s;
+    plan.least_flush = setup.flush;
+    plan.least_round_trip = setup.round_trip;
     plan.announces_as_go = plan.busy_as_go = setup.busy_go_leader;
     if (setup.fast_failover) plan.fast_failover = ~std::uint64_t{0};
     plan.raft.add_voter_at_once = setup.votes_at_once;

@@ -20,6 +20,8 @@ struct ClusterSetup {
     bool fast_failover{false};
     bool votes_at_once{false};  ///< a new voter need not catch up first, as in hashicorp/raft
     bool control{false};        ///< each member has the real control loop and a simulated sequencer
+    Duration flush{};           ///< of every member, at least
+    Duration round_trip{};      ///< between any two members, at least
     std::optional<std::uint64_t> snapshot_threshold;  ///< the number of entries that triggers a snapshot
 };
 

@@ -157,6 +157,8 @@ void World::inject(Trouble trouble, consensus::Random& draw) {
         case Trouble::real_store:
         case Trouble::repeats:
         case Trouble::away:
+        case Trouble::slow_volumes:
+        case Trouble::distance:
         case Trouble::count:
             break;
     }

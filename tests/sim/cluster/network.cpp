@@ -76,7 +76,7 @@ void Network::travel(const Handle& connection, bool forth, std::uint64_t bytes, 
     const bool overtaken = below(1000) < link_faults.reordered_per_mille && !in_order;
     if (!overtaken) direction.free_at = std::max(direction.free_at, when - passing);
     if (overtaken) when += random_.between(1ms, 400ms);
-    schedule_.at(when, [this, connection, forth, bytes, run = std::move(arriving)]() mutable {
+    schedule_.at(when + latency, [this, connection, forth, bytes, run = std::move(arriving)]() mutable {
         arrive(connection, forth, bytes, std::move(run));
     });
 }

@@ -58,6 +58,7 @@ public:
     void heal() { cuts_.clear(), drops_large_.clear(); }
     [[nodiscard]] bool reaches(MemberIndex from, MemberIndex to) const { return cuts_.count({from, to}) == 0; }
     LinkFaults link_faults;
+    Duration latency{};  ///< of every message, on top of the faults
 
 private:
     enum Channel : std::uint8_t { heartbeats, elections, bulk, snapshots, channels };

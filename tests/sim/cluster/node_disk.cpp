@@ -2,6 +2,7 @@
 // ends the process.
 #include <algorithm>
 
+#include "core/lib/raft/consensus/disk_stall.hpp"
 #include "node.hpp"
 
 namespace conductor::sim {
@@ -11,8 +12,16 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr Duration stall_timeout = 2s;
-constexpr Duration probe_limit = 100ms;
-constexpr Duration probe_pause = 500ms;
+
+// As in the real store: two for the vote file, and one for the log.
+int flushes_for(const std::deque<DiskWrite>& batch) {
+    const bool vote =
+        std::ranges::any_of(batch, [](const auto& one) { return one.update.hard_state.has_value(); });
+    const bool log = std::ranges::any_of(batch, [](const auto& one) {
+        return !one.update.hard_state || !one.update.entries.empty() || one.update.snapshot.has_value();
+    });
+    return (vote ? 2 : 0) + (log ? 1 : 0);
+}
 
 }  // namespace
 
@@ -21,6 +30,7 @@ void Node::flush() {
     flushing_ = writes_.size();
     flush_began_ = env_.schedule.now();
     auto takes = env_.random.between(50us, std::max<Duration>(disk_faults.flush, 51us));
+    takes += flushes_for(writes_) * env_.plan.least_flush;
     if (disk_faults.stall) takes = *disk_faults.stall;
     disk_faults.stall.reset();
     const auto name = ++flush_;
@@ -82,9 +92,12 @@ void Node::watch_disk(std::uint64_t incarnation) {
 
 void Node::probe_disk(std::uint64_t incarnation) {
     if (incarnation != incarnation_ || !stalled_) return;
-    const bool healthy = flushing_ == 0 && disk_faults.flush <= probe_limit;
+    // A probe waits for the present flush, and gets its turn even if further writes are queued.
+    const bool hangs = flushing_ != 0 && env_.schedule.now() - flush_began_ >= stall_timeout;
+    const bool healthy =
+        !hangs && consensus::ends_stall(disk_faults.flush + env_.plan.least_flush, stall_timeout);
     if (!healthy || !awake()) {
-        env_.schedule.after(probe_pause, [this, incarnation] { probe_disk(incarnation); });
+        env_.schedule.after(consensus::stall_probe_pause, [this, incarnation] { probe_disk(incarnation); });
         return;
     }
     stalled_ = false;

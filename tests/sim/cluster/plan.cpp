@@ -16,14 +16,14 @@ struct TroubleKind {
     unsigned one_seed_in;
 };
 constexpr std::array<TroubleKind, trouble_count> troubles{{
-    {"loss", 3},          {"delay", 3},       {"duplicates", 4},  {"reordering", 5},  {"cuts", 2},
-    {"slow_links", 6},    {"large_lost", 6},  {"resets", 4},      {"half_open", 5},   {"slow_disk", 4},
-    {"stalls", 5},        {"disk_errors", 5}, {"crashes", 2},     {"crash_loops", 6}, {"lost_host", 4},
-    {"pauses", 4},        {"drift", 2},       {"transfers", 3},   {"membership", 3},  {"eligibility", 5},
-    {"corrupt_entry", 5}, {"wipe", 5},        {"gone", 4},        {"control", 3},     {"sick", 3},
-    {"down", 3},          {"slow_node", 4},   {"late_gossip", 2}, {"real_store", 60}, {"full_disk", 6},
-    {"bad_reads", 8},     {"wall_jumps", 3},  {"lies", 3},        {"overrides", 5},   {"replacing", 10},
-    {"repeats", 10},      {"away", 2},
+    {"loss", 3},          {"delay", 3},       {"duplicates", 4},   {"reordering", 5},  {"cuts", 2},
+    {"slow_links", 6},    {"large_lost", 6},  {"resets", 4},       {"half_open", 5},   {"slow_disk", 4},
+    {"stalls", 5},        {"disk_errors", 5}, {"crashes", 2},      {"crash_loops", 6}, {"lost_host", 4},
+    {"pauses", 4},        {"drift", 2},       {"transfers", 3},    {"membership", 3},  {"eligibility", 5},
+    {"corrupt_entry", 5}, {"wipe", 5},        {"gone", 4},         {"control", 3},     {"sick", 3},
+    {"down", 3},          {"slow_node", 4},   {"late_gossip", 2},  {"real_store", 60}, {"full_disk", 6},
+    {"bad_reads", 8},     {"wall_jumps", 3},  {"lies", 3},         {"overrides", 5},   {"replacing", 10},
+    {"repeats", 10},      {"away", 2},        {"slow_volumes", 8}, {"distance", 8},
 }};
 
 }  // namespace
@@ -96,12 +96,19 @@ Plan draw_plan(std::uint64_t seed, const Reduction& reduction, Control control) 
     if (without_control) plan.drop(Trouble::control);
     plan.raft.add_voter_at_once = below(3) == 0;
     // Drawn last, so that new faults do not change the meaning of existing seeds.
-    for (std::size_t i = later; i < trouble_count; ++i)
+    constexpr auto lasting = static_cast<std::size_t>(Trouble::slow_volumes);
+    for (std::size_t i = later; i < lasting; ++i)
         if (below(troubles[i].one_seed_in) == 0) plan.troubles.set(i);
     const bool busy = below(2) == 0 && plan.announces_as_go && plan.raft.max_append_entries >= 8;
     if (below(2) == 0) plan.fast_failover = below(3) == 0 ? draw.next() : ~std::uint64_t{0};
+    for (std::size_t i = lasting; i < trouble_count; ++i)
+        if (below(troubles[i].one_seed_in) == 0 && plan.block_time >= 1s) plan.troubles.set(i);
+    const auto flush = draw.between(100ms, 400ms);
+    const auto round_trip = draw.between(100ms, 300ms);
     if (control == Control::always) plan.troubles.set(static_cast<std::size_t>(Trouble::control));
     plan.troubles &= ~reduction.without;
+    if (plan.has(Trouble::slow_volumes)) plan.least_flush = flush;
+    if (plan.has(Trouble::distance)) plan.least_round_trip = round_trip;
     plan.skipped = reduction.skipped;
     if (reduction.voters) plan.voters = *reduction.voters;
     if (reduction.spares) plan.spares = *reduction.spares;

@@ -52,6 +52,8 @@ enum class Trouble : std::uint8_t {
     replacing,      ///< one member bootstraps the cluster; members are added, removed, wiped and added again
     repeats,        ///< a sequencer repeats its last commit before the new leader is confirmed
     away,           ///< a majority must recover alone first; not with control
+    slow_volumes,   ///< every flush of every member takes 100 to 400 ms, also in the calm
+    distance,       ///< every round trip takes 100 to 300 ms, also in the calm
     count
 };
 inline constexpr std::size_t trouble_count = static_cast<std::size_t>(Trouble::count);
@@ -80,6 +82,8 @@ struct Plan {
     Duration span{};     ///< of the phase with troubles; a calm phase follows
     Duration pace{};     ///< the approximate time between two troubles of one kind
     Duration block_time{};
+    Duration least_flush{};           ///< on every member
+    Duration least_round_trip{};      ///< between any two members
     bool announces_as_go{false};      ///< the commit index is not capped at the end of an append
     bool busy_as_go{false};           ///< only appends with entries announce a commit index
     std::uint64_t fast_failover{0};   ///< one bit for each member that knows all others as conductord

@@ -46,6 +46,7 @@ World::World(Plan plan, std::ostream* trace_output)
                 }}},
       environment_{plan_, schedule_, network_, checker_, trace_, random_} {
     if (trace_output != nullptr) trace_.write_to(*trace_output);
+    network_.latency = plan_.least_round_trip / 2;
     for (MemberIndex member_index = 0; member_index < size_; ++member_index) {
         const bool drifts = plan_.has(Trouble::drift);
         const auto ppm = drifts ? static_cast<std::int64_t>(random_.next() % 2001) - 1000 : 0;

@@ -145,6 +145,7 @@ void Raft::State::start_campaign(Ballot ballot, bool transfer) {
     campaign.emplace();
     campaign->ballot = ballot;
     campaign->transfer = transfer;
+    campaign->began = now;
     role = ballot == Ballot::vote ? Role::candidate : Role::pre_candidate;
     campaign->span = random.once_or_twice(settings.election_timeout);
     election_at = now + campaign->span;
@@ -223,8 +224,13 @@ void Raft::State::vote_requested(const Received& received, const VoteRequest& re
     if (!granted) out.votes_refused.push_back({received.from, request.ballot, decision});
     const bool echoes = request.ballot == Ballot::pre_vote && !keeps_term;
     const auto term = echoes ? std::max(hard.term, request.term) : hard.term;
-    reply(received, VoteReply{request.ballot, term, granted},
-          Needs::term);  // the vote is part of the hard state
+    reply(received, VoteReply{request.ballot, term, granted}, Needs::vote);
+
+    const bool rival = role == Role::candidate && request.ballot == Ballot::vote && request.term == hard.term &&
+                       is_voter(membership.latest(), received.from.id);
+    if (!rival || settings.self.id < received.from.id) return;
+    campaign->rivals_ahead.insert(received.from.id);
+    split_vote();
 }
 
 // If the candidate still asks after two election timeouts and no leader has been heard, only its log decides
@@ -264,13 +270,21 @@ void Raft::State::vote_lost(Exchange exchange) {
 // timeout. The silent old leader is not waited for, but its vote counts if it arrives. If it has answered the
 // pre-vote, it is waited for unless a voter has refused: a leader that has stepped down because its disk hangs
 // never answers the vote.
+//
+// On slow disks or links a request arrives later than the random wait ends, so the same candidates would split
+// every further vote too. They therefore go in the order of their ids, two rounds apart.
 void Raft::State::split_vote() {
     const bool over = campaign->ballot == Ballot::vote && !campaign->transfer && campaign->asked;
     const auto is_silent = [&](const auto& asked) {
         return asked.second == silent_leader && (!silent_leader_runs || campaign->refused);
     };
-    if (over && std::ranges::all_of(campaign->waiting, is_silent))
-        election_at = std::min(election_at, now + random.between(min_split_wait, max_split_wait));
+    if (!over || !std::ranges::all_of(campaign->waiting, is_silent)) return;
+    const auto early = now + random.between(min_split_wait, max_split_wait);
+    election_at = std::min(election_at, early);
+    if (campaign->rivals_ahead.empty()) return;
+    const auto round = std::min(now - campaign->began, settings.election_timeout);
+    election_at = early + 2 * std::ssize(campaign->rivals_ahead) * round;
+    campaign->waiting.clear();  // ignore_leaders() relies on no vote counting later than 2E
 }
 
 void Raft::State::leader_is_gone() {

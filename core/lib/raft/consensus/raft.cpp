@@ -302,9 +302,11 @@ void Raft::State::set_acked_end(Position acked_end) {
 
 void Raft::State::store_hard_state(HardState next) {
     if (next == hard) return;
+    const bool new_term = next.term != hard.term;
     hard = std::move(next);
     write().hard_state = hard;
     hard_ticket = last_ticket;
+    if (new_term) term_ticket = last_ticket;
 }
 
 void Raft::State::seal_write() {
@@ -315,10 +317,12 @@ void Raft::State::seal_write() {
 }
 
 // Every response carries a term, so it waits until that term is on disk. An acknowledgement waits for all
-// writes, because its entries may be part of an earlier one.
+// writes, because its entries may be part of an earlier one. A heartbeat must not wait for a vote: that takes
+// two flushes, which on a slow disk would cost the leader its lease.
 void Raft::State::reply(const Received& request, Message message, Needs needs) {
     OutgoingMessage outgoing{request.from.id, request.exchange, std::move(message)};
-    const auto ticket = needs == Needs::everything ? last_ticket : hard_ticket;
+    const auto state_ticket = needs == Needs::term ? term_ticket : hard_ticket;
+    const auto ticket = needs == Needs::everything ? last_ticket : state_ticket;
     if (ticket <= persisted) {
         out.send_now.push_back(std::move(outgoing));
     } else {

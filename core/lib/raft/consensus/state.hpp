@@ -27,6 +27,8 @@ struct Campaign {
     WriteTicket own_vote;  ///< votes are requested only after this write is on disk
     bool refused{false};   ///< by any voter
     bool asked{false};
+    Instant began;
+    std::set<ServerId> rivals_ahead;       ///< candidates of the same term with a lower id
     std::map<Exchange, ServerId> waiting;  ///< voters that were asked and have not answered
     std::set<ServerId> granted;
 };
@@ -129,6 +131,7 @@ struct Raft::State {
     std::optional<Term> self_removal_term;
     WriteTicket last_ticket;
     WriteTicket hard_ticket;  ///< of the last hard state
+    WriteTicket term_ticket;  ///< of the first hard state with the current term
     WriteTicket persisted;
     std::deque<Unpersisted> unpersisted;
     LogIndex durable;  ///< the last index that is flushed on this node
@@ -192,8 +195,8 @@ struct Raft::State {
     void set_acked_end(Position acked_end);
     void store_hard_state(HardState next);
     void seal_write();
-    /// The writes that a response waits for: the last hard state, or all writes so far.
-    enum class Needs : std::uint8_t { term, everything };
+    /// The writes that a response waits for: the term, the last hard state, or all writes so far.
+    enum class Needs : std::uint8_t { term, vote, everything };
     void reply(const Received& request, Message message, Needs needs);
     Exchange request(const ServerId& to, Message message);
     void refuse(RequestId request_id, RejectReason why, std::string detail = {});
@@ -320,6 +323,7 @@ struct Raft::State {
     bool transfer_unanswered(const Unanswered& lost);
     [[nodiscard]] ServerId transfer_target(const std::set<ServerId>& declined) const;
     void send_timeout_now();
+    void await_target();
     void timeout_now(const Received& received);
 
     // ---- snapshot.cpp ----

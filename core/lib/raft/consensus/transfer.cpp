@@ -71,6 +71,11 @@ void Raft::State::send_timeout_now() {
     auto& transfer = *leader_state->transfer;
     transfer.exchange = request(transfer.target, TimeoutNowRequest{});
     transfer.phase = Transfer::Phase::asked;
+    await_target();
+}
+
+void Raft::State::await_target() {
+    auto& transfer = *leader_state->transfer;
     transfer.until = std::min(now + settings.election_timeout, transfer.final_deadline);
     // A keep-alive behind TimeoutNow would hide the age of that request from a frozen target, and hold back the
     // no-op of abandon_transfer().
@@ -106,7 +111,11 @@ bool Raft::State::transfer_answered(const Received& reply) {
     auto& transfer = *leader_state->transfer;
     if (transfer.exchange != reply.exchange) return false;
     const auto* error = std::get_if<ErrorReply>(&reply.message);
-    if (error == nullptr) return true;  // the target will campaign with a higher term
+    if (error == nullptr) {
+        // The target campaigns. Its term shows only after two flushes, so the wait begins anew.
+        await_target();
+        return true;
+    }
 
     const bool declined = error->text.starts_with(not_eligible);
     if (transfer.chosen_by_leader || !declined || transfer.repeated) {

@@ -2,6 +2,7 @@
 // durable, the responses that depend on it are sent. This file also detects a stalled disk.
 #include <algorithm>
 
+#include "core/lib/raft/consensus/disk_stall.hpp"
 #include "core/lib/raft/node/node_loop.hpp"
 #include "core/lib/runtime/clock.hpp"
 
@@ -11,8 +12,6 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr auto disk_watch_period = 50ms;
-constexpr auto probe_limit = 100ms;  // a stall is over when a flushed probe takes less
-constexpr auto probe_pause = 500ms;
 constexpr auto quiet_before_seal = 1s;
 constexpr auto stats_period = 5s;
 
@@ -92,7 +91,7 @@ void NodeLoop::written(WriteTicket ticket, const Result<void, storage::StoreErro
 }
 
 // Polls the disk thread while it is busy. If a call hangs for `stall_timeout`, the node gives up leadership
-// until a probe is fast again.
+// until a probe ends the stall.
 void NodeLoop::watch_disk() {
     if (stalled_ || std::exchange(disk_watched_, true)) return;  // later writes must not postpone the timer
     schedule(disk_timer_, disk_watch_period, [this] {
@@ -115,13 +114,13 @@ void NodeLoop::probe_disk() {
         return [this, probed, took] {
             if (!is_running()) return;
             if (!probed) return fail_stop(probed.error());
-            if (took < probe_limit && disk_.idle()) {
-                stalled_ = false;
-                store_unavailable_.store(false);
-                events_.stalled(false);
-                return step(consensus::StoreChanged{consensus::StoreCondition::working});
-            }
-            schedule(disk_timer_, probe_pause, [this] { probe_disk(); });
+            if (!consensus::ends_stall(took, options_.stall_timeout))
+                return schedule(disk_timer_, consensus::stall_probe_pause, [this] { probe_disk(); });
+            stalled_ = false;
+            store_unavailable_.store(false);
+            events_.stalled(false);
+            watch_disk();  // a follower's slow disk is rarely idle, so a write may have begun behind the probe
+            step(consensus::StoreChanged{consensus::StoreCondition::working});
         };
     });
 }

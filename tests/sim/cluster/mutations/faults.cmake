@@ -22,7 +22,7 @@ plant(forgets_vote_at_start lib/raft/consensus/raft.cpp
 plant(votes_before_the_disk lib/raft/consensus/raft.cpp
   [[    if (ticket <= persisted) {
         out.send_now]]
-  [[    if (ticket <= persisted || (PLANTED && needs == Needs::term)) {
+  [[    if (ticket <= persisted || (PLANTED && needs != Needs::everything)) {
         out.send_now]])
 plant(asks_before_its_own_vote_is_kept lib/raft/consensus/election.cpp
   [[    campaign->own_vote = last_ticket;]]
@@ -40,6 +40,8 @@ plant(never_campaigns_again lib/raft/consensus/election.cpp
   [[    campaign->span = random.once_or_twice(settings.election_timeout) * (PLANTED ? 1000 : 1);]])
 plant(campaigns_while_stalled lib/raft/consensus/election.cpp
   [[voter && trusted && !stalled && hold]] [[voter && trusted && (!stalled || PLANTED) && hold]])
+plant(stall_ends_only_on_a_fast_disk lib/raft/consensus/disk_stall.cpp
+  [[return 2 * probe < stall_timeout;]] [[return PLANTED ? probe < std::chrono::milliseconds{100} : 2 * probe < stall_timeout;]])
 plant(campaigns_with_unreadable_entries lib/raft/consensus/election.cpp
   [[const bool whole = corrupt.empty() && log.last() >= hard.acked_end;]]
   [[const bool whole = PLANTED || (corrupt.empty() && log.last() >= hard.acked_end);]])
@@ -48,8 +50,8 @@ plant(founder_believes_its_first_entries lib/raft/consensus/election.cpp
 
 # ---- following ----
 plant(acknowledges_before_the_disk lib/raft/consensus/raft.cpp
-  [[const auto ticket = needs == Needs::everything ? last_ticket : hard_ticket;]]
-  [[const auto ticket = needs == Needs::everything && !PLANTED ? last_ticket : hard_ticket;]])
+  [[const auto ticket = needs == Needs::everything ? last_ticket : state_ticket;]]
+  [[const auto ticket = needs == Needs::everything && !PLANTED ? last_ticket : state_ticket;]])
 plant(keeps_what_conflicts lib/raft/consensus/follower.cpp
   [[const bool same = !known || *known == entry->position.term;]]
   [[const bool same = PLANTED || !known || *known == entry->position.term;]])

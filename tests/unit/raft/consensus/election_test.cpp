@@ -162,6 +162,24 @@ TEST_CASE("a split vote is repeated soon, though an old leader whose disk hangs 
     CHECK(node.raft.next_deadline() - node.now <= 220ms);
 }
 
+TEST_CASE("after a split vote the higher id waits until the request of the lower one can arrive",
+          "[consensus][election]") {
+    const bool request_first = GENERATE(true, false);
+    const auto wait_of = [&](char self, char rival) {
+        Node node{self, stored("abc")};
+        node.receive('c', heartbeat_of_term(1));
+        node.answer(rival, node.wake(), VoteReply{Ballot::pre_vote, Term{2}, true});
+        node.now += 600ms;  // its own vote on a slow disk
+        const auto round = node.persist();
+        if (request_first) node.receive(rival, vote(2, at(1, 1)));
+        node.answer(rival, round, VoteReply{Ballot::vote, Term{2}, false});
+        if (!request_first) node.receive(rival, vote(2, at(1, 1)));
+        return node.raft.next_deadline() - node.now;
+    };
+    CHECK(wait_of('a', 'b') <= 220ms);
+    CHECK(wait_of('b', 'a') > 220ms + 600ms);
+}
+
 TEST_CASE("an old leader that responds again gets the whole round to vote", "[consensus][election]") {
     Node node{'a', stored("abc")};
     node.receive('b', heartbeat_of_term(1));

@@ -560,3 +560,13 @@ TEST_CASE("a full volume forces a snapshot that ignores the retention settings",
           LogIndex{4});
     CHECK_FALSE(node.step(Applied{LogIndex{5}, true, LogIndex{4}}).write);
 }
+
+TEST_CASE("the response to a heartbeat waits for its term, and for no later vote", "[consensus][follower]") {
+    Node node{'a', stored("abc")};
+    CHECK(node.receive('b', heartbeat_of_term(2)).send_now.empty());
+    node.persist();
+    const auto voted = node.receive('b', vote(2, at(1, 1)));
+    REQUIRE(only<VoteReply>(voted).granted);
+    CHECK(voted.send_now.empty());
+    CHECK(node.receive('b', heartbeat_of_term(2)).send_now.size() == 1);
+}

@@ -60,6 +60,20 @@ TEST_CASE("a write that hangs ends leadership even while the followers keep comm
     disk.resume();
 }
 
+TEST_CASE("a stall ends when a slow disk is as fast as before", "[raft_node]") {
+    MemoryDisk disk;
+    Options options;
+    options.stall_timeout = 600ms;
+    ScriptedCluster cluster{disk, options};
+    cluster.lead();
+    disk.slow_down(150ms);
+    disk.hang();
+    (void)cluster.committed(block(1));
+    REQUIRE(cluster.until([&] { return cluster.raft_node->not_ready() == "store is mute"; }));
+    disk.resume();
+    CHECK(cluster.until([&] { return cluster.raft_node->not_ready() != "store is mute"; }));
+}
+
 TEST_CASE("the bytes that wait for a slow disk are limited, even if the followers commit them", "[raft_node]") {
     MemoryDisk disk;
     Options options;

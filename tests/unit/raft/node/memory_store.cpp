@@ -110,6 +110,11 @@ void MemoryDisk::resume() {
     changed_.notify_all();
 }
 
+void MemoryDisk::slow_down(std::chrono::milliseconds flush) {
+    const std::lock_guard lock{mutex_};
+    flush_ = flush;
+}
+
 void MemoryDisk::fail_next(storage::StoreErrc code) {
     const std::lock_guard lock{mutex_};
     failure_ = code;
@@ -125,6 +130,7 @@ Result<void, storage::StoreError> MemoryDisk::pass() {
     waiting_ = hanging_;
     changed_.wait(lock, [&] { return !hanging_; });
     waiting_ = false;
+    if (flush_ > 0ms) changed_.wait_for(lock, flush_, [] { return false; });
     if (const auto failure = std::exchange(failure_, std::nullopt))
         return storage::StoreError{*failure, "memory", "injected disk failure"};
     return {};

@@ -1,6 +1,7 @@
 // A LogStore in memory that can hang or fail on command. Its data outlives the store object.
 #pragma once
 
+#include <chrono>
 #include <condition_variable>
 #include <map>
 #include <memory>
@@ -17,6 +18,8 @@ public:
     ~MemoryDisk();
     void hang();
     void resume();
+    /// Every write and probe takes this long from now on.
+    void slow_down(std::chrono::milliseconds flush);
     void fail_next(storage::StoreErrc code);
     /// Whether a call hangs at this moment.
     [[nodiscard]] bool hangs() const;
@@ -45,6 +48,7 @@ private:
     std::condition_variable changed_;
     bool hanging_{false};
     bool waiting_{false};
+    std::chrono::milliseconds flush_{0};
     std::optional<storage::StoreErrc> failure_;
     int open_stores_{0};
     std::size_t batches_{0};
