@@ -127,9 +127,28 @@ func (r *Reorganisation) finish(what string, do func()) {
 	r.step("  "+what, func() {
 		do()
 		r.separateStandbys()
+		r.resetStrays()
 	})
 	report("  %d elections in all", r.elections()-r.electionsBefore)
 	r.finalCheck()
+}
+
+// strays are the hosts whose node is on the dropped branch.
+func (r *Reorganisation) strays() []*Host {
+	return slices.DeleteFunc(slices.Clone(r.hosts), func(h *Host) bool {
+		return !slices.Contains(r.removed, mustCall[SyncStatus](h.nodeURL(), "optimism_syncStatus").Unsafe.L1Origin.Hash)
+	})
+}
+
+// resetStrays does what an operator must do for a standby that has not noticed, or that has noticed before the sequencer. The
+// latter gets one more block of the dropped branch by gossip, fetches that block's ancestors from its peers, and stays there.
+func (r *Reorganisation) resetStrays() {
+	const settled = 6 * time.Second // op-node asks for missing blocks after two block times
+	time.Sleep(time.Until(r.fall.at.Add(settled)))
+	for _, h := range r.strays() {
+		report("  the op-node of %s is on the dropped branch: admin_resetDerivationPipeline", h.id)
+		mustCall[any](h.nodeURL(), "admin_resetDerivationPipeline")
+	}
 }
 
 func (c *Cluster) replaceOneBlock() {
@@ -163,20 +182,13 @@ func (c *Cluster) replaceUnnoticed() {
 	}
 	watched := c.testbed.unsafeInterval + 2*c.testbed.blockTimeout // the other members become unhealthy meanwhile
 	age := c.oldestHead(func() { c.testbed.within(watched, func() bool { return false }) })
-	behind := slices.DeleteFunc(slices.Clone(c.hosts), func(h *Host) bool {
-		return !slices.Contains(r.removed, mustCall[SyncStatus](h.nodeURL(), "optimism_syncStatus").Unsafe.L1Origin.Hash)
-	})
-	report("  %v later, %d nodes are still on the dropped branch; the newest block was never older than %.2f s", watched, len(behind),
-		age.Seconds())
+	report("  %v later, %d nodes are still on the dropped branch; the newest block was never older than %.2f s", watched,
+		len(r.strays()), age.Seconds())
 	if age > c.testbed.unsafeInterval {
 		c.stands()
 		return
 	}
-	r.finish("admin_resetDerivationPipeline makes those nodes notice", func() {
-		for _, h := range behind {
-			mustCall[any](h.nodeURL(), "admin_resetDerivationPipeline")
-		}
-	})
+	r.finish("the other nodes follow", func() {})
 }
 
 // failBeforeNewBranch uses the block's time for which op-node waits after a reset.
