@@ -11,3 +11,9 @@ endforeach()
 set_tests_properties(conductorctl_orders conductorctl_runbook PROPERTIES COST 160)
 # Its floods would cost the clusters of other tests their leaders.
 set_tests_properties(conductorctl_limits PROPERTIES RUN_SERIAL ON)
+
+set(shared ${PROJECT_SOURCE_DIR}/plugins/driver-op-node)
+conductor_add_plugin(older-driver SOURCES older_driver.cpp ${shared}/admin_driver.cpp ${shared}/envelope.cpp
+  ${shared}/chain_facts.cpp ${shared}/transaction_encoding.cpp ${shared}/transaction_source.cpp
+  LINK conductor_flags OUTPUT_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
+add_dependencies(integration_tests older-driver)
