@@ -41,6 +41,7 @@ RaftLoop::Events Conductor::raft_events() {
             member_.vote_hold_changed(hold);
         if (!out.elected) return;
         host.say("leads in term " + std::to_string(out.elected->term.value()));
+        world.elected(host);
         member_.elected(out.elected->term);
     };
     return {stepped, [this](const payload::Envelope& head) { member_.head_moved({head.number, head.hash}); },

@@ -34,6 +34,7 @@ public:
     explicit Conductor(Host& its_host);
     void begin();
 
+    [[nodiscard]] bool is_elected() const { return raft_.raft().role() == consensus::Role::leader; }
     [[nodiscard]] member::Member& member() { return member_; }
     [[nodiscard]] const consensus::Identity& identity() const { return raft_.identity(); }
 

@@ -57,6 +57,7 @@ void Conductor::serve(const RpcRequest& request, const Respond<RpcAnswer>& respo
             [respond](const peer_status::Status& status) { respond({status_json(status)}); });
     if (method == "conductor_peers") return respond({peer_status::table_json(member_.peers())});
     if (method == "conductor_active") return respond({member_.loop().paused() ? "false" : "true"});
+    if (method != "conductor_callNode" || param(0).string() != "optimism_syncStatus") world.disturb();
     if (method == "conductor_pause")
         return member_.orders().pause_for(
             {request.caller, param(0).is_object(), param(0)["reason"].string().value_or(""),

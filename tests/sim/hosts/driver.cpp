@@ -102,6 +102,7 @@ void Driver::judge(Duration /*limit*/, std::function<void(std::optional<control:
             if (node_.unhealthy) return fails(FaultClass::hard);
             if (process_.world.schedule.now() - node_.head().built > settings_.health.unsafe_interval)
                 return fails(FaultClass::stale);
+            if (node_.builder_down) return fails(FaultClass::builder_partial);
         }
         done(control::Finding{control::CheckStatus::healthy, {}, {}, {}});
     });

@@ -67,6 +67,8 @@ Run run_seed(const Options& options, std::uint64_t seed) {
     } catch (const std::exception& violation) {
         run.violation = violation.what();
     }
+    for (const auto& judge : world.judges)
+        if (!judge.violation().empty()) run.violation = judge.violation();
     try {
         require_one_chain(world);
     } catch (const Violation& violation) {

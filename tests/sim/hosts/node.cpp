@@ -14,8 +14,9 @@ Node::Node(Host& host, NodeKind node_kind) : kind{node_kind}, host_{host}, block
 }
 
 void Node::kill() {
+    host_.world.disturb();
     ++run_;
-    up_ = active_ = overridden_ = committing_ = stalled = unhealthy = withholds_ = false;
+    up_ = active_ = overridden_ = committing_ = stalled = unhealthy = withholds_ = imports_nothing = false;
     failing_stops = 0;
     sealed_ = rewound_to_ = nullptr;
     stop_waits_ = false;
@@ -40,6 +41,7 @@ void Node::notice_l1() {
     const auto allowed = std::ranges::find_if(blocks_.rbegin(), blocks_.rend(),
                                               [this](const Block* block) { return allows(*block); });
     rewound_to_ = *allowed;
+    host_.world.disturb();
     host_.say("its node goes back to block " + std::to_string(head().number.value()));
     if (engine_rewinds) blocks_.resize(std::exchange(rewound_to_, nullptr)->number.value() + 1);
     rebuilds_ = stop_waits_ = true;
@@ -53,12 +55,14 @@ void Node::derive(const std::vector<const Block*>& derived) {
     blocks_.insert(blocks_.end(), derived.begin(), derived.end());
     rewound_to_ = nullptr;
     safe_ = newest().number.value();
+    host_.world.disturb();
     host_.say("its node derives block " + std::to_string(safe_));
     stop_waits_ = true;
     sealed_ = committing_ ? sealed_ : nullptr;
 }
 
 void Node::branch_off(std::size_t back, std::size_t length) {
+    host_.world.disturb();
     rewound_to_ = nullptr;
     blocks_.resize(blocks_.size() - std::min(back, blocks_.size() - 1));
     for (; length > 0; --length) blocks_.push_back(&host_.chain.build_on(head()));
@@ -72,6 +76,12 @@ void Node::resync(const Block& last) {
     for (const auto* block = &last; block != nullptr; block = host_.chain.find(block->parent))
         blocks_.push_back(block);
     std::ranges::reverse(blocks_);
+}
+
+// Base's node clings to a block whose commit has failed.
+bool Node::builds() const {
+    const bool clings = kind == NodeKind::base && sealed_ != nullptr && !committing_;
+    return up_ && !stalled && !clings && allows(newest());
 }
 
 const Block* Node::at(BlockNumber number) const {
@@ -140,7 +150,7 @@ control::Answer Node::override_conductor() {
 }
 
 void Node::insert(const Block& block) {
-    if (block.parent != head().hash || block.invalid) return;
+    if (block.parent != head().hash || block.invalid || (imports_nothing && !active_)) return;
     // op-node does not check the origin, so it also takes a block that it has dropped.
     if (at(block.number) != &block) {
         blocks_.resize(block.number.value());
@@ -211,7 +221,7 @@ bool Node::hears(const Host& other) const {
 
 // A node fetches what it has missed, but never leaves its own branch.
 void Node::catch_up(const Node& other) {
-    if (other.at(head().number) != &head()) return;
+    if (imports_nothing || other.at(head().number) != &head()) return;
     const auto last = std::ranges::find_if(
         other.blocks_.rbegin(), other.blocks_.rend(),
         [&](const Block* block) { return block->published && block->number <= other.head().number; });

@@ -54,6 +54,8 @@ public:
     [[nodiscard]] bool up() const { return up_; }
     [[nodiscard]] bool active() const { return active_; }
     [[nodiscard]] bool overridden() const { return overridden_; }
+    /// It would produce if it were started.
+    [[nodiscard]] bool builds() const;
     /// Calls that change it wait meanwhile.
     [[nodiscard]] bool committing() const { return committing_; }
 
@@ -64,6 +66,8 @@ public:
     bool engine_rewinds{false};        ///< its engine goes back with op-node, so no evidence remains
     bool gives_evidence{true};         ///< its driver has the function `reorganisation`
     const Block* distrusted{nullptr};  ///< its L1 endpoint wrongly lacks the origin of this block
+    bool builder_down{false};          ///< its rollup-boost is partially healthy
+    bool imports_nothing{false};       ///< its engine takes no block of another node
     bool stalled{false};               ///< it responds, but builds nothing
     bool unhealthy{false};             ///< its health check fails
     unsigned failing_stops{0};         ///< so many calls to stop it get an error

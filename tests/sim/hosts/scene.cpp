@@ -149,8 +149,13 @@ void require_blocks(const Hosts& hosts, Duration limit, const std::string& when)
     require(blocks_come(hosts, limit), "progress: no blocks " + when);
 }
 
+void let_the_judges_decide(World& world) {
+    while (std::ranges::any_of(world.judges, &LivenessJudge::waits_for_block)) world.actors.sleep(500ms);
+}
+
 void mend(const Hosts& hosts) {
     auto& world = hosts.front()->world;
+    let_the_judges_decide(world);
     world.heal();
     for (auto* host : hosts) {
         host->start();
@@ -158,6 +163,7 @@ void mend(const Hosts& hosts) {
         if (!host->node.up() || host->node.stalled || host->node.unhealthy) host->node.restart();
         host->node.gossips = true;
         host->node.failing_stops = 0;
+        host->node.builder_down = host->node.imports_nothing = false;
         host->saves_fail = false;
     }
     world.actors.sleep(5s);

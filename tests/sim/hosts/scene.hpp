@@ -34,6 +34,8 @@ void require_done(const Outcome& outcome, const std::string& what);
 void require_one_chain(const World& world);
 /// Within `limit` two blocks must be published in a row.
 void require_blocks(const Hosts& hosts, Duration limit, const std::string& when);
+/// If the chain stands although a member could produce, waits for a block or for the end of the limit.
+void let_the_judges_decide(World& world);
 /// Ends all faults of hosts and network, and follows the advice of `status`. The chain must then run, unless a
 /// person has to accept a risk first.
 void mend(const Hosts& hosts);

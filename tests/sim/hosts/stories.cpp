@@ -7,6 +7,7 @@
 #include "core/lib/base/json_write.hpp"
 #include "core/lib/base/text.hpp"
 #include "override_stories.hpp"
+#include "progress_stories.hpp"
 #include "reorganisation_stories.hpp"
 #include "scene.hpp"
 #include "slow_stories.hpp"
@@ -68,6 +69,8 @@ std::vector<std::function<void()>> accidents(World& world, const Hosts& hosts) {
         [=] { victim().node.gossips = false; },
         [=] { victim().node.unhealthy = true; },
         [=] { victim().node.stalled = true; },
+        [=] { victim().node.builder_down = true; },
+        [=] { any_of(hosts).node.imports_nothing = true; },
         [=] { victim().saves_fail = true; },
         [=, &world] { victim().node.failing_stops = 1 + static_cast<unsigned>(world.below(3)); },
     };
@@ -457,7 +460,7 @@ void two_operators(World& world, Twists& /*twists*/) {
     mend(hosts);
 }
 
-constexpr std::array<Story, 21> all_stories{{{"storm", 5, storm},
+constexpr std::array<Story, 27> all_stories{{{"storm", 5, storm},
                                              {"override", 6, overridden},
                                              {"override_ended", 2, override_ended},
                                              {"override_outgrown", 1, override_outgrown},
@@ -477,7 +480,13 @@ constexpr std::array<Story, 21> all_stories{{{"storm", 5, storm},
                                              {"override_anywhere", 4, override_anywhere},
                                              {"l1_reorganised", 3, l1_reorganised},
                                              {"window_expired", 1, window_expired},
-                                             {"confused_node", 1, confused_node}}};
+                                             {"confused_node", 1, confused_node},
+                                             {"far_behind", 1, far_behind_after_power_cut},
+                                             {"single_link_cut", 1, single_link_cut},
+                                             {"builders_down", 1, builders_down},
+                                             {"standbys_import_nothing", 1, standbys_import_nothing},
+                                             {"long_outage", 1, long_outage},
+                                             {"preferred_member", 1, preferred_member}}};
 
 }  // namespace
 

@@ -16,6 +16,7 @@ void Host::start() {
     if (const auto refusal = Conductor::open_directory(*this); !refusal.empty())
         return say("conductord refuses to start: " + refusal);
     say("conductord starts");
+    world.disturb();
     conductor = std::make_shared<Conductor>(*this);
     conductor->begin();
 }
@@ -23,6 +24,7 @@ void Host::start() {
 void Host::kill() {
     if (!conductor) return;
     say("conductord is killed");
+    world.disturb();
     conductor.reset();
     for (auto& other : world.hosts)
         if (other.conductor && powered && world.reaches(other, this)) other.conductor->connection_closed(id);
@@ -38,6 +40,7 @@ void Host::power_off() {
 void Host::freeze(Duration time) {
     say("conductord hangs for " + std::to_string(time / 1ms) + " ms");
     frozen_until = std::max(frozen_until, world.schedule.now() + time);
+    world.disturbed_at = std::max(world.disturbed_at, frozen_until);
 }
 
 bool Host::awake() const {
@@ -52,6 +55,7 @@ World::World(std::uint64_t seed) : random{seed}, latency_{random.between(100us, 
 
 std::vector<Host*> World::add_cluster(const std::vector<std::string>& ids, NodeKind kind) {
     auto& chain = chains.emplace_back(schedule, chains.size() + 1);
+    judges.emplace_back(*this, chain);
     std::vector<Host*> cluster;
     for (const auto& id : ids) {
         auto& host = hosts.emplace_back(*this, chain, id, "10.0.0." + std::to_string(hosts.size() + 1), kind);
@@ -74,6 +78,7 @@ Host* World::at(const std::string& address) const {
 }
 
 void World::cut(const Host& one, const Host& other) {
+    disturb();
     cuts_.insert({{&one, &other}, {&other, &one}});
 }
 
@@ -85,6 +90,7 @@ void World::isolate(const Host& host) {
 
 void World::heal() {
     say("the network heals");
+    disturb();
     cuts_.clear();
     loses_reports = false;
     for (auto& host : hosts) routes_[host.ip] = &host;
@@ -97,6 +103,12 @@ bool World::reaches(const Host& from, const Host* to) const {
 void World::deliver(Host& to, std::function<void(Conductor&)> work) {
     if (to.awake()) return work(*to.conductor);
     to.conductor->later({}, [&to, work = std::move(work)] { work(*to.conductor); });
+}
+
+void World::elected(const Host& host) {
+    ++elections;
+    for (std::size_t i = 0; i < chains.size(); ++i)
+        if (&chains[i] == &host.chain) judges[i].elected(host);
 }
 
 std::int64_t World::unix_ms() const {

@@ -13,6 +13,7 @@
 #include "chain.hpp"
 #include "core/lib/raft/consensus/random.hpp"
 #include "data_directory.hpp"
+#include "liveness_judge.hpp"
 #include "node.hpp"
 #include "tests/sim/cluster/trace.hpp"
 
@@ -43,7 +44,8 @@ struct Host {
     const std::string ip;
     std::vector<Host*> peers;  ///< `peers.rpc`, with this host itself
     DataDirectory data;
-    bool witness{false};  ///< set it before the first start; its node is then never up
+    bool witness{false};        ///< set it before the first start; its node is then never up
+    std::uint64_t priority{0};  ///< set it before the first start
     bool powered{true};
     bool saves_fail{false};  ///< of its saved state; the log is not affected
     Instant frozen_until{};  ///< of conductord
@@ -68,13 +70,17 @@ public:
     /// The host that an address, with or without a port, leads to; null if there is none.
     [[nodiscard]] Host* at(const std::string& address) const;
     /// From now on the address of `owner` leads to `other`.
-    void redirect(const Host& owner, Host& other) { routes_[owner.ip] = &other; }
+    void redirect(const Host& owner, Host& other) {
+        routes_[owner.ip] = &other;
+        disturb();
+    }
     /// Drops the packets between two hosts. Gossip takes other ways.
     void cut(const Host& one, const Host& other);
     void isolate(const Host& host);
     /// Ends all cuts and redirections.
     void heal();
     [[nodiscard]] bool reaches(const Host& from, const Host* to) const;
+    [[nodiscard]] bool has_cuts() const { return !cuts_.empty(); }
     [[nodiscard]] bool rejects(const Host& from, const Host* to) const {
         return cuts_reject && cuts_.contains({&from, to});
     }
@@ -89,13 +95,19 @@ public:
     [[nodiscard]] bool one_in(std::uint64_t cases) { return below(cases) == 0; }
     [[nodiscard]] std::int64_t unix_ms() const;
     void say(const std::string& text);
+    /// A fault or a command explains the elections of the next seconds.
+    void disturb() { disturbed_at = std::max(disturbed_at, schedule.now()); }
+    void elected(const Host& host);
 
     Schedule schedule;
     Actors actors{schedule};
     consensus::Random random;
     Trace trace;
     std::deque<Chain> chains;
+    std::deque<LivenessJudge> judges;  ///< one for each chain
     std::deque<Host> hosts;
+    Instant disturbed_at{};
+    unsigned elections{0};
     bool cuts_reject{false};    ///< a cut is a firewall that refuses connections, and no silent loss
     bool loses_reports{false};  ///< Raft works, but no member gets the status of another
     Duration distance{};        ///< the time that a message between two hosts takes in addition; set it first

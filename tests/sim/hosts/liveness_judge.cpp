@@ -1,0 +1,179 @@
+#include "liveness_judge.hpp"
+
+#include <algorithm>
+#include <set>
+#include <tuple>
+
+#include "conductor.hpp"
+
+namespace conductor::sim::hosts {
+
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr Duration sample_period = 250ms;
+// What follows from a crash, a cut or a command is over by then.
+constexpr Duration aftermath = 8s;
+
+/// What a log on disk holds.
+struct Stored {
+    consensus::Configuration members;
+    const Block* head{nullptr};
+    std::set<const Block*> blocks;
+};
+
+Stored read_log(const Host& host) {
+    Stored out;
+    for (const auto& entry : host.data.log) {
+        if (entry.configuration) out.members = *entry.configuration;
+        if (entry.type != consensus::EntryType::command) continue;
+        const auto envelope = payload::payload_of_entry(entry.data);
+        const auto* block = envelope ? host.chain.find(envelope->hash) : nullptr;
+        if (block == nullptr) continue;
+        out.blocks.insert(block);
+        if (out.head == nullptr || block->number > out.head->number ||
+            payload::is_reset_entry(entry.data.span()))
+            out.head = block;
+    }
+    return out;
+}
+
+bool votes(const Host& host, const Stored& log) {
+    return std::ranges::any_of(log.members.servers, [&](const consensus::Server& server) {
+        return server.id.text() == host.id && server.suffrage == consensus::Suffrage::voter;
+    });
+}
+
+bool is_paused(const Host& host) {
+    return host.data.files.contains("paused") || host.saves_fail;
+}
+
+// A member that has lost its disk does not vote, and one of another cluster is a stranger.
+bool takes_part(const Host& host, const Host& newest) {
+    const auto& own = host.data.identity;
+    return host.awake() && !host.data.log.empty() &&
+           host.data.hard_state.vote_term < consensus::HardState::asking && own &&
+           own->cluster == newest.data.identity->cluster && host.world.at(host.ip) == &host;
+}
+
+bool log_brings_to_head(const Node& node, const Stored& log, const Chain& chain) {
+    const auto* block = log.head;
+    for (; block != nullptr && block->number > node.head().number; block = chain.find(block->parent))
+        if (!log.blocks.contains(block) || block->invalid || node.imports_nothing) return false;
+    return block == &node.head() && !log.head->orphaned;
+}
+
+bool is_overridden(const Host& host) {
+    const auto& files = host.data.files;
+    return files.contains("override") || files.contains("unstored-blocks") || host.node.overridden();
+}
+
+// These halts protect published blocks or obey an operator, and `status` names the way out.
+bool halts_on_purpose(const Host& host, const Stored& log) {
+    const auto& node = host.node;
+    const bool above_log =
+        node.up() && node.head().number > log.head->number && node.at(log.head->number) == log.head;
+    return is_overridden(host) || above_log || (host.conductor && host.conductor->is_elected() && is_paused(host));
+}
+
+auto merits(const Host& host) {
+    return std::tuple{!host.node.unhealthy, !host.node.builder_down, host.priority};
+}
+
+}  // namespace
+
+LivenessJudge::LivenessJudge(World& world, const Chain& chain) : world_{world}, chain_{chain} {
+    world_.schedule.after(sample_period, [this] { sample(); });
+}
+
+std::vector<const Host*> LivenessJudge::hosts() const {
+    std::vector<const Host*> out;
+    for (const auto& host : world_.hosts)
+        if (&host.chain == &chain_) out.push_back(&host);
+    return out;
+}
+
+void LivenessJudge::accuse(const std::string& text) {
+    if (!violation_.empty()) return;
+    violation_ = text;
+    world_.say("VIOLATION " + text);
+}
+
+// An old head is no excuse, and neither is a failing health check.
+const Host* LivenessJudge::member_that_could_produce() const {
+    const auto all = hosts();
+    const auto position = [](const Host* host) {
+        const auto last = host->data.log.empty() ? consensus::Position{} : host->data.log.back().position;
+        return std::pair{last.term, last.index};
+    };
+    const auto& newest = **std::ranges::max_element(all, {}, position);
+    const auto log = read_log(newest);
+    if (log.head == nullptr || world_.loses_reports || !last_heard_overridden_.empty()) return nullptr;
+    if (std::ranges::any_of(all, [&](const Host* host) { return halts_on_purpose(*host, log); }))
+        return nullptr;
+    const auto voters =
+        std::ranges::count(log.members.servers, consensus::Suffrage::voter, &consensus::Server::suffrage);
+    for (const auto* host : all) {
+        const auto reached = std::ranges::count_if(all, [&](const Host* other) {
+            return votes(*other, log) && takes_part(*other, newest) && world_.reaches(*host, other);
+        });
+        if (2 * reached > voters && votes(*host, log) && takes_part(*host, newest) && !is_paused(*host) &&
+            host->node.builds() && log_brings_to_head(host->node, log, chain_))
+            return host;
+    }
+    return nullptr;
+}
+
+bool LivenessJudge::deserves_to_lead(const Host& leader) const {
+    if (!leader.node.builds() || world_.has_cuts() || world_.schedule.now() < world_.disturbed_at + aftermath)
+        return false;
+    return std::ranges::none_of(hosts(), [&](const Host* other) {
+        const auto& node = other->node;
+        return node.up() && (!node.gossips || (!node.imports_nothing && merits(*other) > merits(leader)));
+    });
+}
+
+void LivenessJudge::sample() {
+    world_.schedule.after(sample_period, [this] { sample(); });
+    const auto now = world_.schedule.now();
+    for (const auto* host : hosts()) {
+        if (is_overridden(*host))
+            last_heard_overridden_.insert(host);
+        else if (host->awake() && !world_.has_cuts())
+            last_heard_overridden_.erase(host);
+    }
+    const auto* able = chain_.runs() ? nullptr : member_that_could_produce();
+    able_since_ = able == nullptr ? std::nullopt : std::optional{able_since_.value_or(now)};
+    if (able != nullptr && now - *able_since_ > progress_limit)
+        accuse("progress: the chain stands although " + able->id + " could produce");
+
+    const Host* leader = nullptr;
+    for (const auto* host : hosts())
+        if (host->conductor && host->conductor->is_elected() && chain_.runs() && deserves_to_lead(*host))
+            leader = host;
+    if (leader == nullptr && calm_leader_ != nullptr && chain_.runs() && deserves_to_lead(*calm_leader_))
+        leader = calm_leader_;  // it is just handing over
+    // A check that fails on all members at once shows in their reports only a moment later.
+    const bool unhealthy = leader != nullptr && leader->node.unhealthy;
+    if (leader != calm_leader_ || unhealthy != calm_leader_unhealthy_) calm_since_ = now;
+    calm_leader_ = leader;
+    calm_leader_unhealthy_ = unhealthy;
+}
+
+void LivenessJudge::elected(const Host& host) {
+    const auto now = world_.schedule.now();
+    const auto* before = std::exchange(calm_leader_, nullptr);
+    if (before != nullptr && now - calm_since_ >= aftermath &&
+        before->node.unhealthy == calm_leader_unhealthy_ && deserves_to_lead(*before))
+        accuse("calm: " + host.id + " is elected although " + before->id +
+               " produces, and no better member is ready");
+
+    idle_elections_.push_back(now);
+    const auto since = std::max({now - 1min, chain_.published_at(), world_.disturbed_at + aftermath});
+    while (!idle_elections_.empty() && idle_elections_.front() < since) idle_elections_.pop_front();
+    if (idle_elections_.size() > most_elections_a_minute)
+        accuse("calm: leadership circles while no block comes");
+}
+
+}  // namespace conductor::sim::hosts

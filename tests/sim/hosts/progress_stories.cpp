@@ -1,0 +1,144 @@
+#include "progress_stories.hpp"
+
+#include <algorithm>
+
+#include "scene.hpp"
+
+namespace conductor::sim::hosts {
+
+using namespace std::chrono_literals;
+
+namespace {
+
+// Until the judge of calm has forgotten the founding.
+constexpr Duration time_to_calm_down = 18s;
+
+Hosts standbys_of(Hosts hosts) {
+    std::erase(hosts, &sequencer_of(hosts));
+    return hosts;
+}
+
+void require_first_block(World& world, Duration limit, const std::string& when) {
+    const auto began = world.schedule.now();
+    while (world.chains.front().published_at() <= began) {
+        require(world.schedule.now() < began + limit, "progress: no block in time " + when);
+        world.actors.sleep(100ms);
+    }
+}
+
+void require_every_slot(World& world, Duration time, const std::string& when) {
+    for (const auto end = world.schedule.now() + time; world.schedule.now() < end;) {
+        world.actors.sleep(200ms);
+        require(world.schedule.now() - world.chains.front().published_at() < block_time * 3 / 2,
+                "progress: a slot is lost " + when);
+    }
+}
+
+}  // namespace
+
+void far_behind_after_power_cut(World& world, Twists& /*twists*/) {
+    const auto hosts = found_cluster(world, NodeKind::op_node);
+    const std::uint64_t lost = world.one_in(5) ? 300 : 50;
+    world.actors.sleep(static_cast<std::int64_t>(lost) * block_time);
+    std::ranges::for_each(hosts, &Host::power_off);
+    world.actors.sleep(20s);
+    const auto* stays_down = world.one_in(3) ? nullptr : &any_of(hosts);
+    for (auto* host : hosts) {
+        if (host == stays_down) continue;
+        host->node.restart(false, lost - world.below(5));
+        host->start();
+    }
+    require_first_block(world, 13s, "after the power cut");
+    mend(hosts);
+}
+
+// The third member is a witness, or has no working node. Only it reaches both sequencers.
+void single_link_cut(World& world, Twists& /*twists*/) {
+    const auto hosts = world.add_cluster({"seq-1", "seq-2", "seq-3"}, NodeKind::op_node);
+    auto& middle = any_of(hosts);
+    middle.witness = !world.one_in(3);
+    if (middle.witness) middle.node.kill();
+    std::ranges::for_each(hosts, &Host::start);
+    world.actors.sleep(1500ms);
+    require_done(command(any_of(hosts), {"bootstrap"}), "bootstrap");
+    middle.node.kill();
+    world.actors.sleep(8s);
+    auto ends = hosts;
+    std::erase(ends, &middle);
+    world.cut(*ends[0], *ends[1]);
+    world.actors.sleep(world.random.between(100ms, 6s));
+    auto& broken = sequencer_of(ends).node;
+    if (world.one_in(2)) {
+        broken.kill();
+    } else {
+        broken.stalled = true;
+    }
+    world.actors.sleep(3s);
+    mend(hosts);
+}
+
+void builders_down(World& world, Twists& /*twists*/) {
+    const auto hosts = found_cluster(world, NodeKind::op_node);
+    world.actors.sleep(time_to_calm_down);
+    for (auto* host : hosts) host->node.builder_down = true;
+    require_every_slot(world, 30s, "without builders");
+    auto& first = any_of(hosts);
+    first.node.builder_down = false;
+    world.actors.sleep(10s);
+    require(first.node.active(), "progress: the member with the only builder does not lead");
+    mend(hosts);
+}
+
+void standbys_import_nothing(World& world, Twists& /*twists*/) {
+    const auto hosts = found_cluster(world, NodeKind::op_node);
+    world.actors.sleep(time_to_calm_down);
+    const auto standbys = standbys_of(hosts);
+    for (auto* host : standbys) host->node.imports_nothing = true;
+    require_every_slot(world, world.random.between(3s, 40s), "while the standbys import nothing");
+    for (auto* host : standbys) host->node.imports_nothing = false;
+    require_every_slot(world, 10s, "when the standbys import again");
+    mend(hosts);
+}
+
+// No node builds, as without L1. Afterwards only one does, which may fail its health check.
+void long_outage(World& world, Twists& /*twists*/) {
+    const auto hosts = found_cluster(world, NodeKind::op_node);
+    for (auto* host : hosts) host->node.stalled = true;
+    world.actors.sleep(world.one_in(10) ? Duration{10min} : world.random.between(10s, 90s));
+    auto& node = any_of(hosts).node;
+    node.stalled = false;
+    node.unhealthy = world.one_in(4);
+    require_first_block(world, 15s, "although one node has recovered");
+    mend(hosts);
+}
+
+void preferred_member(World& world, Twists& twists) {
+    const auto hosts = world.add_cluster({"seq-1", "seq-2", "seq-3"}, NodeKind::op_node);
+    auto& preferred = any_of(hosts);
+    preferred.priority = 1;
+    std::ranges::for_each(hosts, &Host::start);
+    world.actors.sleep(1500ms);
+    require_done(command(any_of(hosts), {"bootstrap"}), "bootstrap");
+    const auto require_return = [&] {
+        world.actors.sleep(5s);
+        require_every_slot(world, 40s, "when the preferred member returns");
+        require(preferred.node.active(), "progress: the preferred member does not get leadership back");
+    };
+    require_return();
+    const auto restart_host = [&] {
+        preferred.power_off();
+        world.actors.sleep(10s);
+        preferred.start();
+        require_return();
+    };
+    // Its checks show nothing, so only its last turn speaks against it.
+    const auto stall_unnoticed = [&] {
+        preferred.node.stalled = true;
+        world.actors.sleep(8s);
+        require_every_slot(world, 60s, "beside a preferred member that builds nothing");
+    };
+    twists.draw(1, 1, {restart_host, stall_unnoticed});
+    mend(hosts);
+}
+
+}  // namespace conductor::sim::hosts
