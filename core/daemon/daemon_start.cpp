@@ -124,7 +124,8 @@ Daemon::Started Daemon::create_control() {
 
 Daemon::Started Daemon::start_flashblocks() {
     auto started = opstack::start_flashblocks_relay(
-        settings_, [this] { return acts_as_leader(); }, *metrics_, locks_.tls(), locks_.callers());
+        settings_, [this] { return acts_as_leader() && !control_->member().loop().leaves_office(); }, *metrics_,
+        locks_.tls(), locks_.callers());
     if (!started)
         return ErrorText{"failed to start: failed to start flashblocks handler: " + started.error().text};
     relay_ = std::move(*started);

@@ -122,6 +122,9 @@ TEST_CASE("the invariants hold with a node that is behind, ahead or on another b
 TEST_CASE("the invariants hold with a node whose missing payloads are not in the log", "[model][control]") {
     exhaust({.node_head = NodeHead::two_behind, .postable = false}, 2);
 }
+TEST_CASE("the invariants hold while a standby's node is fed", "[model][control]") {
+    exhaust({.node_head = NodeHead::two_behind, .fed = true}, 2);
+}
 TEST_CASE("the invariants hold with an empty log", "[model][control]") {
     exhaust({.empty = true, .peers = Peers::unasked}, 2);
 }

@@ -18,16 +18,12 @@ PolicySettings settings(const InitialState& initial) {
     made.paused = initial.paused;
     made.active = peer_status::tristate(initial.producing);
     made.rules.startup_grace_span = 2s;
-    made.rules.recovery_grace = 4s;
-    made.rules.recovery_settle = 1s;
-    made.rules.progress_span = 2s;
-    made.rules.fault_cooldown_span = 4s;
-    made.start.catchup_timeout = 3s;
+    made.succession = {.settle = 1s, .priority_wait = 1s};
+    made.recovery_grace = made.catchup_timeout = made.turn = 2s;
+    made.fault_cooldown = 4s;
     made.start.insert_limit = 2s;
     made.start.poll_period = 1s;
-    made.start.target_memory = 4s;
     made.backoff = {.min = least_wait, .max = 2s, .tolerable_min = 1s, .tolerable_max = 2s, .jitter = false};
-    made.transfer_rate = {.first = 1s, .most = 2s, .reset_after = 4s};
     made.stop_soft_timeout = 1s;
     made.node_limit = 2s;
     made.refresh_limit = 1s;
@@ -38,10 +34,7 @@ PolicySettings settings(const InitialState& initial) {
     made.shutdown_limit = 2s;
     made.wedged_after = 2s;
     made.target_memory = 2s;
-    if (initial.go) {
-        apply_go_compat(made);
-        made.transfer_rate.first = made.transfer_rate.most = 1s;
-    }
+    if (initial.go) apply_go_compat(made);
     switch (initial.planted) {
         case Planted::none:
             break;
@@ -127,6 +120,13 @@ World::World(const InitialState& initial)
             break;
     }
     see_peers(initial.peers);
+    if (!empty_) send(HeadMoved{fsm()});
+    if (!initial.fed) return;
+    carry_out(CallTarget::node, true, true);
+    send(NodeSeen{el().number});
+    now_ += 2s;
+    send(NodeSeen{el().number});
+    if (!pending(CallTarget::node)) violate("the node is not fed");
 }
 
 Head World::fsm() const {
@@ -194,7 +194,10 @@ void World::take(const Turn& turn) {
                 now_ = *due;
                 at_this_instant_ = 0;
             }
-            return send(Tick{});
+            send(Tick{});
+            if (const auto next = policy_.next_deadline(); next && *next <= now_)
+                violate("a deadline in the past, so the loop would spin");
+            return;
         }
         case Kind::cycle:
             return send(HealthReported{health_of(node_health_)});
@@ -242,6 +245,7 @@ void World::take(const Turn& turn) {
         case Kind::block:
             el_number_ = ++fsm_number_;
             empty_ = forked_ = false;
+            forget_failures();
             return send(HeadMoved{fsm()});
         case Kind::sibling:
             return send(SiblingRefused{});
@@ -405,11 +409,11 @@ void World::check_invariants(const Action& action) {
 
     if (action.limit > 2s) violate("a call without a bound");
     if (paused_ && (starts || stops)) violate("quiet pause: start or stop while paused");
-    if (paused_ && transfers) {
-        if (++yields_ > 1) violate("quiet pause: a second yield in one term");
-        if (peers_ != Peers::fine && peers_ != Peers::stalled)
-            violate("silence is not consent: yield to a member that is not known to be fit");
-    }
+    if (paused_ && transfers && ++yields_ > 1) violate("quiet pause: a second yield in one term");
+    if (paused_ && std::holds_alternative<RankTargets>(task) && peers_ != Peers::fine &&
+        peers_ != Peers::stalled)
+        violate("silence is not consent: yield to a member that is not known to be fit");
+    if (paused_ && std::holds_alternative<PostPayload>(task)) violate("quiet pause: a post while paused");
     if (starts) {
         const auto head = std::get<StartSequencer>(task).head;
         if (confirmed_term_ != term_ || !leads_) violate("fresh start: not confirmed in this term");
@@ -420,15 +424,22 @@ void World::check_invariants(const Action& action) {
         if (!go_ && peers_ == Peers::unasked) violate("a start before the peers were asked");
         if (empty_ && (go_ || (peers_ == Peers::silent && !waived_)))
             violate("silence is not consent: an empty cluster was started without reports from all voters");
-        if (node_health_ == NodeHealth::node_down) violate("a start although the node is known to be down");
+        if (go_ && node_health_ == NodeHealth::node_down)
+            violate("a start although the node is known to be down");
     }
-    if (stops && leads_ && node_health_ == NodeHealth::healthy && !stopping_ && !policy_.situation().sibling)
-        violate("a healthy leader was stopped");
+    const auto& situation = policy_.situation();
+    if (stops && leads_ && !stopping_ && !situation.sibling) {
+        if (node_health_ == NodeHealth::healthy && !policy_.start_refusal())
+            violate("a healthy leader was stopped");
+        if (!go_ && peers_ == Peers::overridden) violate("a leader was stopped without a successor");
+    }
     // No failing action is repeated before its back-off has passed.
     if (std::holds_alternative<ConfirmLeadership>(task) && failed_confirm_ &&
         now_ - *failed_confirm_ < least_wait)
         violate("back-off: leadership is confirmed again at once");
-    if (stops && failed_stop_ && now_ - *failed_stop_ < least_wait)
+    // A transfer does not wait for the back-off of the stop after a conflicting payload.
+    if (stops && !(situation.sibling && situation.has_successor) && failed_stop_ &&
+        now_ - *failed_stop_ < least_wait)
         violate("back-off: the sequencer is stopped again at once");
 }
 

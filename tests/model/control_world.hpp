@@ -26,6 +26,7 @@ struct InitialState {
     bool paused{false};
     bool empty{false};  ///< nothing was ever committed
     bool postable{true};
+    bool fed{false};  ///< the node has stood still for so long that a standby posts to it
     bool go{false};
     Peers peers{Peers::fine};
     Planted planted{Planted::none};

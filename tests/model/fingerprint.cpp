@@ -6,6 +6,15 @@
 
 namespace conductor::control {
 
+namespace {
+
+// A timer that has run out behaves equally ever after.
+std::string capped(Duration span, Duration cap) {
+    return std::to_string(std::clamp(span, Duration::zero(), cap).count()) + ",";
+}
+
+}  // namespace
+
 std::string Policy::fingerprint(Instant now) const {
     std::string text;
     const auto put = [&](auto value) { text += std::to_string(value) + ","; };
@@ -30,9 +39,9 @@ std::string Policy::fingerprint(Instant now) const {
                             s_.ready,
                             s_.stopping,
                             s_.sibling,
-                            s_.needs_restart,
-                            s_.transfer_failed,
-                            s_.wait_is_over,
+                            s_.node_silent,
+                            started_on_newest_,
+                            s_.leads && passed_checks_,
                             finished_,
                             s_.hears_leader,
                             refresh_due_,
@@ -54,29 +63,27 @@ std::string Policy::fingerprint(Instant now) const {
     put(static_cast<int>(action_));
     put(backoff_.tries());
     if (!s_.leader_known) since(s_.grace_from, rules.startup_grace_span);
-    since(s_.waiting_since, rules.recovery_grace);
-    if (s_.waiting_since) since(s_.progress_at, rules.progress_span);
-    since(s_.fault_transfer_at, s_.health.fault_cooldown.value_or(rules.fault_cooldown_span));
+    if (s_.leads)
+        since(elected_at_, std::max({settings_.recovery_grace, settings_.catchup_timeout, watch_.turn()}));
+    since(fault_transfer_at_, s_.health.fault_cooldown.value_or(settings_.fault_cooldown));
+    put(hand_overs_);
+    put(std::min(futile_starts_, 2U));
+    if (futile_starts_ >= 2) since(futile_at_, settings_.target_memory);
+    if (start_failure_) text += name_of(start_failure_->why);
     for (const auto* pending : {&node_, &raft_}) {
         if (!*pending) continue;
         text += name_of((*pending)->task);
         until((*pending)->deadline);
     }
     until(start_wait_);
-    if (s_.rebuilding_until > now) until(s_.rebuilding_until);
     until(retry_at_);
     until(recheck_at_);
     until(settle_until_);
     until(shutdown_deadline_);
-    if (const auto times = transfer_rate_.times(now); times != 0) {
-        put(times);
-        since(transfer_rate_.last(), settings_.transfer_rate.reset_after);
-    }
     if (newest_) put(newest_->number.value());
     for (const auto& [id, when] : failed_targets_)
         if (now - when < settings_.target_memory) text += id.text() + std::to_string((now - when).count());
-    if (last_transfer_at_ && now - *last_transfer_at_ < settings_.target_memory)
-        text += "L" + last_target_.text() + std::to_string((now - *last_transfer_at_).count());
+    text += "L" + last_target_.text();
     for (const auto& row : s_.peers.rows)
         text += (row.known ? "k" : "u") + std::to_string(static_cast<int>(row.status.health)) +
                 std::to_string(static_cast<int>(row.status.paused)) +
@@ -84,7 +91,8 @@ std::string Policy::fingerprint(Instant now) const {
                 std::to_string(static_cast<int>(row.status.active)) +
                 (row.status.head ? std::to_string(row.status.head->number.value()) : "?") +
                 (row.asked ? "a" : "");
-    text += start_.fingerprint(now);
+    text += start_.fingerprint(now) + watch_.fingerprint(now) + feed_.fingerprint(now);
+    if (s_.leads) text += succession_.fingerprint(now);
     if (run_) text += run_->fingerprint(now);
     return text;
 }
@@ -94,16 +102,16 @@ std::string HandOverRun::fingerprint(Instant now) const {
                        std::to_string(static_cast<int>(transfer_)) +
                        std::to_string(static_cast<int>(request_.cause)) + (request_.stop ? "s" : "") +
                        (ranked_ ? "r" : "") + (fallback_ ? "f" : "") + std::to_string(target_index_);
-    for (const auto& target : request_.targets) text += "," + target.text();
+    text += std::string{request_.after_commit ? "w" : ""} + (request_.raft_may_choose ? "c" : "");
+    for (const auto& group : request_.successors)
+        for (const auto& id : group) text += "," + id.text();
+    for (const auto& target : targets_) text += ";" + target.text();
     if (next_deadline()) text += std::to_string((stop_soft_deadline_ - now).count());
     return text;
 }
 
 std::string SequencerStart::fingerprint(Instant now) const {
     const auto number = [](std::uint64_t value) { return std::to_string(value) + ","; };
-    const auto age = [&](Instant since, Duration cap) {
-        return number(static_cast<std::uint64_t>(std::min(now - since, cap).count()));
-    };
     std::string text = number(static_cast<std::uint64_t>(phase_));
     const auto head = [&](const Head& block) {
         text += number(block.number.value()) + number(block.hash.bytes[0]);
@@ -115,10 +123,34 @@ std::string SequencerStart::fingerprint(Instant now) const {
         text += number(posting_.value());
     }
     if (phase_ == Phase::inserting) text += std::to_string((insert_until_ - now).count());
-    if (behind_since_) text += "b" + age(*behind_since_, settings_.catchup_timeout);
-    if (too_large_) text += "l" + number(too_large_->value());
-    for (const auto& [id, when] : tried_)
-        if (tried(now, id)) text += id.text() + age(when, settings_.target_memory);
+    return text;
+}
+
+std::string Succession::fingerprint(Instant now) const {
+    std::string text = "S";
+    for (const auto& [id, since] : better_since_)
+        text += id.text() + capped(now - since, std::max(rules_.settle, rules_.priority_wait));
+    return text;
+}
+
+// The rest of the 5 minutes of distrust and the single gaps are left out. They would multiply the states, and
+// act only after more time and more blocks than a search has.
+std::string BlockWatch::fingerprint(Instant now) const {
+    std::string text = now < distrusted_until_ ? "Wd" : "W";
+    if (expected_since_) text += capped(now - *expected_since_, timeout_) + capped(now - worked_at_, limit());
+    if (block_time_) text += std::to_string(block_time_->count());
+    return text;
+}
+
+// Times that only change the member's report are left out. The others count only while the node lags.
+std::string Feed::fingerprint(Instant now) const {
+    std::string text = "F" + std::to_string(last_seen_.value()) + (node_ ? "n" : "") + (fell_ ? "f" : "");
+    if (last_seen_ == BlockNumber{} || last_seen_ >= stored_) return text;
+    text += capped(now - moved_at_, grace_) + (seen_at_ < moved_at_ + grace_ ? "m" : "") +
+            std::to_string(due(grace_, true).value()) + "," + capped(wait_until_ - now, Duration::max());
+    for (const auto& [number, at] : recent_)
+        if (number > last_seen_) text += capped(now - at, grace_);
+    if (posted_) text += "p" + capped(posted_->until - now, Duration::max());
     return text;
 }
 

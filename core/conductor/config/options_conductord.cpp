@@ -39,11 +39,12 @@ constexpr Option conductord_table[]{
            "be absent. Empty: read no file.",
            {.in_file = false}),
     Option("control.block-timeout", Type::duration, "0s",
-           "If the leader gets no block for this long, or no other node receives one, it hands over to a fit "
+           "If the leader gets no block for this long, or no other node receives one, it hands over to a ready "
            "member. 0: only the health checks decide.",
            {.least = "0s"}),
     Option("control.catchup-timeout", Type::duration_or_auto, "auto",
-           "How long a leader waits for its lagging node before it transfers leadership. auto: 3 x "
+           "How long a leader repairs a node that is far behind before it tries a member of unknown state. "
+           "auto: 3 x "
            "healthcheck.unsafe-interval. 0: no limit.",
            {.go_default = "0s", .least = "0s"}),
     Option("control.fencing", Type::boolean, "true", "Alias of control.warn-active-sequencer.",
@@ -51,7 +52,8 @@ constexpr Option conductord_table[]{
     Option("control.interval", Type::seconds, "0", "Alias of healthcheck.interval, as conductor-rs names it.",
            {.has_variable = false, .alias_of = "healthcheck.interval", .in_file = false}),
     Option("control.recovery-grace", Type::duration_or_auto, "auto",
-           "How long an unhealthy leader waits for its sequencer to recover. auto: 3 x "
+           "How long a leader that was elected unhealthy produces before it tries a member of unknown state. "
+           "auto: 3 x "
            "healthcheck.unsafe-interval, at least 30s.",
            {.least = "0s"}),
     Option("control.retry-max", Type::duration, "2s",
@@ -106,6 +108,9 @@ constexpr Option conductord_table[]{
            "Required owner of plugin files. root: only root. user: also the user of this process, for "
            "development.",
            {.choices = "root user", .has_variable = false}),
+    Option("priority", Type::count, "0",
+           "Among equally fit members the one with the highest priority leads. It gets leadership back after "
+           "it has been ready for 30s."),
     Option("proxy.methods", Type::list,
            "eth_getBlockByNumber,miner_setMaxDASize,optimism_syncStatus,optimism_outputAtBlock,optimism_"
            "rollupConfig,admin_sequencerActive",
@@ -178,7 +183,8 @@ constexpr Option conductord_table[]{
            "it. require: only RPC from loopback and the probes may stay plain.",
            {.choices = "off prefer require"}),
     Option("unsafe-repair-depth", Type::count, "32",
-           "How many payloads a leader posts to its node if the node lags behind the replicated head. If it is "
+           "A leader whose node lacks more blocks than this hands over to a ready member, if there is one. If "
+           "it is "
            "not set, it grows up to tenfold with blocks that are faster than 2s.",
            {.go_default = "1"}),
     Option("websocket.addr", Type::text, "0.0.0.0", "Address on which the flashblocks relay listens."),

@@ -57,8 +57,11 @@ struct TransferLeadership {  ///< → Done once this member no longer leads
     ServerId target;         ///< empty: Raft chooses
 };
 
-using Task = std::variant<AskActive, AskHead, AskBlock, PostPayload, FetchPayload, StartSequencer,
-                          StopSequencer, ConfirmLeadership, CommitPayload, RankTargets, TransferLeadership>;
+struct AwaitCommit {};  ///< → Done right after the next commit; the control loop answers it itself
+
+using Task =
+    std::variant<AskActive, AskHead, AskBlock, PostPayload, FetchPayload, StartSequencer, StopSequencer,
+                 ConfirmLeadership, CommitPayload, RankTargets, TransferLeadership, AwaitCommit>;
 
 enum class CallTarget : std::uint8_t { node, raft };
 [[nodiscard]] constexpr CallTarget target_of(const Task& task) noexcept {
@@ -66,8 +69,8 @@ enum class CallTarget : std::uint8_t { node, raft };
 }
 /// The label for metrics and logs.
 [[nodiscard]] constexpr const char* name_of(const Task& task) noexcept {
-    constexpr const char* names[] = {"active", "head",    "block",  "post", "fetch",   "start",
-                                     "stop",   "confirm", "commit", "rank", "transfer"};
+    constexpr const char* names[] = {"active", "head",    "block",  "post", "fetch",    "start",
+                                     "stop",   "confirm", "commit", "rank", "transfer", "await"};
     return names[task.index()];
 }
 
@@ -117,7 +120,6 @@ struct Confirmed {
     Term term;                                 ///< in which leadership was confirmed
     std::optional<Head> head;                  ///< the replicated payload; empty: no payload was ever committed
     std::optional<BlockNumber> postable_from;  ///< payloads from here up to `head` can be posted; empty: none
-    std::vector<ServerId> in_contact{};        ///< the members that have answered this leader in Raft lately
 };
 /// Further fields for the log lines of op-conductor's round-robin transfer.
 struct RoundRobin {

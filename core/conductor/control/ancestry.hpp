@@ -49,6 +49,10 @@ struct Standing {
     std::optional<Rewind> rewind{};
     std::optional<Instant> left_since{};  ///< it has dropped stored blocks, so it counts as forked
     std::optional<Sighting> seen{};       ///< empty if nobody watches the node
+    /// The block on which the node would build, if `newest` is that of its execution client.
+    [[nodiscard]] Head own_head(const Head& newest) const {
+        return rewind && rewind->newest == newest ? rewind->own : newest;
+    }
     [[nodiscard]] bool may_lead() const { return !forked_at && !offers_rival; }
     friend bool operator==(const Standing&, const Standing&) = default;
 };

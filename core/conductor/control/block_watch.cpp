@@ -1,7 +1,5 @@
 #include "core/conductor/control/block_watch.hpp"
 
-#include <algorithm>
-#include <utility>
 #include <vector>
 
 namespace conductor::control {
@@ -10,84 +8,70 @@ namespace {
 
 constexpr std::size_t fewest_gaps = 5;
 constexpr std::size_t most_gaps = 15;
-// One block proves little, because a sequencer that starts late builds its first one at once.
-constexpr unsigned blocks_of_proof = 3;
-// If every member stalls, each tries again after this time, which doubles up to 16 minutes.
-constexpr Duration first_rest = std::chrono::minutes{1};
-constexpr unsigned most_doublings = 4;
+// A member whose sequencer fails unnoticed by its checks would otherwise outrank its successor again at once.
+constexpr Duration distrust_span = std::chrono::minutes{5};
 
 }  // namespace
 
 void BlockWatch::expect(Instant now, bool blocks) {
-    if ((blocks && timeout_ > Duration::zero()) == since_.has_value()) return;
-    since_ = since_ ? std::nullopt : std::optional{now};
-    tried_ = gossip_lost_ = false;
-    receivers_.clear();
+    if (blocks == expected_since_.has_value()) return;
+    expected_since_ = blocks ? std::optional{now} : std::nullopt;
+    worked_at_ = now;
 }
 
-void BlockWatch::block_stored(Instant now, BlockNumber number) {
-    const bool follows = stored_at_ && number == stored_.next();
-    if (follows) gaps_.push_back(now - *stored_at_);
+void BlockWatch::block_stored(Instant now, BlockNumber number, bool own) {
+    if (stored_at_ && number == stored_.next()) gaps_.push_back(now - *stored_at_);
     if (gaps_.size() > most_gaps) gaps_.pop_front();
-    blocks_in_time_ = follows && gaps_.back() < timeout_ ? std::min(blocks_in_time_ + 1, blocks_of_proof) : 0;
+    if (gaps_.size() >= fewest_gaps) {
+        std::vector sorted(gaps_.begin(), gaps_.end());
+        std::ranges::sort(sorted);
+        block_time_ = sorted[sorted.size() / 2];
+    }
     stored_ = number;
-    stored_at_ = now;
-    tried_ = false;
-    node_worked(now);
-    for (auto& [id, receiver] : receivers_)
-        if (!receiver.lacks_since && receiver.head < number) receiver.lacks_since = now;
-    // Blocks come in time and reach this member's node, so the fault was not common to all members.
-    if (blocks_in_time_ == blocks_of_proof && node_head_ > given_up_at_.next()) {
-        given_up_until_ = {};
-        futile_turns_ = 0;
-    }
+    stored_at_ = worked_at_ = now;
+    if (own) distrusted_until_ = {};
 }
 
-// A node that is slow still moves. One node that stands still may be deaf itself, so it takes two.
-void BlockWatch::peers_seen(Instant now, const peer_status::View& peers) {
-    std::size_t starved = 0;
-    std::map<ServerId, Receiver> answering;
+void BlockWatch::give_up(Instant now, Term term) {
+    gave_up_in_ = term;
+    distrusted_until_ = now + distrust_span;
+    worked_at_ = now;
+}
+
+// The timeout fits a sequencer that is running. If all have had that, the cause is common, and the first block
+// after it may be slow.
+Duration BlockWatch::limit() const {
+    return timeout_ > Duration::zero() && worked_at_ >= distrusted_until_ ? timeout_ : turn_;
+}
+
+std::optional<Instant> BlockWatch::deadline(bool healthy) const {
+    if (!expected_since_ || (healthy && timeout_ == Duration::zero())) return std::nullopt;
+    return worked_at_ + limit();
+}
+
+// op-node publishes no old block, so an unhealthy leader's gossip may be fine.
+Overdue BlockWatch::overdue(Instant now, bool healthy, const peer_status::View& peers) const {
+    if (const auto due = deadline(healthy); due && now >= *due) return Overdue::commit;
+    return healthy && gossip_lost(now, peers) ? Overdue::gossip : Overdue::nothing;
+}
+
+// One node may be deaf itself, so it takes two. And one of them must take the blocks from its log, because a
+// node that imports nothing looks like lost gossip too.
+bool BlockWatch::gossip_lost(Instant now, const peer_status::View& peers) const {
+    if (!expected_since_ || timeout_ == Duration::zero()) return false;
+    std::size_t fed = 0, behind = 0;
     for (const auto& row : peers.rows) {
-        if (!since_ || !row.known || !row.status.head || row.status.forked == peer_status::Tristate::yes)
-            continue;
-        const auto head = row.status.head->number;
-        const auto reported = now - row.age.value_or(Duration::zero());
-        Receiver receiver{head, head < stored_ ? std::optional{now} : std::nullopt};
-        if (const auto before = receivers_.find(row.member.id);
-            before != receivers_.end() && before->second.head == head)
-            receiver = before->second;
+        const auto& status = row.status;
+        const auto led_for = now - row.age.value_or(Duration::zero()) - *expected_since_;
         // A poll that comes a little early must not cost another interval.
-        if (receiver.lacks_since && reported - *receiver.lacks_since >= timeout_ * 9 / 10) ++starved;
-        answering.emplace(row.member.id, receiver);
+        if (status.gossip_missing && std::min(*status.gossip_missing, led_for) >= timeout_ * 9 / 10)
+            ++fed;
+        else if (status.continuation == peer_status::Continuation::behind)
+            ++behind;
+        else if (status.head && status.continuation != peer_status::Continuation::cannot)
+            return false;
     }
-    receivers_ = std::move(answering);
-    gossip_lost_ = starved >= 2 && starved == receivers_.size();
-}
-
-void BlockWatch::give_up(Instant now) {
-    given_up_until_ = now + first_rest * (1U << futile_turns_);
-    futile_turns_ = std::min(futile_turns_ + 1, most_doublings);
-    given_up_at_ = stored_;
-    blocks_in_time_ = 0;
-    tried_ = true;
-    gossip_lost_ = false;
-    receivers_.clear();
-}
-
-Overdue BlockWatch::overdue(Instant now) const {
-    if (const auto due = deadline(); due && now >= *due) return Overdue::commit;
-    return gossip_lost_ ? Overdue::gossip : Overdue::nothing;
-}
-
-std::optional<Instant> BlockWatch::deadline() const {
-    return since_ && !tried_ ? std::optional{*since_ + timeout_} : std::nullopt;
-}
-
-std::optional<Duration> BlockWatch::block_time() const {
-    if (gaps_.size() < fewest_gaps) return std::nullopt;
-    std::vector sorted(gaps_.begin(), gaps_.end());
-    std::ranges::sort(sorted);
-    return sorted[sorted.size() / 2];
+    return fed >= 1 && fed + behind >= 2;
 }
 
 }  // namespace conductor::control

@@ -1,12 +1,12 @@
-// Notices that a leader's blocks do not come, or reach no other node
-// (docs/design/control-loop.md#block-timeout). It also measures the block time. All times are of the steady
-// clock. Pure.
+// Notices that a leader's blocks do not come, or reach no other node (docs/design/control-loop.md#turns). It
+// also measures the block time. All times are of the steady clock. Pure.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
-#include <map>
 #include <optional>
+#include <string>
 
 #include "core/conductor/peer_status/table.hpp"
 #include "core/lib/base/clock.hpp"
@@ -17,47 +17,45 @@ enum class Overdue : std::uint8_t { nothing, commit, gossip };
 
 class BlockWatch {
 public:
-    /// With a `timeout` of zero nothing is ever overdue.
-    explicit BlockWatch(Duration timeout) : timeout_{timeout} {}
+    /// `timeout` is `control.block-timeout`, or zero. `turn` is the length of every other turn.
+    BlockWatch(Duration timeout, Duration turn) : timeout_{timeout}, turn_{std::max(timeout, turn)} {}
 
-    /// Whether this member should be producing blocks. The timeout runs from the moment that this turns true.
+    /// Whether this member should be producing blocks. Its turn runs from the moment that this turns true.
     void expect(Instant now, bool blocks);
     /// The node has started, taken a posted block or offered a new one.
-    void node_worked(Instant now) { since_ = since_ ? std::optional{now} : std::nullopt; }
-    void block_stored(Instant now, BlockNumber number);
-    void node_seen(BlockNumber head) { node_head_ = head; }
-    void peers_seen(Instant now, const peer_status::View& peers);
-    /// This leader hands over because something is overdue.
-    void give_up(Instant now);
+    void node_worked(Instant now) { worked_at_ = now; }
+    /// `own`: this member has produced it, and goes on leading.
+    void block_stored(Instant now, BlockNumber number, bool own);
+    /// Ends the turn. If this member goes on leading, its next one begins.
+    void give_up(Instant now, Term term);
 
-    [[nodiscard]] Overdue overdue(Instant now) const;
+    /// Without a timeout, only a leader that is not `healthy` can be overdue.
+    [[nodiscard]] Overdue overdue(Instant now, bool healthy, const peer_status::View& peers) const;
     /// When a commit will be overdue.
-    [[nodiscard]] std::optional<Instant> deadline() const;
-    /// This member has had its turn, and no other leader has done better since.
-    [[nodiscard]] bool has_given_up(Instant now) const { return now < given_up_until_; }
+    [[nodiscard]] std::optional<Instant> deadline(bool healthy) const;
+    /// The term in which this member has lately given up; zero if it has not.
+    [[nodiscard]] Term gave_up_in(Instant now) const { return now < distrusted_until_ ? gave_up_in_ : Term{}; }
+    /// The time that the present turn may last without a sign of work.
+    [[nodiscard]] Duration limit() const;
+    [[nodiscard]] Duration turn() const { return turn_; }
     /// The median of the latest times between two blocks; empty until there are five.
-    [[nodiscard]] std::optional<Duration> block_time() const;
+    [[nodiscard]] std::optional<Duration> block_time() const { return block_time_; }
+    /// See Policy::fingerprint().
+    [[nodiscard]] std::string fingerprint(Instant now) const;
 
 private:
-    struct Receiver {
-        BlockNumber head;
-        std::optional<Instant> lacks_since{};  ///< the block after `head` has been stored since then
-    };
+    [[nodiscard]] bool gossip_lost(Instant now, const peer_status::View& peers) const;
 
     Duration timeout_;
-    std::optional<Instant> since_;  ///< the last sign of work; empty while no block is expected
-    bool tried_{false};             ///< has given up since the last block, and still leads
+    Duration turn_;
+    std::optional<Instant> expected_since_;
+    Instant worked_at_{};
     BlockNumber stored_;
     std::optional<Instant> stored_at_;
     std::deque<Duration> gaps_;
-    std::map<ServerId, Receiver> receivers_;
-    bool gossip_lost_{false};
-
-    BlockNumber node_head_;
-    BlockNumber given_up_at_;  ///< the stored block at that time
-    Instant given_up_until_{};
-    unsigned futile_turns_{0};
-    unsigned blocks_in_time_{0};  ///< in a row, since this member has given up
+    std::optional<Duration> block_time_;
+    Term gave_up_in_;
+    Instant distrusted_until_{};
 };
 
 }  // namespace conductor::control

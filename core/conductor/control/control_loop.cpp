@@ -34,6 +34,7 @@ ControlLoop::~ControlLoop() {
 // ---- events -------------------------------------------------------------------------------------------------
 
 void ControlLoop::elected(Term term) {
+    leaves_office_.store(false);
     role_ = {.leads = true, .term = term, .leader_known = true};
     enqueue(role_);
 }
@@ -41,6 +42,7 @@ void ControlLoop::elected(Term term) {
 void ControlLoop::stepped_down(Term term) {
     role_ = {.leads = false, .term = term, .leader_known = false};
     enqueue(role_);
+    end_commit_wait(false);
 }
 
 void ControlLoop::leader_changed(bool known) {
@@ -53,6 +55,22 @@ void ControlLoop::head_moved(Head head) {
     // Only the newest head matters, and the replay at startup reports many.
     if (!inbox_.empty() && std::holds_alternative<HeadMoved>(inbox_.back())) inbox_.pop_back();
     enqueue(HeadMoved{head});
+    end_commit_wait(!after_commit_.empty());
+}
+
+void ControlLoop::after_next_commit(std::function<void()> then) {
+    const auto wait = policy_.commit_wait();
+    if (!wait) return then();
+    if (after_commit_.empty()) commit_awaited_until_ = deps_.core.now() + *wait;
+    after_commit_.push_back(std::move(then));
+    request_turn();
+}
+
+// The flag is set before the node gets the response to its commit, and so before it begins the next block. If
+// the transfer fails, the commit of that block clears it.
+void ControlLoop::end_commit_wait(bool leaves) {
+    leaves_office_.store(leaves);
+    for (auto& then : std::exchange(after_commit_, {})) later(std::move(then));
 }
 
 bool ControlLoop::admits(Term term, const Head& offered, const std::optional<Head>& newest) {
@@ -158,7 +176,9 @@ void ControlLoop::request_turn() {
 void ControlLoop::turn() {
     // Raft may have lost its leader while the event that says so is still queued.
     if (deps_.leader_contact) policy_.set_leader_contact(deps_.leader_contact().value_or(Instant::min()));
+    if (deps_.contacts) policy_.set_contacts(deps_.contacts());
     const auto now = deps_.core.now();
+    if (!after_commit_.empty() && now >= commit_awaited_until_) end_commit_wait(false);
     if (!finished_ && scheduler_.next_deadline(now) <= now) carry_out(scheduler_.wake(now, deps_.core.wall()));
     for (auto& event : std::exchange(inbox_, {})) {
         if (const auto* answered = std::get_if<Answered>(&event)) in_flight_.erase(answered->call);
@@ -180,6 +200,7 @@ void ControlLoop::set_alarm() {
     if (finished_) return deps_.core.cancel_alarm();
     auto next = scheduler_.next_deadline(deps_.core.now());
     if (const auto due = policy_.next_deadline()) next = std::min(next, *due);
+    if (!after_commit_.empty()) next = std::min(next, commit_awaited_until_);
     deps_.core.wake_at(next, while_alive([this] { request_turn(); }));
 }
 
@@ -210,6 +231,8 @@ void ControlLoop::perform(const Action& action) {
     const auto answered = [this, call = action.call](Answer answer) {
         if (in_flight_.contains(call)) enqueue(Answered{call, std::move(answer)});  // unless abandoned
     };
+    if (std::holds_alternative<AwaitCommit>(action.task))
+        return after_next_commit([answered] { answered(Done{}); });
     port(where).make(action, while_alive(answered));
 }
 

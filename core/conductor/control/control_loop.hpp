@@ -33,6 +33,8 @@ public:
             request_exit;  ///< an operator asks the process to stop; calls shut_down() in turn
         /// Optional. Returns the time of the last message from the leader that this member follows.
         std::function<std::optional<Instant>()> leader_contact{};
+        /// Optional. Returns the members that answer this leader in Raft.
+        std::function<std::vector<ServerId>()> contacts{};
     };
     /// All references in `deps` outlive this object. Posts the first turn, which asks the node whether it
     /// sequences.
@@ -68,6 +70,10 @@ public:
     /// `finished` is called within `shutdown_limit`.
     void shut_down(std::function<void()> finished);
 
+    /// Runs `then` right after the next commit, so that a transfer discards no block in progress. It runs at
+    /// once if no commit is to be expected, and after at most two block times.
+    void after_next_commit(std::function<void()> then);
+
     void pause(std::string by, OperatorDone done) override;
     void resume(OperatorDone done) override;
     void waive_peer_check(OperatorDone done) override;
@@ -83,6 +89,9 @@ public:
     /// is the block that it sealed last, which after a reorganisation never happens. Any thread.
     [[nodiscard]] bool stops_node() const { return stops_node_.load(); }
 
+    /// The block that the node builds now will be discarded, so no client may see its flashblocks. Any thread.
+    [[nodiscard]] bool leaves_office() const { return leaves_office_.load(); }
+
     /// Core thread.
     [[nodiscard]] const Policy& policy() const noexcept { return policy_; }
     [[nodiscard]] std::vector<CheckReport> health_report() const { return scheduler_.report(deps_.core.now()); }
@@ -95,6 +104,7 @@ private:
     template <class OperatorRequest>
     void submit(OperatorDone done);
     void enqueue(Event event);
+    void end_commit_wait(bool leaves);
     void later(std::function<void()> work);
     void request_turn();
     void turn();
@@ -125,6 +135,8 @@ private:
     std::uint64_t last_request_id_{0};
     std::map<OperatorRequestId, OperatorDone> operator_requests_;
     std::vector<std::function<void()>> on_finished_;
+    std::vector<std::function<void()>> after_commit_;
+    Instant commit_awaited_until_{};
     std::map<Call, CallTarget> in_flight_;  ///< neither abandoned nor answered
 
     // Read by other threads.
@@ -133,6 +145,7 @@ private:
     std::atomic<bool> healthy_{true};
     std::atomic<bool> overridden_{false};
     std::atomic<bool> stops_node_{false};
+    std::atomic<bool> leaves_office_{false};
 
     std::shared_ptr<void> alive_{std::make_shared<bool>()};  // last member, so callbacks are disabled first
 };

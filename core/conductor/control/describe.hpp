@@ -69,6 +69,7 @@ enum class Counter : std::uint8_t {
     start_failures,   ///< sequencer_start_failures_total
     stop_failures,    ///< sequencer_stop_failures_total
     failures,         ///< action_failures_total, with action and reason
+    fed,              ///< blocks_fed_total
     two_active,       ///< elected while another sequencer is known to be active
     reorganisations,  ///< reorganisations_total, with `reason` as its cause, and `depth`
 };

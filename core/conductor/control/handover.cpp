@@ -7,15 +7,15 @@
 
 namespace conductor::control {
 
-HandOverRun::HandOverRun(Instant now, ServerId self, HandOverRequest request, Duration stop_soft_timeout)
-    : self_{std::move(self)}, request_{std::move(request)}, stop_soft_deadline_{now + stop_soft_timeout} {
-    ranked_ = !request_.targets.empty();
-}
-
-HandOverStep HandOverRun::begin() {
+HandOverStep HandOverRun::begin(Instant now) {
+    HandOverStep step;
+    if (request_.after_commit) {
+        step.raft = AwaitCommit{};
+        return step;
+    }
     if (!request_.stop) return begin_transfer();
     stop_ = Part::running;
-    HandOverStep step;
+    stop_soft_deadline_ = now + stop_soft_timeout_;
     step.node = StopSequencer{};
     return step;
 }
@@ -50,29 +50,44 @@ HandOverStep HandOverRun::begin_transfer() {
                           "lead_transfer",
                           {{"server", self_.text()}},
                           Milestone::transfer_begun});
-    if (ranked_)
-        try_next(step);
-    else
-        step.raft = RankTargets{request_.cause, request_.failed};
+    step.raft = RankTargets{request_.cause, request_.failed};
     return step;
 }
 
+// The ranking says who may be tried, because a strategy that names a worse member would only cause a second
+// transfer. A member that the strategy leaves out comes last in its group.
+void HandOverRun::order_targets(const Ranked& ranked) {
+    const auto place = [&](const ServerId& id) {
+        return static_cast<std::size_t>(std::ranges::find(ranked.targets, id) - ranked.targets.begin());
+    };
+    if (request_.successors.empty()) targets_ = ranked.targets;
+    for (auto group : request_.successors) {
+        std::ranges::sort(group, {}, [&](const ServerId& id) { return std::pair{place(id), id}; });
+        targets_.insert(targets_.end(), group.begin(), group.end());
+    }
+    if (!ranked.round_robin) return;
+    const auto& addresses = ranked.round_robin->addresses;
+    round_robin_ = RoundRobin{{}, ranked.round_robin->voters};
+    for (const auto& id : targets_)
+        round_robin_->addresses.push_back(place(id) < addresses.size() ? addresses[place(id)] : "");
+}
+
 void HandOverRun::try_next(HandOverStep& step) {
-    if (target_index_ < request_.targets.size()) {
+    if (target_index_ < targets_.size()) {
         step.lines.push_back(attempt_line());
-        step.raft = TransferLeadership{request_.targets[target_index_]};
+        step.raft = TransferLeadership{targets_[target_index_]};
         return;
     }
     const auto* all_failed =
         round_robin_ ? "round-robin transfer failed for all voters, falling back to default leader transfer"
                      : "all strategy targets failed, falling back to default leader transfer";
-    if (!request_.targets.empty()) step.lines.push_back({Level::warn, all_failed, "", {}});
+    if (!targets_.empty()) step.lines.push_back({Level::warn, all_failed, "", {}});
     fallback_ = true;
     step.raft = TransferLeadership{};
 }
 
 Line HandOverRun::attempt_line() const {
-    const auto& target = request_.targets[target_index_];
+    const auto& target = targets_[target_index_];
     if (!round_robin_)
         return {Level::info, "transferring leadership to target", "", {{"target", target.text()}}};
     return {Level::info,
@@ -80,14 +95,13 @@ Line HandOverRun::attempt_line() const {
             "",
             {{"from", self_.text()},
              {"to", target.text()},
-             {"targetAddr",
-              target_index_ < round_robin_->addresses.size() ? round_robin_->addresses[target_index_] : ""},
+             {"targetAddr", round_robin_->addresses.at(target_index_)},
              {"attempt", target_index_ + 1},
              {"totalVoters", round_robin_->voters}}};
 }
 
 void HandOverRun::target_failed(HandOverStep& step, const std::string& why) {
-    const auto& target = request_.targets[target_index_];
+    const auto& target = targets_[target_index_];
     step.failed.push_back(target);
     Line line{Level::warn,
               "failed to transfer leadership to target, trying next",
@@ -101,28 +115,21 @@ void HandOverRun::target_failed(HandOverStep& step, const std::string& why) {
     ++target_index_;
 }
 
-HandOverStep HandOverRun::raft_answered(const Answer& answer) {
+HandOverStep HandOverRun::raft_answered(Instant now, const Answer& answer) {
+    if (std::exchange(request_.after_commit, false)) return begin(now);  // also if no commit has come
     CONDUCTOR_CHECK(transfer_ == Part::running);
     HandOverStep step;
     const auto* failed = std::get_if<Failed>(&answer);
 
     if (!ranked_) {
         ranked_ = true;
-        if (const auto* ranked = std::get_if<Ranked>(&answer)) {
-            request_.targets = ranked->targets;
-            round_robin_ = ranked->round_robin;
-        }
+        order_targets(failed ? Ranked{} : std::get<Ranked>(answer));
         if (failed)
             step.lines.push_back(
                 {Level::warn,
                  "failed to select leadership transfer targets, falling back to default selection",
                  "",
                  {{"err", failed->text}}});
-        if (const auto& among = request_.among; !among.empty()) {
-            std::erase_if(request_.targets, [&](const auto& id) { return std::ranges::count(among, id) == 0; });
-            if (request_.targets.empty()) request_.targets = among;
-            round_robin_.reset();
-        }
         try_next(step);
         return step;
     }
@@ -138,8 +145,7 @@ HandOverStep HandOverRun::raft_answered(const Answer& answer) {
     transfer_error_ = failed->text;
     if (!fallback_) {
         target_failed(step, failed->text);
-        // If a rule of the policy named the targets, Raft's own choice is not tried: it would ignore that rule.
-        if (target_index_ < request_.targets.size() || request_.cause != Cause::policy) {
+        if (target_index_ < targets_.size() || request_.raft_may_choose) {
             try_next(step);
             return step;
         }

@@ -1,16 +1,18 @@
-// One attempt to transfer leadership (docs/design/control-loop.md#transfer-of-leadership). It stops the
-// sequencer if that may be active. When the stop has ended or `control.stop-soft-timeout` has passed, it tries
-// the strategy's targets in order, and then lets Raft choose. A slow stop continues during the transfer. Pure:
-// the policy makes the calls and passes their results in.
+// One attempt to transfer leadership (docs/design/control-loop.md#transfer-of-leadership). A planned one first
+// waits for a commit. It stops the sequencer if that may be active. When the stop has ended or
+// `control.stop-soft-timeout` has passed, it tries the successors in order. A slow stop continues during the
+// transfer. Pure: the policy makes the calls and passes their results in.
 #pragma once
 
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/conductor/control/action.hpp"
 #include "core/conductor/control/describe.hpp"
+#include "core/conductor/control/succession.hpp"
 #include "core/lib/base/clock.hpp"
 
 namespace conductor::control {
@@ -18,11 +20,11 @@ namespace conductor::control {
 struct HandOverRequest {
     Cause cause{Cause::unhealthy};
     bool stop{false};  ///< the sequencer may be active, so stop it first
-    /// The only targets to try, in order. If empty, the strategy ranks the voters, and Raft chooses after all
-    /// of them have failed.
-    std::vector<ServerId> targets;
-    std::vector<FailedTarget> failed;  ///< for the strategy
-    std::vector<ServerId> among{};     ///< if not empty, the strategy's other targets are dropped
+    /// The strategy orders each group. If there is none, its whole answer counts.
+    Successors successors{};
+    std::vector<FailedTarget> failed{};  ///< for the strategy
+    bool raft_may_choose{false};         ///< after all targets have failed
+    bool after_commit{false};
 };
 
 /// The policy's next steps for this attempt. Every member may be empty.
@@ -36,11 +38,12 @@ struct HandOverStep {
 
 class HandOverRun {
 public:
-    HandOverRun(Instant now, ServerId self, HandOverRequest request, Duration stop_soft_timeout);
+    HandOverRun(ServerId self, HandOverRequest request, Duration stop_soft_timeout)
+        : self_{std::move(self)}, request_{std::move(request)}, stop_soft_timeout_{stop_soft_timeout} {}
 
-    [[nodiscard]] HandOverStep begin();
+    [[nodiscard]] HandOverStep begin(Instant now);
     [[nodiscard]] HandOverStep node_answered(bool stopped, const std::string& error);
-    [[nodiscard]] HandOverStep raft_answered(const Answer& answer);
+    [[nodiscard]] HandOverStep raft_answered(Instant now, const Answer& answer);
     /// Begins the transfer if the stop has exceeded its soft timeout.
     [[nodiscard]] HandOverStep tick(Instant now);
     /// This member no longer leads. A running transfer counts as successful, and no new one begins.
@@ -60,12 +63,15 @@ public:
 private:
     enum class Part : std::uint8_t { none, running, done, failed };
     [[nodiscard]] HandOverStep begin_transfer();
+    void order_targets(const Ranked& ranked);
     void try_next(HandOverStep& step);
     void target_failed(HandOverStep& step, const std::string& why);
     [[nodiscard]] Line attempt_line() const;
 
     ServerId self_;
     HandOverRequest request_;
+    Duration stop_soft_timeout_;
+    std::vector<ServerId> targets_;
     Part stop_{Part::none};
     Part transfer_{Part::none};
     Instant stop_soft_deadline_{};

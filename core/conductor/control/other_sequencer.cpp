@@ -72,7 +72,7 @@ std::optional<StartFailure> silent_members(const StartReadings& read, const Star
                          .hold = true,
                          .alarm = above};
     for (const auto& row : inputs.peers.rows) {
-        if (row.known || row.witness || std::ranges::count(read.in_contact, row.member.id) == 0) continue;
+        if (row.known || row.witness || row.in_raft != Tristate::yes) continue;
         const bool awaited =
             inputs.just_began && !row.age && row.member.reach == peer_status::Reach::configured;
         if (!above && !awaited) continue;

@@ -3,7 +3,6 @@
 #pragma once
 
 #include <optional>
-#include <vector>
 
 #include "core/conductor/control/sequencer_start.hpp"
 
@@ -13,7 +12,6 @@ namespace conductor::control {
 struct StartReadings {
     std::optional<Head> replicated;
     Head node;
-    const std::vector<ServerId>& in_contact;
 };
 
 /// Why the leader must not start now; empty if there is no such sign.

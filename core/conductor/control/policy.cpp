@@ -8,15 +8,19 @@
 
 namespace conductor::control {
 
+namespace {
+
+constexpr Duration shortest_gossip_grace = std::chrono::milliseconds{500};
+constexpr Duration longest_gossip_grace = std::chrono::seconds{2};
+
+}  // namespace
+
 void apply_go_compat(PolicySettings& settings) {
     settings.yield_when_idle = false;
+    settings.rules.go_table = true;
     settings.rules.hold_partial = false;
-    // op-conductor transfers leadership whenever it is unhealthy. Elections are faster here, so without a small
-    // delay leadership would return several hundred times a second.
-    settings.transfer_rate.first = settings.transfer_rate.most = std::chrono::milliseconds{100};
     settings.transfer_at_shutdown = false;
     settings.rules.startup_grace = false;
-    settings.rules.start_after_failed_transfer = false;
     settings.start.repairs = false;
     settings.start.starts_on_empty_log = false;
     settings.start.waits_for_peers = false;
@@ -27,7 +31,10 @@ Policy::Policy(PolicySettings settings, Instant now)
       now_{now},
       start_{settings_.start},
       backoff_{settings_.backoff},
-      transfer_rate_{settings_.transfer_rate} {
+      // Lost gossip must show within the block timeout.
+      feed_{settings_.block_timeout > Duration::zero()
+                ? std::clamp<Duration>(settings_.block_timeout / 2, shortest_gossip_grace, longest_gossip_grace)
+                : longest_gossip_grace} {
     s_.grace_from = now;
     s_.paused = settings_.paused;
     s_.ready = settings_.ready;
@@ -41,12 +48,19 @@ Decision Policy::step(Instant now, const Event& event) {
     now_ = now;
     out_ = {};
     s_.peers.expire(now);
+    mark_contacts();
     std::visit([this](const auto& alternative) { on(alternative); }, event);
     expire();
     advance();
     health_is_new_ = false;
     out_.finished = finished_;
     return std::move(out_);
+}
+
+void Policy::mark_contacts() {
+    if (!contacts_) return;
+    for (auto& row : s_.peers.rows)
+        row.in_raft = peer_status::tristate(std::ranges::count(*contacts_, row.member.id) > 0);
 }
 
 // ---- events ------------------------------------------------------------------------------------------------
@@ -67,7 +81,7 @@ void Policy::leadership_lost() {
     s_.leads = false;
     watch_.expect(now_, false);
     // A transfer is counted here and not at its response, after which this member may still lead.
-    if (settle_until_ || (run_ && run_->transfer_begun())) transfer_rate_.handed_over(now_);
+    if (settle_until_ || (run_ && run_->transfer_begun())) hand_overs_ = std::min(hand_overs_ + 1, 2U);
     reset_backoff();
     log(Level::info, "Leadership status changed", "leader_lost",
         {{"server", settings_.self.text()}, {"leader", false}, {"term", s_.term.value()}});
@@ -77,8 +91,7 @@ void Policy::leadership_lost() {
     start_failing_since_.reset();
     settle_until_.reset();
     waived_ = false;
-    s_.sibling = s_.needs_restart = s_.transfer_failed = s_.wait_is_over = false;
-    s_.waiting_since.reset();
+    s_.sibling = false;
 
     if (plan_ == Plan::start) abort_plan();
     if (plan_ == Plan::yield) {
@@ -106,9 +119,12 @@ void Policy::leadership_gained() {
         {{"server", settings_.self.text()}, {"leader", true}, {"term", s_.term.value()}});
     elected_idle_ = paused_or_not_ready();
     yielded_ = warned_no_successor_ = false;
-    // Leadership has returned soon after a transfer, so that target counts as failed.
-    if (last_transfer_at_ && !last_target_.empty() && now_ - *last_transfer_at_ < settings_.target_memory)
-        failed_targets_[last_target_] = now_;
+    elected_at_ = now_;
+    passed_checks_ = false;
+    succession_.reset();
+    if (plan_ == Plan::feed) abort_plan();
+    // Leadership has returned without a block, so that target counts as failed.
+    if (!last_target_.empty()) failed_targets_[std::exchange(last_target_, {})] = now_;
     for (const auto& row : s_.peers.rows) {
         if (!settings_.warn_active_sequencer || row.status.active != peer_status::Tristate::yes) continue;
         // The start does not wait for that sequencer, because it cannot commit its blocks.
@@ -132,11 +148,6 @@ void Policy::on(const HealthReported& event) {
             {{"old", before.healthy}, {"new", event.health.healthy}});
         mark(Milestone::health_changed);
     }
-    if (event.health.healthy) {
-        s_.transfer_failed = s_.wait_is_over = false;
-        s_.waiting_since.reset();
-        if (!before.healthy) s_.rebuilding_until.reset();
-    }
     if (event.health.healthy != before.healthy || event.health.fault != before.fault) reset_backoff();
 }
 
@@ -150,27 +161,29 @@ void Policy::on(const PeersSeen& event) {
     const bool changed = !std::ranges::equal(s_.peers.rows, event.view.rows, same);
     s_.peers = event.view;
     s_.peers.expire(now_);
-    watch_.peers_seen(now_, s_.peers);
+    mark_contacts();
     if (changed && start_failure_ && start_failure_->hold) retry_at_.reset();
 }
 
 void Policy::on(const HeadMoved& event) {
     const bool rises = !newest_ || event.head.number > newest_->number;
-    if (rises) {
-        s_.progress_at = now_;
-        transfer_rate_.reset();
-    }
     // Only a reset moves the head without raising it. Nodes above the new head are on the abandoned branch and
     // must not prevent the start, until the new branch has a block.
     const bool reset = !rises && event.head != *newest_;
     if (s_.leads && (reset || s_.active == Active::yes)) waived_ = reset;
-    if (reset || s_.rebuilding_until > now_) s_.rebuilding_until = now_ + settings_.rules.progress_span;
-    if (reset) reset_backoff();
+    if (!rises && !reset) return;
+    if (start_failure_) {
+        start_failure_.reset();  // it was about another head
+        reset_backoff();
+    }
     started_on_newest_ = false;
-    futile_starts_ = 0;
+    futile_starts_ = hand_overs_ = 0;
+    if (!s_.leads) last_target_ = {};
     newest_ = event.head;
     offered_ = event.head.number;
-    watch_.block_stored(now_, event.head.number);
+    const bool goes_on = s_.leads && s_.active == Active::yes && plan_ == Plan::none && !settle_until_;
+    watch_.block_stored(now_, event.head.number, goes_on);
+    feed_.block_stored(now_, event.head.number);
 }
 
 void Policy::block_offered(Instant at, BlockNumber number) {
@@ -178,8 +191,7 @@ void Policy::block_offered(Instant at, BlockNumber number) {
 }
 
 void Policy::on(const NodeSeen& event) {
-    node_head_ = event.head;
-    if (event.head) watch_.node_seen(*event.head);
+    feed_.node_seen(now_, event.head);
 }
 
 void Policy::on(const NodeReady&) {
@@ -209,8 +221,6 @@ void Policy::on(const NodeJudged& event) {
     if (!goes_by_ancestry()) return;
     if (s_.leads && event.standing.may_lead() != s_.node.may_lead()) retry_at_.reset();
     if (start_failure_ && start_failure_->why == StartRefusal::other_sequencer) retry_at_.reset();
-    if (event.standing.left_since && !s_.node.left_since)
-        s_.rebuilding_until = now_ + settings_.rules.progress_span;
     s_.node = event.standing;
 }
 
@@ -218,7 +228,6 @@ void Policy::on(const PauseRequest& event) {
     s_.paused = true;
     abort_plan();
     finished_ = finished_ || s_.stopping;  // a paused member has nothing to do at shutdown
-    s_.waiting_since.reset();
     reset_backoff();
     out_.replies.push_back({event.request_id, {}});
     answer_resumes("cannot resume because it was paused meanwhile");
@@ -267,9 +276,12 @@ void Policy::on(const Answered& event) {
         const auto task = (*pending)->task;
         pending->reset();
         if (pending == &node_ && !std::holds_alternative<Failed>(event.answer)) node_asked_since_.reset();
-        if (std::holds_alternative<PostPayload>(task) && std::holds_alternative<Done>(event.answer) &&
-            !start_failure_)
-            watch_.node_worked(now_);
+        if (const auto* head = std::get_if<HeadIs>(&event.answer);
+            head && std::holds_alternative<AskHead>(task)) {
+            const auto number = s_.node.own_head(head->head).number;
+            if (feed_.node_head() && number > feed_.node_head()) watch_.node_worked(now_);
+            feed_.node_seen(now_, number);
+        }
         deliver(task, event.answer);
         return;
     }
@@ -279,6 +291,8 @@ void Policy::on(const Answered& event) {
 void Policy::deliver(const Task& task, const Answer& answer) {
     if (std::holds_alternative<AskActive>(task)) return active_reported(answer);
     switch (plan_) {
+        case Plan::feed:
+            return feed_answered(answer);
         case Plan::stop:
             return stop_ended(answer);
         case Plan::start:
@@ -338,7 +352,8 @@ std::optional<Instant> Policy::next_deadline() const {
     consider(retry_at_);
     consider(recheck_at_);
     consider(settle_until_);
-    if (watch_.deadline() > now_) consider(watch_.deadline());
+    if (const auto due = watch_.deadline(s_.health.healthy); due > now_) consider(due);
+    if (const auto due = feed_.deadline(); due > now_) consider(due);
     return next;
 }
 
@@ -360,16 +375,13 @@ void Policy::advance() {
         return;
     }
 
-    s_.transfer_held_until = transfer_held_until();
-    const bool has_successor = !fresh_successors().empty();
-    s_.overdue = has_successor && !s_.transfer_held_until ? watch_.overdue(now_) : Overdue::nothing;
-    s_.all_gave_up = settings_.block_timeout > Duration::zero() && !has_successor &&
-                     std::ranges::any_of(s_.peers.rows, peer_status::candidate);
+    judge_succession();
     const auto choice = next_action(now_, s_, settings_.rules);
-    recheck_at_ = choice.recheck_at;
+    if (choice.recheck_at) recheck_at_ = choice.recheck_at;
     cancel_outdated_plan(choice);
     if (plan_ != Plan::none) return;
-    if (choice.action == LoopAction::give_up) retry_at_.reset();
+    // The failure of a start must not delay the successor.
+    if (choice.action == LoopAction::hand_over && action_ != LoopAction::hand_over) retry_at_.reset();
     if (settle_until_ || (retry_at_ && now_ < *retry_at_)) return refresh_if_due();
     retry_at_.reset();
     apply_choice(choice);
@@ -377,20 +389,17 @@ void Policy::advance() {
 
 void Policy::while_idle() {
     recheck_at_.reset();
-    settings_.witness ? yield_as_witness() : consider_yield();
+    feed_.abandon();
+    consider_yield();
     refresh_if_due();
 }
 
 // A plan continues only while the state table still asks for that kind of action.
 void Policy::cancel_outdated_plan(const Choice& choice) {
-    const bool starting = choice.action == LoopAction::start || choice.action == LoopAction::start_stalled;
-    if (plan_ == Plan::start && !starting) abort_plan();
-    if (plan_ == Plan::start && action_ != choice.action) {
-        // The start counts as begun in the new row. If the chain has stalled meanwhile, the leader then waits
-        // for health after the start.
-        action_ = choice.action;
-        entry_ = choice.keeps_prev ? s_.prev : s_.loop_state();
-    }
+    if (plan_ == Plan::start && choice.action != LoopAction::start) abort_plan();
+    // The start counts as begun in the present state, which op-conductor's table asks about afterwards.
+    if (plan_ == Plan::start) entry_.healthy = s_.health.healthy;
+    if (choice.action != LoopAction::follow) feed_.abandon();
     // If leadership has returned during a stop, the stop gets `stop_soft_timeout` instead of the full
     // `node_limit`.
     const bool stopping = choice.action == LoopAction::stop || choice.action == LoopAction::stop_sibling;
@@ -399,36 +408,19 @@ void Policy::cancel_outdated_plan(const Choice& choice) {
 }
 
 void Policy::apply_choice(const Choice& choice) {
-    if (choice.ends_wait) s_.wait_is_over = true;
-    if (choice.action != LoopAction::wait) s_.waiting_since.reset();
     action_ = choice.action;
-    entry_ = choice.keeps_prev ? s_.prev : s_.loop_state();
+    entry_ = s_.loop_state();
     switch (choice.action) {
-        case LoopAction::follow_unhealthy:
-            if (health_is_new_)
-                log(Level::error, "server (follower) is not healthy", "follower_unhealthy",
-                    {{"server", settings_.self.text()}});
-            [[fallthrough]];
         case LoopAction::follow:
+            return follow();
         case LoopAction::sequence:
-            if (s_.leads) transfer_rate_.reset();
-            action_succeeded();
+            if (s_.health.healthy)
+                action_succeeded();
+            else if (!s_.health.only_partial)
+                log_failed_step("waiting for sequencing to become healthy by itself", "waiting");
             return refresh_if_due();
-        case LoopAction::grace:
         case LoopAction::leave_running:
-        case LoopAction::hold_partial:
-        case LoopAction::hold_fault:
-        case LoopAction::hold_leadership:
             return refresh_if_due();
-        case LoopAction::wait: {
-            const std::string waiting = "waiting for sequencing to become healthy by itself";
-            if (!s_.waiting_since) {
-                s_.waiting_since = now_;
-                recheck_at_ = next_action(now_, s_, settings_.rules).recheck_at;
-            }
-            log_failed_step(waiting, "waiting");
-            return refresh_if_due();
-        }
         case LoopAction::ask_active:
             if (!refreshing()) issue(AskActive{});
             return;
@@ -436,14 +428,9 @@ void Policy::apply_choice(const Choice& choice) {
         case LoopAction::stop_sibling:
             return begin_stop(choice.action);
         case LoopAction::start:
-        case LoopAction::start_stalled:
-            return begin_start(choice.action);
-        case LoopAction::transfer:
+            return begin_start();
         case LoopAction::hand_over:
-            log(Level::debug, "entering action with status", "", {{"status", to_text(entry_)}});
-            return begin_hand_over(Cause::unhealthy);
-        case LoopAction::give_up:
-            return give_up();
+            return step_aside();
     }
 }
 

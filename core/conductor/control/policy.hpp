@@ -1,8 +1,8 @@
 // The control loop as a state machine: step(now, event) → decision (docs/design/control-loop.md). It keeps the
-// sequencer in step with leadership. state_table chooses the action, sequencer_start and handover carry it out,
-// and backoff delays retries. ControlLoop makes the calls and passes their results in. The policy uses no
-// clock, network or entropy, and never waits, so a pause takes effect in the step that receives it. Pure; core
-// thread. Copies are independent.
+// sequencer in step with leadership. state_table and succession choose the action. sequencer_start, handover
+// and feed carry it out, and backoff delays retries. ControlLoop makes the calls and passes their results in.
+// The policy uses no clock, network or entropy, and never waits, so a pause takes effect in the step that
+// receives it. Pure; core thread. Copies are independent.
 #pragma once
 
 #include <cstdint>
@@ -15,10 +15,10 @@
 #include "core/conductor/control/action.hpp"
 #include "core/conductor/control/backoff.hpp"
 #include "core/conductor/control/describe.hpp"
+#include "core/conductor/control/feed.hpp"
 #include "core/conductor/control/handover.hpp"
 #include "core/conductor/control/sequencer_start.hpp"
 #include "core/conductor/control/state_table.hpp"
-#include "core/conductor/control/transfer_rate_limit.hpp"
 #include "core/lib/base/clock.hpp"
 
 namespace conductor::control {
@@ -35,12 +35,21 @@ struct PolicySettings {
     LoopRules rules;
     StartSettings start;
     BackoffSettings backoff;
-    TransferRateSettings transfer_rate;
+    SuccessionRules succession;
+    std::uint64_t priority{0};
+    bool builder{false};               ///< a gate checks its builder
     bool yield_when_idle{true};        ///< `paused.yield-leadership`
     bool transfer_at_shutdown{true};   ///< `shutdown.transfer-leadership`
     bool warn_active_sequencer{true};  ///< warn about another active sequencer
-    bool depth_by_block_time{false};   ///< `start.depth` is for blocks of 2 s, and grows with faster ones
-    Duration block_timeout{};          ///< `control.block-timeout`; zero: off
+    /// `unsafe-repair-depth`: a leader that lacks more blocks gives way to a ready member. 1: no standby is
+    /// fed.
+    std::uint64_t depth{32};
+    bool depth_by_block_time{false};         ///< `depth` is for blocks of 2 s, and grows with faster ones
+    Duration block_timeout{};                ///< `control.block-timeout`; zero: off
+    Duration turn{std::chrono::seconds{5}};  ///< of a leader without a block; see BlockWatch
+    Duration catchup_timeout{std::chrono::seconds{9}};    ///< `control.catchup-timeout`
+    Duration recovery_grace{std::chrono::seconds{30}};    ///< `control.recovery-grace`
+    Duration fault_cooldown{std::chrono::seconds{60}};    ///< if the health status has none
     Duration stop_soft_timeout{std::chrono::seconds{1}};  ///< `control.stop-soft-timeout`
     Duration node_limit{std::chrono::seconds{10}};        ///< `node.rpc-timeout`: one call to the node
     Duration refresh_limit{std::chrono::seconds{5}};      ///< for AskActive
@@ -135,10 +144,16 @@ public:
     [[nodiscard]] std::optional<Instant> next_deadline() const;
     /// Reports the time of the last message from the leader, for the following steps.
     void set_leader_contact(Instant at) { s_.leader_contact = at; }
+    /// Reports the members that answer this leader in Raft, for the following steps.
+    void set_contacts(std::vector<ServerId> members) { contacts_ = std::move(members); }
     /// Reports a commit that has arrived. Its time on the way to a quorum is not the node's fault.
     void block_offered(Instant at, BlockNumber number);
 
     [[nodiscard]] const BlockWatch& block_watch() const { return watch_; }
+    /// Adds what this member's rank consists of, apart from its health.
+    void fill(Instant now, peer_status::Status& status) const;
+    /// How long a planned transfer waits for the next commit; empty if none is to be expected.
+    [[nodiscard]] std::optional<Duration> commit_wait() const;
     [[nodiscard]] bool witness() const { return settings_.witness; }
     /// The time of the first call to the node that no success has followed.
     [[nodiscard]] std::optional<Instant> node_asked_since() const { return node_asked_since_; }
@@ -161,7 +176,7 @@ public:
     [[nodiscard]] std::string fingerprint(Instant now) const;
 
 private:
-    enum class Plan : std::uint8_t { none, stop, start, hand_over, yield };
+    enum class Plan : std::uint8_t { none, feed, stop, start, hand_over, yield };
     struct PendingCall {
         Call call;
         Task task;
@@ -186,6 +201,7 @@ private:
     void on(const WaivePeerCheckRequest& event);
     void on(const StopRequest&);
     void on(const Answered& event);
+    void mark_contacts();
     void leadership_lost();
     void leadership_gained();
     void reset_backoff();
@@ -197,28 +213,32 @@ private:
     void while_idle();
     void cancel_outdated_plan(const Choice& choice);
     void apply_choice(const Choice& choice);
+    void follow();
     void refresh_if_due();
 
     // Actions (policy_sequencer.cpp, policy_transfer.cpp).
     void begin_stop(LoopAction action);
     void stop_ended(const Answer& answer);
-    void begin_start(LoopAction action);
+    void begin_start();
+    void feed_answered(const Answer& answer);
+    [[nodiscard]] bool drops_posted(Instant now) const;
+    [[nodiscard]] bool head_is_published() const;
     void carry_out(StartStep step);
     void started(const Started& started);
     void refused(const StartFailure& refusal);
-    /// If `targets` is empty, the transfer strategy ranks the voters.
-    void begin_hand_over(Cause cause, std::vector<ServerId> targets = {});
+    void judge_succession();
+    [[nodiscard]] peer_status::Rank own_rank() const;
+    [[nodiscard]] bool tries_unknown(const peer_status::Rank& own) const;
+    void step_aside();
+    void explain_hand_over();
+    void begin_hand_over(Plan plan, HandOverRequest request, Duration stop_wait);
     void carry_out(HandOverStep step);
     void hand_over_answered(const Task& task, const Answer& answer);
     void conclude_hand_over();
-    /// The end of the rate limit on transfers; empty if a transfer is allowed now.
-    [[nodiscard]] std::optional<Instant> transfer_held_until() const;
+    /// Before this time the leader must not hand over.
+    [[nodiscard]] Instant held_until() const;
     [[nodiscard]] bool expects_blocks() const;
-    /// The members that could lead and have not given up.
-    [[nodiscard]] std::vector<ServerId> fresh_successors() const;
-    void give_up();
     void consider_yield();
-    void yield_as_witness();
     void begin_shutdown();
     void active_reported(const Answer& answer);
     /// Records the result of a stop in state, metrics and log. Returns the error, if any.
@@ -258,10 +278,12 @@ private:
     std::optional<HandOverRun> run_;
 
     Backoff backoff_;
-    TransferRateLimit transfer_rate_;
-    BlockWatch watch_{settings_.block_timeout};
+    BlockWatch watch_{settings_.block_timeout, settings_.turn};
+    Feed feed_;
+    Succession succession_{settings_.succession};
+    Verdict verdict_;
+    std::optional<std::vector<ServerId>> contacts_;  ///< empty if nobody reports them
     BlockNumber offered_;
-    std::optional<BlockNumber> node_head_;
     std::optional<Instant> node_asked_since_;
     std::optional<Instant> retry_at_;
     std::optional<Instant> recheck_at_;
@@ -283,13 +305,17 @@ private:
     bool elected_idle_{false};   ///< paused or not ready ever since the election
     bool yielded_{false};        ///< has tried to yield in this term
     bool warned_no_successor_{false};
+    Instant elected_at_{};
+    bool passed_checks_{false};  ///< at some time in this term
+    unsigned hand_overs_{0};     ///< since the last block of any leader
+    std::optional<Instant> fault_transfer_at_;
     std::map<ServerId, Instant> failed_targets_;
-    ServerId last_target_;
-    std::optional<Instant> last_transfer_at_;
+    ServerId last_target_;  ///< of a transfer that no block has followed
 
     std::optional<StartFailure> start_failure_;
     std::optional<Instant> start_failing_since_;
     RepeatFilter errors_;
+    RepeatFilter feed_lines_;
 };
 
 }  // namespace conductor::control

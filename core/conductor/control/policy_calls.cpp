@@ -29,6 +29,7 @@ void Policy::issue(Task task) {
 Duration Policy::limit_of(const Task& task) const {
     if (target_of(task) == CallTarget::node)
         return std::holds_alternative<AskActive>(task) ? settings_.refresh_limit : settings_.node_limit;
+    if (std::holds_alternative<AwaitCommit>(task)) return commit_wait().value_or(Duration::zero());
     if (std::holds_alternative<RankTargets>(task)) return settings_.rank_limit;
     if (std::holds_alternative<TransferLeadership>(task)) return settings_.transfer_limit;
     return settings_.confirm_limit;

@@ -1,5 +1,6 @@
-// The policy stops and starts the sequencer, and tracks whether it is active. This file only carries the
-// actions out. state_table.cpp decides when, except for the stop at shutdown (policy_transfer.cpp).
+// The policy stops and starts the sequencer, feeds a standby's node, and tracks whether the node is active.
+// This file only carries the actions out. state_table.cpp decides when, except for the stop at shutdown
+// (policy_transfer.cpp).
 #include <algorithm>
 #include <utility>
 
@@ -20,8 +21,6 @@ void Policy::stop_ended(const Answer& answer) {
     const auto error = note_stop(answer);
     finished_ = s_.stopping && error.empty();  // the stop was the last step of the shutdown
     if (!error.empty()) return action_failed(error, "stop", name_of(std::get<Failed>(answer).kind));
-    s_.needs_restart =
-        action_ == LoopAction::stop_sibling && s_.leads;  // restart it even if the chain has stalled
     action_succeeded();
 }
 
@@ -38,7 +37,7 @@ std::string Policy::note_stop(const Answer& answer) {
     const auto* done = std::get_if<Done>(&answer);
     CONDUCTOR_CHECK(done != nullptr);
     s_.active = Active::no;
-    s_.node_silent = s_.sibling = s_.needs_restart = false;
+    s_.node_silent = s_.sibling = false;
     refresh_due_ = refresh_due_ || !s_.leads;  // a follower verifies the stop
     out_.counts.push_back({Counter::stops, !done->already});
     if (done->already)
@@ -50,28 +49,76 @@ std::string Policy::note_stop(const Answer& answer) {
     return {};
 }
 
-void Policy::begin_start(LoopAction action) {
+void Policy::follow() {
+    if (!s_.health.healthy && health_is_new_)
+        log(Level::error, "server (follower) is not healthy", "follower_unhealthy",
+            {{"server", settings_.self.text()}});
+    action_succeeded();
+    refresh_if_due();
+    // op-node would take the blocks of a dropped branch again, and then stay on it.
+    const bool doomed =
+        std::ranges::any_of(s_.peers.rows, [](const auto& row) { return row.status.left.has_value(); });
+    const bool feeds = goes_by_ancestry() && settings_.depth > 1 && !s_.overridden && !s_.node_silent &&
+                       s_.node.may_lead() && !doomed && !drops_posted(now_);
+    if (!feeds) return feed_.abandon();
+    auto task = node_ ? std::nullopt : feed_.next(now_, head_is_published());
+    if (!task) return;
+    if (const auto* post = std::get_if<PostPayload>(&*task)) {
+        out_.counts.push_back({Counter::fed, true});
+        if (feed_lines_.pass(now_, "posted"))
+            log(Level::warn, "gossip has not delivered a block, posting it from the log", "gossip_missing",
+                {{"number", post->number.value()}});
+    }
+    plan_ = Plan::feed;
+    issue(std::move(*task));
+}
+
+void Policy::feed_answered(const Answer& answer) {
+    plan_ = Plan::none;
+    if (std::holds_alternative<Failed>(answer)) feed_.refused(now_);
+}
+
+bool Policy::head_is_published() const {
+    return newest_ && any_node_has(s_.peers, *newest_, false);
+}
+
+// One rival after a start may be a crash of the node. After two it drops what it is given, for a reason that
+// its driver does not show. It gets another try now and then, because that reason may pass.
+bool Policy::drops_posted(Instant now) const {
+    return futile_starts_ >= 2 && now < futile_at_ + settings_.target_memory;
+}
+
+void Policy::fill(Instant now, peer_status::Status& status) const {
+    status.gave_up_in = watch_.gave_up_in(now);
+    status.gave_up = status.gave_up_in != Term{};
+    if (!goes_by_ancestry()) return;
+    status.successors = known_successors(s_.peers);
+    if (settings_.witness) return;
+    status.priority = settings_.priority;
+    status.builder = peer_status::tristate(settings_.builder);
+    const bool unusable = s_.active == Active::unknown || s_.node_silent || !s_.node.may_lead() ||
+                          (drops_posted(now) && feed_.node_head() < newest_->number) ||
+                          (!s_.health.healthy && s_.health.fault == FaultClass::node_down);
+    status.continuation =
+        unusable ? peer_status::Continuation::cannot : feed_.continuation(now, head_is_published());
+    if (!s_.leads) status.gossip_missing = feed_.gossip_missing(now);
+}
+
+void Policy::begin_start() {
     plan_ = Plan::start;
-    action_ = action;
+    entry_.active = false;
     log(Level::debug, "entering action with status", "", {{"status", to_text(entry_)}});
     carry_out(start_.begin(start_inputs()));
 }
 
 StartInputs Policy::start_inputs() const {
-    constexpr Duration usual = std::chrono::seconds{2};
-    const auto block_time = settings_.depth_by_block_time ? watch_.block_time().value_or(usual) : usual;
-    const auto factor = static_cast<std::uint64_t>(usual * 11 / 10 / std::clamp(block_time, usual / 10, usual));
-    // One rival after a start may be a crash of the node. After two it drops what it is given, for a reason
-    // that its driver does not show. It gets another try now and then, because that reason may pass.
-    const bool drops_posted = futile_starts_ >= 2 && now_ < futile_at_ + settings_.target_memory;
     return {s_.term,
             s_.peers,
             waived_,
             newest_,
             s_.node,
-            !transfer_held_until(),
-            std::min<std::uint64_t>(factor, 10),
-            drops_posted,
+            now_ >= held_until(),
+            drops_posted(now_),
             now_ < s_.grace_from + quiet_span};
 }
 
@@ -88,17 +135,15 @@ void Policy::carry_out(StartStep step) {
     const auto& hand_over = std::get<HandOver>(step.action);
     start_failure_ = hand_over.because;
     if (!start_failing_since_) start_failing_since_ = now_;
-    log(Level::warn, "another voter should lead", "lead_handed_on",
-        {{"why", std::string{name_of(hand_over.because.why)}}, {"err", hand_over.because.text}});
-    mark(Milestone::start_given_up, hand_over.because.text);
-    begin_hand_over(Cause::policy, hand_over.targets);
+    verdict_ = {Motive::unable, {{hand_over.target}}};
+    action_ = LoopAction::hand_over;
+    step_aside();
 }
 
 void Policy::started(const Started& started) {
     plan_ = Plan::none;
     s_.active = Active::yes;
-    s_.node_silent = s_.sibling = s_.needs_restart = s_.transfer_failed = false;
-    if (!started.already) s_.wait_is_over = false;  // give it time to make a block
+    s_.node_silent = s_.sibling = false;
     if (!started.already) watch_.node_worked(now_);
     waived_ = false;
     started_on_newest_ = !started.already;
@@ -120,17 +165,17 @@ void Policy::refused(const StartFailure& refusal) {
     if (!start_failing_since_) start_failing_since_ = now_;
     if (refusal.outcome_unknown) s_.active = Active::unknown;
     out_.counts.push_back({Counter::start_failures, false});
-
-    // An unhealthy leader that cannot start transfers leadership. If the obstacle would hold back the next
-    // leader too, it does so only if a healthy voter is known.
-    const bool healthy_voter = std::ranges::any_of(s_.peers.rows, peer_status::healthy_candidate);
-    // The rate limit on transfers applies here too.
-    if (action_ != LoopAction::start_stalled || (refusal.hold && !healthy_voter) || transfer_held_until())
-        return action_failed(refusal.text, "start", name_of(refusal.why));
-    log(Level::error, "failed to start sequencer, transferring leadership instead", "seq_start_failed",
-        {{"server", settings_.self.text()}, {"err", refusal.text}});
-    mark(Milestone::start_given_up, refusal.text);
-    begin_hand_over(Cause::unhealthy);
+    using enum StartRefusal;
+    const auto why = refusal.why;
+    if (why == not_inserted || why == post_failed || why == post_too_large || why == payload_corrupt ||
+        why == behind)
+        feed_.refused(now_);
+    // op-conductor hands over if it fails to start an unhealthy sequencer.
+    if (!settings_.rules.go_table || s_.health.healthy || now_ < held_until())
+        return action_failed(refusal.text, "start", name_of(why));
+    verdict_ = {};
+    action_ = LoopAction::hand_over;
+    step_aside();
 }
 
 void Policy::active_reported(const Answer& answer) {
@@ -153,7 +198,6 @@ void Policy::active_reported(const Answer& answer) {
     if (std::exchange(prev_presumed_, false)) s_.prev.active = reported->active;
     if (before != s_.active) {
         log(Level::info, "sequencer active status updated", "active_changed", {{"active", reported->active}});
-        if (before == Active::yes && s_.leads) s_.needs_restart = true;
         // Learning the outcome of a failed start is no change of state, so repeated failures keep their
         // backoff.
         if (before != Active::unknown || action_ == LoopAction::ask_active) reset_backoff();

@@ -1,4 +1,5 @@
-// The policy transfers leadership: when the sequencer fails, when this member is paused, and at shutdown.
+// The policy transfers leadership: when another member should lead, when this member is paused, and at
+// shutdown.
 #include <algorithm>
 #include <utility>
 
@@ -14,26 +15,161 @@ namespace {
 // leader's. A frozen one must not hold up the transfer.
 constexpr Duration overdue_stop_wait = std::chrono::milliseconds{100};
 
-bool is_fault_of_node(StartRefusal why) {
-    using enum StartRefusal;
-    return why == head_unreadable || why == behind || why == not_inserted || why == post_failed ||
-           why == start_failed;
-}
+// Elections are faster here than op-conductor's, so its table would move leadership hundreds of times a second.
+constexpr Duration go_table_pace = std::chrono::milliseconds{100};
+constexpr Duration longest_commit_wait = std::chrono::seconds{3};
 
-bool better_successor(const peer_status::Status& a, const peer_status::Status& b) {
-    if (a.health != b.health) return a.health < b.health;
-    return a.head.value_or(Head{}).number > b.head.value_or(Head{}).number;
+/// Another attempt on this node would end in the same way.
+bool rules_out_node(StartRefusal why) {
+    using enum StartRefusal;
+    return why == behind || why == not_inserted || why == post_failed || why == post_too_large ||
+           why == payload_corrupt || why == fork || why == left || why == payload_unavailable;
 }
 
 }  // namespace
 
-void Policy::begin_hand_over(Cause cause, std::vector<ServerId> targets) {
-    plan_ = Plan::hand_over;
-    if (s_.health.only_faults && cause == Cause::unhealthy) s_.fault_transfer_at = now_;
-    run_.emplace(now_, settings_.self,
-                 HandOverRequest{cause, s_.active != Active::no, std::move(targets), failed_targets()},
-                 settings_.stop_soft_timeout);
-    carry_out(run_->begin());
+// ---- whether to hand over -----------------------------------------------------------------------------------
+
+void Policy::judge_succession() {
+    verdict_ = {};
+    recheck_at_.reset();
+    s_.has_successor = false;
+    if (!s_.leads) return;
+    const auto own = own_rank();
+    passed_checks_ = passed_checks_ || own.passes;
+    const auto overdue = watch_.overdue(now_, s_.health.healthy, s_.peers);
+    // The blocks of a node above the log are lost unless this member stores them. And op-conductor's table
+    // leaves only one question open: how long an unhealthy sequencer may run.
+    const bool keeps_blocks = s_.node.unstored || (newest_ && feed_.node_head() > newest_->number);
+    const bool waits =
+        s_.active == Active::yes && !s_.health.healthy && now_ >= elected_at_ + settings_.succession.settle;
+    const bool compares = settings_.rules.go_table
+                              ? waits
+                              : !keeps_blocks || own.continuation != peer_status::Continuation::ready;
+    if (compares || overdue != Overdue::nothing)
+        verdict_ = succession_.decide(now_, {s_.peers, own, overdue, watch_.gave_up_in(now_) != Term{},
+                                             tries_unknown(own), failed_targets()});
+    s_.has_successor = verdict_.motive != Motive::none;
+    s_.may_hand_over = now_ >= held_until();
+    recheck_at_ = s_.may_hand_over ? verdict_.recheck_at : held_until();
+    if (overdue == Overdue::commit && !s_.has_successor) watch_.give_up(now_, s_.term);
+}
+
+peer_status::Rank Policy::own_rank() const {
+    using enum peer_status::Continuation;
+    const auto& health = s_.health;
+    const bool others_have_builders = std::ranges::any_of(
+        s_.peers.rows, [](const auto& row) { return row.status.builder == peer_status::Tristate::yes; });
+    peer_status::Rank rank{
+        ready, health.healthy || health.only_stale || (health.only_partial && settings_.rules.hold_partial),
+        true, health.healthy && !health.degraded && (settings_.builder || !others_have_builders),
+        settings_.priority};
+    constexpr Duration usual = std::chrono::seconds{2};
+    const auto block_time = settings_.depth_by_block_time ? watch_.block_time().value_or(usual) : usual;
+    const auto factor =
+        std::min<Duration::rep>(usual * 11 / 10 / std::clamp(block_time, usual / 10, usual), 10);
+    const auto head = feed_.node_head();
+    const bool far_behind =
+        head && newest_ && !s_.node.left_since && s_.active != Active::yes &&
+        head->value() + settings_.depth * static_cast<std::uint64_t>(factor) < newest_->number.value();
+    // A node that does not answer its conductor may still build, so it is not ruled out before a block is
+    // overdue.
+    if (far_behind || (!health.healthy && health.fault == FaultClass::node_down)) rank.continuation = behind;
+    // A stop does not make a node that offers rivals drop its block.
+    if (s_.node.offers_rival || (start_failure_ && rules_out_node(start_failure_->why)))
+        rank.continuation = cannot;
+    return rank;
+}
+
+// Nothing shows that such a member is better. If this one was elected in its present state, the last leader has
+// probably had the same fault, so leadership moves on only slowly.
+bool Policy::tries_unknown(const peer_status::Rank& own) const {
+    const auto led_for = now_ - elected_at_;
+    if (!s_.health.healthy && s_.health.fault == FaultClass::node_down) return true;
+    if (own.continuation == peer_status::Continuation::behind) return led_for >= settings_.catchup_timeout;
+    return !own.passes && (passed_checks_ || led_for >= settings_.recovery_grace);
+}
+
+// A report can be outdated, so a member may hand over twice at once. From then on, until a block comes, it
+// leads for a whole turn first. A check that is broken on all members must not move leadership in circles
+// either.
+Instant Policy::held_until() const {
+    const auto pace = settings_.rules.go_table ? go_table_pace : watch_.turn();
+    const auto paced = hand_overs_ >= 2 ? elected_at_ + pace : Instant::min();
+    if (!s_.health.only_faults || !fault_transfer_at_ ||
+        (watch_.deadline(false) && now_ >= *watch_.deadline(false)))
+        return paced;
+    return std::max(paced, *fault_transfer_at_ + s_.health.fault_cooldown.value_or(settings_.fault_cooldown));
+}
+
+// The blocks of an override are published without a commit. A transfer would stop that chain or fork it. And an
+// obstacle that is not the node's would hold back the next leader too.
+bool Policy::expects_blocks() const {
+    if (!s_.leads || paused_or_not_ready() || s_.stopping || !newest_) return false;
+    if (s_.overridden || s_.node.unstored || feed_.node_head() > newest_->number) return false;
+    return !start_failure_ || start_failure_->why == StartRefusal::head_unreadable ||
+           start_failure_->why == StartRefusal::start_failed || rules_out_node(start_failure_->why);
+}
+
+std::optional<Duration> Policy::commit_wait() const {
+    const auto block_time = watch_.block_time();
+    if (!s_.leads || !s_.sequencing() || !block_time || settings_.rules.go_table) return std::nullopt;
+    return std::min(2 * *block_time, longest_commit_wait);
+}
+
+// ---- handing over -------------------------------------------------------------------------------------------
+
+void Policy::step_aside() {
+    explain_hand_over();
+    const auto motive = verdict_.motive;
+    const bool gives_up = motive == Motive::overdue || motive == Motive::gossip;
+    if (gives_up) watch_.give_up(now_, s_.term);
+    if (s_.health.only_faults) fault_transfer_at_ = now_;
+    HandOverRequest request{s_.health.healthy ? Cause::policy : Cause::unhealthy, s_.active != Active::no,
+                            verdict_.successors};
+    // Raft's choice is as good as any if no member reports, and better than a node that is down.
+    const bool blind = std::ranges::none_of(s_.peers.rows, &peer_status::PeerEntry::known);
+    if (blind) request.successors.clear();
+    request.raft_may_choose =
+        request.successors.empty() || (!s_.health.healthy && s_.health.fault == FaultClass::node_down);
+    request.after_commit = motive == Motive::planned && commit_wait();
+    begin_hand_over(
+        Plan::hand_over, std::move(request),
+        gives_up ? std::min(settings_.stop_soft_timeout, overdue_stop_wait) : settings_.stop_soft_timeout);
+}
+
+void Policy::explain_hand_over() {
+    const auto motive = verdict_.motive;
+    if (motive == Motive::overdue || motive == Motive::gossip) {
+        const bool gossip = motive == Motive::gossip;
+        const auto limit = go_duration(watch_.limit());
+        log(Level::error,
+            gossip ? "no other node receives the blocks, handing over" : "no block comes, handing over",
+            gossip ? "gossip_lost" : "block_overdue", {{"timeout", limit}, {"head", newest_->number.value()}});
+        mark(Milestone::start_given_up,
+             (gossip ? "no other node has received a block for " : "no block has come for ") + limit);
+    } else if (start_failure_ && motive == Motive::unable) {
+        log(Level::warn, "another voter should lead", "lead_handed_on",
+            {{"why", std::string{name_of(start_failure_->why)}}, {"err", start_failure_->text}});
+        mark(Milestone::start_given_up, start_failure_->text);
+    } else if (start_failure_ && !s_.health.healthy) {
+        log(Level::error, "failed to start sequencer, transferring leadership instead", "seq_start_failed",
+            {{"server", settings_.self.text()}, {"err", start_failure_->text}});
+        mark(Milestone::start_given_up, start_failure_->text);
+    } else if (s_.health.healthy) {
+        const auto better = verdict_.successors.front().front().text();
+        log(Level::info, "a better member is ready, handing over", "outranked", {{"peer", better}});
+        mark(Milestone::start_given_up, better + " is the better member");
+    } else {
+        log(Level::debug, "entering action with status", "", {{"status", to_text(entry_)}});
+    }
+}
+
+void Policy::begin_hand_over(Plan plan, HandOverRequest request, Duration stop_wait) {
+    plan_ = plan;
+    request.failed = failed_targets();
+    run_.emplace(settings_.self, std::move(request), stop_wait);
+    carry_out(run_->begin(now_));
 }
 
 void Policy::carry_out(HandOverStep step) {
@@ -42,10 +178,8 @@ void Policy::carry_out(HandOverStep step) {
     for (const auto& id : step.failed) failed_targets_[id] = now_;
     if (step.node) issue(std::move(*step.node));
     if (step.raft) {
-        if (const auto* transfer = std::get_if<TransferLeadership>(&*step.raft)) {
+        if (const auto* transfer = std::get_if<TransferLeadership>(&*step.raft))
             last_target_ = transfer->target;
-            last_transfer_at_ = now_;
-        }
         issue(std::move(*step.raft));
     }
 }
@@ -56,16 +190,9 @@ void Policy::hand_over_answered(const Task& task, const Answer& answer) {
         const auto error = note_stop(answer);
         carry_out(run_->node_answered(error.empty(), error));
     } else {
-        carry_out(run_->raft_answered(answer));
+        carry_out(run_->raft_answered(now_, answer));
     }
     if (run_ && run_->ended()) conclude_hand_over();
-}
-
-std::optional<Instant> Policy::transfer_held_until() const {
-    const auto& rows = s_.peers.rows;
-    const auto others =
-        std::ranges::count_if(rows, [](const peer_status::PeerEntry& row) { return row.member.voter; });
-    return transfer_rate_.held_until(now_, static_cast<std::size_t>(others));
 }
 
 void Policy::conclude_hand_over() {
@@ -79,81 +206,35 @@ void Policy::conclude_hand_over() {
         return;
     }
     if (yielding) return;
-    if (!run.transferred()) s_.transfer_failed = true;
+    if (!run.transferred()) {
+        // Nobody has taken over, so this member's own node gets another try.
+        for (const auto& group : verdict_.successors)
+            for (const auto& id : group) failed_targets_[id] = now_;
+        if (start_failure_ && !start_failure_->hold) start_failure_.reset();
+    }
     if (error.empty()) return action_succeeded();
     action_failed(error, run.stop_failed() ? "stop" : "transfer", "failed");
 }
 
-// The blocks of an override are published without a commit. A transfer would stop that chain or fork it. And an
-// obstacle that is not the node's would hold back the next leader too.
-bool Policy::expects_blocks() const {
-    if (!s_.leads || paused_or_not_ready() || s_.stopping || !newest_) return false;
-    if (s_.overridden || s_.node.unstored || node_head_ > newest_->number) return false;
-    return !start_failure_ || is_fault_of_node(start_failure_->why);
-}
-
-std::vector<ServerId> Policy::fresh_successors() const {
-    std::vector<ServerId> ids;
-    for (const auto& row : s_.peers.rows)
-        if (peer_status::candidate(row) && !row.status.gave_up) ids.push_back(row.member.id);
-    return ids;
-}
-
-void Policy::give_up() {
-    const bool gossip = s_.overdue == Overdue::gossip;
-    const auto limit = go_duration(settings_.block_timeout);
-    log(Level::error,
-        gossip ? "no other node receives the blocks, handing over" : "no block comes, handing over",
-        gossip ? "gossip_lost" : "block_overdue", {{"timeout", limit}, {"head", newest_->number.value()}});
-    mark(Milestone::start_given_up,
-         (gossip ? "no other node has received a block for " : "no block has come for ") + limit);
-    watch_.give_up(now_);
-    plan_ = Plan::hand_over;
-    run_.emplace(
-        now_, settings_.self,
-        HandOverRequest{Cause::policy, s_.active != Active::no, {}, failed_targets(), fresh_successors()},
-        std::min(settings_.stop_soft_timeout, overdue_stop_wait));
-    carry_out(run_->begin());
-}
-
-// Raft chooses the target, because it knows which voter is alive: the last leader still looks healthy for two
-// polls. Even an unhealthy sequencer is better than none. Only witnesses among themselves are slowed down.
-void Policy::yield_as_witness() {
-    const bool sequencer_known = std::ranges::any_of(
-        s_.peers.rows, [](const peer_status::PeerEntry& row) { return row.known && row.member.voter; });
-    if (!s_.leads || plan_ != Plan::none || retry_at_ > now_ || (!sequencer_known && transfer_held_until()))
-        return;
-    retry_at_ = now_ + settings_.settle_limit;
-    plan_ = Plan::yield;
-    run_.emplace(now_, settings_.self, HandOverRequest{Cause::policy, false, {}, {}}, Duration::zero());
-    carry_out(run_->begin());
-}
-
-// A leader that was elected while paused or not ready transfers leadership once per term, to a member that
-// reports to be fit and not paused. It does not while an operator runs its sequencer by hand, because blocks
-// are being produced.
+// A witness never produces, so any sequencer is better. A member that was elected while paused or not ready
+// hands over once per term, to one that is ready. It does not while an operator runs its sequencer by hand.
 void Policy::consider_yield() {
-    if (!settings_.yield_when_idle || !s_.leads || !elected_idle_ || yielded_ || plan_ != Plan::none) return;
+    using enum peer_status::Continuation;
+    if (!s_.leads || plan_ != Plan::none || retry_at_ > now_) return;
     const bool idle = s_.active == Active::no || (!s_.ready && s_.active != Active::yes);
-    // The target may fail to start and return leadership at once, so the rate limit applies. The next round of
-    // health checks tries again.
-    if (!idle || transfer_held_until()) return;
-
-    const peer_status::PeerEntry* successor = nullptr;
-    for (const auto& row : s_.peers.rows)
-        if (peer_status::candidate(row) && (!successor || better_successor(row.status, successor->status)))
-            successor = &row;
-    if (!successor) {
-        if (!std::exchange(warned_no_successor_, true))
+    if (!settings_.witness && !(settings_.yield_when_idle && elected_idle_ && idle && !yielded_)) return;
+    const auto successors = best_members(s_.peers, settings_.witness ? behind : ready);
+    if (successors.empty()) {
+        if (!settings_.witness && !std::exchange(warned_no_successor_, true))
             log(Level::warn, "leading while paused, and no other member is known to be able to take over",
                 "leads_idle", {{"server", settings_.self.text()}});
         return;
     }
+    // The successor may fail and return leadership at once. The next round of health checks tries again.
+    if (now_ < held_until()) return;
     yielded_ = true;
-    plan_ = Plan::yield;
-    run_.emplace(now_, settings_.self, HandOverRequest{Cause::policy, false, {successor->member.id}, {}},
-                 settings_.stop_soft_timeout);
-    carry_out(run_->begin());
+    if (settings_.witness) retry_at_ = now_ + settings_.settle_limit;
+    begin_hand_over(Plan::yield, {Cause::policy, false, successors}, Duration::zero());
 }
 
 // A leader stops its sequencer and transfers leadership, within `shutdown_limit`. It leaves the sequencer as it
@@ -167,22 +248,22 @@ void Policy::begin_shutdown() {
         entry_ = s_.loop_state();
         return begin_stop(LoopAction::stop);
     }
-    const bool has_successor = std::ranges::any_of(s_.peers.rows, peer_status::candidate);
-    if (!settings_.transfer_at_shutdown || !s_.leads || paused_or_not_ready() || !has_successor) {
+    const auto successors = best_members(s_.peers, peer_status::Continuation::ready);
+    if (!settings_.transfer_at_shutdown || !s_.leads || paused_or_not_ready() || successors.empty()) {
         finished_ = true;
         return;
     }
     entry_ = s_.loop_state();
     shutdown_deadline_ = now_ + settings_.shutdown_limit;
-    begin_hand_over(Cause::shutdown);
+    begin_hand_over(Plan::hand_over,
+                    {Cause::shutdown, s_.active != Active::no, successors, {}, true, commit_wait().has_value()},
+                    settings_.stop_soft_timeout);
 }
 
 std::vector<FailedTarget> Policy::failed_targets() const {
     std::vector<FailedTarget> failed;
     for (const auto& [id, when] : failed_targets_)
         if (now_ - when < settings_.target_memory) failed.push_back({id, now_ - when});
-    for (const auto& row : s_.peers.rows)
-        if (row.status.gave_up) failed.insert(failed.begin(), {row.member.id, Duration::zero()});
     return failed;
 }
 

@@ -1,7 +1,6 @@
 #include "core/conductor/control/sequencer_start.hpp"
 
 #include <algorithm>
-#include <functional>
 #include <utility>
 
 #include "core/conductor/control/other_sequencer.hpp"
@@ -24,20 +23,10 @@ const T& result_in(const Answer& answer) {
     return std::get<T>(answer);
 }
 
-// The block on which the node would build.
-Head own_head(const Head& newest, const Standing& node) {
-    return node.rewind && node.rewind->newest == newest ? node.rewind->own : newest;
-}
-
 // True if the node responded with an error, so it has certainly not started.
 bool certain(FailureKind kind) {
     return kind == FailureKind::remote_error || kind == FailureKind::refused ||
            kind == FailureKind::bad_config || kind == FailureKind::unsupported;
-}
-
-bool can_take_over(const peer_status::Status& status) {
-    return status.paused == peer_status::Tristate::no && status.ready != peer_status::Tristate::no &&
-           status.offers_rival != peer_status::Tristate::yes;
 }
 
 // The voter whose node has the highest block above `floor`; null if there is none.
@@ -101,8 +90,6 @@ StartStep SequencerStart::waited() {
 
 void SequencerStart::reset() {
     phase_ = Phase::idle;
-    behind_since_.reset();
-    too_large_.reset();
     warned_unknown_ = false;
 }
 
@@ -123,7 +110,6 @@ StartAction SequencerStart::confirmed(const Answer& answer, const StartInputs& i
         return refuse({.why = StartRefusal::unconfirmed, .text = prefix + "leadership changed meanwhile"});
     replicated_ = confirmed.head;
     postable_from_ = confirmed.postable_from;
-    in_contact_ = confirmed.in_contact;
     if (!replicated_ && !settings_.starts_on_empty_log)
         return refuse({.why = StartRefusal::no_unsafe_head, .text = "no unsafe head"});
     phase_ = Phase::reading_head;
@@ -136,21 +122,20 @@ StartAction SequencerStart::head_read(Instant now, const Answer& answer, const S
                        .text = "failed to get latest unsafe block from EL during compareUnsafeHead phase: " +
                                failed->text,
                        .alarm = failed->kind == FailureKind::bad_config});
-    node_ = own_head(result_in<HeadIs>(answer).head, inputs.node);
+    node_ = inputs.node.own_head(result_in<HeadIs>(answer).head);
     if (replicated_ && inputs.node.left_since) return on_departure(now, inputs);
     if (settings_.waits_for_peers && !inputs.waived)
-        if (auto held = other_sequencer(now, {replicated_, node_, in_contact_}, inputs)) return refuse(*held);
+        if (auto held = other_sequencer(now, {replicated_, node_}, inputs)) return refuse(*held);
     if (settings_.waits_for_peers) warn_unknown(inputs);
-    return replicated_ ? compare(now, inputs) : from_empty(now, inputs);
+    return replicated_ ? compare(inputs) : from_empty(inputs);
 }
 
-StartAction SequencerStart::compare(Instant now, const StartInputs& inputs) {
+StartAction SequencerStart::compare(const StartInputs& inputs) {
     const auto& head = *replicated_;
     lines_.push_back({Level::debug,
                       "comparing unsafe head",
                       "",
                       {{"consensus", head.number.value()}, {"node", node_.number.value()}}});
-    if (head.hash == node_.hash) behind_since_.reset();
 
     // A voter can be above the replicated head only after an override, and those blocks must not be lost
     // (docs/design/control-loop.md#override-and-start). If this node is as high, this member commits its head
@@ -164,8 +149,7 @@ StartAction SequencerStart::compare(Instant now, const StartInputs& inputs) {
                                        .blocked_by = {highest->member.id},
                                        .hold = true,
                                        .alarm = true};
-            if (auto hand_over = transfer_to(now, {highest}, because)) return *hand_over;
-            return refuse(because);
+            return defer_to(*highest, inputs, because);
         }
     }
 
@@ -178,18 +162,18 @@ StartAction SequencerStart::compare(Instant now, const StartInputs& inputs) {
                        {"node_hash", to_hex(node_.hash)},
                        {"node_num", node_.number.value()}}});
     // No posted payload can extend a node that is below the head on another branch.
-    if (node_.number < head.number && inputs.node.forked_at == node_) return on_fork(inputs);
-    if (node_.number < head.number && inputs.drops_posted) return on_fork(inputs, StartRefusal::left);
-    if (node_.number < head.number) return repair_gap(now, inputs);
+    if (node_.number < head.number && inputs.node.forked_at == node_) return on_fork();
+    if (node_.number < head.number && inputs.drops_posted) return on_fork(StartRefusal::left);
+    if (node_.number < head.number) return repair_gap();
     if (!settings_.repairs) return refuse({.why = StartRefusal::behind, .text = mismatch});
-    if (node_.number == head.number) return on_fork(inputs);
+    if (node_.number == head.number) return on_fork();
     phase_ = Phase::reading_block;
     return Task{AskBlock{head.number}};
 }
 
 // No payload was ever committed, so only the members know where the chain stands. Every voter must have
 // reported, unless the operator has waived the check (docs/design/control-loop.md#empty-log).
-StartAction SequencerStart::from_empty(Instant now, const StartInputs& inputs) {
+StartAction SequencerStart::from_empty(const StartInputs& inputs) {
     StartFailure refusal{
         .why = StartRefusal::no_unsafe_head, .text = "no unsafe head", .hold = true, .alarm = true};
     if (node_.hash == BlockHash{}) return refuse(refusal);  // the node is not initialized yet
@@ -214,8 +198,7 @@ StartAction SequencerStart::from_empty(Instant now, const StartInputs& inputs) {
     if (const auto* highest = highest_voter_above(inputs.peers, node_.number)) {
         refusal.why = StartRefusal::peer_ahead;
         refusal.blocked_by = {highest->member.id};
-        if (auto hand_over = transfer_to(now, {highest}, refusal)) return *hand_over;
-        return refuse(refusal);
+        return defer_to(*highest, inputs, refusal);
     }
     if (!silent.empty() && !inputs.waived) {
         refusal.blocked_by = silent;
@@ -225,48 +208,13 @@ StartAction SequencerStart::from_empty(Instant now, const StartInputs& inputs) {
     return start(inputs, node_);
 }
 
-// Posts the missing payloads in ascending order, if the log has all of them.
-StartAction SequencerStart::repair_gap(Instant now, const StartInputs& inputs) {
-    if (!behind_since_) behind_since_ = now;
-    const auto gap = replicated_->number.value() - node_.number.value();
+// Posts the missing payloads in ascending order, however many they are. Gossip is no alternative, because a
+// node fetches nothing while the chain stands. If a ready member is better, the policy abandons this attempt.
+StartAction SequencerStart::repair_gap() {
     const auto next = node_.number.next();
-    if (!settings_.repairs) {
-        if (gap == 1) return post_next(next);
-        return refuse({.why = StartRefusal::behind, .text = mismatch});
-    }
     const bool in_log = postable_from_ && *postable_from_ <= next;
-    const bool node_accepts = !too_large_ || *too_large_ < next;
-    const bool can_post = in_log && node_accepts;
-    if (can_post && gap <= settings_.depth * inputs.depth_factor) return post_next(next);
-    const bool can_post_all = can_post && settings_.depth > 1;  // a depth of 1 asks for op-conductor's rule
-    if (can_post_all && !voter_may_be_above_node(inputs)) return post_next(next);
-
-    const bool overdue = now - *behind_since_ >= settings_.catchup_timeout;
-    const StartFailure because{.why = node_accepts ? StartRefusal::behind : StartRefusal::post_too_large,
-                               .text = mismatch,
-                               .alarm = overdue || !node_accepts};
-    // If the node refuses a payload, leadership is transferred at once. Otherwise gossip gets
-    // `control.catchup-timeout` first.
-    if (overdue || !node_accepts) {
-        if (auto hand_over = to_voter_at_head(now, inputs, because)) return *hand_over;
-        if (auto hand_over = to_nearer_voter(now, inputs, because)) return *hand_over;
-        if (can_post_all) return post_next(next);
-    }
-    return refuse(because);
-}
-
-// If no voter is above this node, gossip cannot deliver the missing blocks. This happens after a long outage:
-// op-node publishes no block older than a minute, so if the catching-up sequencer is lost, its blocks exist
-// only in the log. An op-conductor, or a voter that has never responded, reports no head but usually has the
-// blocks.
-bool SequencerStart::voter_may_be_above_node(const StartInputs& inputs) const {
-    return std::ranges::any_of(inputs.peers.rows, [&](const peer_status::PeerEntry& row) {
-        const auto& status = row.status;
-        const bool above =
-            status.head && status.head->number > node_.number && status.forked != peer_status::Tristate::yes;
-        const bool head_unknown = status.protocol == peer_status::Protocol::go || !row.age;
-        return row.member.voter && (above || head_unknown);
-    });
+    if (settings_.repairs ? in_log : next == replicated_->number) return post_next(next);
+    return refuse({.why = StartRefusal::behind, .text = mismatch});
 }
 
 StartAction SequencerStart::post_next(BlockNumber number) {
@@ -285,8 +233,7 @@ StartAction SequencerStart::posted(Instant now, const Answer& answer, const Star
             return refuse({.why = StartRefusal::payload_corrupt, .text = failed->text, .alarm = true});
         if (failed->kind != FailureKind::refused)
             return refuse({.why = StartRefusal::post_failed, .text = failed->text});
-        too_large_ = posting_;
-        return repair_gap(now, inputs);
+        return refuse({.why = StartRefusal::post_too_large, .text = mismatch, .alarm = true});
     }
     // op-conductor starts at once, although the node usually refuses because the payload is not its head yet.
     if (!settings_.repairs) return start(inputs, *replicated_);
@@ -295,13 +242,10 @@ StartAction SequencerStart::posted(Instant now, const Answer& answer, const Star
     return Task{AskHead{}};
 }
 
-// A long repair takes minutes. It is decided again after each block, because a voter with all blocks may have
-// returned.
 StartAction SequencerStart::inserted(Instant now, const Answer& answer, const StartInputs& inputs) {
     if (const auto* head = std::get_if<HeadIs>(&answer)) {
-        node_ = own_head(head->head, inputs.node);
-        if (node_.number >= posting_)
-            return node_.number >= replicated_->number ? confirm() : repair_gap(now, inputs);
+        node_ = inputs.node.own_head(head->head);
+        if (node_.number >= posting_) return node_.number >= replicated_->number ? confirm() : repair_gap();
     }
     if (now >= insert_until_) return refuse({.why = StartRefusal::not_inserted, .text = mismatch});
     return WaitUntil{std::min(now + settings_.poll_period, insert_until_)};
@@ -311,12 +255,12 @@ StartAction SequencerStart::inserted(Instant now, const Answer& answer, const St
 // ancestor of it.
 StartAction SequencerStart::block_read(const Answer& answer, const StartInputs& inputs) {
     if (const auto* failed = failure_in(answer)) {
-        if (failed->kind == FailureKind::not_found) return on_fork(inputs);
+        if (failed->kind == FailureKind::not_found) return on_fork();
         return refuse({.why = StartRefusal::head_unreadable,
                        .text = "failed to get block of the replicated head from EL: " + failed->text});
     }
     if (result_in<HeadIs>(answer).head.hash != replicated_->hash) {
-        if (!override_replaced_head(inputs)) return on_fork(inputs);
+        if (!override_replaced_head(inputs)) return on_fork();
         lines_.push_back({Level::warn,
                           "no voter's node has the replicated head, continuing on the head that all have",
                           "head_superseded",
@@ -397,31 +341,13 @@ StartAction SequencerStart::committed(const Answer& answer) {
 // too, the head is reset in a moment. If not, another node is the second opinion: it either continues the
 // chain, or leaves it as well once it builds.
 StartAction SequencerStart::on_departure(Instant now, const StartInputs& inputs) {
-    if (now >= *inputs.node.left_since + settings_.second_opinion_limit)
-        return on_fork(inputs, StartRefusal::left);
+    if (now >= *inputs.node.left_since + settings_.second_opinion_limit) return on_fork(StartRefusal::left);
     phase_ = Phase::awaiting_opinions;
-    return WaitUntil{now + settings_.poll_period};
+    return WaitUntil{now + 5 * settings_.poll_period};
 }
 
-// Another voter can continue the chain: best one whose node has the replicated head, or else one whose node can
-// be repaired. After an override this node's branch may be the published one, and the latter would not start
-// (member_ahead()).
-StartAction SequencerStart::on_fork(const StartInputs& inputs, StartRefusal why) {
-    HandOver hand_over{{}, {.why = why, .text = mismatch, .alarm = true}};
-    std::vector<ServerId> behind;
-    for (const auto& row : inputs.peers.rows) {
-        const auto& status = row.status;
-        if (!row.member.voter || !can_take_over(status) || !may_lead(status)) continue;
-        if (replicated_ && has_block(status, *replicated_))
-            hand_over.targets.push_back(row.member.id);
-        else if (status.forked == peer_status::Tristate::no && !inputs.node.unstored)
-            behind.push_back(row.member.id);
-    }
-    hand_over.targets.insert(hand_over.targets.end(), behind.begin(), behind.end());
-    if (hand_over.targets.empty() || !settings_.waits_for_peers || !inputs.may_transfer)
-        return refuse(hand_over.because);
-    phase_ = Phase::idle;
-    return hand_over;
+StartAction SequencerStart::on_fork(StartRefusal why) {
+    return refuse({.why = why, .text = mismatch, .alarm = true});
 }
 
 StartAction SequencerStart::start(const StartInputs& inputs, const Head& head) {
@@ -476,52 +402,16 @@ void SequencerStart::warn_unknown(const StartInputs& inputs) {
                       {{"unknown", names}}});
 }
 
-std::optional<StartAction> SequencerStart::to_voter_at_head(Instant now, const StartInputs& inputs,
-                                                            const StartFailure& because) {
-    std::vector<const peer_status::PeerEntry*> level;
-    for (const auto& row : inputs.peers.rows)
-        if (peer_status::candidate(row) && row.status.head == replicated_) level.push_back(&row);
-    return transfer_to(now, level, because);
-}
-
-// No voter has the replicated head, because its last blocks were committed but never gossiped. A voter that
-// lacks at most `depth` blocks can repair its node from the log. Without this rule this member would wait for
-// gossip while the chain stands still.
-std::optional<StartAction> SequencerStart::to_nearer_voter(Instant now, const StartInputs& inputs,
-                                                           const StartFailure& because) {
-    const auto head = replicated_->number.value();
-    std::vector<const peer_status::PeerEntry*> nearer;
-    for (const auto& row : inputs.peers.rows) {
-        const auto& status = row.status;
-        if (!row.member.voter || !status.head || !may_lead(status)) continue;
-        const auto number = status.head->number;
-        const bool can_be_repaired =
-            number < replicated_->number && head - number.value() <= settings_.depth * inputs.depth_factor;
-        const bool too_large_for_it = too_large_ && number < *too_large_;
-        if (number > node_.number && can_be_repaired && !too_large_for_it) nearer.push_back(&row);
-    }
-    std::ranges::stable_sort(nearer, std::greater{}, [](const auto* row) { return row->status.head->number; });
-    return transfer_to(now, nearer, because);
-}
-
-// Health is ignored here: the target's head is needed, and a stalled chain makes every member look unhealthy.
-std::optional<StartAction> SequencerStart::transfer_to(Instant now,
-                                                       const std::vector<const peer_status::PeerEntry*>& voters,
-                                                       const StartFailure& because) {
-    HandOver hand_over{{}, because};
-    for (const auto* row : voters) {
-        if (!row->member.voter || !can_take_over(row->status) || tried(now, row->member.id)) continue;
-        hand_over.targets.push_back(row->member.id);
-        tried_[row->member.id] = now;
-    }
-    if (hand_over.targets.empty()) return std::nullopt;
+// The ranking does not apply here: those blocks were published, and only that member can store them.
+StartAction SequencerStart::defer_to(const peer_status::PeerEntry& ahead, const StartInputs& inputs,
+                                     StartFailure because) {
+    const auto& status = ahead.status;
+    const bool can_take_over = ahead.member.voter && status.paused == peer_status::Tristate::no &&
+                               status.ready != peer_status::Tristate::no &&
+                               status.offers_rival != peer_status::Tristate::yes;
+    if (!can_take_over || !inputs.may_transfer) return refuse(std::move(because));
     phase_ = Phase::idle;
-    return hand_over;
-}
-
-bool SequencerStart::tried(Instant now, const ServerId& id) const {
-    const auto found = tried_.find(id);
-    return found != tried_.end() && now - found->second < settings_.target_memory;
+    return HandOver{ahead.member.id, std::move(because)};
 }
 
 StartAction SequencerStart::refuse(StartFailure refusal) {

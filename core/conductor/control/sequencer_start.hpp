@@ -5,7 +5,6 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <string>
 #include <variant>
@@ -23,13 +22,10 @@ struct StartSettings {
     bool repairs{true};              ///< false: repair only a gap of one block, as op-conductor does
     bool starts_on_empty_log{true};  ///< false: never start on an empty log
     bool waits_for_peers{true};      ///< a member that is overridden or ahead prevents the start
-    std::uint64_t depth{32};         ///< `unsafe-repair-depth`; a larger gap is left to gossip if possible
-    Duration catchup_timeout{std::chrono::seconds{9}};  ///< `control.catchup-timeout`
-    Duration insert_limit{std::chrono::seconds{2}};     ///< for a posted payload to become the node's head
+    Duration insert_limit{std::chrono::seconds{2}};  ///< for a posted payload to become the node's head
     /// For the other members to report that their nodes have left the replicated head too.
     Duration second_opinion_limit{std::chrono::seconds{1}};
-    Duration poll_period{std::chrono::milliseconds{50}};
-    Duration target_memory{std::chrono::seconds{30}};  ///< minimum time between transfers to one member
+    Duration poll_period{std::chrono::milliseconds{10}};
 };
 
 enum class StartRefusal : std::uint8_t {
@@ -71,9 +67,9 @@ struct Started {
 struct WaitUntil {
     Instant when;
 };
-/// Transfer leadership to one of these members, in order. Raft's own choice is not tried.
+/// Only this member can continue the chain, because its node alone has the newest blocks.
 struct HandOver {
-    std::vector<ServerId> targets;
+    ServerId target;
     StartFailure because;
 };
 using StartAction = std::variant<Task, WaitUntil, Started, StartFailure, HandOver>;
@@ -90,10 +86,9 @@ struct StartInputs {
     bool waived{false};          ///< `conductor_waivePeerCheck` is in force
     std::optional<Head> newest;  ///< the replicated head as applied here just now
     Standing node{};
-    bool may_transfer{true};        ///< the rate limit on transfers does not apply
-    std::uint64_t depth_factor{1};  ///< for StartSettings::depth
-    bool drops_posted{false};       ///< the node has been started on this head in vain, more than once
-    bool just_began{false};         ///< this member has been ready for less than `quiet_span`
+    bool may_transfer{true};   ///< the pace of transfers allows one
+    bool drops_posted{false};  ///< the node has been started on this head in vain, more than once
+    bool just_began{false};    ///< this member has been ready for less than `quiet_span`
 };
 
 class SequencerStart {
@@ -133,9 +128,9 @@ private:
     [[nodiscard]] StartAction confirm();
     [[nodiscard]] StartAction confirmed(const Answer& answer, const StartInputs& inputs);
     [[nodiscard]] StartAction head_read(Instant now, const Answer& answer, const StartInputs& inputs);
-    [[nodiscard]] StartAction compare(Instant now, const StartInputs& inputs);
-    [[nodiscard]] StartAction from_empty(Instant now, const StartInputs& inputs);
-    [[nodiscard]] StartAction repair_gap(Instant now, const StartInputs& inputs);
+    [[nodiscard]] StartAction compare(const StartInputs& inputs);
+    [[nodiscard]] StartAction from_empty(const StartInputs& inputs);
+    [[nodiscard]] StartAction repair_gap();
     [[nodiscard]] StartAction block_read(const Answer& answer, const StartInputs& inputs);
     [[nodiscard]] StartAction check_unstored(const StartInputs& inputs);
     [[nodiscard]] StartAction unstored_read(const Answer& answer);
@@ -147,18 +142,12 @@ private:
     [[nodiscard]] StartAction committed(const Answer& answer);
     [[nodiscard]] StartAction started(const Answer& answer);
     [[nodiscard]] StartAction start(const StartInputs& inputs, const Head& head);
-    [[nodiscard]] StartAction on_fork(const StartInputs& inputs, StartRefusal why = StartRefusal::fork);
+    [[nodiscard]] StartAction on_fork(StartRefusal why = StartRefusal::fork);
     [[nodiscard]] StartAction on_departure(Instant now, const StartInputs& inputs);
     [[nodiscard]] StartAction post_next(BlockNumber number);
-    [[nodiscard]] bool voter_may_be_above_node(const StartInputs& inputs) const;
     [[nodiscard]] std::optional<StartFailure> peer_obstacle(const StartInputs& inputs) const;
-    [[nodiscard]] std::optional<StartAction> to_voter_at_head(Instant now, const StartInputs& inputs,
-                                                              const StartFailure& because);
-    [[nodiscard]] std::optional<StartAction> to_nearer_voter(Instant now, const StartInputs& inputs,
-                                                             const StartFailure& because);
-    [[nodiscard]] std::optional<StartAction> transfer_to(
-        Instant now, const std::vector<const peer_status::PeerEntry*>& voters, const StartFailure& because);
-    [[nodiscard]] bool tried(Instant now, const ServerId& id) const;
+    [[nodiscard]] StartAction defer_to(const peer_status::PeerEntry& ahead, const StartInputs& inputs,
+                                       StartFailure because);
     [[nodiscard]] StartAction refuse(StartFailure refusal);
     void warn_unknown(const StartInputs& inputs);
 
@@ -167,18 +156,12 @@ private:
     Phase phase_{Phase::idle};
     std::optional<Head> replicated_;  ///< as confirmed in this attempt
     std::optional<BlockNumber> postable_from_;
-    std::vector<ServerId> in_contact_;
     Head node_;      ///< the node's newest block
     Head unstored_;  ///< the newest block of an override, on the node of `overrider_`
     ServerId overrider_;
     BlockNumber posting_;
     Instant insert_until_{};
-    // Kept across the attempts of one term:
-    std::optional<Instant> behind_since_;
-    std::optional<BlockNumber> too_large_;
-    bool warned_unknown_{false};
-    // Kept across terms:
-    std::map<ServerId, Instant> tried_;
+    bool warned_unknown_{false};  ///< in this term
 };
 
 }  // namespace conductor::control

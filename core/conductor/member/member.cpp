@@ -11,6 +11,7 @@ namespace conductor::member {
 namespace {
 
 constexpr Duration tick_period = std::chrono::seconds{1};
+constexpr Duration contact_lasts = std::chrono::seconds{2};  // several heartbeats, also on a slow link
 constexpr const char* founding_pause{"it has founded the cluster"};
 
 std::optional<std::string> marker(bool set) {
@@ -43,7 +44,16 @@ control::ControlLoop::Dependencies Member::loop_dependencies() {
             ports_.checks,
             [this](const control::Eligibility& eligibility) { ports_.raft.set_eligibility(eligibility); },
             ports_.request_exit,
-            [this] { return open_ ? ports_.raft.leader_contact() : std::nullopt; }};
+            [this] { return open_ ? ports_.raft.leader_contact() : std::nullopt; },
+            [this] { return members_in_contact(); }};
+}
+
+std::vector<ServerId> Member::members_in_contact() const {
+    std::vector<ServerId> ids;
+    if (!raft_runs()) return ids;
+    for (const auto& contact : raft().contacts())
+        if (contact.at > now() - contact_lasts) ids.push_back(contact.id);
+    return ids;
 }
 
 OrderKeeper::Dependencies Member::order_dependencies() {

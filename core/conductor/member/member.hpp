@@ -93,6 +93,8 @@ public:
 
     // ---- calls of operators ----
     [[nodiscard]] OrderKeeper& orders() { return orders_; }
+    /// As in control::ControlLoop. A planned transfer begins with it.
+    void after_next_commit(std::function<void()> then) { loop_.after_next_commit(std::move(then)); }
     void bootstrap(const control::OperatorDone& done);
 
     // ---- reports (member_report.cpp); the first two ask the node for its head ----
@@ -116,6 +118,7 @@ private:
     [[nodiscard]] ReorganisationFollower::Dependencies follower_dependencies();
     [[nodiscard]] bool raft_runs() const { return open_ && ports_.raft.runs(); }
     [[nodiscard]] control::StoredChain applied_chain() const;
+    [[nodiscard]] std::vector<ServerId> members_in_contact() const;
     void create_cluster(const control::OperatorDone& done);
     void enable_loop_if_ready();
     void stop_node(const NodeQueries::StopConfirmed& done);

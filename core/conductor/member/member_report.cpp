@@ -96,7 +96,8 @@ std::optional<std::int64_t> unix_ms(const std::optional<control::OrderRecord::Wa
 void Member::own_status(std::function<void(peer_status::Status)> done) {
     watch_.look([this, done = std::move(done)] {
         looked_lately_ = true;
-        done(current_status());
+        // The control loop takes the result of the look in its next turn.
+        ports_.clock.post([this, done] { done(current_status()); });
     });
 }
 
@@ -161,10 +162,9 @@ peer_status::Status Member::current_status() const {
     out.health = checked_health();
     if (situation.active == control::Active::no || situation.sequencing()) out.active = situation.active;
     out.head = node().node_head();
-    out.gave_up = policy.block_watch().has_given_up(now());
+    policy.fill(now(), out);
     out.witness = policy.witness();
     if (policy.goes_by_ancestry()) node().fill(now(), out);
-    if (policy.goes_by_ancestry() && !out.witness) out.builder = peer_status::tristate(settings_.peers.builder);
     // "Unhealthy" means "cannot lead" to every transfer strategy, and to members of older versions.
     if (out.witness || !control::may_lead(out)) out.health = peer_status::Health::unhealthy;
     return out;
@@ -198,6 +198,12 @@ cluster_view::Report Member::current_report() const {
     node().fill(now(), out);
     out.publishes_unstored = publishes_unstored();
     out.stranded = stranded();
+    const auto status = current_status();
+    out.continues = to_text(status.continuation);
+    out.priority = status.priority;
+    out.gave_up = status.gave_up;
+    if (status.gossip_missing)
+        out.gossip_missing_ms = std::chrono::floor<std::chrono::milliseconds>(*status.gossip_missing).count();
     return out;
 }
 

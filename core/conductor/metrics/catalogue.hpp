@@ -93,6 +93,8 @@ struct Catalogue {
     Gauges ready{registry, "op_conductor_ready", "1 while /readyz answers 200"};
     Gauges unstored_publishing{registry, "op_conductor_unstored_publishing",
                                "1 while the node of this leader publishes blocks without committing them"};
+    Counters blocks_fed{registry, "op_conductor_blocks_fed_total",
+                        "Blocks that this standby posted to its node because gossip had not delivered them"};
     Gauges stranded{registry, "op_conductor_stranded",
                     "1 while this member leads, the chain stands, and no node has the replicated head"};
     Counters reorganisations{registry, "op_conductor_reorganisations_total",

@@ -84,7 +84,7 @@ Metrics::Metrics(const std::string& version) {
                             &log_store_time, &failover_time})
         histogram->create();
     for (auto* counter : {&start_failures, &stop_failures, &time_without_sequencer, &bodies_refused,
-                          &connections_refused, &relay_drops, &plugin_refusals})
+                          &connections_refused, &relay_drops, &plugin_refusals, &blocks_fed})
         counter->add({}, 0);
 }
 

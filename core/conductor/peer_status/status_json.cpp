@@ -15,7 +15,7 @@ namespace {
 constexpr std::string_view conductord_protocol{"conductord"};
 constexpr std::string_view go_protocol{"op-conductor"};
 // A larger value makes no sense and could overflow a Duration.
-constexpr std::uint64_t longest_lease_ms = std::uint64_t{1} << 32U;
+constexpr std::uint64_t longest_span_ms = std::uint64_t{1} << 32U;
 
 std::optional<std::string_view> nullable(std::string_view text) {
     if (text.empty()) return std::nullopt;
@@ -57,6 +57,10 @@ json::Object status_object(const ServerId& id, const Status& status) {
             .add("offersRival", nullable(status.offers_rival))
             .add("unstored", nullable(status.unstored));
     if (status.gave_up) object.add("gaveUp", true);
+    if (status.gave_up_in != Term{}) object.add("gaveUpTerm", status.gave_up_in.value());
+    if (status.continuation != Continuation::unknown) object.add("continues", to_text(status.continuation));
+    if (status.priority != 0) object.add("priority", status.priority);
+    if (status.gossip_missing) object.add("gossipMissingMs", nullable(status.gossip_missing));
     if (status.witness) object.add("witness", true);
     if (status.builder != Tristate::unknown) object.add("builder", nullable(status.builder));
     if (status.left) object.add("left", nullable(status.left));
@@ -76,9 +80,9 @@ std::optional<Head> read_head(const json::View& value) {
     return head;
 }
 
-std::optional<Duration> read_lease(const json::View& value) {
+std::optional<Duration> read_span(const json::View& value) {
     const auto number = text::to_integer<std::uint64_t>(value.raw());
-    if (!number || *number > longest_lease_ms) return std::nullopt;
+    if (!number || *number > longest_span_ms) return std::nullopt;
     return std::chrono::milliseconds{static_cast<std::int64_t>(*number)};
 }
 
@@ -87,6 +91,9 @@ std::optional<Duration> read_lease(const json::View& value) {
 std::string status_json(const Status& status) {
     auto out = status_object(status.id, status);
     if (!status.cluster_id.empty()) out.add("clusterId", status.cluster_id);
+    json::Array successors;
+    for (const auto& id : status.successors) successors.add(id.text());
+    if (!status.successors.empty()) out.add("successors", successors);
     if (status.founding) out.add("founding", true);
     if (status.override_since_ms != 0) out.add("overrideSinceMs", status.override_since_ms);
     if (!status.seen_overrides.empty()) out.raw("seenOverrides", seen_overrides_json(status.seen_overrides));
@@ -142,11 +149,17 @@ std::optional<Status> read_status(std::string_view text) {
     status.id = ServerId{field("id", &json::View::string).value_or("")};
     status.protocol = Protocol::conductord;
     status.version = field("version", &json::View::string).value_or("");
-    status.lease_timeout = field("leaseTimeoutMs", read_lease);
+    status.lease_timeout = field("leaseTimeoutMs", read_span);
     status.health = health_of(field("health", &json::View::string).value_or(""));
     status.cluster_id = field("clusterId", &json::View::string).value_or("");
     status.founding = flag("founding") == Tristate::yes;
     status.gave_up = flag("gaveUp") == Tristate::yes;
+    status.gave_up_in = Term{object["gaveUpTerm"].u64().value_or(0)};
+    status.continuation = continuation_of(field("continues", &json::View::string).value_or(""));
+    status.priority = object["priority"].u64().value_or(0);
+    status.gossip_missing = read_span(object["gossipMissingMs"]);
+    for (const auto& id : object["successors"].elements())
+        status.successors.emplace_back(id.string().value_or(""));
     status.witness = flag("witness") == Tristate::yes;
     status.builder = flag("builder");
     status.paused = flag("paused");

@@ -41,6 +41,17 @@ Health health_of(std::string_view text) noexcept {
     return Health::unknown;
 }
 
+std::string_view to_text(Continuation continuation) noexcept {
+    constexpr std::string_view names[] = {"cannot", "behind", "", "ready"};
+    return names[static_cast<std::size_t>(continuation)];
+}
+
+Continuation continuation_of(std::string_view text) noexcept {
+    for (const auto known : {Continuation::cannot, Continuation::behind, Continuation::ready})
+        if (text == to_text(known)) return known;
+    return Continuation::unknown;
+}
+
 bool View::first_poll_ended() const {
     return std::ranges::all_of(
         rows, [](const PeerEntry& row) { return row.asked || row.member.reach == Reach::none; });

@@ -33,6 +33,17 @@ enum class Tristate : std::uint8_t { unknown, no, yes };
     return value ? Tristate::yes : Tristate::no;
 }
 
+/// Whether a member's node could continue the replicated chain now. A later value is better.
+enum class Continuation : std::uint8_t {
+    cannot,   ///< it does not respond, is on another branch, or does not take the blocks that it lacks
+    behind,   ///< it would first have to import blocks
+    unknown,  ///< the member does not tell
+    ready,
+};
+/// The value in `conductor_peerStatus`; empty for unknown.
+[[nodiscard]] std::string_view to_text(Continuation continuation) noexcept;
+[[nodiscard]] Continuation continuation_of(std::string_view text) noexcept;
+
 enum class Protocol : std::uint8_t { unknown, go, conductord };
 
 /// Identifies a block.
@@ -74,12 +85,18 @@ struct Status {
     Tristate unstored{Tristate::unknown};      ///< the node may have published blocks under an override
     std::string cluster_id{};                  ///< empty if it has no data, or knows no id
     bool founding{false};                      ///< it is about to create a cluster, or has done so
-    bool gave_up{false};  ///< it has handed over for lack of blocks, and no leader has done better since
+    bool gave_up{false};  ///< it has lately led without producing, or without reaching the other nodes
     bool witness{false};  ///< it has no node
     Tristate builder{Tristate::unknown};  ///< a gate checks its builder
     std::optional<Head> left{};  ///< its replicated head, if the chain's protocol has made the node drop that
     bool follows_reorganisations{false};  ///< it would report `left`
     bool receives_blocks{false};          ///< its stopped node is getting blocks that its log lacks
+    Continuation continuation{Continuation::unknown};
+    std::uint64_t priority{0};
+    Term gave_up_in{};  ///< zero unless `gave_up`
+    /// For how long its node has had new blocks only from its log. Empty while gossip delivers them.
+    std::optional<Duration> gossip_missing{};
+    std::vector<ServerId> successors{};  ///< the other members that could take over from it, as far as it knows
     friend bool operator==(const Status&, const Status&) = default;
 };
 
@@ -110,6 +127,7 @@ struct PeerEntry {
     // From its last response, however old.
     bool witness{false};
     bool blind_to_reorganisations{false};
+    Tristate in_raft{Tristate::unknown};  ///< it answers this leader in Raft; the control loop sets it
 };
 
 /// The table at one moment, without this node itself, in the order of the membership.

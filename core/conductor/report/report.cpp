@@ -166,6 +166,10 @@ std::string to_json(const Report& report) {
         .add("settings", settings)
         .raw("events", events_json(report.events))
         .add("blockTimeMs", report.block_time_ms)
+        .add("continues", report.continues)
+        .add("priority", report.priority)
+        .add("gaveUp", report.gave_up)
+        .add("gossipMissingMs", report.gossip_missing_ms)
         .add("witness", report.witness)
         .add("hasBuilder", report.has_builder)
         .add("relayConnected", report.relay_connected)
@@ -235,6 +239,10 @@ std::optional<Report> read_report(std::string_view text) {
         report.settings[name] = value.string().value_or("");
     report.events = read_events(in["events"].raw());
     report.block_time_ms = in["blockTimeMs"].i64();
+    report.continues = string_at(in, "continues");
+    report.priority = in["priority"].u64().value_or(0);
+    report.gave_up = in["gaveUp"].boolean().value_or(false);
+    report.gossip_missing_ms = in["gossipMissingMs"].i64();
     report.witness = in["witness"].boolean().value_or(false);
     report.has_builder = in["hasBuilder"].boolean().value_or(false);
     report.relay_connected = in["relayConnected"].boolean();

@@ -121,6 +121,13 @@ struct Report {
     std::optional<std::int64_t> watched_ms{};     ///< for how long it has been watching the heads
     std::optional<std::int64_t> block_time_ms{};  ///< as it has observed lately
 
+    // What its rank consists of, apart from `health`; as in `conductor_peerStatus`.
+    std::string continues{};  ///< ready, behind or cannot
+    std::uint64_t priority{0};
+    bool gave_up{false};
+    std::optional<std::int64_t>
+        gossip_missing_ms{};  ///< for how long its node has had new blocks only from its log
+
     bool witness{false};                    ///< it has no node
     bool has_builder{false};                ///< a gate checks its builder
     std::optional<bool> relay_connected{};  ///< to the builder; empty without a relay

@@ -231,6 +231,12 @@ asio::awaitable<void> ClusterAdmin::transfer_leadership(std::optional<ServerId> 
     auto error = co_await wrong_address_error(target, address);
     // An empty id would let consensus choose the target. An unset variable in a script must not do that.
     if (requested_target && target.empty()) error = "cannot find replication state for \"\"";
+    if (error.empty() && deps_.after_next_commit) {
+        const rpc::Pending<bool> committed{core_.get_executor()};
+        deps_.after_next_commit([committed] { committed.give(true); });
+        const auto arrived = co_await committed.wait();
+        if (!arrived) error = shut_down;
+    }
     if (error.empty()) error = co_await transfer_to(target);
     if (error.empty()) {
         const auto successor = raft_node_->leader();

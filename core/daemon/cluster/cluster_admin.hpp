@@ -26,6 +26,8 @@ public:
         /// callback runs on the core thread.
         std::function<void(BlockHash, PayloadDone)> newest_payload;
         std::function<bool()> stranded{};  ///< optional: no node has the replicated head
+        /// Optional. Runs its argument at the moment for a planned transfer.
+        std::function<void(std::function<void()>)> after_next_commit{};
     };
     /// `transfer_limit` is `raft.transfer-timeout`.
     ClusterAdmin(boost::asio::io_context& core, ServerId self, Duration transfer_limit, Dependencies deps)

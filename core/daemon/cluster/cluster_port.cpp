@@ -5,7 +5,6 @@
 
 #include "core/daemon/node/node_port.hpp"
 #include "core/lib/base/check.hpp"
-#include "core/lib/runtime/clock.hpp"
 #include "core/opstack/bindings/plugin_requests.hpp"
 
 namespace conductor::daemon {
@@ -76,14 +75,12 @@ void ClusterPort::make(const control::Action& action, Done done) {
 
 void ClusterPort::confirm(Done done) {
     raft_node_->confirm(
-        [this, done = std::move(done)](Result<chain_log::ConfirmedHead, raft_node::RequestError> head) {
+        [done = std::move(done)](Result<chain_log::ConfirmedHead, raft_node::RequestError> head) {
             if (!head) return done(failed(head.error()));
             control::Confirmed confirmed;
             confirmed.term = head->term;
             if (head->head) confirmed.head = control::Head{head->head->number, head->head->hash};
             confirmed.postable_from = head->postable_from;
-            for (const auto& contact : raft_node_->raft().contacts())
-                if (contact.at > now() - control::quiet_span) confirmed.in_contact.push_back(contact.id);
             done(confirmed);
         });
 }

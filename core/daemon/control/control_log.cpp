@@ -26,6 +26,8 @@ void ControlLog::count(const control::Count& counted) {
             return metrics_.stop_failures.add();
         case control::Counter::failures:
             return metrics_.action_failed(counted.action, counted.reason);
+        case control::Counter::fed:
+            return metrics_.blocks_fed.add();
         case control::Counter::two_active:  // not an action of the loop, so the label is fixed
             return metrics_.action_failed("fence", "two_active");
         case control::Counter::reorganisations:

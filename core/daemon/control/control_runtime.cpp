@@ -23,7 +23,8 @@ ControlRuntime::ControlRuntime(const config::Settings& settings, Dependencies de
 
 ClusterAdmin::Dependencies ControlRuntime::admin_dependencies() {
     return {[this] { return member_.peers(); }, std::bind_front(&ControlRuntime::read_own_head, this),
-            [this] { return member_.stranded(); }};
+            [this] { return member_.stranded(); },
+            [this](std::function<void()> then) { member_.after_next_commit(std::move(then)); }};
 }
 
 std::unique_ptr<NodePort> ControlRuntime::make_node_port() {

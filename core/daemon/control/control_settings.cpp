@@ -24,19 +24,21 @@ control::PolicySettings policy_settings(const config::Settings& settings, std::u
     out.ready = false;
     out.rules.hold_partial = values.flag("rollup-boost.hold-partial");
     out.rules.startup_grace_span = or_auto("control.startup-grace", 2 * settings.raft.election_timeout + 1s);
-    out.rules.recovery_grace = or_auto("control.recovery-grace", std::max<Duration>(30s, lag_limit));
-    out.rules.recovery_settle = 3 * settings.health.interval;
-    if (const auto fact = chain.find("block_time_s"); fact != chain.end()) {
-        // However fast the chain is, a sequencer that has stood still needs seconds for its first block.
-        if (const auto block_time = opstack::block_time_of(fact->second))
-            out.rules.progress_span = std::max<Duration>(5 * *block_time, 5s);
-    }
-    out.start.depth = values.count("unsafe-repair-depth");
+    out.recovery_grace = or_auto("control.recovery-grace", std::max<Duration>(30s, lag_limit));
+    out.succession.settle = std::max<Duration>(3 * settings.health.interval,
+                                               settings.health.interval + 2 * settings.peers.poll_interval);
+    // However fast the chain is, a sequencer that has stood still needs seconds for its first block.
+    if (const auto fact = chain.find("block_time_s"); fact != chain.end())
+        out.turn = std::max<Duration>(out.turn, opstack::block_time_of(fact->second).value_or(0s) * 5 / 2);
+    out.turn = std::min(out.turn, std::max<Duration>(settings.health.unsafe_interval, 1s));
+    out.priority = values.count("priority");
+    out.builder = opstack::checks_builder(settings);
+    out.depth = values.count("unsafe-repair-depth");
     out.depth_by_block_time = !values.given("unsafe-repair-depth") && !settings.compat_go;
     // op-conductor repairs only a gap of one block. A greater depth enables our repairs under compat=go too.
     out.start.repairs = out.start.repairs || values.count("unsafe-repair-depth") > 1;
     const auto catchup = or_auto("control.catchup-timeout", lag_limit);
-    out.start.catchup_timeout = catchup > 0s ? catchup : config::longest_duration;  // 0: no limit
+    out.catchup_timeout = catchup > 0s ? catchup : config::longest_duration;  // 0: no limit
     out.backoff.min = values.duration("control.retry-min");
     out.backoff.max = values.duration("control.retry-max");
     out.backoff.seed = seed;

@@ -123,7 +123,7 @@ void SequencerHost::died() {
     conductor_.reset();
     fetched_.reset();
     committing_ = false;
-    transfer_times_.clear();  // the rate limit does not survive a restart
+    transfer_times_.clear();  // the pace of transfers does not survive a restart
     last_view_ = seen_ = seen_before_ = {};
 }
 
@@ -174,6 +174,7 @@ void SequencerHost::judge(Duration, std::function<void(std::optional<control::Fi
             finding.status = control::CheckStatus::unhealthy;
             finding.fault = control::FaultClass::stale;
         }
+        conductor_->node_seen(sequencer.up ? std::optional{sequencer.head} : std::nullopt);
         done(finding);
     });
 }
@@ -324,6 +325,7 @@ void SequencerHost::answer(peer_status::PeerEntry& row) const {
     status.paused = static_cast<peer_status::Tristate>(draw.next() % 3);
     status.active = static_cast<peer_status::Tristate>(draw.next() % 3);
     status.ready = static_cast<peer_status::Tristate>(draw.next() % 3);
+    status.continuation = static_cast<peer_status::Continuation>(draw.next() % 4);
     if (draw.next() % 3 == 0) status.head.reset();
     if (status.head && draw.next() % 2 == 0) status.head->number = BlockNumber{draw.next() % 2000};
     if (status.head && draw.next() % 2 == 0)
@@ -365,9 +367,8 @@ void SequencerHost::note_transfer() {
         transfer_times_.clear();
     while (!transfer_times_.empty() && now - transfer_times_.front() > 10s) transfer_times_.pop_front();
     transfer_times_.push_back(now);
-    // Allowed: one transfer per other voter, the same again after a late block, and those after the waits of 2
-    // and 4 s.
-    if (transfer_times_.size() > 2 * node_.voters() + 1)
+    // Allowed: two transfers at once, two more after a late block, and one for each turn of 5 s.
+    if (transfer_times_.size() > 6)
         throw Violation{"bounded work: one member hands leadership over " +
                         std::to_string(transfer_times_.size()) + " times in ten seconds without a block"};
 }
@@ -390,6 +391,7 @@ peer_status::Status SequencerHost::status() const {
     status.active = peer_status::tristate(sequencer.active);
     status.ready = peer_status::tristate(true);
     if (sequencer.up) status.head = sequencer.head;
+    if (conductor_) conductor_->policy().fill(now(), status);
     return status;
 }
 

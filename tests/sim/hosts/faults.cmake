@@ -93,16 +93,34 @@ plant(reorganisation_stops_the_chain conductor/member/reorganisation_follower.cp
   [[    if (resetting_) return;]] [[    if (PLANTED || resetting_) return;]])
 plant(derived_blocks_stop_the_chain conductor/member/node_standing.cpp
   [[    if (!settled) return std::nullopt;]] [[    if (PLANTED || !settled) return std::nullopt;]])
-plant(deep_reorganisation_moves_leadership conductor/control/state_table.cpp
-  [[    const bool rebuilds = ]] [[    const bool rebuilds = !PLANTED && ]])
+plant(deep_reorganisation_moves_leadership conductor/control/policy_transfer.cpp
+  [[health.healthy || health.only_stale ||]] [[health.healthy || (health.only_stale && !PLANTED) ||]])
 plant(stop_hangs_after_a_rewind conductor/control/control_loop.cpp
   [[policy_.stops_node());]] [[!PLANTED && policy_.stops_node());]])
 plant(stall_goes_unnoticed conductor/control/block_watch.cpp
-  [[    if (const auto due = deadline(); due &&]] [[    if (const auto due = deadline(); !PLANTED && due &&]])
+  [[    if (const auto due = deadline(healthy); due &&]] [[    if (const auto due = deadline(healthy); !PLANTED && due &&]])
 plant(lost_gossip_goes_unnoticed conductor/control/block_watch.cpp
-  [[    gossip_lost_ = starved >= 2]] [[    gossip_lost_ = !PLANTED && starved >= 2]])
-plant(stalled_members_take_turns conductor/control/policy_transfer.cpp
-  [[peer_status::candidate(row) && !row.status.gave_up)]] [[peer_status::candidate(row) && (PLANTED || !row.status.gave_up))]])
+  [[    return fed >= 1 &&]] [[    return !PLANTED && fed >= 1 &&]])
 plant(witness_keeps_leadership conductor/control/policy_transfer.cpp
-  [[void Policy::yield_as_witness() {]] [[void Policy::yield_as_witness() {
-    if (PLANTED) return;]])
+  [[void Policy::consider_yield() {]] [[void Policy::consider_yield() {
+    if (PLANTED && settings_.witness) return;]])
+plant(deep_gap_is_not_repaired conductor/control/sequencer_start.cpp
+  [[    const bool in_log = ]] [[    const bool in_log = !(PLANTED && next.value() + 32 < replicated_->number.value()) && ]])
+plant(deep_gap_is_not_repaired conductor/control/feed.cpp
+  [[    if (now < wait_until_) return]] [[    if (now < wait_until_ || (PLANTED && last_seen_.value() + 32 < stored_.value())) return]])
+plant(missing_builders_move_leadership conductor/control/succession.cpp
+  [[        if (now >= due) return rank;]] [[        if (PLANTED || now >= due) return rank;]])
+plant(no_member_relays_leadership conductor/control/succession.cpp
+  [[    if (successors.empty()) successors = relays]] [[    if (!PLANTED && successors.empty()) successors = relays]])
+plant(turns_end_after_one_round conductor/control/succession.cpp
+  [[        const bool tried_in_vain]] [[        if (PLANTED && !rank.trusted) return std::optional<std::tuple<bool, bool, std::uint64_t, Rank>>{};
+        const bool tried_in_vain]])
+plant(stuck_standbys_look_like_lost_gossip conductor/control/block_watch.cpp
+  [[    std::size_t fed = 0, behind = 0;]] [[    std::size_t fed = PLANTED ? 1 : 0, behind = 0;]])
+plant(stuck_standbys_look_like_lost_gossip conductor/control/feed.cpp
+  [[    if (!node_ || (*node_ < stored_ && now < refuses_until_)) return cannot;]]
+  [[    if (!node_ || (!PLANTED && *node_ < stored_ && now < refuses_until_)) return cannot;]])
+plant(stuck_standbys_look_like_lost_gossip conductor/control/succession.cpp
+  [[            const bool fit = rank.continuation == Continuation::ready &&]] [[            const bool fit = (PLANTED || rank.continuation == Continuation::ready) &&]])
+plant(priority_is_ignored conductor/peer_status/ranking.cpp
+  [[status.priority};]] [[PLANTED ? 0 : status.priority};]])

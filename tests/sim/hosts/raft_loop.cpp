@@ -241,10 +241,7 @@ void RaftLoop::make(const control::Action& action, TakeAnswer done) {
 void RaftLoop::confirm(const TakeAnswer& done) {
     submit(consensus::ReadIndexRequest{}, [this, done](const std::optional<consensus::Refused>& refused) {
         if (refused) return done(failure_of(*refused));
-        control::Confirmed confirmed{raft_.term(), applied_chain().head, state_.oldest_ancestor()};
-        for (const auto& contact : raft_.contacts())
-            if (contact.at > now() - control::quiet_span) confirmed.in_contact.push_back(contact.id);
-        done(confirmed);
+        done(control::Confirmed{raft_.term(), applied_chain().head, state_.oldest_ancestor()});
     });
 }
 

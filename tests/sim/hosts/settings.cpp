@@ -24,6 +24,7 @@ HostSettings read_settings(const Host& host, const std::string& peers) {
                                            {"OP_CONDUCTOR_HEALTHCHECK_UNSAFE_INTERVAL", "12"},
                                            {"OP_CONDUCTOR_CONTROL_BLOCK_TIMEOUT", "4s"},
                                            {"OP_CONDUCTOR_WITNESS", host.witness ? "true" : "false"},
+                                           {"OP_CONDUCTOR_PRIORITY", std::to_string(host.priority)},
                                            {"OP_CONDUCTOR_PAUSED_PERSIST", "true"}},
                                           no_files);
     if (!out.local.problems.empty()) throw Violation{"settings: " + out.local.problems.front()};
@@ -42,7 +43,7 @@ const HostSettings& settings_of(const Host& host) {
     std::string peers;
     for (const auto* peer : host.peers)
         peers += (peers.empty() ? "" : ",") + peer->id + "=http://" + peer->ip + ":8547";
-    const auto key = host.id + (host.witness ? " witness " : " ") + peers;
+    const auto key = host.id + (host.witness ? " witness " : " ") + std::to_string(host.priority) + peers;
     const auto found = known.find(key);
     return found != known.end() ? found->second : known.emplace(key, read_settings(host, peers)).first->second;
 }

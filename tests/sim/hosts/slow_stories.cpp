@@ -58,7 +58,7 @@ void silent_fault(World& world, Twists& twists) {
     mend(hosts);
 }
 
-// L1 is down, or no block reaches any node. Each other member may try once a minute at most.
+// L1 is down, or no block reaches any node. Without gossip each other member may try once.
 void common_stall(World& world, Twists&) {
     const auto hosts = found_cluster(world, NodeKind::op_node);
     const bool only_gossip = world.one_in(3);
@@ -68,10 +68,11 @@ void common_stall(World& world, Twists&) {
         host->node.gossips = !only_gossip;
     }
     world.actors.sleep(world.random.between(20s, 55s));
-    require(starts_of(hosts) <= before + 2, "bounded work: leadership circles among stalled members");
+    require(!only_gossip || starts_of(hosts) <= before + 2,
+            "bounded work: leadership circles although blocks come");
     if (!only_gossip && world.one_in(2)) {
         any_of(hosts).node.stalled = false;
-        require_blocks(hosts, 90s, "although one node has recovered");
+        require_blocks(hosts, 15s, "although one node has recovered");
     } else {
         for (auto* host : hosts) host->node.stalled = false;
         require_blocks(hosts, 3 * block_time, "at once when the common cause has gone");

@@ -66,22 +66,27 @@ TEST_CASE("a branch from an override holds up the start if no node has the repli
     StartAttempt attempt{{}, {judged(peer_b, block(9)), judged(peer_c, rival(GENERATE(10U, 60U)), unstored)}};
     attempt.compare(block(10), block(9));
     if (unstored == Tristate::yes)
-        CHECK(attempt.handed_to() == std::vector<ServerId>{peer_c});
+        CHECK(attempt.handed_to() == peer_c);
     else
         CHECK(attempt.asks<PostPayload>());
 }
 
 TEST_CASE("a forked leader hands over, first to a voter that has the replicated head", "[control][ancestry]") {
-    StartAttempt attempt{{}, {judged(peer_b, block(9)), judged(peer_c, block(10))}};
+    using enum peer_status::Continuation;
+    PolicyDriver loop{settings(), {standby(peer_b, cannot), standby(peer_c, cannot)}};
     const auto own = rival(GENERATE(8U, 10U));
-    attempt.standing.forked_at = own;
-    attempt.compare(block(10), own);
-    CHECK(attempt.handed_to() == std::vector<ServerId>{peer_c, peer_b});
+    loop.send(NodeJudged{{.forked_at = own}});
+    loop.lead();
+    loop.confirm(block(10));
+    loop.answer("head", HeadIs{own});
+    CHECK(loop.policy.start_refusal().value().why == StartRefusal::fork);
+    CHECK_FALSE(loop.is_pending("rank"));
 
-    attempt.view.rows[0] = judged(peer_b, rival(9));
-    attempt.view.rows[1].status.offers_rival = Tristate::yes;
-    attempt.compare(block(10), own);
-    CHECK(attempt.refusal().why == StartRefusal::fork);
+    loop.see({standby(peer_b, behind), standby(peer_c, ready)});
+    loop.answer("rank", Ranked{{peer_b, peer_c}});
+    CHECK(loop.target() == peer_c);
+    loop.fail("transfer");
+    CHECK(loop.target() == peer_b);
 }
 
 TEST_CASE("the replicated head is superseded only after an override", "[control][ancestry]") {

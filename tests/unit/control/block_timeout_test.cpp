@@ -1,4 +1,4 @@
-// The rules of `control.block-timeout` (docs/design/control-loop.md#block-timeout), and those of a witness.
+// The rules of `control.block-timeout` (docs/design/control-loop.md#turns), and those of a witness.
 #include "tests/unit/control/support.hpp"
 
 using namespace conductor;
@@ -27,18 +27,12 @@ struct TimedLeader : PolicyDriver {
     std::uint64_t newest{10};
 };
 
-peer_status::PeerEntry having_given_up(const ServerId& id) {
-    auto row = peer(id);
-    row.status.gave_up = true;
-    return row;
-}
-
 }  // namespace
 
 TEST_CASE("an overdue leader hands over to a member that has not had its turn, while its stop hangs",
           "[control]") {
     TimedLeader leader;
-    leader.see({having_given_up(peer_b), peer(peer_c)});
+    leader.see({having_given_up(peer_b, 1), peer(peer_c)});
     leader.pass(999ms);
     CHECK(leader.called.empty());
     leader.pass(101ms);
@@ -46,13 +40,15 @@ TEST_CASE("an overdue leader hands over to a member that has not had its turn, w
     leader.answer("rank", Ranked{{peer_b, peer_c}});
     CHECK(std::get<TransferLeadership>(leader.pending("transfer").task).target == peer_c);
     leader.fail("transfer");
-    CHECK_FALSE(leader.is_pending("transfer"));  // Raft's own choice could be the other one
+    CHECK(leader.target() == peer_b);
+    leader.fail("transfer");
+    CHECK_FALSE(leader.is_pending("transfer"));
 }
 
 TEST_CASE("the timeout moves nothing if a transfer cannot help", "[control]") {
     TimedLeader leader;
-    SECTION("all others have given up, also once the head is too old") {
-        leader.see({having_given_up(peer_b), having_given_up(peer_c)});
+    SECTION("no other node can continue, also once the head is too old") {
+        leader.see({standby(peer_b, peer_status::Continuation::cannot)});
         leader.report_health(unhealthy_status());
     }
     SECTION("the member is overridden") {
@@ -79,27 +75,62 @@ TEST_CASE("a commit on its way to a quorum counts once", "[control]") {
     CHECK(leader.is_pending("stop"));
 }
 
-TEST_CASE("a member is fresh again when its node gets another leader's blocks in time", "[control]") {
+TEST_CASE("a member that has given up gets a long turn, and is trusted after a block of its own or 5 minutes",
+          "[control]") {
     TimedLeader member;
     member.pass(1s);
+    CHECK(member.report().gave_up_in == member.term);
+    member.answer("stop", Done{});
     member.follow();
     member.store(5);
-    CHECK(member.policy.block_watch().has_given_up(member.now));
-    member.send(NodeSeen{BlockNumber{member.newest}});
-    member.store(1);
-    CHECK_FALSE(member.policy.block_watch().has_given_up(member.now));
+    CHECK(member.report().gave_up);
+    SECTION("a block") {
+        member.lead();
+        member.confirm(block(15));
+        member.answer("head", HeadIs{block(15)});
+        member.answer("start", Done{});
+        member.pass(4s);
+        member.store(1);
+        CHECK(member.count_of("stop") == 1);
+    }
+    SECTION("time") {
+        member.pass(5min);
+    }
+    CHECK_FALSE(member.report().gave_up);
 }
 
-TEST_CASE("gossip counts as lost only if two nodes stand still and none moves", "[control]") {
+TEST_CASE("without a timeout only an unhealthy leader has turns", "[control][S-45]") {
+    PolicyDriver leader{settings(), {peer(peer_b, peer_status::Health::stalled)}};
+    leader.send(HeadMoved{block(10)});
+    leader.sequence();
+    const bool stale = GENERATE(true, false);
+    if (stale) leader.report_health(unhealthy_status());
+    leader.pass(4999ms);
+    CHECK_FALSE(leader.is_pending("stop"));
+    leader.pass(1ms);
+    CHECK(leader.is_pending("stop") == stale);
+}
+
+TEST_CASE("gossip counts as lost only if two nodes get none, and one is fed", "[control]") {
     TimedLeader leader;
-    auto second = peer(peer_c);
-    const auto other = GENERATE(as<std::string>{}, "stands", "crawls", "silent");
-    for (std::uint64_t poll = 0; poll < 3; ++poll) {
-        if (other == "crawls") second.status.head = block(10 + poll);
-        leader.see({peer(peer_b), other == "silent" ? lost_peer(peer_c) : second});
-        leader.store(5);
-    }
-    CHECK(leader.is_pending("stop") == (other == "stands"));
+    const auto fed = [](const ServerId& id) {
+        auto row = standby(id, peer_status::Continuation::ready);
+        row.status.gossip_missing = 1s;
+        return row;
+    };
+    const auto lagging = [](const ServerId& id) { return standby(id, peer_status::Continuation::behind); };
+    const auto moves_with = [&](std::vector<peer_status::PeerEntry> rows) {
+        auto copy = leader;
+        copy.see(std::move(rows));
+        return copy.line("no other node receives the blocks, handing over") != nullptr;
+    };
+    CHECK_FALSE(moves_with({fed(peer_b), fed(peer_c)}));  // those were the blocks of the last leader
+    leader.store(6);
+    CHECK(moves_with({fed(peer_b), fed(peer_c)}));
+    CHECK(moves_with({fed(peer_b), lagging(peer_c)}));
+    CHECK_FALSE(moves_with({fed(peer_b), peer(peer_c)}));
+    CHECK_FALSE(moves_with({fed(peer_b), lost_peer(peer_c)}));
+    CHECK_FALSE(moves_with({lagging(peer_b), lagging(peer_c)}));
 }
 
 TEST_CASE("a leader on a fast chain posts as many seconds of blocks as on a slow one", "[control]") {
@@ -122,7 +153,7 @@ TEST_CASE("a witness tries to hand over until it no longer leads", "[control]") 
     auto with = settings();
     with.witness = true;
     with.ready = false;
-    PolicyDriver witness{with, {peer(peer_b, peer_status::Health::unhealthy), lost_peer(peer_c)}};
+    PolicyDriver witness{with, {peer(peer_b, peer_status::Health::unhealthy)}};
     witness.lead();
     for (int attempt = 0; attempt < 3; ++attempt) {
         witness.answer("rank", Ranked{});

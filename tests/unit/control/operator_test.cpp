@@ -72,6 +72,7 @@ TEST_CASE("a leader elected while paused yields once, to a member known healthy 
     PolicyDriver loop{paused_settings(), {silent_peer(peer_b), peer(peer_c)}};
     loop.refreshed(false);
     loop.lead();
+    loop.answer("rank", Ranked{{peer_b}});
     CHECK(std::get<TransferLeadership>(loop.pending("transfer").task).target == peer_c);
     loop.fail("transfer");
     loop.pass(60s);
@@ -79,6 +80,7 @@ TEST_CASE("a leader elected while paused yields once, to a member known healthy 
     CHECK(loop.count_of("transfer") == 1);
     loop.follow();
     loop.lead();  // a new term
+    loop.answer("rank", Ranked{});
     CHECK(loop.count_of("transfer") == 2);
     loop.follow();
     CHECK(loop.in_flight.empty());
@@ -93,26 +95,26 @@ TEST_CASE("a leader elected while paused stays leader with a warning if no succe
     loop.refreshed(false);
     loop.lead();
     loop.pass(10s);
-    CHECK(loop.count_of("transfer") == 0);
+    CHECK(loop.count_of("rank") == 0);
     CHECK(loop.field("leading while paused, and no other member is known to be able to take over", "server") ==
           "seq-0");
     loop.see({peer(peer_b), silent_peer(peer_c)});
+    loop.answer("rank", Ranked{});
     CHECK(std::get<TransferLeadership>(loop.pending("transfer").task).target == peer_b);
 }
 
-TEST_CASE("a successor is chosen by health, then by head", "[control][policy]") {
-    auto high = peer(peer_c);
-    high.status.head = block(11);
-    PolicyDriver loop{paused_settings(), {peer(peer_b), high}};
+TEST_CASE("a paused leader and a shutdown choose the successor by the ranking", "[control][policy]") {
+    auto preferred = peer(peer_c);
+    preferred.status.priority = 1;
+    const auto worse = GENERATE(peer(peer_b), peer(peer_b, peer_status::Health::stalled),
+                                standby(peer_b, peer_status::Continuation::behind));
+    const bool paused = GENERATE(true, false);
+    PolicyDriver loop{paused ? paused_settings() : settings(), {worse, preferred}};
     loop.refreshed(false);
-    SECTION("by head") {
-        loop.lead();
-    }
-    SECTION("health first") {
-        loop.see({peer(peer_b, peer_status::Health::stalled), peer(peer_c)});
-        loop.lead();
-    }
-    CHECK(std::get<TransferLeadership>(loop.pending("transfer").task).target == peer_c);
+    loop.lead();
+    if (!paused) loop.send(StopRequest{});
+    loop.answer("rank", Ranked{{peer_b, peer_c}});
+    CHECK(loop.target() == peer_c);
 }
 
 TEST_CASE("a leader does not yield for a pause that came later, for a sequencer run by hand, or in compat=go",
@@ -123,7 +125,7 @@ TEST_CASE("a leader does not yield for a pause that came later, for a sequencer 
         loop.send(PauseRequest{OperatorRequestId{1}});
         loop.refreshed(false);
         loop.pass(10s);
-        CHECK(loop.count_of("transfer") == 0);
+        CHECK(loop.count_of("rank") == 0);
     }
     SECTION("elected while paused, then resumed and paused again") {
         PolicyDriver loop{paused_settings()};
@@ -134,14 +136,14 @@ TEST_CASE("a leader does not yield for a pause that came later, for a sequencer 
         loop.send(PauseRequest{OperatorRequestId{2}});
         loop.refreshed(false);
         loop.pass(10s);
-        CHECK(loop.count_of("transfer") == 0);
+        CHECK(loop.count_of("rank") == 0);
     }
     SECTION("run by hand") {
         PolicyDriver loop{paused_settings()};
         loop.refreshed(true);
         loop.lead();
         loop.pass(10s);
-        CHECK(loop.count_of("transfer") == 0);
+        CHECK(loop.count_of("rank") == 0);
     }
     SECTION("compat=go") {
         auto with = go_settings();
@@ -150,7 +152,7 @@ TEST_CASE("a leader does not yield for a pause that came later, for a sequencer 
         loop.refreshed(false);
         loop.lead();
         loop.pass(10s);
-        CHECK(loop.count_of("transfer") == 0);
+        CHECK(loop.count_of("rank") == 0);
     }
 }
 
@@ -232,13 +234,15 @@ TEST_CASE("a follower and a paused leader ignore a refused sibling", "[control][
 }
 
 TEST_CASE("after a start with unknown outcome a transfer also stops the sequencer", "[control][policy]") {
-    PolicyDriver loop;
+    const bool go = GENERATE(true, false);
+    PolicyDriver loop{go ? go_settings() : settings(), {peer(peer_b, peer_status::Health::stalled)}};
     loop.follow();
     loop.report_health(unhealthy_status());
     loop.refreshed(false);
     loop.lead();
     loop.answer_until_start();
     loop.pass(10s);
+    if (!go) loop.report_health(unhealthy_status(FaultClass::hard));
     CHECK(loop.is_pending("stop"));
     CHECK(loop.line("failed to start sequencer, transferring leadership instead") != nullptr);
 }
@@ -402,7 +406,7 @@ TEST_CASE("lines that operators alert on keep their keys", "[control][policy][S-
     CHECK(loop.field("comparing unsafe head", "consensus") == "10");
     loop.answer("start", Done{});
     CHECK(loop.field("state changed", "new_state") == "leader: true, healthy: true, active: true");
-    loop.report_health(unhealthy_status());
+    loop.report_health(unhealthy_status(FaultClass::hard));
     CHECK(loop.field("Health state changed", "old") == "true");
     CHECK(loop.field("Sequencer is unhealthy", "err") == "sequencer is not healthy");
     CHECK(loop.field("stopping sequencer", "healthy") == "false");

@@ -278,8 +278,9 @@ TEST_CASE("a start that fails for more than 10 s is wedged, and one that works i
     CHECK(loop.count_of("confirm") <= 12);
 }
 
-TEST_CASE("the strategy's targets are tried in order, then consensus chooses", "[control][policy][S-23]") {
-    PolicyDriver loop;
+TEST_CASE("with compat=go the strategy's targets are tried in order, then consensus chooses",
+          "[control][policy][S-23]") {
+    PolicyDriver loop{go_settings()};
     loop.sequence();
     loop.report_health(unhealthy_status(FaultClass::hard));
     loop.answer("stop", Done{});
@@ -299,10 +300,24 @@ TEST_CASE("the strategy's targets are tried in order, then consensus chooses", "
     CHECK(failed[0] == FailedTarget{peer_b, 50ms});
 }
 
+TEST_CASE("the strategy orders equal members, and cannot put a worse one first", "[control][policy][S-23]") {
+    const ServerId worse{"seq-3"};
+    PolicyDriver loop{settings(), {peer(peer_b), peer(peer_c), peer(worse, peer_status::Health::degraded)}};
+    loop.sequence();
+    loop.report_health(unhealthy_status(FaultClass::hard));
+    loop.answer("stop", Done{});
+    loop.answer("rank", Ranked{{worse, peer_c}});
+    for (const auto& expected : {peer_c, peer_b, worse}) {
+        CHECK(loop.target() == expected);
+        loop.fail("transfer");
+    }
+    CHECK_FALSE(loop.is_pending("transfer"));
+}
+
 TEST_CASE("round-robin logs op-conductor's lines for each attempt", "[control][policy]") {
     PolicyDriver loop;
     loop.sequence();
-    loop.report_health(unhealthy_status(FaultClass::hard));
+    loop.report_health(unhealthy_status(FaultClass::node_down));
     loop.answer("stop", Done{});
     loop.answer("rank", Ranked{{peer_b, peer_c}, RoundRobin{{"10.0.0.2:50050", "10.0.0.3:50050"}, 3}});
     const auto* attempt = loop.line("round-robin transferring leadership");
@@ -373,7 +388,7 @@ TEST_CASE("a strategy that hangs is given up after half a second", "[control][po
     loop.report_health(unhealthy_status(FaultClass::hard));
     loop.answer("stop", Done{});
     loop.pass(500ms);
-    CHECK(std::get<TransferLeadership>(loop.pending("transfer").task).target.empty());
+    CHECK(loop.target() == peer_b);
 }
 
 TEST_CASE("a start that another member prevents causes no useless transfer", "[control][policy]") {

@@ -51,7 +51,7 @@ TEST_CASE("a leader posts nothing to a node that has left, and asks another node
     SECTION("no other node confirms") {
         attempt.now += 1s;
         attempt.compare(block(10), block(10));
-        CHECK(attempt.handed_to() == std::vector{peer_b, peer_c});
+        CHECK(attempt.refusal().why == StartRefusal::left);
     }
 }
 
@@ -106,8 +106,7 @@ TEST_CASE("blocks at another stopped node hold the leader, unless they are forei
 TEST_CASE("a member that answers only in Raft prevents a start above the log", "[control][override]") {
     const auto node = GENERATE(10U, 12U);
     StartAttempt attempt{{}, {peer(peer_b), silent_peer(peer_c)}};
-    attempt.begin();
-    attempt.answer(Confirmed{attempt.term, block(10), BlockNumber{1}, {peer_b, peer_c}});
-    attempt.answer(HeadIs{block(node)});
+    attempt.view.rows[1].in_raft = peer_status::Tristate::yes;
+    attempt.compare(block(10), block(node));
     CHECK((node == 10 ? attempt.asks<StartSequencer>() : attempt.refusal().why == StartRefusal::peer_silent));
 }

@@ -12,11 +12,6 @@ constexpr const char* step_failed = "failed to execute step, queueing another on
 const LoopState sick_follower{false, false, false};
 const LoopState unhealthy_leader{true, false, false};
 
-PolicySettings without_head_repair() {
-    auto made = settings();
-    made.start.repairs = false;
-    return made;
-}
 /// A sick follower that has just become leader.
 void promote_sick(PolicyDriver& loop, FaultClass fault = FaultClass::stale) {
     loop.follow();
@@ -34,9 +29,9 @@ void transfer_works(PolicyDriver& loop) {
 
 }  // namespace
 
-TEST_CASE("an unhealthy follower that is elected and cannot start tries once, then transfers",
+TEST_CASE("with compat=go an unhealthy follower that is elected and cannot start tries once, then transfers",
           "[control][S-35]") {
-    PolicyDriver loop{without_head_repair()};
+    PolicyDriver loop{go_settings()};
     promote_sick(loop);
     const bool fsm_readable = GENERATE(true, false);
     if (fsm_readable) {
@@ -90,7 +85,7 @@ TEST_CASE(
     "an elected follower one block behind posts, retries a failed post, and starts on the replicated head",
     "[control][S-37]") {
     const bool go = GENERATE(false, true);
-    PolicyDriver loop{go ? go_settings() : settings()};
+    PolicyDriver loop{go ? go_settings() : settings(), {}};
     loop.follow();
     loop.lead();
     loop.confirm(block(10));
@@ -159,12 +154,12 @@ TEST_CASE("a conductor that regains leadership after its restart never stops its
 
 TEST_CASE(
     "a conductor that restarts beside an active sequencer and is elected unhealthy stops it, transfers, and "
-    "does not start it if the transfer fails",
+    "starts it again if nobody takes over",
     "[control][S-39]") {
     const bool known = GENERATE(false, true);
     auto with = settings();
     with.active = known ? Active::yes : Active::unknown;
-    PolicyDriver loop{with};
+    PolicyDriver loop{with, {peer(peer_b)}};
     loop.refreshed(true);
     CHECK(loop.prev() == LoopState{false, true, true});
     loop.report_health(unhealthy_status(FaultClass::hard));
@@ -175,10 +170,13 @@ TEST_CASE(
     loop.fail("transfer", FailureKind::other, "cannot find peer");
     CHECK(loop.loop_state() == unhealthy_leader);
     loop.refreshed(false);
-    loop.pass(5s);
-    CHECK(loop.count_of("confirm") == 0);
-    CHECK(loop.count_of("start") == 0);
-    CHECK(loop.count_of("rank") + loop.count_of("transfer") >= 2);
+    loop.pass(50ms);
+    loop.answer_until_start();
+    loop.answer("start", Done{});
+    loop.pass(29s);
+    CHECK(loop.count_of("stop") == 1);
+    loop.pass(1s);  // the target has failed 30 s ago
+    CHECK(loop.is_pending("stop"));
 }
 
 TEST_CASE("with compat=go a restarted conductor stops its sequencer at once", "[control][S-74]") {
@@ -201,9 +199,11 @@ TEST_CASE("a sequencing leader that turns unhealthy stops, then transfers", "[co
     CHECK(loop.counted(Counter::transfers, true) == 1);
 }
 
-TEST_CASE("if stop and transfer both fail, the state stays, both errors are logged and both calls are retried",
-          "[control][S-39]") {
-    PolicyDriver loop;
+TEST_CASE(
+    "with compat=go, if stop and transfer both fail, the state stays, both errors are logged and both calls "
+    "are retried",
+    "[control][S-39]") {
+    PolicyDriver loop{go_settings()};
     loop.sequence();
     loop.report_health(unhealthy_status(FaultClass::hard));
     loop.fail("stop", FailureKind::remote_error, "x");
@@ -218,8 +218,9 @@ TEST_CASE("if stop and transfer both fail, the state stays, both errors are logg
     CHECK(loop.is_pending("stop"));
 }
 
-TEST_CASE("the stop works and the transfer fails: only the transfer is tried again", "[control][S-39]") {
-    PolicyDriver loop;
+TEST_CASE("with compat=go, the stop works and the transfer fails: only the transfer is tried again",
+          "[control][S-39]") {
+    PolicyDriver loop{go_settings()};
     loop.sequence();
     loop.report_health(unhealthy_status(FaultClass::hard));
     loop.answer("stop", Done{});
@@ -282,8 +283,8 @@ TEST_CASE("a new leader that cannot reach its node transfers leadership without 
     CHECK(loop.count_of("start") == 0);
 }
 
-TEST_CASE("a builder that fails while the leader waits ends the wait", "[control][S-40]") {
-    PolicyDriver loop;
+TEST_CASE("with compat=go, a builder that fails while the leader waits ends the wait", "[control][S-40]") {
+    PolicyDriver loop{go_settings()};
     promote_sick(loop);
     loop.answer_until_start();
     loop.answer("start", Done{});
@@ -371,9 +372,9 @@ TEST_CASE("a node that was restarted under a leader sequences again without a ch
     CHECK(loop.count_of("transfer") + loop.count_of("rank") == 0);
 }
 
-TEST_CASE("a wait beyond the recovery grace transfers leadership to a healthy voter", "[control][S-45]") {
-    PolicyDriver loop{settings(),
-                      {peer(peer_b, peer_status::Health::stalled), peer(peer_c, peer_status::Health::stalled)}};
+TEST_CASE("a leader that was elected unhealthy tries unknown members after the recovery grace",
+          "[control][S-45]") {
+    PolicyDriver loop{settings(), {silent_peer(peer_b), silent_peer(peer_c)}};
     promote_sick(loop, FaultClass::hard);
     loop.answer_until_start();
     loop.answer("start", Done{});
@@ -387,24 +388,6 @@ TEST_CASE("a wait beyond the recovery grace transfers leadership to a healthy vo
     CHECK(loop.is_pending("stop"));
     loop.answer("stop", Done{});
     CHECK(loop.is_pending("rank"));
-}
-
-// Seed 6014275 of tests/sim: it was stopped again before it could make a block, some twenty times a second.
-TEST_CASE("a sole voter whose wait for health ran out waits equally long after the next start", "[control]") {
-    PolicyDriver loop{settings(), {}};
-    promote_sick(loop);
-    for (long start = 1; start <= 3; ++start) {
-        loop.answer_until_start();
-        loop.answer("start", Done{});
-        REQUIRE(loop.count_of("start") == start);
-        loop.pass(5s);
-        CHECK_FALSE(loop.is_pending("stop"));
-        for (int i = 0; i < 60 && !loop.is_pending("stop"); ++i) loop.pass(1s);
-        loop.answer("stop", Done{});
-        if (loop.is_pending("rank")) loop.answer("rank", Ranked{});
-        loop.fail("transfer");
-        for (int i = 0; i < 60 && !loop.is_pending("confirm"); ++i) loop.pass(1s);
-    }
 }
 
 TEST_CASE("a leader five blocks behind posts them in order and starts", "[control][S-46]") {
@@ -425,25 +408,56 @@ TEST_CASE("a leader five blocks behind posts them in order and starts", "[contro
     CHECK(loop.count_of("confirm") == 2);  // the head is confirmed again after the repair
 }
 
-TEST_CASE("a leader that is behind and lacks the payloads transfers to a voter that has the head",
-          "[control][S-46]") {
-    PolicyDriver loop{settings(), {silent_peer(peer_b), peer(peer_c)}};
+TEST_CASE("a leader that cannot repair its node tries once, then transfers to a voter that has the head",
+          "[control][S-35][S-46][S-75]") {
+    PolicyDriver loop{settings(), {standby(peer_b, peer_status::Continuation::behind), peer(peer_c)}};
     loop.lead();
-    const auto began = loop.now;
-    while (!loop.is_pending("transfer") && loop.now < began + 60s) {
-        if (loop.is_pending("confirm")) loop.confirm(block(10), std::nullopt);
-        if (loop.is_pending("head")) loop.answer("head", HeadIs{block(5)});
-        if (!loop.is_pending("transfer")) loop.pass(10ms);
+    SECTION("the log lacks the payloads") {
+        loop.confirm(block(10), std::nullopt);
+        loop.answer("head", HeadIs{block(5)});
     }
-    CHECK(loop.now - began >= 9s);
-    CHECK(loop.now - began < 12s);
-    CHECK(std::get<TransferLeadership>(loop.pending("transfer").task).target == peer_c);
+    SECTION("a payload is too large") {
+        loop.confirm(block(10));
+        loop.answer("head", HeadIs{block(9)});
+        loop.fail("post", FailureKind::refused, "413 Request Entity Too Large");
+    }
+    loop.answer("rank", Ranked{{peer_b, peer_c}});
+    CHECK(loop.target() == peer_c);
+    CHECK(loop.count_of("confirm") == 1);
     CHECK(loop.field(step_failed, "err") == "unsafe head mismatch");
+    CHECK(loop.field("another voter should lead", "err") == "unsafe head mismatch");
 }
 
-TEST_CASE("a sole voter that is unhealthy finds no peer, and sequences again when its health returns",
-          "[control][S-24]") {
-    PolicyDriver loop{settings(), {}};
+TEST_CASE("a leader that is far behind repairs its node until another member is ready", "[control][S-46]") {
+    using enum peer_status::Continuation;
+    PolicyDriver loop{settings(), {standby(peer_b, behind), standby(peer_c, cannot)}};
+    loop.send(HeadMoved{block(200)});
+    loop.report_health(unhealthy_status());
+    loop.refreshed(false);
+    loop.lead();
+    loop.confirm(block(200));
+    loop.answer("head", HeadIs{block(10)});
+    for (std::uint64_t number = 11; number <= 70; ++number) {
+        loop.pass(1s);
+        loop.answer("post", Done{});
+        loop.answer("head", HeadIs{block(number)});
+    }
+    CHECK(loop.count_of("rank") == 0);
+    SECTION("a member is ready") {
+        loop.see({standby(peer_b, behind), standby(peer_c, ready)});
+    }
+    SECTION("a member is unknown, and the catch-up time has passed") {
+        loop.see({standby(peer_b, behind), silent_peer(peer_c)});
+    }
+    CHECK_FALSE(loop.is_pending("post"));
+    loop.answer("rank", Ranked{{peer_b, peer_c}});
+    CHECK(loop.target() == peer_c);
+}
+
+TEST_CASE(
+    "with compat=go a sole voter that is unhealthy finds no peer, and sequences again when its health returns",
+    "[control][S-24]") {
+    PolicyDriver loop{go_settings(), {}};
     loop.sequence();
     loop.report_health(unhealthy_status(FaultClass::hard));
     loop.answer("stop", Done{});
@@ -463,17 +477,16 @@ TEST_CASE("a sole voter that is unhealthy finds no peer, and sequences again whe
     CHECK(loop.loop_state() == LoopState{true, true, true});
 }
 
-TEST_CASE("a sole voter that is unhealthy only because it does not sequence starts again by itself",
+TEST_CASE("an unhealthy leader without a successor starts its sequencer and never stops it",
           "[control][S-24]") {
     PolicyDriver loop{settings(), {}};
-    loop.sequence();
-    loop.report_health(unhealthy_status(FaultClass::stale));
-    loop.answer("stop", Done{});
-    loop.answer("rank", Ranked{});
-    loop.fail("transfer", FailureKind::other, "cannot find peer");
-    loop.refreshed(false);
-    loop.pass(50ms);
+    if (GENERATE(false, true)) loop.see({standby(peer_b, peer_status::Continuation::cannot)});
+    loop.send(HeadMoved{block(10)});
+    promote_sick(loop, GENERATE(FaultClass::stale, FaultClass::hard, FaultClass::builder_partial));
     loop.answer_until_start();
     loop.answer("start", Done{});
-    CHECK(loop.loop_state() == LoopState{true, false, true});
+    loop.pass(10min);
+    CHECK(loop.count_of("stop") + loop.count_of("rank") == 0);
+    loop.report_health(healthy_status());
+    CHECK(loop.loop_state() == LoopState{true, true, true});
 }

@@ -61,13 +61,15 @@ TEST_CASE("a start without a member's report names that member once per term", "
     CHECK(warnings() == 1);
 }
 
-TEST_CASE("a voter above the replicated head is handed leadership, once", "[control][start][S-32]") {
+TEST_CASE("a voter above the replicated head is handed leadership, if the pace allows",
+          "[control][start][S-32]") {
     auto sick_but_high = ahead(peer_c, 60);
     sick_but_high.status.health = peer_status::Health::unhealthy;  // its chain stands still
     StartAttempt attempt{{}, {ahead(peer_b, 55), sick_but_high}};
     attempt.compare(block(10), block(10));
-    CHECK(attempt.handed_to() == std::vector<ServerId>{peer_c});
-    attempt.compare(block(10), block(10));  // leadership has returned
+    CHECK(attempt.handed_to() == peer_c);
+    attempt.may_transfer = false;
+    attempt.compare(block(10), block(10));
     CHECK(attempt.refusal().why == StartRefusal::peer_ahead);
     CHECK(attempt.refusal().alarm);
     attempt.waived = true;
@@ -126,7 +128,7 @@ TEST_CASE("on an empty log the leader does not start while a voter is silent", "
 TEST_CASE("on an empty log leadership goes to the highest voter", "[control][start][S-66]") {
     StartAttempt attempt{{}, {ahead(peer_b, 8), ahead(peer_c, 9)}};
     attempt.compare(std::nullopt, block(7));
-    CHECK(attempt.handed_to() == std::vector<ServerId>{peer_c});
+    CHECK(attempt.handed_to() == peer_c);
 }
 
 TEST_CASE("on an empty log another active sequencer prevents the start, even with a waiver",

@@ -49,7 +49,7 @@ TEST_CASE("a node that does not report its head is not started", "[control][star
           "failed to get latest unsafe block from EL during compareUnsafeHead phase: boom");
 }
 
-TEST_CASE("a gap within the depth is closed in ascending order", "[control][start]") {
+TEST_CASE("a gap is closed in ascending order", "[control][start]") {
     const auto gap = GENERATE(1U, 2U, 31U, 32U);
     StartAttempt attempt;
     attempt.compare(block(100), block(100 - gap));
@@ -109,14 +109,6 @@ TEST_CASE("a replicated payload with a bad hash is an alarm", "[control][start]"
     CHECK(attempt.refusal().alarm);
 }
 
-TEST_CASE("a payload too large to post moves leadership at once to a voter that has the head",
-          "[control][start][S-75]") {
-    StartAttempt attempt{{}, {ahead(peer_b, 9), ahead(peer_c, 10)}};
-    attempt.compare(block(10), block(9));
-    attempt.fail(FailureKind::refused, "413 Request Entity Too Large");
-    CHECK(attempt.handed_to() == std::vector<ServerId>{peer_c});
-}
-
 TEST_CASE("a payload too large to post waits for gossip with the alarm on where no voter has the head",
           "[control][start][S-75]") {
     StartAttempt attempt{{}, {ahead(peer_b, 9), silent_peer(peer_c)}};
@@ -124,8 +116,6 @@ TEST_CASE("a payload too large to post waits for gossip with the alarm on where 
     attempt.fail(FailureKind::refused, "413 Request Entity Too Large");
     CHECK(attempt.refusal().why == StartRefusal::post_too_large);
     CHECK(attempt.refusal().alarm);
-    attempt.compare(block(10), block(9));
-    CHECK(attempt.refusal().why == StartRefusal::post_too_large);  // it is not posted a second time
     attempt.compare(block(10), block(10));
     CHECK(attempt.start_head() == block(10).hash);
 }
@@ -143,153 +133,13 @@ TEST_CASE("blocks that no other voter has are posted from the log without a limi
     CHECK(attempt.asks<ConfirmLeadership>());
 }
 
-// Otherwise a lagging leader would spend minutes posting blocks that another member has.
-TEST_CASE("an op-conductor or a voter that never responded is assumed to have the missing blocks",
-          "[control][start]") {
-    auto go = peer(peer_b);
-    go.status.protocol = peer_status::Protocol::go;
-    go.status.head.reset();
-    for (const auto& headless : {go, silent_peer(peer_b)}) {
-        StartAttempt attempt{{}, {headless, lost_peer(peer_c)}};
-        attempt.compare(block(1000), block(100));
-        CHECK(attempt.refusal().why == StartRefusal::behind);
-        attempt.now += 9s;
-        attempt.compare(block(1000), block(100));  // gossip did not help, so it posts after all
-        CHECK(attempt.asks<PostPayload>());
-    }
-}
-
-TEST_CASE("a voter that returns with the head during a long repair gets leadership", "[control][start]") {
-    StartAttempt attempt{{}, {ahead(peer_b, 100), lost_peer(peer_c)}};
-    attempt.compare(block(1000), block(100));
-    attempt.answer(Done{});
-    attempt.view.rows[1] = ahead(peer_c, 1000);
-    attempt.now += 9s;
-    attempt.answer(HeadIs{block(101)});
-    CHECK(attempt.handed_to() == std::vector<ServerId>{peer_c});
-}
-
-TEST_CASE("a repair depth of 1 applies even if no other voter has the blocks", "[control][start]") {
-    StartSettings settings;
-    settings.depth = 1;
-    StartAttempt attempt{settings, {ahead(peer_b, 8), silent_peer(peer_c)}};
-    attempt.compare(block(10), block(8));
+TEST_CASE("a gap that the log does not cover is a mismatch", "[control][start]") {
+    StartAttempt attempt;
+    attempt.compare(block(50), block(45), BlockNumber{47});
     CHECK(attempt.refusal().why == StartRefusal::behind);
-    attempt.now += 60s;
-    attempt.compare(block(10), block(8));
-    CHECK(attempt.refusal().why == StartRefusal::behind);
-}
-
-TEST_CASE(
-    "a gap beyond the repair depth or the log is left to gossip, and after the catch-up time to another voter",
-    "[control][start]") {
-    const bool deep = GENERATE(true, false);
-    StartAttempt attempt{{}, {ahead(peer_b, 50), silent_peer(peer_c)}};
-    const auto look = [&] { attempt.compare(block(50), block(deep ? 17 : 45), BlockNumber{deep ? 1U : 47U}); };
-    look();
-    CHECK(attempt.refusal().why == StartRefusal::behind);
-    CHECK_FALSE(attempt.refusal().alarm);
-    attempt.now += 8999ms;
-    look();
-    CHECK(attempt.refusal().why == StartRefusal::behind);
-    attempt.now += 1ms;
-    look();
-    CHECK(attempt.handed_to() == std::vector<ServerId>{peer_b});
-    look();  // leadership has come back: the same voter is not asked again for 30 s
-    if (deep) {
-        CHECK(attempt.asks<PostPayload>());
-    } else {
-        CHECK(attempt.refusal().alarm);
-    }
-    attempt.now += 30s;
-    look();
-    CHECK(attempt.handed_to() == std::vector<ServerId>{peer_b});
-}
-
-TEST_CASE(
-    "if no voter has the head, leadership goes after the catch-up time to the nearest that can be repaired",
-    "[control][start]") {
-    // A member without the head looks unhealthy once the chain has stalled.
-    auto nearest = ahead(peer_c, 49);
-    nearest.status.health = peer_status::Health::unhealthy;
-    StartAttempt attempt{{}, {ahead(peer_b, 18), nearest}};
-    attempt.compare(block(50), block(10));
-    CHECK(attempt.refusal().why == StartRefusal::behind);
-    attempt.now += 9s;
-    attempt.compare(block(50), block(10));
-    CHECK(attempt.handed_to() == std::vector<ServerId>{peer_c, peer_b});
-    attempt.compare(block(50), block(10));  // leadership has come back
+    CHECK(attempt.refusal().text == "unsafe head mismatch");
+    attempt.compare(block(50), block(46), BlockNumber{47});
     CHECK(attempt.asks<PostPayload>());
-}
-
-TEST_CASE("a voter that has the head is preferred to one that is near it", "[control][start]") {
-    StartAttempt attempt{{}, {ahead(peer_b, 49), ahead(peer_c, 50)}};
-    attempt.compare(block(50), block(10));
-    attempt.now += 9s;
-    attempt.compare(block(50), block(10));
-    CHECK(attempt.handed_to() == std::vector<ServerId>{peer_c});
-}
-
-TEST_CASE("a voter near the head is handed leadership only if it is known to be unpaused and not unready",
-          "[control][start]") {
-    auto row = ahead(peer_b, 49);
-    SECTION("paused") {
-        row.status.paused = peer_status::Tristate::yes;
-    }
-    SECTION("unknown whether paused") {
-        row.status.paused = peer_status::Tristate::unknown;
-    }
-    SECTION("not ready") {
-        row.status.ready = peer_status::Tristate::no;
-    }
-    SECTION("without a vote") {
-        row.member.voter = false;
-    }
-    StartAttempt attempt{{}, {row}};
-    attempt.compare(block(50), block(10), BlockNumber{18});
-    attempt.now += 60s;
-    attempt.compare(block(50), block(10), BlockNumber{18});
-    CHECK(attempt.refusal().why == StartRefusal::behind);
-}
-
-TEST_CASE("leadership does not go to a voter that also lacks the oversized payload", "[control][start][S-75]") {
-    StartAttempt attempt{{}, {ahead(peer_b, 48), ahead(peer_c, 47)}};
-    attempt.compare(block(50), block(46));
-    attempt.answer(Done{});
-    attempt.answer(HeadIs{block(47)});
-    attempt.fail(FailureKind::refused, "413 Request Entity Too Large");
-    CHECK(attempt.handed_to() == std::vector<ServerId>{peer_b});
-}
-
-TEST_CASE("leadership is never handed to a voter that is not known to have the head and to be fit",
-          "[control][start]") {
-    auto row = peer(peer_b);
-    SECTION("unknown") {
-        row = silent_peer(peer_b);
-    }
-    SECTION("not nearer to the head than this node") {
-        row = ahead(peer_b, 10);
-    }
-    SECTION("nearer, but too far behind for a repair") {
-        row = ahead(peer_b, 17);
-    }
-    SECTION("another block of that number") {
-        row.status.head = Head{BlockNumber{50}, hash(1)};
-    }
-    SECTION("paused") {
-        row = ahead(peer_b, 50);
-        row.status.paused = peer_status::Tristate::yes;
-    }
-    SECTION("sick") {
-        row = ahead(peer_b, 50);
-        row.status.health = peer_status::Health::unhealthy;
-    }
-    StartAttempt attempt{{}, {row}};
-    attempt.compare(block(50), block(10), BlockNumber{18});
-    attempt.now += 60s;
-    attempt.compare(block(50), block(10), BlockNumber{18});
-    CHECK(attempt.refusal().why == StartRefusal::behind);
-    CHECK(attempt.refusal().alarm);
 }
 
 TEST_CASE("a node ahead of the replicated head has its head committed before the start", "[control][start]") {

@@ -43,11 +43,11 @@ struct StartAttempt {
         REQUIRE(std::holds_alternative<StartFailure>(action));
         return std::get<StartFailure>(action);
     }
-    [[nodiscard]] std::vector<ServerId> handed_to() const {
+    [[nodiscard]] ServerId handed_to() const {
         REQUIRE(std::holds_alternative<HandOver>(action));
-        return std::get<HandOver>(action).targets;
+        return std::get<HandOver>(action).target;
     }
-    [[nodiscard]] StartInputs inputs() const { return {term, view, waived, newest, standing}; }
+    [[nodiscard]] StartInputs inputs() const { return {term, view, waived, newest, standing, may_transfer}; }
     void take(StartStep step) {
         action = std::move(step.action);
         for (auto& line : step.lines) lines.push_back(std::move(line));
@@ -60,6 +60,7 @@ struct StartAttempt {
     bool waived{false};
     std::optional<Head> newest;
     Standing standing;
+    bool may_transfer{true};
     StartAction action;
     std::vector<Line> lines;
 };

@@ -39,7 +39,7 @@ const LoopState sequencing{true, true, true};
 
 TEST_CASE("a follower's row follows health and activity alone, in both rule sets", "[control][state_table]") {
     const auto rules = GENERATE(LoopRules{}, go_rules());
-    CHECK(action_of(at(false, unhealthy_status(), no), rules) == LoopAction::follow_unhealthy);
+    CHECK(action_of(at(false, unhealthy_status(), no), rules) == LoopAction::follow);
     CHECK(action_of(at(false, healthy_status(), no), rules) == LoopAction::follow);
     CHECK(action_of(at(false, unhealthy_status(), yes), rules) == LoopAction::stop);
     CHECK(action_of(at(false, healthy_status(), yes), rules) == LoopAction::stop);
@@ -58,29 +58,31 @@ TEST_CASE("a healthy leader starts a stopped sequencer and leaves an active one 
     CHECK(action_of(at(true, healthy_status(), yes), rules) == LoopAction::sequence);
 }
 
-TEST_CASE("T-F-F starts only if it was an idle follower before and the node can be reached",
+TEST_CASE("with compat=go T-F-F starts only if it was an idle follower before and the node can be reached",
           "[control][state_table][S-40]") {
-    const auto rules = GENERATE(LoopRules{}, go_rules());
+    const auto rules = go_rules();
     const auto fault =
         GENERATE(FaultClass::stale, FaultClass::hard, FaultClass::builder_partial, FaultClass::builder_down,
                  FaultClass::builder_unreachable, FaultClass::supervisor_down);
-    CHECK(action_of(at(true, unhealthy_status(fault), no, idle_and_sick), rules) == LoopAction::start_stalled);
-    CHECK(action_of(at(true, unhealthy_status(fault), no, {false, true, false}), rules) ==
-          LoopAction::start_stalled);
-    CHECK(action_of(at(true, unhealthy_status(fault), no, {false, true, true}), rules) == LoopAction::transfer);
-    CHECK(action_of(at(true, unhealthy_status(fault), no, led_sick), rules) == LoopAction::transfer);
-    CHECK(action_of(at(true, unhealthy_status(fault), no, sequencing), rules) == LoopAction::transfer);
+    CHECK(action_of(at(true, unhealthy_status(fault), no, idle_and_sick), rules) == LoopAction::start);
+    CHECK(action_of(at(true, unhealthy_status(fault), no, {false, true, false}), rules) == LoopAction::start);
+    CHECK(action_of(at(true, unhealthy_status(fault), no, {false, true, true}), rules) ==
+          LoopAction::hand_over);
+    CHECK(action_of(at(true, unhealthy_status(fault), no, led_sick), rules) == LoopAction::hand_over);
+    CHECK(action_of(at(true, unhealthy_status(fault), no, sequencing), rules) == LoopAction::hand_over);
     CHECK(action_of(at(true, unhealthy_status(FaultClass::node_down), no, idle_and_sick), rules) ==
-          LoopAction::transfer);
+          LoopAction::hand_over);
 }
 
-TEST_CASE("T-F-T waits only after T-F-F, not for a dead node and not for a builder",
+TEST_CASE("with compat=go T-F-T waits only after T-F-F, not for a dead node and not for a builder",
           "[control][state_table][S-40][S-41]") {
-    const auto rules = GENERATE(LoopRules{}, go_rules());
-    CHECK(action_of(at(true, unhealthy_status(FaultClass::stale), yes, led_sick), rules) == LoopAction::wait);
-    CHECK(action_of(at(true, unhealthy_status(FaultClass::hard), yes, led_sick), rules) == LoopAction::wait);
+    const auto rules = go_rules();
+    CHECK(action_of(at(true, unhealthy_status(FaultClass::stale), yes, led_sick), rules) ==
+          LoopAction::sequence);
+    CHECK(action_of(at(true, unhealthy_status(FaultClass::hard), yes, led_sick), rules) ==
+          LoopAction::sequence);
     CHECK(action_of(at(true, unhealthy_status(FaultClass::builder_down), yes, led_sick), rules) ==
-          LoopAction::wait);
+          LoopAction::sequence);
     CHECK(action_of(at(true, unhealthy_status(FaultClass::node_down), yes, led_sick), rules) ==
           LoopAction::hand_over);
     CHECK(action_of(at(true, unhealthy_status(FaultClass::builder_partial), yes, led_sick), rules) ==
@@ -106,7 +108,7 @@ TEST_CASE("after a start nothing is stopped before a leader is known or the grac
     situation.leader_known = false;
     situation.grace_from = moment;
     const auto choice = next_action(moment + 2999ms, situation, {});
-    CHECK(choice.action == LoopAction::grace);
+    CHECK(choice.action == LoopAction::leave_running);
     CHECK(choice.recheck_at == moment + 3s);
     CHECK(next_action(moment + 3s, situation, {}).action == LoopAction::stop);
     CHECK(next_action(moment, situation, go_rules()).action == LoopAction::stop);
@@ -114,120 +116,31 @@ TEST_CASE("after a start nothing is stopped before a leader is known or the grac
     CHECK(next_action(moment, situation, {}).action == LoopAction::stop);
 }
 
-TEST_CASE("the wait ends if no new block appears", "[control][state_table]") {
-    auto situation = at(true, unhealthy_status(), yes, led_sick);
-    situation.waiting_since = moment;
-    CHECK(next_action(moment + 9s, situation, {}).action == LoopAction::wait);
-    CHECK(next_action(moment + 10s, situation, {}).action == LoopAction::hand_over);
-    CHECK(next_action(moment + 10s, situation, {}).ends_wait);
-    situation.progress_at = moment + 8s;
-    CHECK(next_action(moment + 17s, situation, {}).action == LoopAction::wait);
-}
-
-TEST_CASE("the wait ends early for a voter known to be healthy, but not before it has settled",
-          "[control][state_table][S-45]") {
-    auto situation = at(true, unhealthy_status(), yes, led_sick);
-    situation.waiting_since = moment;
-    situation.progress_at = moment + 3s;
-    situation.peers.rows = {peer(peer_b), silent_peer(peer_c)};
-    CHECK(next_action(moment + 2s, situation, {}).action == LoopAction::wait);
-    CHECK(next_action(moment + 2s, situation, {}).recheck_at == moment + 3s);
-    CHECK(next_action(moment + 3s, situation, {}).action == LoopAction::hand_over);
-
-    situation.peers.rows[0].status.health = peer_status::Health::stalled;
-    CHECK(next_action(moment + 3s, situation, {}).action == LoopAction::wait);
-    situation.peers.rows[0].status.health = peer_status::Health::healthy;
-    situation.peers.rows[0].status.paused = peer_status::Tristate::unknown;
-    CHECK(next_action(moment + 3s, situation, {}).action == LoopAction::wait);
-}
-
-TEST_CASE("the wait ends after the recovery grace, unless no other voter could lead",
-          "[control][state_table]") {
-    auto situation = at(true, unhealthy_status(), yes, led_sick);
-    situation.waiting_since = moment;
-    situation.progress_at = moment + 29s;  // it does produce
-    situation.peers.rows = {silent_peer(peer_b)};
-    CHECK(next_action(moment + 29s, situation, {}).action == LoopAction::wait);
-    CHECK(next_action(moment + 30s, situation, {}).action == LoopAction::hand_over);
-
-    situation.peers.rows = {peer(peer_b, peer_status::Health::unhealthy)};
-    CHECK(next_action(moment + 30s, situation, {}).action == LoopAction::wait);
-    situation.peers.rows = {};  // a sole voter
-    CHECK(next_action(moment + 30s, situation, {}).action == LoopAction::wait);
-    CHECK(next_action(moment + 39s, situation, {}).action == LoopAction::hand_over);  // 10 s without a block
-}
-
-TEST_CASE("a wait that has run out does not begin again while the leader stays unhealthy",
-          "[control][state_table]") {
-    auto situation = at(true, unhealthy_status(), yes, led_sick);
-    situation.wait_is_over = true;
+TEST_CASE("a leader produces whatever its health, until a successor may take over", "[control][state_table]") {
+    const auto health = GENERATE(healthy_status(), unhealthy_status(), unhealthy_status(FaultClass::hard),
+                                 unhealthy_status(FaultClass::builder_partial));
+    const auto active = GENERATE(yes, no, unknown);
+    auto situation = at(true, health, active, GENERATE(idle_and_sick, led_sick, sequencing));
+    const auto producing = active == yes ? LoopAction::sequence : LoopAction::start;
+    CHECK(action_of(situation) == producing);
+    situation.has_successor = true;
     CHECK(action_of(situation) == LoopAction::hand_over);
+    situation.may_hand_over = false;
+    CHECK(action_of(situation) == producing);
 }
 
-TEST_CASE("a sequencer that only lost its builder continues unless a healthy voter is known",
-          "[control][state_table]") {
+TEST_CASE("with compat=go a missing builder causes a transfer, unless it is held", "[control][state_table]") {
     auto situation = at(true, unhealthy_status(FaultClass::builder_partial), yes, sequencing);
-    situation.peers.rows = {peer(peer_b, peer_status::Health::degraded), silent_peer(peer_c)};
-    CHECK(action_of(situation) == LoopAction::hold_partial);
-    CHECK(action_of(situation, go_rules()) == LoopAction::hand_over);
-    situation.peers.rows[0].status.health = peer_status::Health::healthy;
-    CHECK(action_of(situation) == LoopAction::hand_over);
-    situation.peers.rows.clear();
-    situation.health.only_partial = false;  // another gate fails as well
-    CHECK(action_of(situation) == LoopAction::hand_over);
-}
-
-TEST_CASE("a leader whose only fault is an old head starts again after a restart of its node",
-          "[control][state_table]") {
-    auto situation = at(true, unhealthy_status(FaultClass::stale), no, sequencing);
-    CHECK(action_of(situation) == LoopAction::transfer);
-    situation.needs_restart = true;
-    CHECK(action_of(situation) == LoopAction::start_stalled);
-    situation.health = unhealthy_status(FaultClass::hard);
-    CHECK(action_of(situation) == LoopAction::transfer);
-}
-
-TEST_CASE("a leader whose only fault is an old head starts again after a failed transfer",
-          "[control][state_table][S-24]") {
-    auto situation = at(true, unhealthy_status(FaultClass::stale), no, sequencing);
-    situation.transfer_failed = true;
-    CHECK(action_of(situation) == LoopAction::start_stalled);
-    CHECK(action_of(situation, go_rules()) == LoopAction::transfer);
-}
-
-TEST_CASE("checks without a result cause one transfer per cooldown", "[control][state_table]") {
-    auto health = unhealthy_status(FaultClass::hard);
-    health.only_faults = true;
-    auto situation = at(true, health, GENERATE(yes, no), sequencing);
-    CHECK(action_of(situation) != LoopAction::hold_fault);
-    situation.fault_transfer_at = moment - 59s;
-    CHECK(action_of(situation) == LoopAction::hold_fault);
-    CHECK(next_action(moment, situation, {}).recheck_at == moment + 1s);
-    situation.fault_transfer_at = moment - 60s;
-    CHECK(action_of(situation) != LoopAction::hold_fault);
-    situation.health.fault_cooldown = 90s;
-    CHECK(next_action(moment, situation, {}).recheck_at == moment + 30s);
-    situation.fault_transfer_at = moment - 90s;
-    CHECK(action_of(situation) != LoopAction::hold_fault);
-    situation.fault_transfer_at = moment;
-    situation.health.only_faults = false;
-    CHECK(action_of(situation) != LoopAction::hold_fault);
+    auto rules = go_rules();
+    CHECK(action_of(situation, rules) == LoopAction::hand_over);
+    situation.may_hand_over = false;
+    CHECK(action_of(situation, rules) == LoopAction::leave_running);
+    rules.hold_partial = true;
+    CHECK(action_of(situation, rules) == LoopAction::sequence);
 }
 
 TEST_CASE("a refused sibling stops a sequencing leader", "[control][state_table]") {
     auto situation = at(true, healthy_status(), yes, sequencing);
     situation.sibling = true;
     CHECK(action_of(situation) == LoopAction::stop_sibling);
-}
-
-TEST_CASE("a choice that depends on time has a deadline", "[control][state_table]") {
-    auto situation = at(true, unhealthy_status(), yes, led_sick);
-    situation.waiting_since = moment;
-    for (auto at_time = moment; at_time < moment + 60s;) {
-        const auto choice = next_action(at_time, situation, {});
-        if (choice.action != LoopAction::wait) break;
-        REQUIRE(choice.recheck_at.has_value());
-        REQUIRE(*choice.recheck_at > at_time);
-        at_time = *choice.recheck_at;
-    }
 }

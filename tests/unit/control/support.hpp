@@ -54,6 +54,17 @@ inline peer_status::PeerEntry peer(const ServerId& id,
     row.status.head = block(10);
     return row;
 }
+inline peer_status::PeerEntry standby(const ServerId& id, peer_status::Continuation continuation) {
+    auto row = peer(id);
+    row.status.continuation = continuation;
+    return row;
+}
+inline peer_status::PeerEntry having_given_up(const ServerId& id, std::uint64_t term) {
+    auto row = peer(id);
+    row.status.gave_up = true;
+    row.status.gave_up_in = Term{term};
+    return row;
+}
 inline peer_status::PeerEntry silent_peer(const ServerId& id) {
     peer_status::PeerEntry row;
     row.member = {id, true, peer_status::Reach::guessed};
@@ -170,6 +181,15 @@ public:
         called.clear();
         lines.clear();
         counts.clear();
+    }
+    [[nodiscard]] ServerId target() const {
+        return std::get<TransferLeadership>(pending("transfer").task).target;
+    }
+    /// What the policy adds to `conductor_peerStatus`.
+    [[nodiscard]] peer_status::Status report() const {
+        peer_status::Status status;
+        policy.fill(now, status);
+        return status;
     }
     [[nodiscard]] long count_of(const std::string& name) const {
         return std::count(called.begin(), called.end(), name);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <catch2/catch.hpp>
 
+#include "core/conductor/peer_status/ranking.hpp"
 #include "core/conductor/peer_status/status_json.hpp"
 
 using namespace conductor;
@@ -301,4 +302,51 @@ TEST_CASE("the head of unstored blocks is saved and passed on, until the log has
     CHECK_FALSE(
         (restarted.view(start + 1h).find(c)->status.head || second.view(start + 1h).find(c)->status.head));
     CHECK_FALSE(holds(restarted, start + 1h, c));
+}
+
+TEST_CASE("the keys of the ranking are written, and read back", "[peers]") {
+    auto status = well(b);
+    status.continuation = GENERATE(Continuation::cannot, Continuation::behind, Continuation::ready);
+    status.priority = 3;
+    status.gave_up = true;
+    status.gave_up_in = Term{7};
+    status.gossip_missing = 1500ms;
+    status.successors = {a, c};
+    const auto text = status_json(status);
+    CHECK(read_status(text) == status);
+    for (const auto* key : {"continues", "priority", "gaveUpTerm", "gossipMissingMs", "successors"}) {
+        CHECK_THAT(text, Catch::Contains(key));
+        CHECK_THAT(status_json(well(b)), !Catch::Contains(key));
+    }
+    CHECK(continuation_of("a later word") == Continuation::unknown);
+}
+
+TEST_CASE("a later criterion of the ranking only breaks ties", "[peers]") {
+    const auto rank = [](Continuation continuation, Health health, bool gave_up, std::uint64_t priority) {
+        auto status = well(b);
+        status.continuation = continuation;
+        status.health = health;
+        status.gave_up = gave_up;
+        status.priority = priority;
+        return rank_of(status);
+    };
+    using enum Continuation;
+    CHECK(rank(behind, Health::unhealthy, true, 0) > rank(cannot, Health::healthy, false, 9));
+    CHECK(rank(ready, Health::unhealthy, true, 0) > rank(behind, Health::healthy, false, 9));
+    CHECK(rank(ready, Health::stalled, true, 0) > rank(ready, Health::unhealthy, false, 9));
+    CHECK(rank(ready, Health::degraded, false, 0) > rank(ready, Health::healthy, true, 9));
+    CHECK(rank(ready, Health::healthy, false, 0) > rank(ready, Health::degraded, false, 9));
+    CHECK(rank(ready, Health::healthy, false, 1) > rank(ready, Health::healthy, false, 0));
+}
+
+TEST_CASE("a member that does not tell whether it can continue is ranked by its health", "[peers]") {
+    auto status = well(b);
+    CHECK(rank_of(status).continuation == Continuation::ready);
+    status.health = Health::unhealthy;
+    CHECK(rank_of(status).continuation == Continuation::behind);
+    status.head.reset();
+    CHECK(rank_of(status).continuation == Continuation::cannot);
+    status.protocol = Protocol::go;
+    CHECK(rank_of(status).continuation == Continuation::unknown);
+    CHECK(rank_of(Status{}).continuation == Continuation::unknown);
 }

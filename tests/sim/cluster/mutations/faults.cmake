@@ -159,8 +159,8 @@ plant(starts_on_any_head conductor/control/sequencer_start.cpp
   [[    if (PLANTED || head.hash == node_.hash) return start(inputs, PLANTED ? node_ : head);]])
 plant(acts_while_paused conductor/control/policy.cpp
   [[    if (paused_or_not_ready()) return while_idle();]] [[    if (paused_or_not_ready() && !PLANTED) return while_idle();]])
-plant(passes_leadership_round conductor/control/transfer_rate_limit.cpp
-  [[    if (transfers < free)]] [[    if (PLANTED || transfers < free)]])
+plant(passes_leadership_round conductor/control/policy_transfer.cpp
+  [[paced = hand_overs_ >= 2 ?]] [[paced = !PLANTED && hand_overs_ >= 2 ?]])
 
 # ---- the simulated node loop ----
 plant_in_node_loop(waits_by_index_alone skips_a_flush answers_before_the_flush answers_without_the_clock

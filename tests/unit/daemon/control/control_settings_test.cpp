@@ -36,6 +36,7 @@ config::Settings settings() {
 TEST_CASE("each option of the control loop reaches its setting", "[daemon][settings]") {
     auto configured = settings();
     configured.values.set("paused", "true");
+    configured.values.set("priority", "4");
     configured.values.set("control.warn-active-sequencer", "false");
     const auto policy = policy_settings(configured, 7);
     CHECK(policy.self == ServerId{"seq-1"});
@@ -47,10 +48,11 @@ TEST_CASE("each option of the control loop reaches its setting", "[daemon][setti
     CHECK(policy.transfer_limit == 7s);
     CHECK(policy.node_limit == 8s);
     CHECK(policy.rules.startup_grace_span == 3s);
-    CHECK(policy.rules.recovery_grace == 31s);
-    CHECK(policy.rules.recovery_settle == 6s);
-    CHECK(policy.start.catchup_timeout == 9s);
-    CHECK(policy.start.depth == 32);
+    CHECK(policy.recovery_grace == 31s);
+    CHECK(policy.succession.settle == 6s);
+    CHECK(policy.catchup_timeout == 9s);
+    CHECK(policy.depth == 32);
+    CHECK(policy.priority == 4);
     CHECK(policy.stop_soft_timeout == 1500ms);
     CHECK(policy.backoff.min == 60ms);
     CHECK(policy.backoff.max == 3s);
@@ -60,16 +62,15 @@ TEST_CASE("each option of the control loop reaches its setting", "[daemon][setti
     CHECK(scheduler.wall_tolerance == 12s);
 }
 
-TEST_CASE("a recovering leader gets five block times to make progress", "[daemon][settings]") {
-    const auto span = [](const opstack::ChainFacts& chain) {
-        return policy_settings(settings(), 1, chain).rules.progress_span;
+TEST_CASE("a turn lasts 5 s or 2.5 block times, and no longer than the unsafe interval", "[daemon][settings]") {
+    const auto turn = [](const opstack::ChainFacts& chain) {
+        return policy_settings(settings(), 1, chain).turn;
     };
-    CHECK(span({{"block_time_s", "1"}}) == 5s);
-    CHECK(span({{"block_time_s", "12"}}) == 60s);
-    CHECK(span({{"block_time_s", "1.5"}}) == 7500ms);
-    CHECK(span({{"block_time_s", "0.2"}}) == 5s);
-    CHECK(span({{"block_time_s", GENERATE(as<std::string>{}, "0", "soon", "")}}) == 10s);
-    CHECK(span({}) == 10s);
+    CHECK(turn({{"block_time_s", "0.2"}}) == 5s);
+    CHECK(turn({{"block_time_s", "3"}}) == 7500ms);
+    CHECK(turn({{"block_time_s", "12"}}) == 12s);
+    CHECK(turn({{"block_time_s", GENERATE(as<std::string>{}, "0", "soon", "")}}) == 5s);
+    CHECK(turn({}) == 5s);
 }
 
 TEST_CASE("automatic timeouts follow the election timeout and the unsafe interval", "[daemon][settings]") {
@@ -78,10 +79,10 @@ TEST_CASE("automatic timeouts follow the election timeout and the unsafe interva
     configured.health.unsafe_interval = 12s;
     const auto policy = policy_settings(configured, 1);
     CHECK(policy.rules.startup_grace_span == 3s);
-    CHECK(policy.start.catchup_timeout == 36s);
-    CHECK(policy.rules.recovery_grace == 36s);
+    CHECK(policy.catchup_timeout == 36s);
+    CHECK(policy.recovery_grace == 36s);
     configured.health.unsafe_interval = config::longest_duration;
-    CHECK(policy_settings(configured, 1).start.catchup_timeout > config::longest_duration);
+    CHECK(policy_settings(configured, 1).catchup_timeout > config::longest_duration);
 }
 
 TEST_CASE("a startup grace of zero is off, a catch-up timeout of zero has no limit", "[daemon][settings]") {
@@ -90,7 +91,7 @@ TEST_CASE("a startup grace of zero is off, a catch-up timeout of zero has no lim
     configured.values.set("control.catchup-timeout", "0s");
     const auto policy = policy_settings(configured, 1);
     CHECK(policy.rules.startup_grace_span == 0s);
-    CHECK(policy.start.catchup_timeout > 24h);
+    CHECK(policy.catchup_timeout > 24h);
 }
 
 TEST_CASE("compat=go disables the rules that have no option, and an explicit depth wins",
@@ -102,7 +103,7 @@ TEST_CASE("compat=go disables the rules that have no option, and an explicit dep
     CHECK_FALSE(go.start.repairs);
     CHECK_FALSE(go.start.starts_on_empty_log);
     CHECK_FALSE(go.start.waits_for_peers);
-    CHECK_FALSE(go.rules.start_after_failed_transfer);
+    CHECK(go.rules.go_table);
     configured.values.set("unsafe-repair-depth", "5");
     CHECK(policy_settings(configured, 1).start.repairs);
     configured.compat_go = false;

@@ -1,0 +1,90 @@
+#include "core/conductor/control/feed.hpp"
+
+#include <algorithm>
+
+namespace conductor::control {
+
+namespace {
+
+constexpr Duration import_limit = std::chrono::seconds{2};
+constexpr Duration import_poll = std::chrono::milliseconds{10};
+constexpr Duration next_post_after_refusal = std::chrono::seconds{1};
+// Without a limit, a node that once refused the newest block would never be asked to lead and try it again.
+constexpr Duration refusal_counts_for = std::chrono::seconds{20};
+// The node is looked at about once a second, so one that is fed lags by that much more.
+constexpr Duration tolerated_lag = std::chrono::milliseconds{1500};
+
+BlockNumber parent_of(BlockNumber number) {
+    return BlockNumber{std::max<std::uint64_t>(number.value(), 1) - 1};
+}
+
+}  // namespace
+
+void Feed::block_stored(Instant now, BlockNumber number) {
+    if (number != stored_.next()) recent_.clear();  // the blocks that were skipped count as old
+    while (!recent_.empty() && recent_.front().second < seen_at_ - grace_ - tolerated_lag) recent_.pop_front();
+    recent_.emplace_back(number, now);
+    stored_ = number;
+    fell_ = false;
+}
+
+void Feed::node_seen(Instant now, const std::optional<BlockNumber>& head) {
+    node_ = head;
+    seen_at_ = now;
+    if (!head) return;
+    const auto before = std::exchange(last_seen_, *head);
+    if (*head == before) return;
+    fell_ = fell_ || *head < before;
+    refuses_until_ = {};
+    if (posted_ && *head == posted_->number) {
+        missing_since_ = missing_since_.value_or(std::max(moved_at_, now - 2 * grace_));
+    } else {
+        moved_at_ = now;
+        missing_since_.reset();
+    }
+    posted_.reset();
+    wait_until_ = {};
+}
+
+void Feed::refused(Instant now) {
+    posted_.reset();
+    missing_since_.reset();
+    wait_until_ = now + next_post_after_refusal;
+    refuses_until_ = now + refusal_counts_for;
+}
+
+// A block is stored before the leader's engine has seen it, and may be invalid. Such a block can damage a node,
+// so a standby takes only one that another node has, or on which a stored block is built.
+BlockNumber Feed::due(Duration delay, bool published) const {
+    const auto young =
+        std::ranges::find_if(recent_, [&](const auto& block) { return block.second > seen_at_ - delay; });
+    return std::min(young == recent_.end() ? stored_ : parent_of(young->first),
+                    published ? stored_ : parent_of(stored_));
+}
+
+std::optional<Task> Feed::next(Instant now, bool published) {
+    if (posted_ && now >= posted_->until) refused(now);
+    if (now < wait_until_) return std::nullopt;
+    if (posted_) {
+        wait_until_ = now + import_poll;
+        return AskHead{};
+    }
+    // A node that still moves is only slow. One whose head has fallen may have dropped those blocks together
+    // with its engine; a new block shows that the chain still has them.
+    if (!node_ || fell_ || seen_at_ < moved_at_ + grace_ || *node_ >= due(grace_, published))
+        return std::nullopt;
+    posted_ = {node_->next(), now + import_limit};
+    return PostPayload{posted_->number};
+}
+
+peer_status::Continuation Feed::continuation(Instant now, bool published) const {
+    using enum peer_status::Continuation;
+    if (!node_ || (*node_ < stored_ && now < refuses_until_)) return cannot;
+    return *node_ < due(grace_ + tolerated_lag, published) ? behind : ready;
+}
+
+std::optional<Duration> Feed::gossip_missing(Instant now) const {
+    return missing_since_ ? std::optional{now - *missing_since_} : std::nullopt;
+}
+
+}  // namespace conductor::control

@@ -1,0 +1,64 @@
+// Keeps a standby's node at the replicated head (docs/design/control-loop.md#a-standby-is-ready). If gossip
+// does not deliver a block, it is posted from the log. This class decides when, and knows how far the node
+// lags. Pure: the policy makes the calls and passes their results in.
+#pragma once
+
+#include <deque>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "core/conductor/control/action.hpp"
+
+namespace conductor::control {
+
+class Feed {
+public:
+    /// Gossip gets `grace` to deliver a block.
+    explicit Feed(Duration grace) : grace_{grace} {}
+
+    void block_stored(Instant now, BlockNumber number);
+    /// The block on which the node would build; empty if it does not respond.
+    void node_seen(Instant now, const std::optional<BlockNumber>& head);
+    /// The node did not take a block, from this class or from a leader's start.
+    void refused(Instant now);
+
+    /// The next call, if one is due. `published`: a node is known to have the replicated head.
+    [[nodiscard]] std::optional<Task> next(Instant now, bool published);
+    /// When next() should be called, apart from events.
+    [[nodiscard]] std::optional<Instant> deadline() const {
+        return posted_ ? std::optional{wait_until_} : std::nullopt;
+    }
+    /// No call follows the last one.
+    void abandon() { posted_.reset(); }
+
+    [[nodiscard]] const std::optional<BlockNumber>& node_head() const { return node_; }
+    [[nodiscard]] peer_status::Continuation continuation(Instant now, bool published) const;
+    /// As in peer_status::Status.
+    [[nodiscard]] std::optional<Duration> gossip_missing(Instant now) const;
+    /// See Policy::fingerprint().
+    [[nodiscard]] std::string fingerprint(Instant now) const;
+
+private:
+    struct Posted {
+        BlockNumber number;
+        Instant until;
+    };
+    /// The highest block that the node should have had at the last look, if it gets `delay` for each.
+    [[nodiscard]] BlockNumber due(Duration delay, bool published) const;
+
+    Duration grace_;
+    BlockNumber stored_;
+    std::deque<std::pair<BlockNumber, Instant>> recent_;  ///< when the newest blocks were stored
+    std::optional<BlockNumber> node_;
+    BlockNumber last_seen_;  ///< the same, but it outlasts a silence
+    Instant seen_at_{};
+    Instant moved_at_{};  ///< last, by a block that was not posted
+    bool fell_{false};    ///< the head has fallen, and no block was stored since
+    std::optional<Posted> posted_;
+    Instant wait_until_{};
+    Instant refuses_until_{};
+    std::optional<Instant> missing_since_;
+};
+
+}  // namespace conductor::control

@@ -1,0 +1,137 @@
+#include "core/conductor/control/succession.hpp"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+namespace conductor::control {
+
+namespace {
+
+using peer_status::Continuation;
+using peer_status::PeerEntry;
+using peer_status::Rank;
+using peer_status::Tristate;
+
+// A report is up to two seconds old, so a member that has just died still looks fine. Raft knows better.
+bool may_be_given_leadership(const PeerEntry& row) {
+    return row.member.voter && row.in_raft != Tristate::no && row.status.paused != Tristate::yes &&
+           row.status.overridden != Tristate::yes && row.status.ready != Tristate::no;
+}
+
+// `order` maps a member to its key, where the greater is better, or to nothing if it is no candidate.
+template <class Order>
+Successors grouped(const peer_status::View& peers, const Order& order) {
+    using Key = typename std::invoke_result_t<Order, const PeerEntry&, const Rank&>::value_type;
+    std::map<Key, std::vector<ServerId>, std::greater<>> groups;
+    for (const auto& row : peers.rows)
+        if (const auto key = order(row, rank_of(row.status)); key && may_be_given_leadership(row))
+            groups[*key].push_back(row.member.id);
+    Successors out;
+    for (auto& [key, ids] : groups) out.push_back(std::move(ids));
+    return out;
+}
+
+bool has_failed(const LeaderFacts& facts, const PeerEntry& row) {
+    return std::ranges::count(facts.failed, row.member.id, &FailedTarget::id) > 0;
+}
+
+// The member whose last turn is longest ago comes first, whatever its rank. Otherwise the two best would take
+// turns for ever, while only a third one can produce.
+Successors next_in_turn(const LeaderFacts& facts, Continuation least) {
+    return grouped(facts.peers, [&](const PeerEntry& row, const Rank& rank) {
+        const bool tried_in_vain = !row.known && has_failed(facts, row);
+        const std::tuple key{!tried_in_vain, rank.trusted, UINT64_MAX - row.status.gave_up_in.value(), rank};
+        return rank.continuation >= least ? std::optional{key} : std::nullopt;
+    });
+}
+
+// A sequencer that this leader cannot reach may still reach a member that cannot produce, such as a witness.
+// That one passes leadership on.
+Successors relays(const peer_status::View& peers) {
+    const auto out_of_reach = [&](const ServerId& id) {
+        const auto* row = peers.find(id);
+        return row != nullptr && row->in_raft == Tristate::no;
+    };
+    std::vector<ServerId> ids;
+    for (const auto& row : peers.rows)
+        if ((row.member.voter || row.witness) && row.in_raft == Tristate::yes &&
+            std::ranges::any_of(row.status.successors, out_of_reach))
+            ids.push_back(row.member.id);
+    return ids.empty() ? Successors{} : Successors{ids};
+}
+
+// No block comes anyway, so any member that might produce is worth a try. But one late block is no reason to
+// choose a node that must first import others.
+Verdict while_stuck(const LeaderFacts& facts) {
+    const bool unable = facts.own.continuation == Continuation::cannot;
+    const bool merely_late = facts.own.continuation == Continuation::ready && !facts.had_a_turn;
+    const auto least = merely_late ? Continuation::unknown : Continuation::behind;
+    auto successors = unable ? best_members(facts.peers, least) : next_in_turn(facts, least);
+    if (successors.empty()) successors = relays(facts.peers);
+    if (successors.empty()) return {};
+    return {unable ? Motive::unable : Motive::overdue, std::move(successors)};
+}
+
+}  // namespace
+
+Successors best_members(const peer_status::View& peers, Continuation least) {
+    return grouped(peers, [&](const PeerEntry&, const Rank& rank) {
+        return rank.continuation >= least ? std::optional{rank} : std::nullopt;
+    });
+}
+
+std::vector<ServerId> known_successors(const peer_status::View& peers) {
+    std::vector<ServerId> ids;
+    for (auto row : peers.rows) {
+        row.in_raft = Tristate::unknown;  // a follower has no contact with the others
+        if (row.known && may_be_given_leadership(row) &&
+            rank_of(row.status).continuation != Continuation::cannot)
+            ids.push_back(row.member.id);
+    }
+    return ids;
+}
+
+Verdict Succession::decide(Instant now, const LeaderFacts& facts) {
+    if (facts.own.continuation == Continuation::cannot || facts.overdue == Overdue::commit)
+        return while_stuck(facts);
+    if (facts.overdue == Overdue::gossip) {
+        // If no node's gossip works, each member tries once, and the last one keeps producing.
+        auto successors = grouped(facts.peers, [&](const PeerEntry& row, const Rank& rank) {
+            const bool fit = rank.continuation == Continuation::ready && rank.passes && rank.trusted;
+            return fit && !has_failed(facts, row) ? std::optional{rank} : std::nullopt;
+        });
+        if (!successors.empty()) return {Motive::gossip, std::move(successors)};
+    }
+    return while_producing(now, facts);
+}
+
+// This leader may be the only one that can produce, so it gives way only to a member that is ready and better.
+// A transfer that has failed costs a stop of the sequencer, so it is not repeated soon.
+Verdict Succession::while_producing(Instant now, const LeaderFacts& facts) {
+    const auto& own = facts.own;
+    const auto before = std::exchange(better_since_, {});
+    Verdict verdict;
+    bool urgent = false;
+    verdict.successors =
+        grouped(facts.peers, [&](const PeerEntry& row, const Rank& rank) -> std::optional<Rank> {
+            if (!may_be_given_leadership(row) || has_failed(facts, row)) return std::nullopt;
+            const bool unknown = rank.continuation == Continuation::unknown;
+            if (unknown ? !facts.tries_unknown : rank.continuation != Continuation::ready || rank <= own)
+                return std::nullopt;
+            if (unknown || own.continuation != Continuation::ready || rank.passes != own.passes) {
+                urgent = true;
+                return rank;
+            }
+            const auto& id = row.member.id;
+            const auto since = better_since_[id] = before.contains(id) ? before.at(id) : now;
+            const auto due = since + (rank.complete != own.complete ? rules_.settle : rules_.priority_wait);
+            if (now >= due) return rank;
+            verdict.recheck_at = std::min(due, verdict.recheck_at.value_or(due));
+            return std::nullopt;
+        });
+    if (!verdict.successors.empty()) verdict.motive = urgent ? Motive::outranked : Motive::planned;
+    return verdict;
+}
+
+}  // namespace conductor::control

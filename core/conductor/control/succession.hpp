@@ -1,0 +1,74 @@
+// Decides whether a leader hands over, and to whom (docs/design/control-loop.md#who-leads). A leader produces
+// until a better member is ready. If no block comes, the members take turns. Pure.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "core/conductor/control/action.hpp"
+#include "core/conductor/control/block_watch.hpp"
+#include "core/conductor/peer_status/ranking.hpp"
+
+namespace conductor::control {
+
+/// Groups of members that are equally good, the best group first.
+using Successors = std::vector<std::vector<ServerId>>;
+
+enum class Motive : std::uint8_t {
+    none,
+    unable,     ///< its node cannot continue the chain
+    overdue,    ///< its turn has ended without a block
+    gossip,     ///< its blocks reach no other node
+    outranked,  ///< a ready member passes the checks that it fails, or has the blocks that it lacks
+    planned,    ///< it produces, and another member has been better for a while
+};
+
+struct Verdict {
+    Motive motive{Motive::none};
+    Successors successors{};
+    std::optional<Instant> recheck_at{};  ///< when the verdict may change without an event
+};
+
+struct SuccessionRules {
+    /// The members notice a common fault up to a check and a poll apart.
+    Duration settle{std::chrono::seconds{3}};
+    Duration priority_wait{std::chrono::seconds{30}};
+};
+
+struct LeaderFacts {
+    const peer_status::View& peers;
+    peer_status::Rank own;
+    Overdue overdue{Overdue::nothing};
+    bool had_a_turn{false};     ///< it has given up before, and no block of its own has followed
+    bool tries_unknown{false};  ///< a member of unknown state may be better than this one
+    std::vector<FailedTarget> failed{};
+};
+
+/// The members that could take over from a leader that produces nothing. `least` is what their nodes must
+/// offer.
+[[nodiscard]] Successors best_members(const peer_status::View& peers, peer_status::Continuation least);
+
+/// For peer_status::Status::successors.
+[[nodiscard]] std::vector<ServerId> known_successors(const peer_status::View& peers);
+
+class Succession {
+public:
+    explicit Succession(SuccessionRules rules) : rules_{rules} {}
+
+    /// Call it after every event while this member leads.
+    [[nodiscard]] Verdict decide(Instant now, const LeaderFacts& facts);
+    /// Call it when a term begins.
+    void reset() { better_since_.clear(); }
+    /// See Policy::fingerprint().
+    [[nodiscard]] std::string fingerprint(Instant now) const;
+
+private:
+    [[nodiscard]] Verdict while_producing(Instant now, const LeaderFacts& facts);
+
+    SuccessionRules rules_;
+    std::map<ServerId, Instant> better_since_;
+};
+
+}  // namespace conductor::control

@@ -1,0 +1,94 @@
+// A planned transfer begins right after a commit (docs/design/control-loop.md#transfer-of-leadership).
+#include "tests/unit/control/loop_fixture.hpp"
+
+using namespace conductor;
+using namespace conductor::control;
+using namespace conductor::control::test;
+
+namespace {
+
+/// It knows that its blocks come every 200 ms.
+struct SteadyLeader : PolicyDriver {
+    SteadyLeader() {
+        sequence();
+        for (std::uint64_t number = 11; number <= 16; ++number) {
+            pass(200ms);
+            send(HeadMoved{block(number)});
+        }
+    }
+};
+
+struct SteadyLoop : LoopFixture {
+    SteadyLoop() {
+        conductor->peers_seen({{peer(peer_b)}});
+        sequence();
+        while (newest < 16) commit();
+    }
+    void commit() {
+        core.pass(200ms);
+        conductor->head_moved(block(++newest));
+        core.run();
+    }
+    std::uint64_t newest{10};
+};
+
+}  // namespace
+
+TEST_CASE("a leader gives way to a preferred member after a commit, or after two block times",
+          "[control][planned]") {
+    SteadyLeader leader;
+    auto preferred = peer(peer_c);
+    preferred.status.priority = 1;
+    leader.see({peer(peer_b), preferred});
+    leader.pass(30s + 399ms);
+    REQUIRE(leader.pending_names() == "await ");
+    if (GENERATE(true, false))
+        leader.answer("await", Done{});
+    else
+        leader.pass(1ms);
+    leader.answer("stop", Done{});
+    leader.answer("rank", Ranked{{peer_b, peer_c}});
+    CHECK(leader.target() == peer_c);
+    CHECK(leader.field("a better member is ready, handing over", "peer") == "seq-2");
+}
+
+TEST_CASE("a leader that fails a gate waits for no commit", "[control][planned]") {
+    SteadyLeader leader;
+    leader.report_health(unhealthy_status(FaultClass::hard));
+    CHECK(leader.pending_names() == "stop ");
+}
+
+TEST_CASE("a shutdown stops the sequencer after the next commit, and silences the relay before",
+          "[control][planned]") {
+    SteadyLoop loop;
+    loop.conductor->shut_down([] {});
+    loop.core.pass(100ms);
+    CHECK(loop.node.count("stop") == 0);
+    CHECK_FALSE(loop.conductor->leaves_office());
+    loop.conductor->head_moved(block(17));
+    CHECK(loop.conductor->leaves_office());
+    loop.core.run();
+    CHECK(loop.node.count("stop") == 1);
+}
+
+TEST_CASE("an operator's transfer waits for a commit, but not without a limit", "[control][planned]") {
+    SteadyLoop loop;
+    int runs = 0;
+    loop.conductor->after_next_commit([&] { ++runs; });
+    loop.core.pass(100ms);
+    CHECK(runs == 0);
+    SECTION("a commit comes, and the transfer fails") {
+        loop.commit();
+        CHECK(loop.conductor->leaves_office());
+        loop.commit();
+    }
+    SECTION("no commit comes") {
+        loop.core.pass(300ms);
+    }
+    SECTION("leadership is lost") {
+        loop.conductor->stepped_down(Term{3});
+        loop.core.run();
+    }
+    CHECK(runs == 1);
+    CHECK_FALSE(loop.conductor->leaves_office());
+}
