@@ -201,8 +201,9 @@ void Policy::conclude_hand_over() {
     if (run.transferred() && s_.leads) settle_until_ = now_ + settings_.settle_limit;
     const auto error = run.error();
     if (s_.stopping) {
-        finished_ = !run.stop_failed();
-        if (!finished_) action_failed(error, "stop", "failed");
+        // Leadership may end during the wait for a commit. The stop is still due then.
+        finished_ = s_.active == Active::no;
+        if (run.stop_failed()) action_failed(error, "stop", "failed");
         return;
     }
     if (yielding) return;

@@ -92,3 +92,14 @@ TEST_CASE("an operator's transfer waits for a commit, but not without a limit", 
     CHECK(runs == 1);
     CHECK_FALSE(loop.conductor->leaves_office());
 }
+
+TEST_CASE("a shutdown that loses leadership while it waits for a commit still stops the sequencer",
+          "[control][planned]") {
+    SteadyLeader leader;
+    leader.send(StopRequest{});
+    REQUIRE(leader.is_pending("await"));
+    leader.follow();
+    REQUIRE_FALSE(leader.finished);
+    leader.answer("stop", Done{});
+    CHECK(leader.finished);
+}
