@@ -349,9 +349,8 @@ std::optional<Instant> Policy::next_deadline() const {
     for (const auto& row : s_.peers.rows) consider(row.expires);
     if (s_.stopping && plan_ == Plan::none) consider(retry_at_);
     if (paused_or_not_ready() || s_.stopping) return next;
-    consider(retry_at_);
+    consider(settle_until_ ? settle_until_ : retry_at_);  // no retry begins while a transfer settles
     consider(recheck_at_);
-    consider(settle_until_);
     if (const auto due = watch_.deadline(s_.health.healthy); due > now_) consider(due);
     if (const auto due = feed_.deadline(); due > now_) consider(due);
     return next;

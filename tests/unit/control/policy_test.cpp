@@ -471,3 +471,16 @@ TEST_CASE("already started or stopped counts as success=false, and a failure is 
     CHECK(loop.counted(Counter::stops, false) == 1);
     CHECK(loop.line("sequencer already stopped") != nullptr);
 }
+
+TEST_CASE("a retry that waits for the end of a transfer is no deadline in the past", "[control][policy]") {
+    PolicyDriver loop;
+    loop.sequence();
+    loop.report_health(unhealthy_status(FaultClass::hard));
+    loop.fail("stop");
+    loop.answer("rank", Ranked{});
+    loop.fail("transfer", FailureKind::transfer_in_progress);
+    loop.pass(500ms);
+    CHECK(loop.policy.next_deadline() > loop.now);
+    loop.pass(500ms);
+    CHECK(loop.is_pending("stop"));
+}
