@@ -47,8 +47,9 @@ void Policy::judge_succession() {
                               ? waits
                               : !keeps_blocks || own.continuation != peer_status::Continuation::ready;
     if (compares || overdue != Overdue::nothing)
-        verdict_ = succession_.decide(now_, {s_.peers, own, overdue, watch_.gave_up_in(now_) != Term{},
-                                             tries_unknown(own), failed_targets()});
+        verdict_ = succession_.decide(
+            now_, {s_.peers, own, overdue, watch_.gave_up_in(now_) != Term{}, tries_unknown(own),
+                   failed_targets(), !own.passes && s_.health.only_partial});
     s_.has_successor = verdict_.motive != Motive::none;
     s_.may_hand_over = now_ >= held_until();
     recheck_at_ = s_.may_hand_over ? verdict_.recheck_at : held_until();

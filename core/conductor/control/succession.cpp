@@ -116,6 +116,9 @@ Verdict Succession::while_producing(Instant now, const LeaderFacts& facts) {
     verdict.successors =
         grouped(facts.peers, [&](const PeerEntry& row, const Rank& rank) -> std::optional<Rank> {
             if (!may_be_given_leadership(row) || has_failed(facts, row)) return std::nullopt;
+            // Such a member passes by its report, even where the same fault fails this leader's gate.
+            const bool same_fault = facts.lacks_builder && row.status.health == peer_status::Health::degraded;
+            if (same_fault && own.continuation == Continuation::ready) return std::nullopt;
             const bool unknown = rank.continuation == Continuation::unknown;
             if (unknown ? !facts.tries_unknown : rank.continuation != Continuation::ready || rank <= own)
                 return std::nullopt;

@@ -44,6 +44,7 @@ struct LeaderFacts {
     bool had_a_turn{false};     ///< it has given up before, and no block of its own has followed
     bool tries_unknown{false};  ///< a member of unknown state may be better than this one
     std::vector<FailedTarget> failed{};
+    bool lacks_builder{false};  ///< and has no other fault
 };
 
 /// The members that could take over from a leader that produces nothing. `least` is what their nodes must

@@ -168,3 +168,15 @@ TEST_CASE("a member reports the successors that it knows, although a follower ha
     loop.see({peer(peer_b), standby(peer_c, Continuation::cannot), silent_peer(ServerId{"seq-3"})});
     CHECK(loop.report().successors == std::vector<ServerId>{peer_b});
 }
+
+TEST_CASE("without hold-partial a leader that lacks its builder gives way at once, but only to a builder",
+          "[control][succession]") {
+    auto with = settings();
+    with.rules.hold_partial = false;
+    PolicyDriver loop{with, {peer(peer_b, peer_status::Health::degraded)}};
+    loop.sequence();
+    loop.report_health(unhealthy_status(FaultClass::builder_partial));
+    CHECK_FALSE(loop.is_pending("stop"));
+    loop.see({peer(peer_b)});
+    CHECK(loop.is_pending("stop"));
+}
