@@ -97,7 +97,7 @@ void Policy::fill(Instant now, peer_status::Status& status) const {
     status.priority = settings_.priority;
     status.builder = peer_status::tristate(settings_.builder);
     const bool unusable = s_.active == Active::unknown || s_.node_silent || !s_.node.may_lead() ||
-                          (drops_posted(now) && feed_.node_head() < newest_->number) ||
+                          (drops_posted(now) && newest_ && feed_.node_head() < newest_->number) ||
                           (!s_.health.healthy && s_.health.fault == FaultClass::node_down);
     status.continuation =
         unusable ? peer_status::Continuation::cannot : feed_.continuation(now, head_is_published());

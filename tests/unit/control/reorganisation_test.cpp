@@ -110,3 +110,16 @@ TEST_CASE("a member that answers only in Raft prevents a start above the log", "
     attempt.compare(block(10), block(node));
     CHECK((node == 10 ? attempt.asks<StartSequencer>() : attempt.refusal().why == StartRefusal::peer_silent));
 }
+
+TEST_CASE("futile starts on an empty log do not count as dropped blocks", "[control][reorganisation]") {
+    PolicyDriver driver{settings(), {}};
+    driver.lead();
+    for (int start = 0; start < 2; ++start) {
+        driver.confirm(std::nullopt);
+        driver.answer("head", HeadIs{block(10)});
+        driver.answer("start", Done{});
+        driver.send(SiblingRefused{});
+        driver.answer("stop", Done{});
+    }
+    CHECK(driver.report().continuation == peer_status::Continuation::ready);
+}
