@@ -19,6 +19,11 @@ void BlockWatch::expect(Instant now, bool blocks) {
     worked_at_ = now;
 }
 
+void BlockWatch::conductor_stalled(Instant now) {
+    if (!stall_excused_) worked_at_ = now;
+    stall_excused_ = true;
+}
+
 void BlockWatch::block_stored(Instant now, BlockNumber number, bool own) {
     if (stored_at_ && number == stored_.next()) gaps_.push_back(now - *stored_at_);
     if (gaps_.size() > most_gaps) gaps_.pop_front();
@@ -28,6 +33,7 @@ void BlockWatch::block_stored(Instant now, BlockNumber number, bool own) {
         block_time_ = sorted[sorted.size() / 2];
     }
     stored_ = number;
+    stall_excused_ = false;
     stored_at_ = worked_at_ = now;
     if (own) distrusted_until_ = {};
 }

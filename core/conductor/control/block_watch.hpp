@@ -24,6 +24,8 @@ public:
     void expect(Instant now, bool blocks);
     /// The node has started, taken a posted block or offered a new one.
     void node_worked(Instant now) { worked_at_ = now; }
+    /// This process did not run, so it could store no block. That counts once for each block.
+    void conductor_stalled(Instant now);
     /// `own`: this member has produced it, and goes on leading.
     void block_stored(Instant now, BlockNumber number, bool own);
     /// Ends the turn. If this member goes on leading, its next one begins.
@@ -50,6 +52,7 @@ private:
     Duration turn_;
     std::optional<Instant> expected_since_;
     Instant worked_at_{};
+    bool stall_excused_{false};
     BlockNumber stored_;
     std::optional<Instant> stored_at_;
     std::deque<Duration> gaps_;

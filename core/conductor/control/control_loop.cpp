@@ -5,6 +5,7 @@
 
 #include "core/lib/base/check.hpp"
 #include "core/lib/base/go_duration.hpp"
+#include "core/lib/base/stall.hpp"
 
 namespace conductor::control {
 
@@ -178,6 +179,7 @@ void ControlLoop::turn() {
     if (deps_.leader_contact) policy_.set_leader_contact(deps_.leader_contact().value_or(Instant::min()));
     if (deps_.contacts) policy_.set_contacts(deps_.contacts());
     const auto now = deps_.core.now();
+    if (shows_stall(now, alarm_at_)) policy_.conductor_stalled(now);
     if (!after_commit_.empty() && now >= commit_awaited_until_) end_commit_wait(false);
     if (!finished_ && scheduler_.next_deadline(now) <= now) carry_out(scheduler_.wake(now, deps_.core.wall()));
     for (auto& event : std::exchange(inbox_, {})) {
@@ -201,6 +203,7 @@ void ControlLoop::set_alarm() {
     auto next = scheduler_.next_deadline(deps_.core.now());
     if (const auto due = policy_.next_deadline()) next = std::min(next, *due);
     if (!after_commit_.empty()) next = std::min(next, commit_awaited_until_);
+    alarm_at_ = std::max(next, deps_.core.now());
     deps_.core.wake_at(next, while_alive([this] { request_turn(); }));
 }
 

@@ -137,6 +137,7 @@ private:
     std::vector<std::function<void()>> on_finished_;
     std::vector<std::function<void()>> after_commit_;
     Instant commit_awaited_until_{};
+    Instant alarm_at_{Instant::max()};
     std::map<Call, CallTarget> in_flight_;  ///< neither abandoned nor answered
 
     // Read by other threads.

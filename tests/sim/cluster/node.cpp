@@ -137,6 +137,7 @@ void Node::step(const consensus::Input& input) {
     const VoterState before{raft_->last(), raft_->vote_hold() != consensus::VoteHold::none};
     const auto role = raft_->role();
     note_answer(input);
+    if (frozen_until_ == env_.schedule.now()) raft_->woke(local(), raft_->next_deadline());
     auto out = raft_->step(local(), input);
     check_ballot(input, before, out);
     check_membership_change(input, role);

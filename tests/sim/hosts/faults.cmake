@@ -124,3 +124,5 @@ plant(stuck_standbys_look_like_lost_gossip conductor/control/succession.cpp
   [[            const bool fit = rank.continuation == Continuation::ready &&]] [[            const bool fit = (PLANTED || rank.continuation == Continuation::ready) &&]])
 plant(priority_is_ignored conductor/peer_status/ranking.cpp
   [[status.priority};]] [[PLANTED ? 0 : status.priority};]])
+plant(stall_causes_an_election lib/raft/consensus/raft.cpp
+  [[    if (!shows_stall(now, due)) return;]] [[    if (PLANTED || !shows_stall(now, due)) return;]])

@@ -112,6 +112,24 @@ void long_outage(World& world, Twists& /*twists*/) {
     mend(hosts);
 }
 
+// As in a pause of their virtual machines, which do not continue at the same instant.
+void conductors_stall(World& world, Twists& twists) {
+    const auto hosts = found_cluster(world, NodeKind::op_node);
+    world.actors.sleep(time_to_calm_down);
+    auto& leader = sequencer_of(hosts);
+    const auto term = leader.data.hard_state.term;
+    const auto stall = [&](const Hosts& victims, Duration span) {
+        world.actors.sleep(world.random.between(0ms, 1s));
+        for (auto* host : victims) host->freeze(span + world.random.between(0ms, 10ms));
+        world.actors.sleep(span + 5s);
+        require(leader.data.hard_state.term == term, "calm: a stall has caused an election");
+    };
+    twists.draw(2, 5,
+                {[&] { stall(hosts, 550ms); }, [&] { stall(hosts, world.random.between(2s, 6s)); },
+                 [&] { stall({&leader}, 380ms); }});
+    mend(hosts);
+}
+
 void preferred_member(World& world, Twists& twists) {
     const auto hosts = world.add_cluster({"seq-1", "seq-2", "seq-3"}, NodeKind::op_node);
     auto& preferred = any_of(hosts);

@@ -80,18 +80,19 @@ void RaftLoop::start() {
 void RaftLoop::step(consensus::Input input) {
     inputs_.push_back(std::move(input));
     if (std::exchange(stepping_, true)) return;
+    raft_.woke(now(), armed_);
     for (; !inputs_.empty(); inputs_.pop_front()) perform(raft_.step(now(), inputs_.front()));
     stepping_ = false;
     arm();
 }
 
 void RaftLoop::arm() {
-    const auto deadline = raft_.next_deadline();
+    const auto deadline = std::clamp(raft_.next_deadline(), now(), now() + consensus::Raft::longest_sleep);
     if (deadline >= armed_) return;
     armed_ = deadline;
-    process_.later(std::max(deadline, now()) - now() + 1us, [this, deadline] {
+    process_.later(deadline - now() + 1us, [this, deadline] {
         if (armed_ != deadline) return;
-        armed_ = Instant::max();
+        raft_.woke(now(), std::exchange(armed_, Instant::max()));
         step(consensus::Tick{});
     });
 }

@@ -460,7 +460,7 @@ void two_operators(World& world, Twists& /*twists*/) {
     mend(hosts);
 }
 
-constexpr std::array<Story, 27> all_stories{{{"storm", 5, storm},
+constexpr std::array<Story, 28> all_stories{{{"storm", 5, storm},
                                              {"override", 6, overridden},
                                              {"override_ended", 2, override_ended},
                                              {"override_outgrown", 1, override_outgrown},
@@ -486,6 +486,7 @@ constexpr std::array<Story, 27> all_stories{{{"storm", 5, storm},
                                              {"builders_down", 1, builders_down},
                                              {"standbys_import_nothing", 1, standbys_import_nothing},
                                              {"long_outage", 1, long_outage},
+                                             {"conductors_stall", 1, conductors_stall},
                                              {"preferred_member", 1, preferred_member}}};
 
 }  // namespace

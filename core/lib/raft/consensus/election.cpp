@@ -110,10 +110,22 @@ void Raft::State::start_timer() {
 
 void Raft::State::heard_leader() {
     contact = now;
-    leader_gone = false;
+    leader_gone = stall_excused = false;
     silent_leader = {};
     silent_leader_runs = false;
     restart_timer();
+}
+
+// Messages may wait in the sockets, and the others may have stalled too. So a leader keeps its office, and a
+// follower its patience, until one more round of heartbeats has had its time. This is safe because the lease is
+// not extended: it counts from the send time of a request. Only a new contact earns another excuse, so a member
+// that is always late still steps down and campaigns.
+void Raft::State::excuse_stall() {
+    if (leader_state) {
+        if (quorum_contact() >= leader_state->since) leader_state->since = now;
+    } else if (!leader.id.empty() && !std::exchange(stall_excused, true)) {
+        election_at = std::max(election_at, now + settings.heartbeat_timeout / 5);
+    }
 }
 
 void Raft::State::election_timeout() {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/lib/base/check.hpp"
+#include "core/lib/base/stall.hpp"
 #include "core/lib/raft/consensus/invariants.hpp"
 #include "core/lib/raft/consensus/state.hpp"
 
@@ -69,6 +70,12 @@ Output Raft::step(Instant now, const Input& input) {
     state_->seal_write();
     before.check(*state_);
     return std::move(state_->out);
+}
+
+void Raft::woke(Instant now, Instant due) {
+    if (!shows_stall(now, due)) return;
+    state_->now = std::max(state_->now, now);
+    state_->excuse_stall();
 }
 
 void Raft::set_proposal_interval(std::optional<Duration> interval) {
@@ -179,7 +186,6 @@ Raft::State::State(Settings set, StoredState stored, Instant start)
 }
 
 void Raft::State::handle(const Input& input) {
-    // Checked first, so that a process that was frozen serves no request with an expired lease.
     if (leader_state && lease_end() <= now) step_down("no contact with a quorum");
     const auto term_before = hard.term;
     const bool abandoned = leads_after_abandoned_transfer();

@@ -261,6 +261,11 @@ public:
     Raft& operator=(Raft&&) noexcept;
 
     [[nodiscard]] Output step(Instant now, const Input& input);
+    /// Call it before each step with the time for which the timer was set. A process that is much too late has
+    /// stalled itself, and does not blame the silence on others (docs/design/raft.md#stalls).
+    void woke(Instant now, Instant due);
+    /// A timer that is set no further ahead shows every stall that could end a lease.
+    static constexpr Duration longest_sleep = std::chrono::milliseconds{250};
     /// Names the other members that run conductord with this node's `lease_timeout`. If they include the leader
     /// and all other voters, a silent leader is replaced soon after its lease has expired. See
     /// docs/design/raft.md#silent-leader. This is a setting and causes no output.

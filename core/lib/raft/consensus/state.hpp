@@ -76,7 +76,7 @@ struct Transfer {
 
 /// State that exists only while this node is leader.
 struct LeaderState {
-    Instant since;
+    Instant since;  ///< a majority has `lease_timeout` from then to respond; this gives no lease
     LogIndex noop;
     LogIndex announce_after;  ///< this node reports leadership only once this entry is committed
     bool announced{false};    ///< Elected has been reported
@@ -155,6 +155,7 @@ struct Raft::State {
     Instant election_at;                      ///< end of the election timeout
     Instant old_lease_until{Instant::min()};  ///< a former leader's lease may run until then
     bool leader_gone{false};
+    bool stall_excused{false};  ///< since the last message of a leader
     std::set<ServerId> fast_failover_peers;
     Duration stuck_grace{longest_stuck_grace};  ///< see watch_progress()
     bool elected_by_transfer{false};
@@ -227,6 +228,7 @@ struct Raft::State {
     void restart_timer();
     void start_timer();
     void heard_leader();
+    void excuse_stall();
     void election_timeout();
     void start_campaign(Ballot ballot, bool transfer);
     void ask_for_votes();

@@ -70,7 +70,9 @@ void NodeLoop::report_unreadable(LogIndex index, const storage::StoreError& erro
 
 void NodeLoop::step(const consensus::Input& input) {
     if (!is_running()) return;
-    perform(raft_->step(conductor::now(), input));
+    const auto now = conductor::now();
+    raft_->woke(now, armed_for_.value_or(now));
+    perform(raft_->step(now, input));
     if (!is_running()) return;
     publish();
     answer_reads();
@@ -182,15 +184,15 @@ void NodeLoop::schedule(boost::asio::steady_timer& timer, Duration delay, std::f
 // moving it would cost system calls for every heartbeat.
 void NodeLoop::arm_timer() {
     const auto now = conductor::now();
-    // A timer far in the future would overflow the clock's arithmetic.
-    const auto deadline = std::min(raft_->next_deadline(), now + 1h);
+    const auto deadline = std::min(raft_->next_deadline(), now + consensus::Raft::longest_sleep);
     if (armed_for_ && *armed_for_ <= deadline) return;
-    armed_for_ = deadline;
+    armed_for_ = std::max(deadline, now);
     protocol_timer_.expires_after(std::max(deadline - now, Duration::zero()));
     protocol_timer_.async_wait([this](const auto& error) {
         if (error) return;
-        armed_for_.reset();
-        if (conductor::now() < raft_->next_deadline()) return arm_timer();
+        const auto woken = conductor::now();
+        raft_->woke(woken, std::exchange(armed_for_, std::nullopt).value_or(woken));
+        if (woken < raft_->next_deadline()) return arm_timer();
         step(consensus::Tick{});
     });
 }
