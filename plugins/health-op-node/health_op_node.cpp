@@ -13,6 +13,22 @@ using conductor::Finding;
 constexpr std::int64_t second_ns = 1'000'000'000;
 constexpr std::int64_t longest_ns = INT64_MAX;  // Go takes any number of seconds
 
+// Ten slots of Ethereum. op-node builds on an old L1 block for another half hour, so the node may still lead.
+constexpr std::uint64_t l1_silence_s = 120;
+
+/// For how long a block number has not changed, on the steady clock.
+class Standstill {
+public:
+    std::uint64_t seconds(std::uint64_t number, std::uint64_t now_ns) {
+        if (std::exchange(number_, number) != number) since_ns_ = now_ns;
+        return (now_ns - since_ns_) / second_ns;
+    }
+
+private:
+    std::optional<std::uint64_t> number_;
+    std::uint64_t since_ns_{0};
+};
+
 struct Head {
     std::uint64_t number;
     std::uint64_t timestamp_s;
@@ -58,8 +74,8 @@ public:
                                                    "unhealthy when the safe head is older")),
         conductor::option_duration("empty_head_timeout", "5s", 0, longest_ns,
                                    "how long the last result stays while the node reports an empty head")};
-    static constexpr std::array<const char*, 5> reasons{"node.down", "unsafe.old", "safe.old", "head.empty",
-                                                        nullptr};
+    static constexpr std::array<const char*, 6> reasons{"node.down",  "unsafe.old", "safe.old",
+                                                        "head.empty", "l1.silent",  nullptr};
     static constexpr std::array metrics{conductor::gauge("unsafe_head_number", "Number of the unsafe head"),
                                         conductor::gauge("unsafe_head_age_seconds", "Age of the unsafe head"),
                                         conductor::gauge("safe_head_age_seconds", "Age of the safe head")};
@@ -90,7 +106,9 @@ private:
 
         const auto now_s = static_cast<std::uint64_t>(host_.unix_ns() / second_ns);
         const auto unsafe = read_head(answer, "unsafe_l2");
-        const auto unsafe_age = std::max(age_s(unsafe, now_s), standing_s(unsafe));
+        // After a step back of the wall clock the head is in the future, and op-node builds nothing until then.
+        const auto unsafe_age =
+            std::max(age_s(unsafe, now_s), unsafe_.seconds(unsafe.number, host_.monotonic_ns()));
         host_.gauge("unsafe_head_number", static_cast<double>(unsafe.number));
         host_.gauge("unsafe_head_age_seconds", static_cast<double>(unsafe_age));
         if (too_old(unsafe_age, unsafe_interval_ns_)) {
@@ -102,13 +120,13 @@ private:
                        {"cur_unsafe_time_diff", std::to_string(unsafe_age)}});
             return stale("unsafe.old", "unsafe head", unsafe, unsafe_age, unsafe_interval_ns_);
         }
-        if (!checks_safe_) return Finding::healthy();
+        if (!checks_safe_) return check_l1(answer);
         if (safe_empty) return empty_head("safe_l2");
 
         const auto safe = read_head(answer, "safe_l2");
         const auto safe_age = age_s(safe, now_s);
         host_.gauge("safe_head_age_seconds", static_cast<double>(safe_age));
-        if (!too_old(safe_age, safe_interval_ns_)) return Finding::healthy();
+        if (!too_old(safe_age, safe_interval_ns_)) return check_l1(answer);
         host_.log(CONDUCTOR_LOG_ERROR, "safe head is not progressing as expected",
                   {{"now", std::to_string(now_s)},
                    {"safe_head_num", std::to_string(safe.number)},
@@ -117,11 +135,13 @@ private:
         return stale("safe.old", "safe head", safe, safe_age, safe_interval_ns_);
     }
 
-    // After a step back of the wall clock the head is in the future, and op-node builds nothing until then.
-    std::uint64_t standing_s(const Head& unsafe) {
-        const auto now = host_.monotonic_ns();
-        if (std::exchange(unsafe_number_, unsafe.number) != unsafe.number) unsafe_since_ns_ = now;
-        return (now - unsafe_since_ns_) / second_ns;
+    Finding check_l1(const conductor::Json& status) {
+        if (status.kind("/head_l1/number") != CONDUCTOR_JSON_NUMBER) return Finding::healthy();
+        const auto number = status.natural("/head_l1/number");
+        const auto silence = l1_.seconds(number, host_.monotonic_ns());
+        if (silence <= l1_silence_s) return Finding::healthy();
+        return Finding::degraded("l1.silent", "the node has seen no L1 block after " + std::to_string(number) +
+                                                  " for " + std::to_string(silence) + " s");
     }
 
     Finding empty_head(const std::string& which) {
@@ -153,8 +173,8 @@ private:
     std::uint64_t empty_timeout_ns_;
     bool checks_safe_;
     std::optional<std::uint64_t> empty_since_ns_;
-    std::optional<std::uint64_t> unsafe_number_;
-    std::uint64_t unsafe_since_ns_{0};  ///< on the steady clock
+    Standstill unsafe_;
+    Standstill l1_;
     Finding last_{Finding::unknown("head.empty", "the node has not reported a head yet")};
 };
 

@@ -122,6 +122,23 @@ TEST_CASE("an empty head keeps the last result for 5 s and is stale afterwards",
     CHECK(finding.since_unix.count() == 0);
 }
 
+TEST_CASE("a node whose L1 head stands still is degraded, and never unhealthy", "[plugins][health-op-node]") {
+    Check check{"io.conductord.op-node-sync", {raw("unsafe_interval", "60s")}};
+    int number = 0;
+    for (const std::string l1 : {"5", "5", "5", "6"})
+        check.nodes.result("optimism_syncStatus", R"({"unsafe_l2":{"timestamp":9000000000,"number":)" +
+                                                      std::to_string(++number) + R"(},"head_l1":{"number":)" +
+                                                      l1 + "}}");
+    CHECK(check.judge().status == CheckStatus::healthy);
+    check.world.clock->monotonic += 120 * ns_per_second;
+    CHECK(check.judge().status == CheckStatus::healthy);
+    check.world.clock->monotonic += ns_per_second;
+    const auto finding = check.judge();
+    CHECK(finding.status == CheckStatus::degraded);
+    CHECK(finding.reason == "l1.silent");
+    CHECK(check.judge().status == CheckStatus::healthy);
+}
+
 TEST_CASE("an old genesis block is stale, and an empty head does not make it healthy",
           "[plugins][health-op-node]") {
     Check check{"io.conductord.op-node-sync", {raw("unsafe_interval", "12s")}};
