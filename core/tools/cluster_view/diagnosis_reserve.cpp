@@ -55,6 +55,20 @@ void check_links(Diagnosis& d, const Member& member) {
               {Action::inspect, {member.id}, {}, "Check its disk and its network:", true});
 }
 
+// The log hides the fault from this node's head. But nodes outside the cluster have only gossip.
+void check_gossip(Diagnosis& d, const Member& member) {
+    const auto missing_ms = member.report->gossip_missing_ms.value_or(0);
+    if (missing_ms < noticed_after_ms) return;
+    d.add(Severity::warning, "gossip_missing", &member,
+          "The node of " + member.id + " has had no block by gossip for " + std::to_string(missing_ms / 1000) +
+              " s. Its conductor posts the blocks from the log.",
+          {Action::inspect,
+           {member.id},
+           {},
+           "Check its peer-to-peer connections, and those of the sequencer: " +
+               command_for("health", member.id)});
+}
+
 void check_builder(Diagnosis& d) {
     const auto& leader = *d.leader;
     if (leader.report->sequencing != true || !leader.conductord) return;
@@ -84,8 +98,10 @@ void check_builder(Diagnosis& d) {
 void check_reserve(Diagnosis& d) {
     if (d.leader == nullptr) return;
     check_number_of_voters(d);
-    for (const auto* member : d.responding)
+    for (const auto* member : d.responding) {
         if (is_settled_voter(*member)) check_links(d, *member);
+        check_gossip(d, *member);
+    }
     check_builder(d);
 }
 

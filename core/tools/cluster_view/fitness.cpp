@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <tuple>
 
+#include "core/conductor/peer_status/ranking.hpp"
 #include "core/tools/cluster_view/progress.hpp"
 
 namespace conductor::cluster_view {
@@ -16,6 +17,16 @@ bool follows(const Report& follower, const Report& producer, std::uint64_t toler
     if (!follower.head || !producer.head) return false;
     const auto [low, high] = std::minmax(follower.head->number, producer.head->number);
     return low == high ? follower.head->hash == producer.head->hash : high - low <= tolerated_lag;
+}
+
+peer_status::Rank rank_of(const Member& member) {
+    if (!member.report) return {.continuation = peer_status::Continuation::cannot};
+    peer_status::Status status;
+    status.health = peer_status::health_of(member.report->health);
+    status.continuation = peer_status::continuation_of(member.report->continues);
+    status.gave_up = member.report->gave_up;
+    status.priority = member.report->priority;
+    return peer_status::rank_of(status);
 }
 
 }  // namespace
@@ -62,14 +73,15 @@ std::optional<Hindrance> why_not_leader(const Cluster& cluster, const Member& me
 }
 
 const Member* best_successor(const Cluster& cluster, const std::string& leaving) {
-    // The lag is not compared: below the tolerated one it only reflects the order of the responses.
+    // Among the members that may lead, the leader's own ranking decides. The lag is not compared: below the
+    // tolerated one it only reflects the order of the responses.
     const auto rank = [&](const Member& member) {
         return std::tuple{!why_not_leader(cluster, member),
                           !why_unfit(cluster, member),
                           member.report && !cluster.forked(member) && !member.report->offers_rival,
                           member.report && !node_is_silent(member),
                           !is_drained(member),
-                          member.report && member.report->health == "healthy"};
+                          rank_of(member)};
     };
     const Member* best = nullptr;
     for (const auto& member : cluster.members)

@@ -191,6 +191,31 @@ TEST_CASE_METHOD(Three, "a forked node is named, makes nobody lag, and gets no l
     CHECK(best_successor(seen, "a")->id == "c");
 }
 
+TEST_CASE_METHOD(Three, "a command chooses the successor by the leader's ranking", "[cluster_view]") {
+    b.continues = c.continues = "ready";
+    const auto equal = cluster();
+    CHECK(best_successor(equal, "a")->id == "b");
+    SECTION("priority") {
+        c.priority = 1;
+    }
+    SECTION("a node that must first import blocks") {
+        b.priority = 1;
+        b.continues = "behind";
+    }
+    SECTION("a turn without a block") {
+        b.gave_up = true;
+    }
+    const auto seen = cluster();
+    CHECK(best_successor(seen, "a")->id == "c");
+}
+
+TEST_CASE_METHOD(Three, "lost gossip shows although the log keeps the node at the head", "[cluster_view]") {
+    b.gossip_missing_ms = 1000;
+    CHECK(diagnose(cluster()).empty());
+    b.gossip_missing_ms = 6000;
+    CHECK(first().code == "gossip_missing");
+}
+
 TEST_CASE_METHOD(Three, "no transfer is advised to a member that has just failed to start", "[cluster_view]") {
     a.sequencing = false;
     a.start_obstacle = StartObstacle{StartReason::start_failed};
