@@ -1,9 +1,10 @@
 #!/usr/bin/python3
-"""Everything that version 0.1 (commits 93d3dcc and 9762cf5) offered and stored must keep working.
+"""Everything that versions 0.1 (commits 93d3dcc and 9762cf5) and 0.2 (fe538b8f) offered and stored must keep working.
 
-The folder 0.1 is a record of that version and never changes: its flags, TOML keys, RPC methods, metrics and log events,
-the commands and JSON keys of conductorctl, the sources of its SDK, and a data directory of each commit (sole voter seq-1,
-paused; data-1 has head 15, data-2 has head 11 and an override)."""
+Each folder is a record of its version and never changes: the flags, TOML keys, RPC methods, metrics and log events, and
+the commands and JSON keys of conductorctl, that the version has added; the sources of its SDK; and a data directory of each
+commit (sole voter seq-1, paused; data-1 has head 15, data-2 and data-3 have head 11 and an override)."""
+import itertools
 import json
 import os
 import re
@@ -16,13 +17,13 @@ import urllib.request
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-RECORD = ROOT / "tests/released/0.1"
+RECORDS = [ROOT / "tests/released" / version for version in ("0.1", "0.2")]
 BIN = Path(os.environ.get("CONDUCTOR_BIN", ROOT / "build/release/bin"))
 EXAMPLES = ["disk_space.cpp", "node_peers.cpp", "load.c", "memory_driver.cpp", "preferred.cpp", "devnet.cpp"]
 
 
 def recorded(name):
-    return (RECORD / name).read_text().splitlines()
+    return [line for record in RECORDS for path in record.glob(name) for line in path.read_text().splitlines()]
 
 
 def run(*command, **variables):
@@ -31,7 +32,7 @@ def run(*command, **variables):
 
 
 def unpack(archive, folder):
-    subprocess.run(["tar", "-xf", RECORD / archive, "--no-same-owner", "-C", folder], check=True)
+    subprocess.run(["tar", "-xf", archive, "--no-same-owner", "-C", folder], check=True)
 
 
 def json_keys(value, path=""):
@@ -62,14 +63,16 @@ class Released(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.work = Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
-        unpack("sdk-sources.tar.gz", cls.work)
         os.umask(0o022)  # the daemon refuses a library that other users may write
-        (cls.work / "plugins").mkdir()
-        for source in EXAMPLES:
-            compiler = ["gcc"] if source.endswith(".c") else ["g++", "-std=c++17", "-fno-gnu-unique"]
-            subprocess.run([*compiler, "-shared", "-fPIC", "-fvisibility=hidden", "-Iinclude", f"examples/{source}",
-                            "-Wl,-z,now,-z,relro,-z,nodelete,--version-script=plugin.map",
-                            "-o", f"plugins/{Path(source).stem}.so"], cwd=cls.work, check=True)
+        for record in RECORDS:
+            sdk = cls.work / record.name
+            (sdk / "plugins").mkdir(parents=True)
+            unpack(record / "sdk-sources.tar.gz", sdk)
+            for source in EXAMPLES:
+                compiler = ["gcc"] if source.endswith(".c") else ["g++", "-std=c++17", "-fno-gnu-unique"]
+                subprocess.run([*compiler, "-shared", "-fPIC", "-fvisibility=hidden", "-Iinclude", f"examples/{source}",
+                                "-Wl,-z,now,-z,relro,-z,nodelete,--version-script=plugin.map",
+                                "-o", f"plugins/{Path(source).stem}.so"], cwd=sdk, check=True)
 
     def start(self, *command):
         process = subprocess.Popen([str(word) for word in command], env={}, stdout=subprocess.DEVNULL)
@@ -103,8 +106,9 @@ class Released(unittest.TestCase):
                     self.assertNotRegex(run(*check, **{variable: value}).stdout, refusal)
 
     def test_toml_keys_are_valid(self):
-        done = run(BIN / "conductord", "--check-config", f"--config={RECORD / 'keys.toml'}")
-        self.assertEqual(done.returncode, 0, done.stdout)
+        for record in RECORDS:
+            done = run(BIN / "conductord", "--check-config", f"--config={record / 'keys.toml'}")
+            self.assertEqual(done.returncode, 0, done.stdout)
 
     def test_log_events_are_in_the_code_and_in_the_manual(self):
         code = "".join(path.read_text() for folder in ("core", "plugins") for path in (ROOT / folder).rglob("*pp"))
@@ -114,9 +118,9 @@ class Released(unittest.TestCase):
         self.assertEqual(sorted(event for event in events if f"`{event}`" not in manual), [])
 
     def test_old_plugins_of_every_kind_pass_validation(self):
-        for name in (Path(source).stem for source in EXAMPLES):
+        for record, name in itertools.product(RECORDS, (Path(source).stem for source in EXAMPLES)):
             options = ["--set", "path=/"] if name == "disk_space" else []
-            done = run(BIN / "conductorctl", "plugin", "validate", self.work / f"plugins/{name}.so", *options)
+            done = run(BIN / "conductorctl", "plugin", "validate", self.work / record.name / f"plugins/{name}.so", *options)
             self.assertEqual(done.returncode, 0, done.stdout)
 
     def test_commands_and_their_options_exist(self):
@@ -130,10 +134,13 @@ class Released(unittest.TestCase):
             self.assertEqual([text for text in [f"conductorctl {command}".strip(), *names] if text not in done.stdout], [])
 
     def test_data_of_the_first_commit_opens_and_everything_is_served(self):
-        self.check_daemon("data-1.tar.gz", head=15, overridden=False)
+        self.check_daemon(RECORDS[0] / "data-1.tar.gz", head=15, overridden=False)
 
     def test_data_of_the_second_commit_opens_and_everything_is_served(self):
-        self.check_daemon("data-2.tar.gz", head=11, overridden=True)
+        self.check_daemon(RECORDS[0] / "data-2.tar.gz", head=11, overridden=True)
+
+    def test_data_with_an_identity_opens_and_everything_is_served(self):
+        self.check_daemon(RECORDS[1] / "data-3.tar.gz", head=11, overridden=True)
 
     def check_json_keys(self, rpc):
         """The keys below a null or an empty list cannot be checked."""
@@ -150,7 +157,7 @@ class Released(unittest.TestCase):
         unpack(archive, data)
         rpc, raft, metrics, node, engine, control = free_ports(6)
         config = self.work / "conductord.toml"
-        config.write_text(f'[plugins]\ntrust = "user"\ndirectories = ["{self.work}/plugins"]\n'
+        config.write_text(f'[plugins]\ntrust = "user"\ndirectories = ["{self.work}/{archive.parent.name}/plugins"]\n'
                           '[[health]]\nname = "disk"\nplugin = "org.example.disk-space"\n'
                           'options = { path = "/", min_free = "1MiB" }\n')
         self.start(BIN / "simnode", "--cl-port", node, "--el-port", engine, "--control-port", control,
