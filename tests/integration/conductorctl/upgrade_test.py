@@ -1,6 +1,6 @@
-"""A running cluster of version 0.1 is upgraded member by member.
+"""A running cluster of a released version is upgraded member by member, and can go back.
 
-CONDUCTOR_OLD_BIN names the folder of the programs of commit 9762cf5; `./dev check full upgrade` builds them.
+CONDUCTOR_OLD_BIN names the folder of the programs of commit 9762cf5 or fe538b8f; `./dev check full upgrade` builds them.
 """
 import itertools
 import os
@@ -21,7 +21,8 @@ class Upgrade(HostsTest):
         for host in hosts.all:
             host.program = Path(OLD).resolve() / "conductord"
         hosts.bootstrap()
-        self.assertEqual(self.versions(), {"v0.1.0"})
+        (self.old_version,) = self.versions()
+        self.assertIn(self.old_version, ("v0.1.0", "v0.2.0"))
         return hosts
 
     def versions(self) -> set[str]:
@@ -37,20 +38,32 @@ class Upgrade(HostsTest):
         count = len(self.hosts.published())
         eventually(lambda: len(self.hosts.published()) > count)
 
+    def assert_no_empty_slot(self) -> None:
+        self.assert_one_growing_chain()
+        blocks = sorted((block for host in self.hosts.all for block in host.sim("produced", 0)), key=lambda block: block["number"])
+        self.assertEqual([block["number"] for block in blocks], list(range(1, len(blocks) + 1)))
+        for earlier, later in itertools.pairwise(blocks):
+            self.assertLess(later["unix_ms"] - earlier["unix_ms"], 2 * BLOCK_MS, f"a slot before block {later['number']} is empty")
+
+    def restart_all(self, folder: Path) -> None:
+        """The leader goes first."""
+        left = list(self.hosts.all)
+        while left:
+            leader = self.hosts.leader()
+            host = leader if leader in left else left[0]
+            left.remove(host)
+            self.restart(host, folder)
+            self.await_service(host)
+
     def assert_upgraded(self) -> None:
         hosts = self.hosts
-        self.assertNotIn("v0.1.0", self.versions())
+        self.assertNotIn(self.old_version, self.versions())
 
         def cluster_ids():
             return {host.call("conductor_status")["clusterId"] for host in hosts.all}
         eventually(lambda: all(cluster_ids()))
         (cluster_id,) = cluster_ids()
-        self.assert_one_growing_chain()
-
-        blocks = sorted((block for host in hosts.all for block in host.sim("produced", 0)), key=lambda block: block["number"])
-        self.assertEqual([block["number"] for block in blocks], list(range(1, len(blocks) + 1)))
-        for earlier, later in itertools.pairwise(blocks):
-            self.assertLess(later["unix_ms"] - earlier["unix_ms"], 2 * BLOCK_MS, f"a slot before block {later['number']} is empty")
+        self.assert_no_empty_slot()
 
         for host in hosts.all:
             host.kill()
@@ -69,15 +82,16 @@ class Upgrade(HostsTest):
         self.assert_upgraded()
 
     def test_with_plain_restarts_and_the_leader_first(self):
-        hosts = self.old_cluster()
-        left = list(hosts.all)
-        while left:
-            leader = hosts.leader()
-            host = leader if leader in left else left[0]
-            left.remove(host)
-            self.restart(host, PRODUCT)
-            self.await_service(host)
+        self.old_cluster()
+        self.restart_all(PRODUCT)
         self.assert_upgraded()
+
+    def test_all_members_go_back(self):
+        self.old_cluster()
+        self.restart_all(PRODUCT)
+        self.restart_all(Path(OLD).resolve())
+        self.assertEqual(self.versions(), {self.old_version})
+        self.assert_no_empty_slot()
 
 
 if __name__ == "__main__":
