@@ -11,6 +11,7 @@ import sys
 import time
 from pathlib import Path
 
+import common_faults
 from hosts import Hosts, eventually
 
 BLOCK_MS = 200
@@ -182,7 +183,7 @@ def main():
     parser.add_argument("--block-bytes", type=int, default=500_000, help="in that run")
     parser.add_argument("--load", type=int, default=os.cpu_count(), help="processes that keep the machine busy in that run")
     options = parser.parse_args()
-    missed = table(options)
+    missed = table(options) | common_faults.table(options.only)
     return int((options.minutes > 0 and soak(options)) or missed)
 
 

@@ -99,7 +99,9 @@ class Host(Machine):
         self.node = subprocess.Popen([BIN / "simnode", f"--conductor={self.url}", f"--name={self.id}", f"--salt={number}",
                                       *hosts.node_flags],
                                      stdout=subprocess.PIPE, text=True)
-        self.node_url, engine_url, self.control_url = re.findall(r"http://\S+", self.node.stdout.readline())
+        urls = dict(re.findall(r"(\w+)=(\S+)", self.node.stdout.readline()))
+        self.node_url, engine_url, self.control_url = urls["cl"], urls["el"], urls["control"]
+        self.flashblocks_url = urls.get("flashblocks")
         self.variables, self.environment = {}, {}
         self.configure((ROOT / "packaging/etc/conductord.env").read_text().split("# ---- All")[0])
         self.set(NODE_RPC=self.node_url, EXECUTION_RPC=engine_url, METRICS_ADDR=self.ip, METRICS_PORT="0")

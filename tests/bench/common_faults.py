@@ -1,0 +1,196 @@
+"""Faults that hit several members at once, stalls, and planned transfers (docs/performance.md#common-faults).
+
+Each row gets a new cluster with the packaged settings, blocks of 200 ms and a block timeout of 1 s. The blocks come from the
+nodes' journal, and the elections from the Raft term.
+"""
+import contextlib
+import http.server
+import itertools
+import json
+import socket
+import threading
+import time
+from collections.abc import Callable, Iterator
+from typing import Any, NamedTuple
+
+from harness import reserve_port
+from hosts import Host, Hosts, eventually
+
+BLOCK_S = 0.2
+TRIES = 20
+
+
+class Figure(NamedTuple):
+    unit: str
+    value: float
+    must: float
+    aim: float
+
+
+@contextlib.contextmanager
+def cluster(prepare: Callable[[Host], None] = lambda _: None, block_s: float = BLOCK_S, **more: Any) -> Iterator[Hosts]:
+    settings = {"CONTROL_BLOCK_TIMEOUT": "1s", "STORAGE_RETAIN_BYTES": "128MiB"} | more
+    with contextlib.closing(Hosts(block_ms=round(1000 * block_s), **settings)) as hosts:
+        for host in hosts.all:
+            prepare(host)
+        hosts.bootstrap()
+        eventually(lambda: len(hosts.published()) > 10)
+        yield hosts
+        if violations := hosts.ledger.violations():
+            raise SystemExit(violations[0])
+
+
+def standbys(hosts: Hosts) -> list[Host]:
+    leader = hosts.leader()
+    return [host for host in hosts.all if host is not leader]
+
+
+def term(hosts: Hosts) -> int:
+    return max(host.call("conductor_status")["term"] for host in hosts.all)
+
+
+def first_block(hosts: Hosts, event: Callable[[], object]) -> float:
+    """The seconds from the beginning of `event` to the next published block."""
+    count, began = len(hosts.published()), time.monotonic()
+    event()
+    eventually(lambda: len(hosts.published()) > count)
+    return time.monotonic() - began
+
+
+def for_a_minute(hosts: Hosts, fault: Callable[[], object]) -> list[Figure]:
+    before, began = term(hosts), time.time()
+    fault()
+    time.sleep(60)
+    ended = time.time()
+    produced = (block["unix_ms"] / 1000 for host in hosts.all for block in host.sim("produced", 0))
+    times = [began, *sorted(moment for moment in produced if began < moment < ended), ended]
+    lost = sum(max(int((later - first) / BLOCK_S) - 1, 0) for first, later in itertools.pairwise(times))
+    return [Figure("slots lost", lost, 0, 0), Figure("elections", term(hosts) - before, 1, 0)]
+
+
+def power_failure() -> list[Figure]:
+    with cluster() as hosts:
+        eventually(lambda: len(hosts.published()) > 110)
+        gone, survivors = hosts.leader(), standbys(hosts)
+        gone.node.kill()
+        for host in hosts.all:
+            host.kill()
+        for host in survivors:
+            host.sim("sync", False)
+        for host in survivors:
+            host.restart_node(lost=100)
+        return [Figure("s", first_block(hosts, lambda: [host.start() for host in survivors]), 10, 3)]
+
+
+def outage() -> list[Figure]:
+    with cluster() as hosts:
+        for host in hosts.all:
+            host.sim("stall", True)
+        time.sleep(30)
+        return [Figure("s", first_block(hosts, lambda: standbys(hosts)[-1].sim("stall", False)), 15, 5)]
+
+
+def builders_down() -> list[Figure]:
+    down = threading.Event()
+
+    class RollupBoost(http.server.BaseHTTPRequestHandler):
+        def do_GET(self) -> None:
+            body = json.dumps({"rollup_boost_health": "PartialContent" if down.is_set() else "Healthy"}).encode()
+            self.send_response(200)
+            self.send_header("Content-Length", str(len(body)))
+            self.end_headers()
+            self.wfile.write(body)
+
+        def log_message(self, *_: Any) -> None:
+            pass
+
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), RollupBoost) as server, contextlib.ExitStack() as stack:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        stack.callback(server.shutdown)
+        url = f"http://127.0.0.1:{server.server_port}/healthz"
+        with cluster(ROLLUP_BOOST_NEXT_ENABLED="true", ROLLUP_BOOST_NEXT_HEALTHCHECK_URL=url) as hosts:
+            return for_a_minute(hosts, down.set)
+
+
+def standbys_import_nothing() -> list[Figure]:
+    def block_imports() -> None:
+        for host in standbys(hosts):
+            host.sim("insertDelay", 600_000)
+            host.sim("sync", False)
+            host.sim("lag", True)
+
+    with cluster() as hosts:
+        return for_a_minute(hosts, block_imports)
+
+
+def stalls(seconds: float, only_leader: bool = False) -> list[Figure]:
+    with cluster() as hosts:
+        before = term(hosts)
+        for attempt in range(TRIES):
+            time.sleep(1.5 + attempt * 0.037)  # so that the stalls hit every phase of blocks and heartbeats
+            victims = [hosts.leader()] if only_leader else hosts.all
+            for host in victims:
+                host.freeze()
+            time.sleep(seconds)
+            for host in victims:
+                host.thaw()
+        time.sleep(2)
+        return [Figure(f"elections in {TRIES}", term(hosts) - before, 1, 0)]
+
+
+def read_flashblocks(host: Host, port: int, seen: list[tuple[str, int]]) -> None:
+    """Appends the member and the block number of each message of its relay, until the member ends."""
+    with contextlib.suppress(OSError), socket.create_connection((host.ip, port), 60) as link, link.makefile("rb") as stream:
+        link.sendall(b"GET /ws HTTP/1.1\r\nHost: relay\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
+                     b"Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\nSec-WebSocket-Version: 13\r\n\r\n")
+        while stream.readline().strip():
+            pass
+        while len(header := stream.read(2)) == 2:
+            body = stream.read(header[1] if header[1] < 126 else int.from_bytes(stream.read(2)))
+            if header[0] == 0x81:
+                seen.append((host.id, json.loads(body)["metadata"]["block_number"]))
+
+
+def planned_transfers() -> list[Figure]:
+    def relay(host: Host) -> None:
+        host.set(ROLLUPBOOST_WS_URL=host.flashblocks_url, WEBSOCKET_ADDR=host.ip, WEBSOCKET_SERVER_PORT=str(port))
+
+    seen: list[tuple[str, int]] = []
+    with contextlib.ExitStack() as stack:
+        port = reserve_port(stack.enter_context)
+        flags = ["--flashblocks-port=0", "--flashblock-ms=50"]
+        hosts = stack.enter_context(cluster(relay, 0.5, node_flags=flags, CONTROL_BLOCK_TIMEOUT="2s"))
+        for host in hosts.all:
+            threading.Thread(target=read_flashblocks, args=(host, port, seen), daemon=True).start()
+        for attempt in range(TRIES):
+            time.sleep(attempt * 0.025)
+            hosts.leader().ctl("transfer")
+        messages = list(seen)
+        eventually(lambda: hosts.published()[-1]["number"] >= max(number for _, number in messages))
+        chain = {(block["node"], block["number"]) for block in hosts.published()}
+        if len({member for member, _ in messages}) < 2:
+            raise SystemExit("the clients have not followed the transfers")
+        return [Figure(f"of {len(messages)} lost", sum(message not in chain for message in messages), 0, 0)]
+
+
+ROWS: list[tuple[str, Callable[[], list[Figure]]]] = [
+    ("power failure, nodes 100 blocks short", power_failure),
+    ("no node builds for 30 s, then a standby", outage),
+    ("all builders down", builders_down),
+    ("both standbys import nothing", standbys_import_nothing),
+    ("all conductors stall for 0.55 s", lambda: stalls(0.55)),
+    ("all conductors stall for 2 s", lambda: stalls(2)),
+    ("the leader stalls for 0.4 s", lambda: stalls(0.4, only_leader=True)),
+    ("flashblocks in planned transfers", planned_transfers),
+]
+
+
+def table(only: str) -> bool:
+    """Prints the rows whose name contains `only`. True if one has missed its limit."""
+    failed = False
+    for name, measure in ROWS:
+        for unit, value, must, aim in measure() if only in name else []:
+            verdict = "MISSED" if value > must else "aim met" if value <= aim else "met"
+            print(f"{name:40} {value:10.3g} {must:5} {aim:5} {verdict:7} {unit}", flush=True)
+            failed |= value > must
+    return failed
