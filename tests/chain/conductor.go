@@ -42,6 +42,7 @@ func (h *Host) startConductor(paused bool, more ...string) {
 		program, more = h.testbed.conductord, append(more, "OP_CONDUCTOR_PEERS_RPC="+h.peers,
 			"OP_CONDUCTOR_CONTROL_BLOCK_TIMEOUT="+h.testbed.blockTimeout.String())
 		more = append(more, h.testbed.locks.daemonVariables(h)...)
+		more = append(more, h.testbed.builders.daemonVariables(h)...)
 		if h.persists {
 			more = append(more, "OP_CONDUCTOR_PAUSED_PERSIST=true")
 		}

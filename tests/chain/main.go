@@ -25,7 +25,7 @@ func parse() settings {
 	flag.StringVar(&s.conductord, "conductord", "build/release/bin/conductord", "the program")
 	programs := flag.String("programs", "", "the folder with op-node, op-geth and op-conductor; default $"+programsVariable)
 	flag.IntVar(&s.restarts, "restarts", 10, "restarts of the leader's conductor, before and again after the replacement")
-	only := flag.String("only", "", "run one part: restarts, overrides, reorganisations, or reorganisations:NAME with one of "+
+	only := flag.String("only", "", "run one part: restarts, overrides, outages, reorganisations, or reorganisations:NAME with one of "+
 		strings.Join(reorganisationNames(), ", "))
 	onlyRestarts := flag.Bool("only-restarts", false, "the same as --only restarts")
 	onlyOverrides := flag.Bool("only-overrides", false, "the same as --only overrides")
@@ -60,20 +60,21 @@ func parse() settings {
 const (
 	partRestarts        = "restarts"
 	partOverrides       = "overrides"
+	partOutages         = "outages"
 	partReorganisations = "reorganisations"
 )
 
 func (s *settings) selectPart(only string) {
 	part, name, named := strings.Cut(only, ":")
-	if !slices.Contains([]string{"", partRestarts, partOverrides, partReorganisations}, part) ||
+	if !slices.Contains([]string{"", partRestarts, partOverrides, partOutages, partReorganisations}, part) ||
 		named && (part != partReorganisations || !slices.Contains(reorganisationNames(), name)) {
-		quit(exitUsage, "--only wants %s, %s, %s, or %[3]s:NAME with one of %s", partRestarts, partOverrides, partReorganisations,
+		quit(exitUsage, "--only wants %s, %s, %s, %s, or %[4]s:NAME with one of %s", partRestarts, partOverrides, partOutages, partReorganisations,
 			strings.Join(reorganisationNames(), ", "))
 	}
 	s.only, s.onlyCase = part, name
 	switch part {
-	case partOverrides:
-		exclude("--only overrides", "members", "become", "restarts")
+	case partOverrides, partOutages:
+		exclude("--only "+part, "members", "become", "restarts")
 		s.members = s.become
 	case partReorganisations:
 		exclude("--only reorganisations", "restarts")
@@ -163,7 +164,10 @@ func onNewChain(s settings, setup Setup, steps func(*Cluster)) string {
 
 func main() {
 	s := parse()
-	if s.only != partReorganisations && onNewChain(s, quickSetup, runSteps) != "" {
+	if s.only != partReorganisations && s.only != partOutages && onNewChain(s, quickSetup, runSteps) != "" {
+		os.Exit(1)
+	}
+	if (s.only == "" || s.only == partOutages) && !runOutages(s) {
 		os.Exit(1)
 	}
 	if (s.only == "" || s.only == partReorganisations) && !runReorganisations(s) {

@@ -23,9 +23,10 @@ func (c *Cluster) connect() {
 		}
 	}
 	c.testbed.await("the nodes to connect", time.Minute, func() bool {
-		for _, h := range c.hosts {
+		running := slices.DeleteFunc(slices.Clone(c.hosts), func(h *Host) bool { return !h.node.runs() })
+		for _, h := range running {
 			stats := mustCall[struct{ BlocksTopicV4 int }](h.nodeURL(), "opp2p_peerStats")
-			if stats.BlocksTopicV4 < len(c.hosts)-1 {
+			if stats.BlocksTopicV4 < len(running)-1 {
 				return false
 			}
 		}
@@ -36,8 +37,7 @@ func (c *Cluster) connect() {
 // separateStandbys leaves the two other op-nodes only the sequencing one as their peer. op-node gives up its request for missing
 // blocks whenever one peer lacks a block, so two nodes that are behind can keep each other from catching up.
 func (c *Cluster) separateStandbys() {
-	sequencer := c.sequencer()
-	standbys := slices.DeleteFunc(slices.Clone(c.hosts), func(h *Host) bool { return h == sequencer })
+	standbys := c.standbys()
 	peer := mustCall[struct{ PeerID string }](standbys[1].nodeURL(), "opp2p_self").PeerID
 	mustCall[any](standbys[0].nodeURL(), "opp2p_blockPeer", peer)
 	mustCall[any](standbys[0].nodeURL(), "opp2p_disconnectPeer", peer)

@@ -18,7 +18,7 @@ type reorganisationCase struct {
 
 func reorganisationCases() []reorganisationCase {
 	// The limits are those of the packaged conductord.env. With 3 s, an L1 block becomes an origin before the next one comes.
-	packaged := Setup{l1Period: 3 * time.Second, window: 3600, unsafeInterval: 12 * time.Second, blockTimeout: 4 * time.Second, persists: true}
+	packaged := packagedSetup
 	distant, shortWindow := packaged, packaged
 	distant.standbyL1Confs, shortWindow.window = 4, 12
 	return []reorganisationCase{

@@ -16,11 +16,15 @@ type Setup struct {
 	standbyL1Confs int // verifier.l1-confs of every node but the first
 	unsafeInterval time.Duration
 	blockTimeout   time.Duration
-	persists       bool // paused.persist, from the first start on
+	persists       bool      // paused.persist, from the first start on
+	builders       *Builders // nil: no conductor checks a builder
 }
 
 // quickSetup has short limits, so that the many faults of the first chain take little time.
 var quickSetup = Setup{l1Period: 2 * time.Second, window: 3600, unsafeInterval: 5 * time.Second, blockTimeout: 3 * time.Second}
+
+// packagedSetup has the limits of the packaged conductord.env.
+var packagedSetup = Setup{l1Period: 3 * time.Second, window: 3600, unsafeInterval: 12 * time.Second, blockTimeout: 4 * time.Second, persists: true}
 
 // Testbed owns the folder, the ports and the processes of one chain.
 type Testbed struct {
