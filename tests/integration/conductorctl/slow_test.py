@@ -1,4 +1,4 @@
-"""A cluster within the bounds of docs/limits.md#slow-disks-and-long-links, with the default time limits.
+"""A cluster at the bounds of docs/limits.md#slow-disks-and-long-links, with the default time limits.
 
 SLOW_FLUSH_MS, SLOW_ROUND_TRIP_MS and SLOW_TLS (off or prefer) set other figures.
 """
@@ -10,7 +10,7 @@ from certificates import Authority
 from distance import move_apart
 from hosts import HostsTest, eventually
 
-FLUSH_MS = int(os.environ.get("SLOW_FLUSH_MS", "150"))
+FLUSH_MS = int(os.environ.get("SLOW_FLUSH_MS", "400"))
 ROUND_TRIP_MS = int(os.environ.get("SLOW_ROUND_TRIP_MS", "300"))
 TLS = os.environ.get("SLOW_TLS", "prefer")
 

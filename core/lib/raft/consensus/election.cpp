@@ -173,6 +173,10 @@ void Raft::State::start_campaign(Ballot ballot, bool transfer) {
 
 void Raft::State::ask_for_votes() {
     campaign->asked = true;
+    // The voters' disks probably need as long as this one did. The round stays random, and within 2E.
+    const auto timeout = settings.election_timeout;
+    const auto least = timeout + std::min(now - campaign->began, timeout * 3 / 4);
+    if (campaign->span < least) campaign->span = random.between(least, 2 * timeout);
     election_at = now + campaign->span;  // restarted, or slow disks would use up every round
     campaign->granted.insert(settings.self.id);
     const auto term = campaign->ballot == Ballot::vote ? hard.term : hard.term.next();

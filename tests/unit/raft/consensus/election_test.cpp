@@ -180,6 +180,17 @@ TEST_CASE("after a split vote the higher id waits until the request of the lower
     CHECK(wait_of('b', 'a') > 220ms + 600ms);
 }
 
+TEST_CASE("a candidate on a slow disk allows for the disks of the voters", "[consensus][election]") {
+    auto settings = settings_of('a');
+    settings.seed = GENERATE(1U, 2U, 3U, 4U, 5U, 6U);
+    Node node{settings, stored("abc")};
+    node.answer('b', node.wake(), VoteReply{Ballot::pre_vote, Term{2}, true});
+    node.now += 700ms;
+    node.persist();
+    CHECK(node.raft.next_deadline() - node.now >= 1700ms);
+    CHECK(node.raft.next_deadline() - node.now <= 2s);
+}
+
 TEST_CASE("an old leader that responds again gets the whole round to vote", "[consensus][election]") {
     Node node{'a', stored("abc")};
     node.receive('b', heartbeat_of_term(1));
