@@ -204,6 +204,8 @@ private:
         bool asked{false};
         bool missed{false};  ///< its silence has been noted
         std::optional<Instant> heard;
+        Instant hold_told{
+            Instant::min()};  ///< when the poll began in which a third member told of its override
         Status status;
         ServerId noted_id;
         std::optional<Duration> noted_lease;

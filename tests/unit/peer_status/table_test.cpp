@@ -274,6 +274,18 @@ TEST_CASE("members tell each other of an override and of its waiver, which cover
     CHECK((holds(own, start + 3min, c) && holds(second, start + 3min, c)));
 }
 
+TEST_CASE("a late denial does not end a hold of which another member has told meanwhile", "[peers]") {
+    auto own = three();
+    Table second{{.self = b}};
+    second.set_members({{a}, {b}, {c}});
+    (void)second.answered(start + 1s, c, overridden_since(c, 100));
+    (void)own.answered(start + 1s, b, telling(b, second));
+    (void)own.answered(start, c, well(c));
+    CHECK(holds(own, start + 1500ms, c));
+    (void)own.answered(start + 2s, c, well(c));
+    CHECK_FALSE(holds(own, start + 2s, c));
+}
+
 TEST_CASE("the head of unstored blocks is saved and passed on, until the log has it or a waiver", "[peers]") {
     Table second{{.self = b}};
     second.set_members({{a}, {b}, {c}});
