@@ -5,21 +5,12 @@
 
 namespace conductor::daemon {
 
-namespace {
-
-// For the queries in which a slow conductor should not be taken for a silent one.
-Duration patient_limit(const config::Settings& settings) {
-    return std::max<Duration>(settings.peers.poll_timeout, std::chrono::seconds{1});
-}
-
-}  // namespace
-
 MembershipQueries::MembershipQueries(boost::asio::io_context& core, const config::Settings& settings,
                                      peer_status::AddressBook book)
     : book_{std::move(book)},
       query_{core, ServerId{settings.raft.server_id}, settings.peers.poll_timeout},
-      bootstrap_query_{core, ServerId{settings.raft.server_id}, patient_limit(settings)},
-      sole_voter_query_{core, ServerId{settings.raft.server_id}, patient_limit(settings)} {}
+      bootstrap_query_{core, ServerId{settings.raft.server_id}, settings.peers.poll_timeout},
+      sole_voter_query_{core, ServerId{settings.raft.server_id}, settings.peers.poll_timeout} {}
 
 void MembershipQueries::ask_early(std::function<void()> ready) {
     query_.ask(book_.listed(), [this, ready = std::move(ready)](const member::PeerAnswers& responses) {
