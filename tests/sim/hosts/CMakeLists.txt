@@ -22,16 +22,19 @@ target_link_options(sim_hosts PRIVATE LINKER:--allow-multiple-definition)
 
 # The stage `hosts` of .ci/full runs all cases of the advice, and many more seeds.
 add_test(NAME sim_hosts COMMAND sim_hosts --seeds 100)
-add_test(NAME sim_hosts_stopped_override COMMAND sim_hosts --story override --seed 133)
-add_test(NAME sim_hosts_forgotten_override COMMAND sim_hosts --advice --seed 1331)
-add_test(NAME sim_hosts_replaced_block COMMAND sim_hosts --story override --seed 456)
-add_test(NAME sim_hosts_replaced_block_beside_a_fork COMMAND sim_hosts --advice --seed 1283)
-add_test(NAME sim_hosts_rival_of_an_override COMMAND sim_hosts --advice --seed 1324)
-add_test(NAME sim_hosts_last_gossip_lost COMMAND sim_hosts --advice --first 1412 --seeds 2)
-add_test(NAME sim_hosts_override_of_a_short_node COMMAND sim_hosts --advice --seed 1467)
+# Each of these pairs of faults has once led to a fork or to advice that did not work.
+foreach(case IN ITEMS
+    "follower 1: left overridden + follower 1: disk lost"
+    "leader: left overridden + follower 1: long branch"
+    "follower 1: left overridden + leader: long branch"
+    "leader: left overridden, last gossip lost"
+    "follower 1: left overridden, last gossip lost"
+    "follower 1: node back active and short + follower 1: left overridden, last gossip lost")
+  string(REGEX REPLACE "[^a-z0-9]+" "_" name "sim_hosts_${case}")
+  add_test(NAME ${name} COMMAND sim_hosts --advice --case ${case} --seeds 4)
+  set_tests_properties(${name} PROPERTIES TIMEOUT 900 LABELS sim)
+endforeach()
 add_test(NAME sim_hosts_advice COMMAND sim_hosts --advice --seeds 34)
 add_test(NAME sim_hosts_replay COMMAND sim_hosts --first 100 --seeds 25 --twice)
 add_test(NAME sim_hosts_ledger COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check_ledger.sh $<TARGET_FILE:ledger>)
-set_tests_properties(sim_hosts sim_hosts_stopped_override sim_hosts_forgotten_override sim_hosts_advice sim_hosts_replay
-  sim_hosts_replaced_block sim_hosts_replaced_block_beside_a_fork sim_hosts_rival_of_an_override
-  sim_hosts_last_gossip_lost sim_hosts_override_of_a_short_node sim_hosts_ledger PROPERTIES TIMEOUT 900 LABELS sim)
+set_tests_properties(sim_hosts sim_hosts_advice sim_hosts_replay sim_hosts_ledger PROPERTIES TIMEOUT 900 LABELS sim)

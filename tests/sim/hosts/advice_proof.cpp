@@ -39,7 +39,6 @@ void override_and_return(Host& host) {
     std::ranges::for_each(lost, &Host::start);
 }
 
-/// Add a new one at the end, and leave `first_ailments` as it is.
 constexpr std::array<Ailment, 19> ailments{{
     {"conductor killed", [](Host& host) { host.kill(); }},
     {"host off", [](Host& host) { host.power_off(); }},
@@ -76,8 +75,6 @@ constexpr std::array<Ailment, 19> ailments{{
      }},
 }};
 
-constexpr std::size_t first_ailments = 18;
-
 struct Blow {
     const Ailment* ailment;
     std::size_t host;  ///< 0: the first leader
@@ -100,10 +97,6 @@ const std::vector<Case>& all_cases() {
             for (const auto& second : blows(first.host == 0 ? 2 : 3))
                 if (first.ailment != second.ailment || first.host != second.host)
                     out.push_back({first, second});
-        // Tests name cases by number, which is also the seed. So the cases of a later fault come last.
-        std::ranges::stable_sort(out, {}, [](const Case& struck) {
-            return std::max({struck.front().ailment, struck.back().ailment, &ailments[first_ailments - 1]});
-        });
         return out;
     }();
     return cases;
@@ -142,7 +135,7 @@ std::string advice_case_name(std::size_t number) {
                          : host == 0     ? "leader: "
                                          : "follower " + std::to_string(host) + ": ") +
                         std::string{ailment->name});
-    return text::join(parts, "; ");
+    return text::join(parts, " + ");
 }
 
 std::string prove_advice(World& world, std::size_t number) {

@@ -74,7 +74,8 @@ bool halts_on_purpose(const Host& host, const Stored& log) {
     const auto& node = host.node;
     const bool above_log =
         node.up() && node.head().number > log.head->number && node.at(log.head->number) == log.head;
-    return is_overridden(host) || above_log || (host.conductor && host.conductor->is_elected() && is_paused(host));
+    return is_overridden(host) || above_log ||
+           (host.conductor && host.conductor->is_elected() && is_paused(host));
 }
 
 auto merits(const Host& host) {

@@ -19,6 +19,7 @@ constexpr const char* usage =
     "usage: sim_hosts [--seeds N] [--first S] [--every K] [--story NAME] [--fault NAME] [--twice]\n"
     "       sim_hosts --seed S [--story NAME] [--trace] [--shrink] [--skip N,...]\n"
     "       sim_hosts --advice [--seed CASE [--trace]] [--every K]\n"
+    "       sim_hosts --advice --case NAME [--seeds N]\n"
     "       sim_hosts --planted [--seeds N]\n";
 
 struct Options {
@@ -26,6 +27,7 @@ struct Options {
     std::optional<std::uint64_t> seeds;
     std::uint64_t every{1};
     std::string story;
+    std::optional<std::size_t> advice_case;  ///< otherwise the seed is the number of the case
     std::string fault;
     std::set<unsigned> skipped;
     bool trace{false}, shrink{false}, twice{false}, advice{false}, planted{false};
@@ -44,10 +46,14 @@ void name_the_seed(int /*signal*/) {
     (void)!::write(STDERR_FILENO, last_words.data(), std::string_view{last_words.data()}.size());
 }
 
-// A new story changes which story a seed chooses. So a test that pins one seed also names its story.
 const Story& story_for(const Options& options, std::uint64_t seed) {
-    if (options.seeds != 1U || options.story.empty()) return story_of(seed);
-    return *std::ranges::find(stories(), options.story, &Story::name);
+    return options.story.empty() ? story_of(seed) : *std::ranges::find(stories(), options.story, &Story::name);
+}
+
+std::optional<std::size_t> advice_case_named(const std::string& name) {
+    for (std::size_t number = 0; number < advice_cases(); ++number)
+        if (advice_case_name(number) == name) return number;
+    return std::nullopt;
 }
 
 Run run_seed(const Options& options, std::uint64_t seed) {
@@ -59,7 +65,7 @@ Run run_seed(const Options& options, std::uint64_t seed) {
     Run run;
     try {
         if (options.advice) {
-            run.ending = prove_advice(world, seed);
+            run.ending = prove_advice(world, options.advice_case.value_or(seed));
         } else {
             story_for(options, seed).tell(world, twists);
             run.ending = std::string{story_for(options, seed).name};
@@ -98,18 +104,18 @@ void shrink(Options options, std::uint64_t seed, const Run& whole) {
     skipped.reserve(options.skipped.size());
     for (const auto twist : options.skipped) skipped.push_back(std::to_string(twist));
     std::cout << "  smallest:" << (options.advice ? " --advice" : "")
+              << (options.story.empty() ? "" : " --story " + options.story)
               << (options.fault.empty() ? "" : " --fault " + options.fault) << " --seed " << seed
               << (skipped.empty() ? "" : " --skip " + text::join(skipped, ",")) << " --trace\n";
 }
 
 int run_seeds(const Options& options) {
-    const auto count = options.seeds.value_or(options.advice ? advice_cases() : 100);
-    const auto end =
-        std::min<std::uint64_t>(options.first + count, options.advice ? advice_cases() : UINT64_MAX);
+    const bool all_cases = options.advice && !options.advice_case;
+    const auto count = options.seeds.value_or(all_cases ? advice_cases() : 100);
+    const auto end = std::min<std::uint64_t>(options.first + count, all_cases ? advice_cases() : UINT64_MAX);
     std::map<std::string, std::uint64_t> endings;
     std::uint64_t ran = 0, failed = 0;
     for (auto seed = options.first; seed < end; seed += options.every) {
-        if (!options.story.empty() && story_for(options, seed).name != options.story) continue;
         auto run = run_seed(options, seed);
         if (options.twice && run_seed(options, seed).hash != run.hash)
             run.violation = "replay: the runs differ";
@@ -120,7 +126,8 @@ int run_seeds(const Options& options) {
         }
         ++failed;
         std::cout << "seed " << seed << " ("
-                  << (options.advice ? advice_case_name(seed) : story_for(options, seed).name)
+                  << (options.advice ? advice_case_name(options.advice_case.value_or(seed))
+                                     : story_for(options, seed).name)
                   << "): " << run.violation << std::endl;
         if (options.shrink) shrink(options, seed, run);
     }
@@ -166,6 +173,8 @@ bool read_option(Options& options, const std::string& name, const std::string& v
         options.every = *number;
     } else if (name == "--story" && std::ranges::count(stories(), value, &Story::name) > 0) {
         options.story = value;
+    } else if (name == "--case" && advice_case_named(value)) {
+        options.advice_case = advice_case_named(value);
     } else if (const auto* fault = std::ranges::find(planted_names, value);
                name == "--fault" && fault != planted_names.end()) {
         planted_fault = static_cast<Fault>(fault - planted_names.begin() + 1);

@@ -80,4 +80,43 @@ void override_anywhere(World& world, Twists& twists) {
     mend(hosts);
 }
 
+// All nodes are above the log, and their heads grow old. They must not count as unfit for that.
+void override_stands_still(World& world, Twists& /*twists*/) {
+    const auto hosts = found_cluster(world, NodeKind::op_node);
+    Disaster disaster{hosts, any_of(hosts), hosts};
+    std::erase(disaster.others, &disaster.survivor);
+    std::ranges::for_each(disaster.others, &Host::kill);
+    disaster.wait(6s);
+    if (command(disaster.survivor, {"override", "on", disaster.survivor.id, "--wait", "10s"}).done()) {
+        disaster.others_return();
+        disaster.wait(4s);
+        disaster.survivor.node.restart();
+        disaster.wait(20s);
+    }
+    mend(hosts);
+}
+
+// The majority is lost between the flush of a block and its acknowledgement. The survivor has never heard of
+// that block, and builds its number again.
+void override_replaces_a_block(World& world, Twists& /*twists*/) {
+    const auto hosts = found_cluster(world, NodeKind::op_node);
+    auto& leader = sequencer_of(hosts);
+    auto others = hosts;
+    std::erase(others, &leader);
+    auto& follower = *others.front();
+    const Disaster disaster{hosts, *others.back(), {&leader, &follower}};
+    disaster.survivor.kill();
+    for (const auto entries = follower.data.log.size(); follower.data.log.size() == entries;)
+        disaster.wait(100us);
+    std::ranges::for_each(disaster.others, &Host::kill);
+    leader.node.restart();
+    disaster.survivor.start();
+    disaster.wait(6s);
+    require_done(command(disaster.survivor, {"override", "on", disaster.survivor.id, "--wait", "10s"}),
+                 "override on");
+    disaster.others_return();
+    disaster.wait(world.one_in(2) ? 4s : 20s);
+    mend(hosts);
+}
+
 }  // namespace conductor::sim::hosts

@@ -460,7 +460,7 @@ void two_operators(World& world, Twists& /*twists*/) {
     mend(hosts);
 }
 
-constexpr std::array<Story, 28> all_stories{{{"storm", 5, storm},
+constexpr std::array<Story, 30> all_stories{{{"storm", 5, storm},
                                              {"override", 6, overridden},
                                              {"override_ended", 2, override_ended},
                                              {"override_outgrown", 1, override_outgrown},
@@ -478,6 +478,8 @@ constexpr std::array<Story, 28> all_stories{{{"storm", 5, storm},
                                              {"common_stall", 1, common_stall},
                                              {"witness", 1, with_witness},
                                              {"override_anywhere", 4, override_anywhere},
+                                             {"override_stands_still", 1, override_stands_still},
+                                             {"override_replaces_a_block", 1, override_replaces_a_block},
                                              {"l1_reorganised", 3, l1_reorganised},
                                              {"window_expired", 1, window_expired},
                                              {"confused_node", 1, confused_node},
