@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/conductor/control/other_sequencer.hpp"
 #include "core/lib/base/check.hpp"
 
 namespace conductor::control {
@@ -452,6 +453,7 @@ bool Policy::uncontested(const Head& offered, const std::optional<Head>& newest)
         }))
         return false;
     if (!newest || waived_) return true;
+    if (other_sequencer(now_, {newest, *newest}, start_inputs())) return false;
     const auto* ahead = member_ahead(s_.peers, *newest, offered.number == newest->number.next());
     return !ahead || !ahead->status.head || ahead->status.head->number < offered.number ||
            ahead->status.head == offered;

@@ -35,12 +35,13 @@ void dead_member_is_removed(const Disaster& disaster) {
     command(*disaster.others.front(), {"member", "remove", disaster.survivor.id, "--wait", "10s"});
 }
 
-// The others have some of its blocks, and it answers them in Raft. So they could know.
+// It answers the others in Raft. So those whose nodes have some of its blocks could know.
 void reports_and_gossip_get_lost(const Disaster& disaster) {
     auto& survivor = disaster.survivor;
     survivor.world.loses_reports = true;
     survivor.node.gossips = false;
-    for (const auto* host : disaster.others) survivor.chain.status_arrived(survivor.id, host->id);
+    for (const auto* host : disaster.others)
+        if (&host->node.head() == &survivor.node.head()) survivor.chain.status_arrived(survivor.id, host->id);
     disaster.others_return();
 }
 
