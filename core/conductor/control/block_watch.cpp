@@ -58,26 +58,29 @@ std::optional<Instant> BlockWatch::deadline(bool healthy) const {
 // op-node publishes no old block, so an unhealthy leader's gossip may be fine.
 Overdue BlockWatch::overdue(Instant now, bool healthy, const peer_status::View& peers) const {
     if (const auto due = deadline(healthy); due && now >= *due) return Overdue::commit;
-    return healthy && gossip_lost(now, peers) ? Overdue::gossip : Overdue::nothing;
+    return healthy ? gossip_lost(now, peers) : Overdue::nothing;
 }
 
 // One node may be deaf itself, so it takes two. And one of them must take the blocks from its log, because a
 // node that imports nothing looks like lost gossip too.
-bool BlockWatch::gossip_lost(Instant now, const peer_status::View& peers) const {
-    if (!expected_since_ || timeout_ == Duration::zero()) return false;
+Overdue BlockWatch::gossip_lost(Instant now, const peer_status::View& peers) const {
+    if (!expected_since_ || timeout_ == Duration::zero()) return Overdue::nothing;
     std::size_t fed = 0, behind = 0;
+    bool worked = false;
     for (const auto& row : peers.rows) {
         const auto& status = row.status;
         const auto led_for = now - row.age.value_or(Duration::zero()) - *expected_since_;
+        worked = worked || (status.gossip_missing && *status.gossip_missing + timeout_ < led_for);
         // A poll that comes a little early must not cost another interval.
         if (status.gossip_missing && std::min(*status.gossip_missing, led_for) >= timeout_ * 9 / 10)
             ++fed;
         else if (status.continuation == peer_status::Continuation::behind)
             ++behind;
         else if (status.head && status.continuation != peer_status::Continuation::cannot)
-            return false;
+            return Overdue::nothing;
     }
-    return fed >= 1 && fed + behind >= 2;
+    if (fed == 0 || fed + behind < 2) return Overdue::nothing;
+    return worked ? Overdue::gossip_ended : Overdue::gossip;
 }
 
 }  // namespace conductor::control

@@ -13,7 +13,12 @@
 
 namespace conductor::control {
 
-enum class Overdue : std::uint8_t { nothing, commit, gossip };
+enum class Overdue : std::uint8_t {
+    nothing,
+    commit,
+    gossip,        ///< no block of this leader has reached another node
+    gossip_ended,  ///< its earlier blocks have
+};
 
 class BlockWatch {
 public:
@@ -46,7 +51,7 @@ public:
     [[nodiscard]] std::string fingerprint(Instant now) const;
 
 private:
-    [[nodiscard]] bool gossip_lost(Instant now, const peer_status::View& peers) const;
+    [[nodiscard]] Overdue gossip_lost(Instant now, const peer_status::View& peers) const;
 
     Duration timeout_;
     Duration turn_;

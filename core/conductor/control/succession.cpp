@@ -95,10 +95,13 @@ std::vector<ServerId> known_successors(const peer_status::View& peers) {
 Verdict Succession::decide(Instant now, const LeaderFacts& facts) {
     if (facts.own.continuation == Continuation::cannot || facts.overdue == Overdue::commit)
         return while_stuck(facts);
-    if (facts.overdue == Overdue::gossip) {
-        // If no node's gossip works, each member tries once, and the last one keeps producing.
+    if (facts.overdue != Overdue::nothing) {
+        // If no node's gossip works, each member tries once, and the last one keeps producing. If this
+        // leader's has worked, the fault is new, and earlier turns tell nothing about it.
+        const bool is_new = facts.overdue == Overdue::gossip_ended;
         auto successors = grouped(facts.peers, [&](const PeerEntry& row, const Rank& rank) {
-            const bool fit = rank.continuation == Continuation::ready && rank.passes && rank.trusted;
+            const bool fit =
+                rank.continuation == Continuation::ready && rank.passes && (rank.trusted || is_new);
             return fit && !has_failed(facts, row) ? std::optional{rank} : std::nullopt;
         });
         if (!successors.empty()) return {Motive::gossip, std::move(successors)};

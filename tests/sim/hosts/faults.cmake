@@ -100,7 +100,7 @@ plant(stop_hangs_after_a_rewind conductor/control/control_loop.cpp
 plant(stall_goes_unnoticed conductor/control/block_watch.cpp
   [[    if (const auto due = deadline(healthy); due &&]] [[    if (const auto due = deadline(healthy); !PLANTED && due &&]])
 plant(lost_gossip_goes_unnoticed conductor/control/block_watch.cpp
-  [[    return fed >= 1 &&]] [[    return !PLANTED && fed >= 1 &&]])
+  [[    if (fed == 0 ||]] [[    if (PLANTED || fed == 0 ||]])
 plant(witness_keeps_leadership conductor/control/policy_transfer.cpp
   [[void Policy::consider_yield() {]] [[void Policy::consider_yield() {
     if (PLANTED && settings_.witness) return;]])
