@@ -173,6 +173,7 @@ void Policy::on(const HeadMoved& event) {
     const bool reset = !rises && event.head != *newest_;
     if (s_.leads && (reset || s_.active == Active::yes)) waived_ = reset;
     if (!rises && !reset) return;
+    if (reset && plan_ == Plan::start) abort_plan();  // it would post the blocks that were given up
     if (start_failure_) {
         start_failure_.reset();  // it was about another head
         reset_backoff();

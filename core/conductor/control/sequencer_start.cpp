@@ -122,6 +122,7 @@ StartAction SequencerStart::head_read(Instant now, const Answer& answer, const S
                        .text = "failed to get latest unsafe block from EL during compareUnsafeHead phase: " +
                                failed->text,
                        .alarm = failed->kind == FailureKind::bad_config});
+    if (replicated_ && inputs.newest && inputs.newest->number > replicated_->number) return confirm();
     node_ = inputs.node.own_head(result_in<HeadIs>(answer).head);
     if (replicated_ && inputs.node.left_since) return on_departure(now, inputs);
     if (settings_.waits_for_peers && !inputs.waived)

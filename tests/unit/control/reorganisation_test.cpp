@@ -45,6 +45,7 @@ TEST_CASE("a leader posts nothing to a node that has left, and asks another node
 
     SECTION("the head is reset meanwhile") {
         attempt.standing = {.rewind = Rewind{block(10), block(7)}};
+        attempt.waived = true;  // as after every reset: the other nodes may still be on the old branch
         attempt.compare(block(7), block(10));
         CHECK(attempt.start_head() == block(7).hash);
     }
@@ -53,6 +54,19 @@ TEST_CASE("a leader posts nothing to a node that has left, and asks another node
         attempt.compare(block(10), block(10));
         CHECK(attempt.refusal().why == StartRefusal::left);
     }
+}
+
+TEST_CASE("a start that has read the head from before a reset begins anew", "[control][reorganisation]") {
+    PolicyDriver driver{settings(), {}};
+    driver.send(HeadMoved{block(10)});
+    driver.sequence();
+    driver.send(SiblingRefused{});
+    driver.answer("stop", Done{});
+    driver.confirm(block(10));
+    driver.send(HeadMoved{block(7)});
+    driver.confirm(block(7));
+    driver.answer("head", HeadIs{block(7)});
+    CHECK(driver.is_pending("start"));
 }
 
 TEST_CASE("a node that drops what is posted to it gets no third try at once", "[control][reorganisation]") {
