@@ -4,6 +4,7 @@
 #include "core/lib/base/text.hpp"
 #include "core/lib/raft/consensus/message.hpp"
 #include "core/tools/cluster_view/diagnosis.hpp"
+#include "core/tools/cluster_view/progress.hpp"
 #include "core/tools/conductorctl/change/steps.hpp"
 #include "core/tools/conductorctl/commands.hpp"
 
@@ -203,8 +204,11 @@ void plan_wait_for_blocks(Change& change, const std::string& id) {
             if (report.sequencing != true || !report.head)
                 return member->id + " does not sequence" +
                        (report.start_error.empty() ? "" : ": " + report.start_error);
-            if (!first) first = report.head->number;
-            return report.head->number > *first ? "" : member->id + " has produced no new block";
+            const auto newest =
+                member->conductord && !builds_unstored(report) ? report.stored_head : report.head;
+            const auto number = newest ? newest->number : 0;
+            first = std::min(first.value_or(number), number);  // a reorganisation lowers it
+            return number > *first ? "" : member->id + " has produced no new block";
         });
         // After a standstill the health checks need another round.
         change.settle([&] {

@@ -107,6 +107,11 @@ void edit_for(Change& change, const WantedMember& wanted, Edit edit) {
     });
 }
 
+// A resume would stop the sequencer of an override, which may be all that keeps the chain going.
+bool awaits_resume(const Report& report) {
+    return report.paused && !report.overridden;
+}
+
 void plan_join_steps(Change& change, const WantedMember& wanted, bool list_it, bool promote) {
     const auto& id = wanted.id;
     if (list_it)
@@ -116,7 +121,7 @@ void plan_join_steps(Change& change, const WantedMember& wanted, bool list_it, b
                 [&change, wanted] { wait_until_caught_up(change, wanted); });
     if (wanted.must_be_fit) plan_wait_until_fit(change, id);
     const auto* member = change.cluster().find(id);
-    if (wanted.resume && (member == nullptr || !member->report || member->report->paused))
+    if (wanted.resume && (member == nullptr || !member->report || awaits_resume(*member->report)))
         plan_resume(change, id);
     if (promote)
         change.step("promote " + id + " to voter",
@@ -239,11 +244,10 @@ void plan_join(Change& change, const WantedMember& wanted) {
 }
 
 void plan_leave(Change& change, const std::string& id, Edit edit, std::size_t added_voters) {
+    check_leader_may_ignore(change, {id}, edit == Edit::remove ? "removal" : "demotion");
     const auto& cluster = change.cluster();
     const auto leader = change.leader();
     const auto& member = change.session.member(id);
-    if (member.report && member.report->overridden)
-        change.refuse(id + " is overridden", command_for("override off", id));
     if (member.voter) {
         const auto remaining = cluster.voters() + added_voters - 1;
         auto working = added_voters;
@@ -293,7 +297,8 @@ int member_add(const Context& context) {
         // The resume is the last step for a nonvoter, so an interrupted command may have left only that.
         if (!wanted.voter && wanted.resume && !change.has_steps()) {
             const auto& member = change.session.member(wanted.id);
-            if (member.report && member.report->paused && !is_drained(member)) plan_resume(change, wanted.id);
+            if (member.report && awaits_resume(*member.report) && !is_drained(member))
+                plan_resume(change, wanted.id);
         }
         change.goal(wanted.id + (wanted.voter ? " is a voter at " : " is a nonvoter at ") + wanted.address +
                     ".");

@@ -73,6 +73,9 @@ void check_others_are_down(Change& change) {
 
 void check_override_is_needed(Change& change, const std::string& id) {
     const auto has_majority = [&] { return change.cluster().electors() >= change.cluster().quorum(); };
+    if (!change.session.member(id).listed && change.cluster().voters() > 0)
+        change.refuse(id + " is not a member, so no leader would wait for its override",
+                      "conductorctl members");
     // A survivor needs an election timeout to notice the loss.
     change.settle([&] { return has_majority() || followed_leader(change.cluster()).empty(); });
     if (followed_leader(change.cluster()).empty() && !has_majority()) check_no_hidden_sequencer(change, id);
@@ -98,6 +101,10 @@ void check_override_is_needed(Change& change, const std::string& id) {
                     "If that node is down for certain, repeat the command with --i-fenced-the-others.");
     }
     check_others_are_down(change);
+    if (const auto& member = change.session.member(id); member.listed && !member.voter)
+        change.note(
+            id +
+            " is a nonvoter and cannot lead. Its blocks must reach a voter's node before the override ends.");
 }
 
 // A node that is found sequencing has passed no check of a start. If it has come back without its last blocks,
@@ -171,6 +178,8 @@ void await_overridden_block(Change& change, const std::string& id) {
 void plan_override_on(Change& change) {
     const auto id = change.session.chosen_id();
     const auto report = change.report(id);
+    if (report.witness)
+        throw CommandError{"refused: " + id + " is a witness, and has no node", "conductorctl status"};
     auto params = params_of(true);
     std::string period;
     if (change.context.has("--for")) {
@@ -371,19 +380,16 @@ void plan_waiver(Change& change) {
     const auto id = change.leader();
     const auto report = change.report(id);
     if (report.sequencing == true) return change.goal(id + " sequences.");
-    for (const auto& held : report.held_overrides) {
-        const auto* member = change.cluster().find(held);
-        if (member != nullptr && member->locked())
-            change.refuse(cluster_view::silence_of(*member), member->unlock);
-        if (member == nullptr || !member->report) {
-            change.note("The waiver forks the chain if the node of " + held +
-                        " still produces blocks under its override. Make sure that it is down.");
-        } else if (member->report->overridden) {
-            throw CommandError{"refused: " + held + " responds and is overridden",
-                               command_for("override off", held)};
-        }
+    std::vector<std::string> others;
+    for (const auto& member : change.cluster().members) {
+        if (member.id == id || !member.listed) continue;
+        // The leader waives no override of a member that responds, so --force would not help.
+        if (member.report && member.report->overridden)
+            throw CommandError{"refused: " + member.id + " responds and is overridden",
+                               command_for("override off", member.id)};
+        others.push_back(member.id);
     }
-    if (!report.held_overrides.empty()) check_no_hidden_sequencer(change, id);
+    check_leader_may_ignore(change, others, "waiver");
     check_start(change, id);
     change.step("let " + id + " start without the missing reports", [&change, id] {
         // The last response of a member counts for two poll intervals, and a waiver does not cover it.
@@ -400,7 +406,8 @@ void plan_waiver(Change& change) {
 
 void check_no_hidden_sequencer(Change& change, const std::string& id) {
     // The blocks of a sequencer that responds prove nothing about the silent members.
-    if (change.forced() || fresh_report(change, id).sequencing == true) return;
+    if (change.forced()) return;
+    if (!change.report(id).witness && fresh_report(change, id).sequencing == true) return;
     auto others = active_sequencers(change.cluster());
     std::erase(others, id);
     if (!others.empty()) return;

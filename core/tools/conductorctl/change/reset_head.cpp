@@ -1,68 +1,215 @@
 // `reset-head`: makes the head of the leader's node the replicated head.
 #include "core/lib/base/json_view.hpp"
 #include "core/lib/base/text.hpp"
+#include "core/tools/cluster_view/lost_head.hpp"
+#include "core/tools/cluster_view/progress.hpp"
 #include "core/tools/conductorctl/change/steps.hpp"
 #include "core/tools/conductorctl/commands.hpp"
 
 namespace conductor::conductorctl {
 namespace {
 
+using cluster_view::Block;
+
+constexpr int reset_attempts = 5;
+/// For the search of a hash among the ancestors of the node's head.
+constexpr std::uint64_t deepest_ancestor = 4096;
+constexpr std::chrono::seconds ancestor_search_time{10};
+
+std::string block_text(const Block& block) {
+    return "block " + std::to_string(block.number) + " (" + block.hash + ")";
+}
+
+/// Empty if the node lacks that number or does not respond.
+std::string hash_at(Change& change, const std::string& id, std::uint64_t number) {
+    const auto found = change.session.call_node(id, "block_at", std::to_string(number));
+    return found ? json::View::parse(*found)["hash"].string().value_or("") : "";
+}
+
 // Unknown is not consent: a node that cannot tell counts as one that lacks the block.
-bool node_has_block(Change& change, const std::string& id, const cluster_view::Block& block) {
-    const auto found = change.session.call_node(id, "block_at", std::to_string(block.number));
-    return found && json::View::parse(*found)["hash"].string() == block.hash;
+bool descends_from(Change& change, const std::string& id, const Block& head, const Block& block) {
+    return head == block || (head.number > block.number && hash_at(change, id, block.number) == block.hash);
+}
+
+// A node that derives its chain from L1 has moved on by the time an operator types the hash that `status` has
+// named. A descendant gives up no block that the named one would keep, so the hash stands for its branch.
+std::optional<Block> find_on_branch(Change& change, const std::string& id, const Block& head,
+                                    const std::string& hash) {
+    const auto end = change.session.now() + ancestor_search_time;
+    auto block = head;
+    while (block.hash != hash) {
+        if (block.hash.empty() || block.number == 0 || head.number - block.number >= deepest_ancestor ||
+            change.session.now() >= end)
+            return std::nullopt;
+        --block.number;
+        block.hash = hash_at(change, id, block.number);
+    }
+    return block;
+}
+
+/// The block on which op-node would build. Empty if it does not tell.
+std::optional<Block> own_head(Change& change, const std::string& id) {
+    const auto status = change.session.call_node(id, "optimism_syncStatus");
+    if (!status) return std::nullopt;
+    const auto head = json::View::parse(*status)["unsafe_l2"];
+    const auto number = head["number"].u64();
+    const auto hash = text::lower(head["hash"].string().value_or(""));
+    // A node that does not know its head yet reports a hash of zeros.
+    if (!number || hash.find_first_not_of("0x") == std::string::npos) return std::nullopt;
+    return Block{*number, hash};
+}
+
+/// The way to a leader that can reset the head in place of `id`.
+std::string fix_by_another_leader(const Cluster& cluster, const std::string& id) {
+    for (const auto& other : cluster.members)
+        if (other.voter && other.id != id && other.report && other.report->follows_reorganisations &&
+            other.report->head)
+            return "Let " + other.id + " do it: conductorctl pause --all; " +
+                   command_for("transfer --force --to", other.id) + "; " +
+                   command_for("reset-head", other.report->head->hash) + "; conductorctl resume --all";
+    return "Run conductord 0.3 or later, with its bundled driver, on " + id +
+           ". Then look again: conductorctl status";
+}
+
+// After a reorganisation the engine keeps its old head until it gets a block of the new branch. An older
+// conductord or driver knows only that head, and would take the state for a sound one.
+void check_report_has_own_head(Change& change, const std::string& id) {
+    std::optional<Block> own;
+    const auto hidden = [&] {
+        const auto report = change.report(id);
+        if (!report.head || report.left) return false;
+        if (report.follows_reorganisations && report.head != report.stored_head) return false;
+        own = own_head(change, id);
+        if (!own) return report.head == report.stored_head && (report.offers_rival || disowns_head(report));
+        return own->number <= report.head->number && own != report.head;
+    };
+    bool found = false;
+    change.settle([&] {  // a report can be a second old
+        found = hidden();
+        return !found;
+    });
+    if (found)
+        throw CommandError{"the node of " + id + " has gone back" + (own ? " to " + block_text(*own) : "") +
+                               ", but its conductor sees only the head of the execution client, and cannot "
+                               "reset the replicated head to another block",
+                           fix_by_another_leader(change.cluster(), id)};
+}
+
+// A silent member's node may have the replicated head, and an op-conductor ignores the reset. A stranded leader
+// has no other way to go on.
+void check_members_follow(Change& change, const Report& leader) {
+    for (const auto& member : change.cluster().members) {
+        if (!member.listed || (member.report && member.conductord)) continue;
+        if (!leader.stranded)
+            throw CommandError{
+                "refused: every member must be a responding conductord, and " + member.id + " is not",
+                "conductorctl status"};
+        change.note(member.report
+                        ? member.id +
+                              " runs op-conductor, which ignores the reset. It cannot take over until "
+                              "the new branch has passed the old head."
+                        : member.id +
+                              " does not respond. If its node has the replicated head, that node is "
+                              "forked afterwards, and so is every node that follows it.");
+    }
 }
 
 void check_reset_is_served(Change& change, const std::string& id, const Report& report) {
     const auto compat = report.settings.find("compat");
-    if (stopped_on_other_branch(report) && (compat == report.settings.end() || compat->second != "go")) return;
+    if (serves_reset(report) && (compat == report.settings.end() || compat->second != "go")) return;
     // This method exists only with rpc.enable-admin.
     if (is_unknown_method(
             change.session.call(change.session.contact(id).conductor, "conductor_effectiveConfig")))
-        throw CommandError{"refused: without rpc.enable-admin, " + id +
-                               " resets the head only to a stopped node "
-                               "that it knows to be on another branch",
-                           "Set OP_CONDUCTOR_RPC_ENABLE_ADMIN=true on all members and restart them."};
+        throw CommandError{
+            "refused: without rpc.enable-admin, " + id +
+                " resets the head only if it knows that its node cannot continue the replicated head",
+            lost_head(change.cluster()) && !report.follows_reorganisations && !serves_reset(report)
+                ? fix_by_another_leader(change.cluster(), id)
+                : "Set OP_CONDUCTOR_RPC_ENABLE_ADMIN=true on all members and restart them."};
+}
+
+void check_loss(Change& change, const std::string& id, const Block& stored, const Block& wanted) {
+    if (descends_from(change, id, *change.report(id).head, stored)) return;
+    const auto loss = "the replicated block " + std::to_string(stored.number) + " would be given up";
+    if (!change.context.has("HASH"))
+        change.refuse(loss, "If the node's head is the right one: " + command_for("reset-head", wanted.hash));
+    change.note("With this reset " + loss + ".");
+    for (const auto& other : change.cluster().members)
+        if (other.id != id && other.report && other.report->follows_reorganisations &&
+            keeps_head(change.cluster(), other))
+            change.note("The node of " + other.id + " has that block, and is forked afterwards.");
+}
+
+// Between the plan and the call the node may derive another block, or leadership may pass to the next member
+// whose node has the same trouble.
+void reset_to_branch(Change& change, std::string id, const Block& wanted) {
+    const auto planned = change.report(id);
+    auto head = *planned.head;
+    for (int attempt = 1;; ++attempt) {
+        try {
+            change.session.command(id, "conductor_resetUnsafeHead", params_of(head.hash));
+            return;
+        } catch (const CommandError&) {
+            if (attempt == reset_attempts) throw;
+            const auto ready = [&] {
+                const auto* leader = change.cluster().leader();
+                return leader != nullptr && leader->report->head && serves_reset(*leader->report) &&
+                       (leader->id != id || leader->report->head != head);
+            };
+            change.session.refresh();
+            change.settle(ready);
+            if (!ready()) throw;
+            id = change.leader();
+            const auto report = change.report(id);
+            head = *report.head;
+            // The operator has agreed to give up these blocks for this branch, and to nothing else.
+            if (report.stored_head != planned.stored_head || !descends_from(change, id, head, wanted)) throw;
+        }
+    }
+}
+
+// After a restart of the node or an election, the leader needs a round of checks to know its state.
+bool knows_its_state(const Cluster& cluster) {
+    const auto* leader = cluster.leader();
+    if (leader == nullptr) return false;
+    const auto& report = *leader->report;
+    if (!leader->conductord || report.stranded) return true;
+    if (!report.sequencing || (report.stored_head && report.branch == cluster_view::Branch::unknown))
+        return false;
+    return serves_reset(report) || report.head == report.stored_head || stores_blocks(report);
 }
 
 void plan_head_reset(Change& change) {
+    (void)change.leader();
+    change.settle([&] { return knows_its_state(change.cluster()); });
     const auto id = change.leader();
-    // After a restart of the node, its conductor needs a round of checks to know its state and its branch
-    // again.
-    change.settle([&] {
-        const auto state = change.report(id);
-        return state.sequencing && (!state.stored_head || state.branch != cluster_view::Branch::unknown);
-    });
+    if (!change.session.member(id).conductord)
+        throw CommandError{"refused: the leader " + id + " runs op-conductor, which cannot reset the head",
+                           fix_by_another_leader(change.cluster(), id)};
+    check_report_has_own_head(change, id);
     const auto report = change.report(id);
-    for (const auto& member : change.cluster().members)
-        if (member.listed && (!member.report || !member.conductord))
-            throw CommandError{
-                "refused: every member must be a responding conductord, and " + member.id + " is not",
-                "conductorctl status"};
+    check_members_follow(change, report);
     if (!report.head)
         throw CommandError{"the head of the node of " + id + " is unknown", command_for("health", id)};
-    const auto head = *report.head;
-    const auto block = "block " + std::to_string(head.number) + " (" + head.hash + ")";
-    if (report.sequencing == true)
-        change.refuse("the leader " + id + " is producing blocks",
+    if (report.sequencing == true && !report.stranded)
+        change.refuse(stands_still(report) ? "the sequencer of the leader " + id + " is active"
+                                           : "the leader " + id + " is producing blocks",
                       "conductorctl pause --all; conductorctl sequencer stop");
-    if (change.context.has("HASH") && text::lower(change.context.value("HASH")) != head.hash)
-        throw CommandError{"refused: the node of the leader " + id + " is at " + block,
+    auto wanted = report.head;
+    if (const auto hash = text::lower(change.context.value("HASH"));
+        change.context.has("HASH") && hash != wanted->hash)
+        wanted = report.stranded ? find_on_branch(change, id, *report.head, hash) : std::nullopt;
+    if (!wanted)
+        throw CommandError{"refused: the node of the leader " + id + " is at " + block_text(*report.head),
                            "Transfer leadership to a member whose node has the wanted block as its newest."};
-    change.goal("the replicated head was set to " + block + ".");
-    if (report.stored_head == head) return change.goal("the replicated head is " + block + ".");
-    if (report.stored_head &&
-        (report.stored_head->number >= head.number || !node_has_block(change, id, *report.stored_head))) {
-        const auto loss =
-            "the replicated block " + std::to_string(report.stored_head->number) + " would be given up";
-        if (!change.context.has("HASH"))
-            change.refuse(loss, "If the node's head is the right one: " + command_for("reset-head", head.hash));
-        change.note("With this reset " + loss + ".");
-    }
+    if (report.stored_head == report.head)
+        return change.goal("the replicated head is " + block_text(*report.head) + ".");
+    if (report.stored_head) check_loss(change, id, *report.stored_head, *wanted);
     check_reset_is_served(change, id, report);
-    change.step("set the replicated head to " + block, [&change, id, head] {
-        change.session.command(id, "conductor_resetUnsafeHead", params_of(head.hash));
-    });
+    const auto target = block_text(*wanted) + ", or to the node's newest block after it";
+    change.goal("the replicated head was set to " + target + ".");
+    change.step("set the replicated head to " + target,
+                [&change, id, wanted = *wanted] { reset_to_branch(change, id, wanted); });
     if (!report.paused) plan_wait_for_blocks(change);
 }
 

@@ -42,6 +42,12 @@ void require_node(const Change& change, const std::string& id);
 /// Replaces the reports.
 void check_no_hidden_sequencer(Change& change, const std::string& id);
 
+// unstored_blocks.cpp
+
+/// Refuses if the chain could fork once the leader no longer waits for these members. `act` names the change,
+/// as in "the waiver". Replaces the reports.
+void check_leader_may_ignore(Change& change, const std::vector<std::string>& ids, const std::string& act);
+
 // override_handover.cpp
 
 /// A voter that can lead and whose node follows that of the overridden `id`; `preferred` if it is one. Refuses

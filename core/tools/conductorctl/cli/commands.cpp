@@ -232,9 +232,11 @@ std::vector<Command> emergency_commands() {
         {"reset-head",
          reset_head,
          "Make the leader's newest block the replicated head",
-         "For a chain that was reorganised on purpose. Replicated blocks of the old branch are given up. Needs "
-         "rpc.enable-admin on the leader, unless its node is stopped on another branch.",
-         {{"HASH", Value::text, "", "The expected hash of the newest block of the leader's node."}},
+         "For a chain that stands because no node has the replicated head. The replicated blocks that the "
+         "leader's node lacks are given up. In any other state it needs rpc.enable-admin on the leader, unless "
+         "its node is stopped on another branch.",
+         {{"HASH", Value::text, "",
+           "The newest block of the leader's node, as conductorctl status has named it."}},
          is_change},
         {"waive-peer-check",
          waive_peer_check,

@@ -1,0 +1,184 @@
+// What `reset-head` and the commands that make a leader ignore a member refuse, and which calls they make.
+#include <catch2/catch.hpp>
+
+#include "tests/unit/conductorctl/scripted_cluster.hpp"
+
+using Catch::Contains;
+using conductor::cluster_view::Branch;
+using conductor::cluster_view::StartObstacle;
+using conductor::cluster_view::StartReason;
+using conductor::test::ScriptedCluster;
+
+namespace {
+
+using Calls = std::vector<std::string>;
+using Values = std::map<std::string, std::string>;
+
+struct Scripted : ScriptedCluster {
+    Report& a = reports.at("a");
+    Report& b = reports.at("b");
+    Report& c = reports.at("c");
+
+    void strand() {
+        for (auto& [id, report] : reports) {
+            report.head = Block{96, "0x60"};
+            report.health = "unhealthy";
+        }
+        a.stranded = true;
+    }
+    /// Returns the output.
+    std::string succeed(const std::string& command, const Values& values = {}) {
+        const auto result = run(command, values);
+        INFO(result.text);
+        CHECK(result.code == 0);
+        return result.text;
+    }
+    std::string be_refused(const std::string& command, const Values& values = {}) {
+        const auto result = run(command, values);
+        INFO(result.text);
+        CHECK(result.code == 1);
+        CHECK(changes.empty());
+        return result.text;
+    }
+};
+
+std::pair<std::string, Values> way_to_ignore_c(int number) {
+    const std::vector<std::pair<std::string, Values>> ways{
+        {"waive-peer-check", {}},
+        {"member remove", {{"ID", "c"}}},
+        {"member demote", {{"ID", "c"}}},
+        {"member replace", {{"OLD", "c"}, {"NEW", "d"}, {"RAFT_ADDRESS", "d:1"}}}};
+    return ways.at(static_cast<std::size_t>(number));
+}
+
+}  // namespace
+
+TEST_CASE_METHOD(Scripted, "reset-head takes a stranded leader to an ancestor", "[reset_head]") {
+    strand();
+    a.sequencing = GENERATE(true, false);
+    std::string note{"block 100 would be given up"};
+    SECTION("among conductords") {}
+    SECTION("beside a silent member") {
+        silent = {"c"};
+        note = "c does not respond. If its node has the replicated head";
+    }
+    SECTION("beside an op-conductor") {
+        op_conductors = {"c"};
+        note = "c runs op-conductor, which ignores the reset";
+    }
+    CHECK_THAT(be_refused("reset-head"), Contains("conductorctl reset-head 0x60"));
+    CHECK_THAT(succeed("reset-head", {{"HASH", "0x60"}}), Contains(note));
+    CHECK(changes == Calls{R"(a conductor_resetUnsafeHead ["0x60"])"});
+}
+
+TEST_CASE_METHOD(Scripted, "reset-head needs every member unless the leader is stranded", "[reset_head]") {
+    a.head = Block{100, "0xff"};
+    a.branch = Branch::forked;
+    silent = {"c"};
+    CHECK_THAT(be_refused("reset-head", {{"HASH", "0xff"}}), Contains("c is not"));
+}
+
+TEST_CASE_METHOD(Scripted, "a hash stands for its branch while the node derives further blocks",
+                 "[reset_head]") {
+    strand();
+    hashes = {{93, "0x5d"}, {94, "0x5e"}, {95, "0x5f"}, {96, "0x60"}};
+    SECTION("before the command") {
+        be_refused("reset-head", {{"HASH", "0xff"}});
+        succeed("reset-head", {{"HASH", "0x5d"}});
+        CHECK(changes == Calls{R"(a conductor_resetUnsafeHead ["0x60"])"});
+    }
+    SECTION("during the command") {
+        on_change = [this] { a.head = Block{97, "0x61"}; };
+        succeed("reset-head", {{"HASH", "0x60"}});
+        CHECK(changes == Calls{R"(a conductor_resetUnsafeHead ["0x61"])"});
+    }
+    SECTION("but not for another branch") {
+        on_change = [this] { a.head = Block{96, "0xff"}; };
+        be_refused("reset-head", {{"HASH", "0x60"}});
+    }
+}
+
+TEST_CASE_METHOD(Scripted, "reset-head asks op-node before it says that there is nothing to do",
+                 "[reset_head]") {
+    a.follows_reorganisations = false;
+    CHECK_THAT(succeed("reset-head"), Contains("Nothing to do"));
+    own_head = Block{96, "0x60"};
+    b.head = own_head;
+    const Values forced{{"--force", "true"}};
+    CHECK_THAT(be_refused("reset-head", forced),
+               Contains("has gone back to block 96") && Contains("--to b") && Contains("reset-head 0x60"));
+    b.follows_reorganisations = c.follows_reorganisations = false;
+    CHECK_THAT(be_refused("reset-head", forced), Contains("conductord 0.3"));
+}
+
+TEST_CASE_METHOD(Scripted, "derived blocks do not show that a reset has helped", "[reset_head]") {
+    strand();
+    on_survey = [this] {
+        if (changes.empty()) return;
+        reports.at("a").leader = false;
+        b.leader = true;
+        b.sequencing = true;
+        ++b.head.value().number;
+    };
+    const auto result = run("reset-head", {{"HASH", "0x60"}});
+    CHECK(result.code == 1);
+    CHECK_THAT(result.text, Contains("b has produced no new block"));
+}
+
+TEST_CASE_METHOD(Scripted, "no command lets the leader ignore a node that has published alone", "[unstored]") {
+    add("d", false);
+    const auto [command, values] = way_to_ignore_c(GENERATE(0, 1, 2, 3));
+    CAPTURE(command);
+    SECTION("its override is held, and its blocks still arrive") {
+        silent = {"c"};
+        a.held_overrides = {"c"};
+        a.witness = GENERATE(false, true);
+        b.head_age_ms = 100;
+        on_survey = [this] { ++b.head.value().number; };
+        CHECK_THAT(be_refused(command, values), Contains("gets new blocks"));
+    }
+    SECTION("it is overridden") {
+        c.overridden = true;
+        CHECK_THAT(be_refused(command, values), Contains("override off c"));
+    }
+    SECTION("its last blocks are on no other voter's node") {
+        c.head = reports.at("d").head = Block{104, "0x68"};
+        seen_overrides = R"([{"id":"c","unstoredHead":{"number":104,"hash":"0x68"},"forked":false}])";
+        if (GENERATE(false, true)) silent = {"c"};
+        CHECK_THAT(be_refused(command, values), Contains("would fork the chain"));
+    }
+    SECTION("a leader of an older version only names it") {
+        silent = {"c"};
+        a.start_obstacle = StartObstacle{StartReason::peer_ahead, {"c"}};
+        CHECK_THAT(be_refused(command, values), Contains("would fork the chain"));
+    }
+}
+
+TEST_CASE_METHOD(Scripted, "a silent member may be removed once nothing depends on it", "[unstored]") {
+    silent = {"c"};
+    SECTION("its override is held, and no block arrives") {
+        a.held_overrides = {"c"};
+        CHECK_THAT(succeed("member remove", {{"ID", "c"}}),
+                   Contains("The removal forks the chain if the node of c"));
+    }
+    SECTION("another voter has its last blocks") {
+        seen_overrides = R"([{"id":"c","unstoredHead":{"number":104,"hash":"0x68"},"forked":false}])";
+        b.head = Block{104, "0x68"};
+        succeed("member remove", {{"ID", "c"}});
+    }
+    CHECK(changes == Calls{R"(a conductor_removeServer ["c",5])"});
+}
+
+TEST_CASE_METHOD(Scripted, "the promotion of an overridden nonvoter does not stop its sequencer",
+                 "[unstored]") {
+    auto& d = add("d", false);
+    d.paused = d.overridden = true;
+    d.sequencing = true;
+    succeed("member promote", {{"ID", "d"}});
+    CHECK(changes == Calls{R"(a conductor_addServerAsVoter ["d","d:1",5])"});
+}
+
+TEST_CASE_METHOD(Scripted, "a witness cannot be overridden", "[unstored]") {
+    c.witness = true;
+    CHECK_THAT(be_refused("override on", {{"ID", "c"}, {"--force", "true"}}), Contains("is a witness"));
+}
