@@ -34,7 +34,7 @@ foreach(case IN ITEMS
   add_test(NAME ${name} COMMAND sim_hosts --advice --case ${case} --seeds 4)
   set_tests_properties(${name} PROPERTIES TIMEOUT 900 LABELS sim)
 endforeach()
-add_test(NAME sim_hosts_advice COMMAND sim_hosts --advice --seeds 34)
+add_test(NAME sim_hosts_advice COMMAND sim_hosts --advice --seeds 45)  # every single fault
 add_test(NAME sim_hosts_replay COMMAND sim_hosts --first 100 --seeds 25 --twice)
 add_test(NAME sim_hosts_ledger COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check_ledger.sh $<TARGET_FILE:ledger>)
 set_tests_properties(sim_hosts sim_hosts_advice sim_hosts_replay sim_hosts_ledger PROPERTIES TIMEOUT 900 LABELS sim)

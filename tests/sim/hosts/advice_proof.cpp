@@ -4,6 +4,7 @@
 #include <array>
 
 #include "core/lib/base/text.hpp"
+#include "reorganisation_stories.hpp"
 #include "scene.hpp"
 
 namespace conductor::sim::hosts {
@@ -15,7 +16,8 @@ namespace {
 struct Ailment {
     std::string_view name;
     void (*strike)(Host& host);
-    bool of_all{false};  ///< it concerns the whole cluster
+    bool of_all{false};       ///< it concerns the whole cluster
+    bool needs_reset{false};  ///< on its own it stops the chain until an operator resets the head
 };
 
 void try_command(Host& host, Words words) {
@@ -39,7 +41,18 @@ void override_and_return(Host& host) {
     std::ranges::for_each(lost, &Host::start);
 }
 
-constexpr std::array<Ailment, 19> ailments{{
+void set_on_all_nodes(const Host& host, bool Node::* trait, bool value) {
+    for (auto* each : host.peers) each->node.*trait = value;
+}
+
+void trust_wrong_l1(Host& host) {
+    if (!host.node.up()) return;
+    host.node.distrusted =
+        host.node.at(BlockNumber{std::max<std::uint64_t>(host.node.head().number.value(), 2) - 1});
+    host.node.notice_l1();
+}
+
+constexpr std::array<Ailment, 27> ailments{{
     {"conductor killed", [](Host& host) { host.kill(); }},
     {"host off", [](Host& host) { host.power_off(); }},
     {"conductor hangs", [](Host& host) { host.freeze(1h); }},
@@ -73,6 +86,35 @@ constexpr std::array<Ailment, 19> ailments{{
          override_and_return(host);
          host.node.loses_last_gossip = true;
      }},
+    {"L1 reorganised", [](Host& host) { reorganise_l1(host.peers, 2); }, true},
+    {"L1 reorganised, old drivers",
+     [](Host& host) {
+         set_on_all_nodes(host, &Node::gives_evidence, false);
+         reorganise_l1(host.peers, 2);
+     },
+     true, true},
+    {"L1 reorganised, one node left",
+     [](Host& host) {
+         for (auto* other : host.peers)
+             if (other != &host) other->node.kill();
+         reorganise_l1(host.peers, 2);
+     },
+     true, true},
+    {"L1 reorganised, engines go back",
+     [](Host& host) {
+         set_on_all_nodes(host, &Node::engine_rewinds, true);
+         reorganise_l1(host.peers, 2);
+     },
+     true, true},
+    {"invalid block", [](Host& host) { host.chain.spoils_next_block = true; }, true, true},
+    {"window expired", [](Host& host) { expire_window(host.peers, 3, 1); }, true},
+    {"window expired, old drivers",
+     [](Host& host) {
+         set_on_all_nodes(host, &Node::gives_evidence, false);
+         expire_window(host.peers, 3, 1);
+     },
+     true, true},
+    {"wrong L1 endpoint", trust_wrong_l1},
 }};
 
 struct Blow {
@@ -122,6 +164,32 @@ void check_sight(Host& at, const Sight& sight, bool stopped_for_long) {
                 "advice: the chain has stopped, and " + first);
 }
 
+// The operator accepts the condition, and types the command as `status` has printed it.
+void reset_as_advised(Host& at, const Sight& sight) {
+    const auto& problem = sight.problems.front();
+    const auto& stored = *at.chain.find(sight.cluster.leader()->report.value().stored_head.value().hash);
+    for (const auto* host : at.peers) {
+        const auto& report = sight.cluster.find(host->id)->report;
+        const auto& node = host->node;
+        require(!report || !report->head || node.head().number < stored.number ||
+                    node.at(stored.number) != &stored || stored.orphaned,
+                "advice: " + host->id + " has the replicated head: " + describe(problem));
+    }
+    require(std::ranges::none_of(sight.problems,
+                                 [](const cluster_view::Problem& other) {
+                                     return other.advice.action == cluster_view::Action::resync_node;
+                                 }),
+            "advice: it rewinds a node, although none has the replicated head");
+    const std::string named{"conductorctl reset-head "};
+    const auto place = problem.fix.rfind(named);
+    require(place != std::string::npos, "advice: it names no block: " + describe(problem));
+    if (!stored.orphaned) at.chain.ledger.risk_accepted(test::Risk::reset_head_hash);
+    const auto outcome = command(at, {"reset-head", problem.fix.substr(place + named.size()), "--wait", "20s"});
+    // A second fault may keep the blocks from coming after the reset.
+    require(outcome.done() || outcome.output.find("[2/2] wait for the next block") != std::string::npos,
+            "advice: the reset fails: " + describe(problem) + "\n" + outcome.output);
+}
+
 }  // namespace
 
 std::size_t advice_cases() {
@@ -159,12 +227,19 @@ std::string prove_advice(World& world, std::size_t number) {
     }
     if (at == nullptr) return "no conductor responds";
 
+    const auto& struck = all_cases().at(number);
+    const bool needs_reset = struck.size() == 1 && struck.front().ailment->needs_reset;
+    int resets = 0;
     std::vector<std::string> followed;
     for (int waits = 0;;) {
         require_one_chain(world);
         const bool ran = chain.runs();
         const auto sight = status(*at);
         require(sight.has_value(), "advice: after it no conductor responds");
+        if (needs_reset && resets > 0) require(ran, "advice: no blocks after the reset");
+        if (needs_reset && resets == 0)
+            require(!sight->problems.empty() && sight->problems.front().code == "head_lost",
+                    "advice: it does not begin with the lost head");
         if (sight->problems.empty() && ran) return "the chain runs";
         if (sight->problems.empty() || sight->problems.front().advice.action == cluster_view::Action::wait) {
             require(++waits < 8, "advice: it says to wait, again and again");
@@ -172,6 +247,13 @@ std::string prove_advice(World& world, std::size_t number) {
             continue;
         }
         const auto& problem = sight->problems.front();
+        if (problem.code == "head_lost") {
+            require(!ran, "advice: it gives up blocks of a running chain: " + describe(problem));
+            require(++resets <= 2, "advice: it asks for one reset after the other");
+            reset_as_advised(*at, *sight);
+            world.actors.sleep(5s);
+            continue;
+        }
         if (problem.advice.needs_person())
             return ran ? "the chain runs" : "a person is needed: " + problem.code;
         const auto typed = text::join(problem.advice.command, " ");

@@ -1,7 +1,7 @@
 // Proves the advice of `conductorctl status`. For each single fault and each pair of faults, an operator does
 // what the first problem says, again and again. Within three commands the chain must run, or the advice must
 // name what only a person can do. The advice must not fork the chain, stop a running one, or go round in a
-// circle.
+// circle. If it says that no node has the replicated head, that must be true, and the named reset must work.
 #pragma once
 
 #include <cstddef>
