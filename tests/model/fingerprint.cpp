@@ -137,7 +137,7 @@ std::string Succession::fingerprint(Instant now) const {
 // act only after more time and more blocks than a search has.
 std::string BlockWatch::fingerprint(Instant now) const {
     std::string text = now < distrusted_until_ ? "Wd" : "W";
-    if (stall_excused_) text += "s";
+    if (begun_anew_) text += "s";
     if (expected_since_) text += capped(now - *expected_since_, timeout_) + capped(now - worked_at_, limit());
     if (block_time_) text += std::to_string(block_time_->count());
     return text;

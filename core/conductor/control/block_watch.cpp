@@ -17,11 +17,12 @@ void BlockWatch::expect(Instant now, bool blocks) {
     if (blocks == expected_since_.has_value()) return;
     expected_since_ = blocks ? std::optional{now} : std::nullopt;
     worked_at_ = now;
+    begun_anew_ = false;
 }
 
-void BlockWatch::conductor_stalled(Instant now) {
-    if (!stall_excused_) worked_at_ = now;
-    stall_excused_ = true;
+void BlockWatch::begin_anew(Instant now) {
+    if (!begun_anew_) worked_at_ = now;
+    begun_anew_ = true;
 }
 
 void BlockWatch::block_stored(Instant now, BlockNumber number, bool own) {
@@ -33,7 +34,7 @@ void BlockWatch::block_stored(Instant now, BlockNumber number, bool own) {
         block_time_ = sorted[sorted.size() / 2];
     }
     stored_ = number;
-    stall_excused_ = false;
+    begun_anew_ = false;
     stored_at_ = worked_at_ = now;
     if (own) distrusted_until_ = {};
 }
@@ -42,6 +43,7 @@ void BlockWatch::give_up(Instant now, Term term) {
     gave_up_in_ = term;
     distrusted_until_ = now + distrust_span;
     worked_at_ = now;
+    begun_anew_ = false;
 }
 
 // The timeout fits a sequencer that is running. If all have had that, the cause is common, and the first block

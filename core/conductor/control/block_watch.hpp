@@ -27,10 +27,11 @@ public:
 
     /// Whether this member should be producing blocks. Its turn runs from the moment that this turns true.
     void expect(Instant now, bool blocks);
-    /// The node has started, taken a posted block or offered a new one.
+    /// The node has taken a posted block or offered a new one.
     void node_worked(Instant now) { worked_at_ = now; }
-    /// This process did not run, so it could store no block. That counts once for each block.
-    void conductor_stalled(Instant now);
+    /// The node has started, or this process did not run. That counts once for each block and each turn, or a
+    /// node that keeps restarting would keep leadership.
+    void begin_anew(Instant now);
     /// `own`: this member has produced it, and goes on leading.
     void block_stored(Instant now, BlockNumber number, bool own);
     /// Ends the turn. If this member goes on leading, its next one begins.
@@ -57,7 +58,7 @@ private:
     Duration turn_;
     std::optional<Instant> expected_since_;
     Instant worked_at_{};
-    bool stall_excused_{false};
+    bool begun_anew_{false};
     BlockNumber stored_;
     std::optional<Instant> stored_at_;
     std::deque<Duration> gaps_;

@@ -149,7 +149,7 @@ public:
     /// Reports a commit that has arrived. Its time on the way to a quorum is not the node's fault.
     void block_offered(Instant at, BlockNumber number);
     /// Reports that this process has not run for a while, which is not the node's fault either.
-    void conductor_stalled(Instant now) { watch_.conductor_stalled(now); }
+    void conductor_stalled(Instant now) { watch_.begin_anew(now); }
 
     [[nodiscard]] const BlockWatch& block_watch() const { return watch_; }
     /// Adds what this member's rank consists of, apart from its health.

@@ -144,7 +144,7 @@ void Policy::started(const Started& started) {
     plan_ = Plan::none;
     s_.active = Active::yes;
     s_.node_silent = s_.sibling = false;
-    if (!started.already) watch_.node_worked(now_);
+    if (!started.already) watch_.begin_anew(now_);
     waived_ = false;
     started_on_newest_ = !started.already;
     start_failure_.reset();

@@ -53,6 +53,14 @@ TEST_CASE("after two transfers without a block the leader retries its start for 
     CHECK(loop.counted(Counter::transfers, true) == 3);
 }
 
+TEST_CASE("a node that starts again and again without a block does not keep its turn", "[control][pace]") {
+    BlockWatch watch{2s, 5s};
+    watch.expect(start_of_time, true);
+    watch.begin_anew(start_of_time + 1s);
+    watch.begin_anew(start_of_time + 2s);
+    CHECK(watch.deadline(true) == start_of_time + 3s);
+}
+
 TEST_CASE("a member that leadership has come back to starts as soon as it can", "[control][pace]") {
     auto loop = back_again();
     loop.pass(50ms);
