@@ -171,3 +171,39 @@ TEST_CASE("gzip is unpacked whole, or not at all", "[simnode][gzip]") {
     CHECK_FALSE(gunzip(packed.substr(0, packed.size() / 2), text.size()).has_value());
     CHECK_FALSE(gunzip("no gzip", text.size()).has_value());
 }
+
+TEST_CASE("the engine keeps its head until it gets a block of another branch", "[simnode][chain]") {
+    const auto line = line_of(5);
+    Chain chain{line[0]};
+    for (const auto& block : line) (void)chain.import(block);
+    chain.set_safe(4);
+    chain.fall_back(2);
+    CHECK(chain.own_head().hash == line[2].hash);
+    CHECK(chain.safe_head().hash == line[2].hash);
+    CHECK(chain.head().hash == line[5].hash);
+
+    CHECK(chain.import(line[3]) == Imported::new_head);
+    CHECK(chain.own_head().hash == line[3].hash);
+    CHECK(chain.head().hash == line[5].hash);
+    SECTION("the old branch returns") {
+        CHECK(chain.import(line[5]) == Imported::queued);
+        CHECK(chain.import(line[4]) == Imported::new_head);
+        CHECK(chain.head().hash == line[5].hash);
+    }
+    SECTION("a new branch begins") {
+        const auto rival = child_of(line[3], 1);
+        CHECK(chain.import(rival) == Imported::new_head);
+        CHECK(chain.head().hash == rival.hash);
+    }
+    CHECK(chain.own_head().hash == chain.head().hash);
+}
+
+TEST_CASE("an invalid block has a correct hash and is refused", "[simnode][chain]") {
+    Chain chain{genesis()};
+    BlockRequest request;
+    request.invalid = true;
+    const auto block = make_block(genesis(), request);
+    CHECK(payload::check_block_hash(block).has_value());
+    CHECK(chain.import(block) == Imported::invalid);
+    CHECK(chain.head().hash == genesis().hash);
+}

@@ -45,6 +45,25 @@ struct RunningNode : SimnodeProcess {
     [[nodiscard]] bool reaches(std::uint64_t number) const {
         return eventually(time_limit, [&] { return head_number() >= number; });
     }
+    /// Seals no further block, and returns the number of the head.
+    std::uint64_t stall() const {
+        sim("sim_stall", "[true]");
+        REQUIRE(eventually(time_limit, [&] { return !flag("committing"); }));
+        return head_number();
+    }
+    [[nodiscard]] std::string hash_at(std::uint64_t number) const {
+        return to_hex(
+            payload::envelope_from_json(sim("sim_payload", "[" + std::to_string(number) + "]"))->hash);
+    }
+    /// Waits until that head of optimism_syncStatus has the hash.
+    [[nodiscard]] bool reports(const std::string& head, const std::string& hash) const {
+        const auto wanted = '"' + head + R"(":{"hash":")" + hash;
+        return eventually(time_limit,
+                          [&] { return cl("optimism_syncStatus").find(wanted) != std::string::npos; });
+    }
+    void drop_by_l1(const std::string& hash, const std::string& notice) const {
+        sim("sim_dropByL1", "[\"" + hash + "\",\"" + notice + "\"]");
+    }
 };
 
 bool has(const std::string& text, const std::string& part) {
@@ -61,6 +80,32 @@ Fault hanging(const std::string& method, std::chrono::milliseconds time) {
     fault.delay = time;
     return fault;
 }
+
+/// A stalled sequencer with at least four committed blocks, and a peer that has them.
+struct StalledPair {
+    TempDir work{"simnode-protocol"};
+    ConductorDouble conductor{ConductorDouble::Role::leader};
+    RunningNode node{work, "a", {"--safe-distance=3"}};
+    RunningNode peer{work, "b", {"--safe-distance=3"}};
+    std::uint64_t height{0};
+
+    StalledPair() {
+        gossip_to(node, peer);
+        gossip_to(peer, node);
+        node.use(conductor);
+        REQUIRE(result_of(node.sequence()) == "null");
+        REQUIRE(node.reaches(4));
+        height = node.stall();
+        REQUIRE(peer.reaches(height));
+    }
+    /// Lets the sequencer pass its old height, and waits for the peer.
+    void go_on() const {
+        node.sim("sim_stall", "[false]");
+        REQUIRE(node.reaches(height + 2));
+        (void)node.stall();
+        REQUIRE(peer.reports("unsafe_l2", node.head_hash()));
+    }
+};
 
 }  // namespace
 
@@ -400,6 +445,75 @@ TEST_CASE("a fork leaves the node on uncommitted blocks", "[simnode][fork]") {
     for (const auto& block : conductor.committed()) committed.insert(to_hex(block.hash));
     CHECK(committed.contains(hash));
     CHECK_FALSE(committed.contains(node.head_hash()));
+}
+
+TEST_CASE_METHOD(StalledPair, "after a reorganisation of L1 the sequencer builds a new branch",
+                 "[simnode][l1]") {
+    const std::string notice = GENERATE("now", "with-engine", "later");
+    const auto newest = node.head_hash();
+    const auto dropped = node.hash_at(3);
+    const auto kept = node.hash_at(2);
+    node.drop_by_l1(dropped, notice);
+    peer.drop_by_l1(dropped, "now");
+    CHECK(node.reports("unsafe_l2", notice == "later" ? newest : kept));
+    CHECK(node.head_hash() == (notice == "with-engine" ? kept : newest));
+    go_on();
+    CHECK(peer.hash_at(2) == kept);
+    CHECK(peer.hash_at(3) != dropped);
+    CHECK(to_hex(conductor.committed().at(height).parent) == kept);
+}
+
+TEST_CASE_METHOD(StalledPair, "a node takes a dropped block again, and leaves it when it builds",
+                 "[simnode][l1]") {
+    const auto dropped = peer.hash_at(3);
+    const auto kept = peer.hash_at(2);
+    peer.override_leader();
+    peer.drop_by_l1(dropped, "now");
+    CHECK(has(peer.sequence(), "block hash does not match: head " + kept + ":2"));
+    CHECK(result_of(peer.cl("admin_postUnsafePayload", "[" + node.sim("sim_payload", "[3]") + "]")) == "null");
+    CHECK(peer.reports("unsafe_l2", dropped));
+    CHECK(result_of(peer.cl("admin_startSequencer", "[\"" + dropped + "\"]")) == "null");
+    REQUIRE(peer.reaches(height + 1));
+    CHECK(peer.hash_at(3) != dropped);
+    CHECK(node.hash_at(3) == dropped);  // it has not noticed
+}
+
+TEST_CASE_METHOD(StalledPair, "after a reorganisation a stop hangs while the conductor leads",
+                 "[simnode][l1]") {
+    const auto kept = node.hash_at(2);
+    node.drop_by_l1(node.hash_at(3), "now");
+    HttpClient impatient{"127.0.0.1", node.cl_port(), 200ms};
+    CHECK(rpc_call(impatient, "admin_stopSequencer").empty());
+    CHECK(node.flag("active"));
+    const ConductorDouble follower{ConductorDouble::Role::follower};
+    node.use(follower);
+    CHECK(result_of(node.cl("admin_stopSequencer")) == '"' + kept + '"');
+}
+
+TEST_CASE_METHOD(StalledPair, "derived blocks are safe, and the sequencer builds on them", "[simnode][l1]") {
+    CHECK(peer.reports("safe_l2", node.hash_at(height - 3)));
+    const auto replaced = GENERATE(0U, 2U);
+    const auto params = "[" + std::to_string(height - replaced) + ",1]";
+    const auto derived = node.sim("sim_derive", params).substr(1, 66);
+    CHECK(peer.sim("sim_derive", params).substr(1, 66) == derived);
+    CHECK(node.head_hash() == derived);
+    CHECK(node.reports("safe_l2", derived));
+    go_on();
+    CHECK(to_hex(conductor.committed().at(height).parent) == derived);
+}
+
+TEST_CASE_METHOD(StalledPair, "the safe head does not follow a fork", "[simnode][l1]") {
+    const auto safe = peer.hash_at(height - 3);
+    peer.sim("sim_fork", "[0,20]");
+    CHECK(peer.reports("safe_l2", safe));
+}
+
+TEST_CASE_METHOD(StalledPair, "a block that the engine refuses is built again", "[simnode][l1]") {
+    node.sim("sim_buildInvalid", "[true]");
+    go_on();
+    const auto committed = conductor.committed();
+    CHECK(committed.at(height).number == committed.at(height + 1).number);
+    CHECK(to_hex(committed.at(height + 1).hash) == peer.hash_at(height + 1));
 }
 
 TEST_CASE("an invalid flag and a taken port are reported", "[simnode][flags]") {
