@@ -24,6 +24,9 @@ class OtherSequencer(OrdersTest):
         self.bring_back_the_others()
         survivor.kill()
         leader = hosts.leader()
+        for verb in ("remove", "demote"):
+            self.assert_prints(leader.ctl(f"member {verb} seq-3", 1), "gets new blocks")
+
         leader.call("conductor_removeServer", survivor.id, 0)  # as a script does it
         self.assert_held_back("other_sequencer")
         survivor.restart_node()

@@ -165,6 +165,17 @@ class ByTheOperator(ReorganisationTest):
         self.assertNotIn("Nothing to do", host.ctl(eventually(advice)[1]).text)
         self.assert_followed()
 
+    def test_the_engines_go_back_too(self):
+        leader, *_ = self.running()
+        number, dropped = self.reorganise_l1(4, "with-engine")
+        self.follow_the_advice(leader)
+        self.await_new_branch(number, dropped)
+
+    def test_every_engine_refuses_a_stored_block(self):
+        leader, *_ = self.running()
+        leader.sim("buildInvalid", True)
+        self.follow_the_advice(leader)
+
     def test_an_older_driver_gives_no_evidence(self):
         hosts = self.make_hosts()
         plugins = hosts.folder / "plugins"
