@@ -12,7 +12,7 @@ namespace {
 
 // A leader follows a reorganisation within this time, and a repair from the log moves its node as often.
 constexpr std::int64_t reaction_ms = 3000;
-// A leader gives gossip `control.catchup-timeout`, which is 36 s, before it posts a long gap.
+// A leader of version 0.2 gives gossip `control.catchup-timeout`, which is 36 s, before it posts a long gap.
 constexpr std::int64_t long_repair_ms = 45'000;
 
 StartReason reason_of(const Report& report) {
@@ -53,7 +53,8 @@ bool may_be_repaired(const Cluster& cluster, const Member& member) {
 }
 
 std::int64_t patience_ms(const Report& report, HeadLoss loss) {
-    if (loss == HeadLoss::behind && report.branch == Branch::on_chain) return long_repair_ms;
+    if (loss == HeadLoss::behind && report.branch == Branch::on_chain)
+        return report.continues.empty() ? long_repair_ms : reaction_ms;
     return loss == HeadLoss::left && !report.stranded ? reaction_ms : 0;
 }
 
