@@ -44,8 +44,7 @@ constexpr Option conductord_table[]{
            {.least = "0s"}),
     Option("control.catchup-timeout", Type::duration_or_auto, "auto",
            "How long a leader repairs a node that is far behind before it tries a member of unknown state. "
-           "auto: 3 x "
-           "healthcheck.unsafe-interval. 0: no limit.",
+           "auto: 3 x healthcheck.unsafe-interval. 0: no limit.",
            {.go_default = "0s", .least = "0s"}),
     Option("control.fencing", Type::boolean, "true", "Alias of control.warn-active-sequencer.",
            {.alias_of = "control.warn-active-sequencer"}),
@@ -53,8 +52,7 @@ constexpr Option conductord_table[]{
            {.has_variable = false, .alias_of = "healthcheck.interval", .in_file = false}),
     Option("control.recovery-grace", Type::duration_or_auto, "auto",
            "How long a leader that was elected unhealthy produces before it tries a member of unknown state. "
-           "auto: 3 x "
-           "healthcheck.unsafe-interval, at least 30s.",
+           "auto: 3 x healthcheck.unsafe-interval, at least 30s.",
            {.least = "0s"}),
     Option("control.retry-max", Type::duration, "2s",
            "Longest delay between retries of a failed action while no sequencer is active.",
@@ -185,8 +183,7 @@ constexpr Option conductord_table[]{
            {.choices = "off prefer require"}),
     Option("unsafe-repair-depth", Type::count, "32",
            "A leader whose node lacks more blocks than this hands over to a ready member, if there is one. If "
-           "it is "
-           "not set, it grows up to tenfold with blocks that are faster than 2s.",
+           "it is not set, it grows up to tenfold with blocks that are faster than 2s.",
            {.go_default = "1"}),
     Option("websocket.addr", Type::text, "0.0.0.0", "Address on which the flashblocks relay listens."),
     Option("websocket.client-queue", Type::count, "256", "Number of messages that may wait for one client.",
