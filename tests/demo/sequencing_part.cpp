@@ -90,11 +90,8 @@ void engine_stops_and_returns(ConductorDaemon& daemon, SimnodeProcess& node, std
     step("conductor_sequencerHealthy: false, %.1f s later (newest block older than 2 s, asked every second):",
          since_fault.seconds());
     quote_log(daemon, "Sequencer is unhealthy", 5s);
-    await("the node to be stopped", [&] { return !node.flag("active"); });
-    step(
-        "conductord has stopped the node. It cannot transfer leadership, because the cluster has no other "
-        "member:");
-    quote_log(daemon, "failed to transfer leadership", 5s);
+    step("conductord leaves the node active, because the cluster has no better member:");
+    quote_log(daemon, "waiting for sequencing to become healthy", 5s);
     quote_metrics(metrics, {R"(op_conductor_healthchecks_count{error="sequencer is not healthy")"});
 
     node.sim("sim_listener", R"(["el",true])");
@@ -103,7 +100,7 @@ void engine_stops_and_returns(ConductorDaemon& daemon, SimnodeProcess& node, std
     const auto head = node.head_number();
     await("health again",
           [&] { return node.head_number() > head && ask(daemon, "conductor_sequencerHealthy") == "true"; });
-    step("the engine is back: %.1f s later conductord has restarted the sequencer and reports it healthy",
+    step("the engine is back: %.1f s later the chain goes on, and conductord reports the sequencer healthy",
          since_recovery.seconds());
 }
 
