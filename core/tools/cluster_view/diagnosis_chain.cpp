@@ -177,10 +177,10 @@ Advice advice_for_paused_leader(const Diagnosis& d) {
     if (d.cluster.forked(leader) && leader.report->sequencing != true) return advice_for_fork(d);
     const auto own = d.all_paused() ? resume_everyone(d) : advice_for_pause(leader);
     if (leader.report->sequencing == true) {
-        // Once resumed, it stops its unhealthy sequencer, so another member must be able to take over.
+        // Once resumed, it may stop its unhealthy sequencer, so another member must be able to take over.
         const auto* next = best_successor(d.cluster, leader.id);
-        const bool stuck =
-            leader.report->health == "unhealthy" && (next == nullptr || why_unfit(d.cluster, *next));
+        const bool stuck = leader.report->health == "unhealthy" && stops_if_unhealthy(*leader.report) &&
+                           (next == nullptr || why_unfit(d.cluster, *next));
         return stuck ? advice_for_health(leader) : own;
     }
     // The last blocks of its override may be on its node alone, so no other member could start.

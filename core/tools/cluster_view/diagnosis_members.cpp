@@ -158,7 +158,7 @@ void check_node(Diagnosis& d, const Member& member, const Report& report) {
              node_hangs(member))
         d.add(Severity::warning, "node_silent", &member, "The node of " + id + " does not respond.",
               {Action::restart_node, {id}, {}, "If that does not help, check its execution client."});
-    if (const auto lag = d.cluster.lag(member).value_or(0); lag > d.cluster.tolerated_lag())
+    if (const auto lag = d.cluster.lag(member).value_or(0); is_behind(d.cluster, member))
         d.add(Severity::warning, "behind", &member,
               "The node of " + id + " is " + std::to_string(lag) + " blocks behind.",
               {Action::inspect, {id}, {}, "Check its peer-to-peer connections: " + command_for("health", id)});

@@ -48,7 +48,7 @@ std::optional<Hindrance> why_unfit(const Cluster& cluster, const Member& member)
         return Hindrance{
             id + " is unhealthy" + (report.health_reason.empty() ? "" : ": " + report.health_reason),
             advice_for_health(member)};
-    if (const auto lag = cluster.lag(member).value_or(0); lag > cluster.tolerated_lag())
+    if (const auto lag = cluster.lag(member).value_or(0); is_behind(cluster, member))
         return Hindrance{id + " is " + std::to_string(lag) + " blocks behind",
                          {.remark = "If its node does not catch up, check its peer-to-peer connections: " +
                                     command_for("health", id)}};
@@ -121,6 +121,19 @@ std::optional<Hindrance> why_override_must_last(const Cluster& cluster, const Me
 // op-conductor cannot tell whether its node sequences. conductord can, as long as the node responds.
 bool node_is_silent(const Member& member) {
     return member.conductord && member.report && !member.report->witness && !member.report->sequencing;
+}
+
+// A node that gets its blocks from the log lags by the wait for gossip, and is ready all the same.
+bool is_behind(const Cluster& cluster, const Member& member) {
+    const auto& report = member.report;
+    if (report && report->gossip_missing_ms && report->continues == "ready" && !report->leader_id.empty())
+        return false;
+    return cluster.lag(member).value_or(0) > cluster.tolerated_lag();
+}
+
+bool stops_if_unhealthy(const Report& report) {
+    const auto compat = report.settings.find("compat");
+    return report.continues.empty() || (compat != report.settings.end() && compat->second == "go");
 }
 
 bool is_drained(const Member& member) {

@@ -25,6 +25,9 @@ struct Hindrance {
 
 /// The member's conductor gets no response from its node.
 [[nodiscard]] bool node_is_silent(const Member& member);
+[[nodiscard]] bool is_behind(const Cluster& cluster, const Member& member);
+/// As a leader it follows op-conductor's table, and stops an unhealthy sequencer even without a successor.
+[[nodiscard]] bool stops_if_unhealthy(const Report& report);
 [[nodiscard]] bool is_drained(const Member& member);
 
 /// For a member without a report.

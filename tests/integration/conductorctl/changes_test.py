@@ -23,6 +23,7 @@ class Changes(HostsTest):
         ctl("resume --all")
 
         hosts[2].sim("peerCount", 0)
+        hosts[3].sim("insertDelay", 600_000)
         hosts[3].sim("lag", True)
         eventually(lambda: all(word in ctl("status", None).text for word in ("unhealthy", "behind")))
         self.assert_prints(ctl("transfer --to seq-2", 1), "seq-2 is unhealthy", "conductorctl health seq-2")
@@ -33,7 +34,9 @@ class Changes(HostsTest):
         ctl("pause")
         hosts[1].sim("peerCount", 0)
         eventually(lambda: not hosts[1].call("conductor_sequencerHealthy"))
-        self.assert_prints(ctl("resume", 1), "would stop its sequencer")
+        ctl("resume")  # no better member is ready, so the leader goes on
+        self.await_block_from(hosts[1])
+        hosts[3].sim("clearFaults")
         hosts[1].sim("clearFaults")
         hosts[2].sim("clearFaults")
         ctl("undrain")

@@ -213,6 +213,8 @@ TEST_CASE_METHOD(Three, "lost gossip shows although the log keeps the node at th
     b.gossip_missing_ms = 1000;
     CHECK(diagnose(cluster()).empty());
     b.gossip_missing_ms = 6000;
+    b.continues = "ready";
+    b.head = Block{a.head->number - 8, "0x5c"};
     CHECK(first().code == "gossip_missing");
 }
 

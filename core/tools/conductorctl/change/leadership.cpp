@@ -89,8 +89,9 @@ void plan_resuming(Change& change) {
         if (!change.report(id).paused) continue;
         check_resume(change, change.session.member(id));
         if (const auto advice = before_resume(change.session.member(id)); !advice.empty()) change.note(advice);
-        if (const auto report = change.report(id);
-            report.leader && report.sequencing == true && report.health == "unhealthy") {
+        if (const auto report = change.report(id); report.leader && report.sequencing == true &&
+                                                   report.health == "unhealthy" &&
+                                                   cluster_view::stops_if_unhealthy(report)) {
             const auto* next = best_successor(change.cluster(), id);
             if (next == nullptr || unfit(change.cluster(), *next))
                 change.refuse("the leader " + id +
