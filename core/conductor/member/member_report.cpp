@@ -123,7 +123,10 @@ bool Member::stranded() const {
     const auto& situation = policy.situation();
     const auto& stored = node().stored_head();
     if (!ports_.raft.holds_lease() || !stored || !node().node_head()) return false;
-    const bool gave_up = !situation.node.may_lead() || policy.start_refusal();
+    // Leadership may go round meanwhile, so a block that the node has refused in an earlier term counts too.
+    peer_status::Status own;
+    policy.fill(now(), own);
+    const bool gave_up = own.continuation == peer_status::Continuation::cannot || policy.start_refusal();
     return gave_up && node().standstill(now()) >= stranded_after &&
            !control::any_node_has(situation.peers, *stored, node().has_stored_head());
 }

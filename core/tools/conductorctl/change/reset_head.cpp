@@ -12,6 +12,8 @@ namespace {
 using cluster_view::Block;
 
 constexpr int reset_attempts = 5;
+/// Leadership may pass through all members until one has tried its node.
+constexpr std::chrono::seconds state_wait{15};
 /// For the search of a hash among the ancestors of the node's head.
 constexpr std::uint64_t deepest_ancestor = 4096;
 constexpr std::chrono::seconds ancestor_search_time{10};
@@ -181,7 +183,7 @@ bool knows_its_state(const Cluster& cluster) {
 
 void plan_head_reset(Change& change) {
     (void)change.leader();
-    change.settle([&] { return knows_its_state(change.cluster()); });
+    change.settle([&] { return knows_its_state(change.cluster()); }, state_wait);
     const auto id = change.leader();
     if (!change.session.member(id).conductord)
         throw CommandError{"refused: the leader " + id + " runs op-conductor, which cannot reset the head",
