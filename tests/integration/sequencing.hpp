@@ -49,6 +49,8 @@ public:
     };
     /// Stalls the node (sim_stall) and moves it back to the parent of its head.
     [[nodiscard]] Sibling sibling_of_head();
+    /// Commits a rival of the head, for which even a sole voter stops its sequencer. heal() lets it go on.
+    void provoke_stop() { (void)ask("conductor_commitUnsafePayload", "[" + sibling_of_head().payload + "]"); }
     /// Pauses the daemon and stops the sequencer, so that the node's head is the replicated head.
     [[nodiscard]] bool pause_and_stop();
 

@@ -41,7 +41,7 @@ void stop_one_behind(SequencingHost& host) {
 /// A failed stop is retried until it succeeds.
 void check_stop_is_retried(SequencingHost& host, const std::string& how) {
     inject_fault(host, {"cl", "admin_stopSequencer"}, how);
-    host.make_head_stale(true);
+    host.provoke_stop();
     CHECK(eventually(time_limit, [&] { return host.calls("admin_stopSequencer") > 0; }));
     CHECK(host.ask("conductor_leader") == "true");
     host.heal();
@@ -166,7 +166,7 @@ TEST_CASE("a pause is acknowledged within 50 ms while any call to the node hangs
             const auto before = host.calls(call.method);
             inject_fault(host, call, R"("kind":"hang","ms":4000)");
             if (call.method == std::string{"admin_stopSequencer"})
-                host.make_head_stale(true);
+                host.provoke_stop();
             else
                 stop_one_behind(host);
             REQUIRE(eventually(time_limit, [&] { return host.calls(call.method) > before; }));
@@ -178,7 +178,6 @@ TEST_CASE("a pause is acknowledged within 50 ms while any call to the node hangs
             CHECK(later.result == "true");
             best = std::min(best, pause.took - std::max(earlier.took, later.took));
             host.heal();
-            host.make_head_stale(false);
             REQUIRE(host.returns("conductor_sequencerHealthy", "true"));
             REQUIRE(eventually(time_limit, [&] { return host.ask("conductor_resume") == "null"; }));
             REQUIRE(host.produces(1));

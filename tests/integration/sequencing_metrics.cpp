@@ -65,8 +65,10 @@ TEST_CASE("metrics show a failing check, and omit values that no check reads fro
                host.metric("health_check_ok{check=\"op-node-peers\"}") == 1.0 &&
                host.metric("unsafe_head_age_seconds").value_or(0) > 1000;
     }));
+    host.fault("cl", R"({"method":"admin_stopSequencer","kind":"error","text":"not now","times":1})");
+    host.provoke_stop();
     CHECK(above_zero(host, "sequencer_stops_count{success=\"true\"}"));
-    CHECK(above_zero(host, "action_failures_total{action=\"transfer\",reason=\"failed\"}"));
+    CHECK(above_zero(host, "action_failures_total{action=\"stop\",reason=\"remote_error\"}"));
     host.node().kill();
     CHECK(eventually(time_limit, [&] { return !host.metric("unsafe_head_number{source=\"el\"}"); }));
 }

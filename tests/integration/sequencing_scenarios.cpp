@@ -58,17 +58,14 @@ TEST_CASE("a sole voter that is resumed before the first commit starts from its 
     CHECK(host.status("/readyz") == 200);
 }
 
-TEST_CASE(
-    "a leader two blocks behind without repair does not start, and tries a transfer once the chain stalls",
-    "[sequencing][S-35]") {
+TEST_CASE("a leader two blocks behind without repair posts nothing and does not start", "[sequencing][S-35]") {
     SequencingHost host{"behind-2", {{"OP_CONDUCTOR_UNSAFE_REPAIR_DEPTH", "1"}}};
     leave_chain(host, 3);
     (void)host.node().sim("sim_fork", "[2,0]");
     const auto starts = host.calls(start_call);
     start_unhealthy(host);
-    CHECK(host.logs("failed to start sequencer, transferring leadership instead"));
     CHECK(host.logs("unsafe head mismatch"));
-    CHECK(host.logs("cannot find peer"));
+    std::this_thread::sleep_for(some_rounds);
     CHECK(host.calls(start_call) == starts);
     CHECK(host.calls(post_call) == 0);
 }
@@ -132,15 +129,14 @@ TEST_CASE("a restarted daemon that regains leadership leaves its producing node 
     CHECK(host.calls(start_call) == starts);
 }
 
-TEST_CASE("an unhealthy sole voter stops, finds no successor, and sequences again once it is healthy",
-          "[sequencing][S-24][S-39]") {
+TEST_CASE("an unhealthy sole voter keeps producing", "[sequencing][S-24][S-39]") {
     SequencingHost host{"unhealthy"};
     REQUIRE(host.sequence());
     host.make_head_stale(true);
     CHECK(host.logs("Sequencer is unhealthy"));
-    CHECK(host.logs("stopped sequencer"));
-    CHECK(host.logs("cannot find peer"));
-    CHECK(host.calls(stop_call) == 1);
+    CHECK(host.logs("event=waiting"));
+    CHECK(host.produces(2));
+    CHECK(host.calls(stop_call) == 0);
     CHECK(host.returns("conductor_leader", "true"));
     host.make_head_stale(false);
     CHECK(host.produces(2));
@@ -152,11 +148,12 @@ TEST_CASE("a failed stop is retried until it succeeds", "[sequencing][S-39]") {
     SequencingHost host{"stop-fails"};
     REQUIRE(host.sequence());
     host.fault("cl", R"({"method":"admin_stopSequencer","kind":"error","text":"not now","times":2})");
-    host.make_head_stale(true);
+    host.provoke_stop();
     CHECK(host.logs("failed to stop sequencer: "));
     CHECK(host.logs("stopped sequencer"));
     CHECK(host.calls(stop_call) >= 3);
-    CHECK_FALSE(host.node().flag("active"));
+    host.heal();
+    CHECK(host.produces(1));
 }
 
 TEST_CASE("on a stalled chain a new leader starts although it is not healthy, and then waits for health",
@@ -176,15 +173,14 @@ TEST_CASE("on a stalled chain a new leader starts although it is not healthy, an
     CHECK(host.calls(stop_call) == stops);
 }
 
-TEST_CASE("a new leader that cannot reach its node starts nothing and asks for another leader",
-          "[sequencing][S-40]") {
+TEST_CASE("a sole voter whose node fails its checks produces once the node answers", "[sequencing][S-40]") {
     SequencingHost host{"node-down"};
     leave_chain(host);
     const auto starts = host.calls(start_call);
     host.fault("cl", R"({"method":"optimism_syncStatus","kind":"error","text":"down"})");
     host.fault("cl", R"({"method":"opp2p_peerStats","kind":"error","text":"down"})");
     REQUIRE(host.start_daemon());
-    CHECK(host.logs("cannot find peer"));
+    CHECK(host.logs("cannot connect to sequencer rpc endpoints"));
     host.heal();
     CHECK(host.produces(1));
     CHECK(host.calls(start_call) > starts);

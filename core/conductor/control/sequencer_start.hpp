@@ -20,6 +20,7 @@ namespace conductor::control {
 
 struct StartSettings {
     bool repairs{true};              ///< false: repair only a gap of one block, as op-conductor does
+    bool posts_gaps{true};           ///< false: only that limit applies, and the other repairs stay
     bool starts_on_empty_log{true};  ///< false: never start on an empty log
     bool waits_for_peers{true};      ///< a member that is overridden or ahead prevents the start
     Duration insert_limit{std::chrono::seconds{2}};  ///< for a posted payload to become the node's head
@@ -160,6 +161,7 @@ private:
     Head unstored_;  ///< the newest block of an override, on the node of `overrider_`
     ServerId overrider_;
     BlockNumber posting_;
+    std::optional<BlockNumber> too_large_;  ///< the node has refused it in this term, and would again
     Instant insert_until_{};
     bool warned_unknown_{false};  ///< in this term
 };

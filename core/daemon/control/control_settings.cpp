@@ -36,7 +36,8 @@ control::PolicySettings policy_settings(const config::Settings& settings, std::u
     out.depth = values.count("unsafe-repair-depth");
     out.depth_by_block_time = !values.given("unsafe-repair-depth") && !settings.compat_go;
     // op-conductor repairs only a gap of one block. A greater depth enables our repairs under compat=go too.
-    out.start.repairs = out.start.repairs || values.count("unsafe-repair-depth") > 1;
+    out.start.posts_gaps = out.depth > 1;
+    out.start.repairs = out.start.repairs || out.start.posts_gaps;
     const auto catchup = or_auto("control.catchup-timeout", lag_limit);
     out.catchup_timeout = catchup > 0s ? catchup : config::longest_duration;  // 0: no limit
     out.backoff.min = values.duration("control.retry-min");

@@ -66,7 +66,7 @@ class BlockTimeout(HostsTest):
         self.assert_one_growing_chain()
         self.assertIn("event=gossip_lost", leader.log())
 
-    def test_leadership_does_not_circle_if_all_nodes_stall(self):
+    def test_the_members_take_slow_turns_if_all_nodes_stall(self):
         self.running(CONTROL_BLOCK_TIMEOUT="1500ms", HEALTHCHECK_UNSAFE_INTERVAL="6")
         for host in self.hosts.all:
             host.sim("stall", True)
@@ -74,7 +74,7 @@ class BlockTimeout(HostsTest):
         eventually(lambda: all("event=unhealthy" in host.log() for host in self.hosts.all) and self.hosts.active())
         starts = self.starts()
         time.sleep(12)
-        self.assertLessEqual(self.starts(), starts + 1)  # a busy machine may cause an election
+        self.assertLessEqual(self.starts(), starts + 4)  # turns of 5 s, and a busy machine may cause an election
         for host in self.hosts.all:
             host.sim("stall", False)
         self.assert_one_growing_chain()
@@ -86,7 +86,8 @@ class BlockTimeout(HostsTest):
         clock.write_text("-600")
         hosts[1].sim("stall", True)
         self.await_block_from(hosts[2], hosts[3])
-        self.assertNotIn("event=block_overdue", hosts[1].log())
+        before_the_transfer = hosts[1].log().split("event=lead_transfer")[0]
+        self.assertIn("event=unhealthy", before_the_transfer)
         self.assert_one_growing_chain()
 
     def test_a_leader_whose_large_packets_are_lost_steps_down(self):
