@@ -134,6 +134,8 @@ std::optional<Departure> NodeStanding::find_departure(Instant now, const Evidenc
         return Departure{stored_at(own_->block.number.next()), now};
     const auto& settled = evidence.settled;
     if (!settled) return std::nullopt;
+    // A genesis block is not derived from anything. If it differs, the node was set up for another chain.
+    if (settled->number == BlockNumber{}) return std::nullopt;
     if (placed) {
         const auto contradicts = settled->number <= head.number
                                      ? chain.hash_at(settled->number).value_or(settled->hash) != settled->hash

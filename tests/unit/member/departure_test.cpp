@@ -94,6 +94,13 @@ TEST_CASE("a settled block that contradicts the log is evidence at any height", 
     CHECK(member.node.proven_departure().value().replaced);
 }
 
+TEST_CASE("a node with another genesis block has left nothing", "[member][reorganisation]") {
+    WatchedMember member;
+    member.look(derived_block(0), {.settled = derived_block(0)});
+    CHECK(member.status().forked == peer_status::Tristate::yes);
+    CHECK_FALSE(member.status().left);
+}
+
 TEST_CASE("a driver without evidence shows the node's head, and proves nothing", "[member][reorganisation]") {
     WatchedMember member;
     member.look(block(10), {.own_head = block(7), .of_protocol = false});
