@@ -14,7 +14,7 @@ Head derived_block(std::uint64_t number) {
     return {BlockNumber{number}, hash(150)};
 }
 
-/// A member whose log shows the blocks from 5 to its head.
+/// A member whose log shows the blocks from `lowest` to its head.
 struct WatchedMember {
     WatchedMember() { store(10); }
     void store(std::uint64_t number) {
@@ -22,11 +22,11 @@ struct WatchedMember {
         node.stored_moved(now, stored);
     }
     void look(const Head& newest, const member::Evidence& evidence = {}) {
-        const control::StoredChain chain{
-            stored, [this](BlockNumber number) {
-                const bool shown = number >= BlockNumber{5} && number <= stored.number;
-                return shown ? std::optional{block(number.value()).hash} : std::nullopt;
-            }};
+        const control::StoredChain chain{stored, [this](BlockNumber number) {
+                                             const bool shown = number >= lowest && number <= stored.number;
+                                             return shown ? std::optional{block(number.value()).hash}
+                                                          : std::nullopt;
+                                         }};
         if (const auto asked = node.node_seen(now, control::Link{newest, {}}, chain))
             node.block_read(
                 *asked,
@@ -44,6 +44,7 @@ struct WatchedMember {
         return peer_status::read_status(peer_status::status_json(out)).value();
     }
     Instant now{start_of_time};
+    BlockNumber lowest{5};
     Head stored;
     member::NodeStanding node{now};
 };
@@ -96,6 +97,7 @@ TEST_CASE("a settled block that contradicts the log is evidence at any height", 
 
 TEST_CASE("a node with another genesis block has left nothing", "[member][reorganisation]") {
     WatchedMember member;
+    member.lowest = {};
     member.look(derived_block(0), {.settled = derived_block(0)});
     CHECK(member.status().forked == peer_status::Tristate::yes);
     CHECK_FALSE(member.status().left);
