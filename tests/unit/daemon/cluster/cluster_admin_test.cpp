@@ -90,7 +90,7 @@ public:
                                 }}};
 };
 
-peer_status::PeerEntry member(const std::string& id, peer_status::Protocol protocol) {
+peer_status::PeerEntry peer_row(const std::string& id, peer_status::Protocol protocol) {
     peer_status::PeerEntry row;
     row.member.id = ServerId{id};
     row.known = true;
@@ -324,9 +324,9 @@ TEST_CASE("a reset sets the head to the node's newest block, only if all members
     REQUIRE(admin.change(MemberChange::add_nonvoter, "b", listener.address()).empty());
     const std::string refusal{"cannot reset: not every member is known to be conductord: b"};
     CHECK(admin.reset(wanted.hash) == refusal);
-    admin.view.rows = {member("b", peer_status::Protocol::go)};
+    admin.view.rows = {peer_row("b", peer_status::Protocol::go)};
     CHECK(admin.reset(wanted.hash) == refusal);
-    admin.view.rows = {member("b", peer_status::Protocol::conductord)};
+    admin.view.rows = {peer_row("b", peer_status::Protocol::conductord)};
     admin.view.rows[0].known = false;
     CHECK(admin.reset(wanted.hash) == refusal);
     CHECK(admin.fetched.size() == 1);  // nothing was asked of the node
