@@ -24,7 +24,7 @@ TEST_CASE("a leader that has stalled keeps its office, but not its lease", "[con
     CHECK_FALSE(node.raft.holds_lease(node.now));
 
     SECTION("a majority answers a new request") {
-        answer_heartbeats(node, out, "b");
+        settle(node, out, "b");
         CHECK(node.raft.holds_lease(node.now));
         CHECK_FALSE(stall(node, 2s).stepped_down);
     }
