@@ -140,11 +140,16 @@ TEST_CASE("a confirmed leader holds the lease, also after a failed transfer", "[
 
 TEST_CASE("leadership that ends while its first entries are applied is not announced", "[raft_node]") {
     MemoryDisk disk;
-    ScriptedCluster cluster{disk, {}, 500ms};
+    ScriptedCluster cluster{disk, {}, 2s};
     cluster.raft_node->receive(from_leader({entry_at(2, block(1).ssz)}, 1));
+    cluster.lagging = {ServerId{"b"}, ServerId{"c"}};
+    REQUIRE(cluster.until([&] { return cluster.raft_node->is_raft_leader(); }));
+    cluster.until([] { return false; }, 300ms);  // heartbeats are answered, and the disk is done
 
-    // The leader of term 1 is silent from now on; this process pauses for longer than a lease.
-    cluster.on_applied = [] { std::this_thread::sleep_for(700ms); };
+    // This process pauses twice, and hears nothing new between. So the second pause ends its office.
+    std::this_thread::sleep_for(400ms);
+    cluster.on_applied = [] { std::this_thread::sleep_for(2100ms); };
+    cluster.lagging.clear();
     REQUIRE(cluster.until([&] { return !cluster.role_changes.empty(); }));
     CHECK(cluster.role_changes == std::vector<std::string>{"stepped down"});
 }

@@ -1,7 +1,9 @@
 // One real member in a cluster of three. The test plays the other two, which grant every vote and accept every
-// entry. Members in `lagging` answer only heartbeats.
+// entry. Members in `lagging` answer only heartbeats, and the rest when they have left that set.
 #pragma once
 
+#include <algorithm>
+#include <iterator>
 #include <map>
 #include <set>
 #include <string>
@@ -73,14 +75,18 @@ struct ScriptedCluster {
 
 private:
     void answer() {
-        for (const auto& [to, exchange, message] : std::exchange(links.posted, {})) {
+        auto requests = std::exchange(postponed_, {});
+        std::ranges::move(std::exchange(links.posted, {}), std::back_inserter(requests));
+        for (const auto& [to, exchange, message] : requests) {
             const auto reply = [&, id = to, name = exchange](consensus::Message what) {
                 raft_node->receive({name, {id, {}}, std::move(what)});
             };
             if (const auto* vote = std::get_if<consensus::VoteRequest>(&message))
                 reply(consensus::VoteReply{vote->ballot, vote->term, true});
             const auto* append = std::get_if<consensus::AppendRequest>(&message);
-            if (append != nullptr && (append->heartbeat || !lagging.contains(to))) {
+            if (append != nullptr && !append->heartbeat && lagging.contains(to)) {
+                postponed_.push_back({to, exchange, message});
+            } else if (append != nullptr) {
                 auto& last = last_[to];
                 reply(consensus::AppendReply{append->term, last, true, false});
                 if (append->count > 0) last = LogIndex{append->first.value() + append->count - 1};
@@ -91,6 +97,7 @@ private:
     }
 
     std::map<ServerId, LogIndex> last_;  ///< the last log index of each scripted member
+    std::vector<consensus::OutgoingMessage> postponed_;
     bool handed_over_{false};
 };
 
