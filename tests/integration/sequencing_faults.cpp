@@ -43,9 +43,12 @@ void check_stop_is_retried(SequencingHost& host, const std::string& how) {
     inject_fault(host, {"cl", "admin_stopSequencer"}, how);
     host.provoke_stop();
     CHECK(eventually(time_limit, [&] { return host.calls("admin_stopSequencer") > 0; }));
-    CHECK(host.ask("conductor_leader") == "true");
+    // `conductor_leader` is false while a stop is in flight, but the member stays the Raft leader.
+    CHECK(host.logged("event=leader_lost") == 0);
+    CHECK(host.status("/livez") == 200);
     host.heal();
     CHECK(host.produces(2));
+    CHECK(host.ask("conductor_leader") == "true");
     CHECK(host.daemon().stop() == 0);
 }
 
