@@ -256,7 +256,7 @@ void add_node_commands(rpc::MethodTable& table, Node& node, Access write) {
                                                 return done();
                                             });
     table.add<std::uint64_t>("sim_insertDelay", write, [&ill](std::uint64_t ms) {
-        if (ms > 60'000) return Answer{bad("longer than a minute")};
+        if (ms > 3'600'000) return Answer{bad("longer than an hour")};
         ill.insert_delay = std::chrono::milliseconds{ms};
         return done();
     });
