@@ -89,6 +89,14 @@ plant(fork_override_is_not_restored conductor/member/saved_state.cpp
 plant(fork_commits_pass_unjudged conductor/member/member.cpp
   [[        settings_.refuse_rivals ? judge_]] [[        settings_.refuse_rivals && !PLANTED ? judge_]])
 
+# Gossip would betray the override that each of these faults hides.
+foreach(fault IN ITEMS fork_override_expires_on_a_leader fork_override_ends_after_a_failed_stop
+    fork_silence_ends_an_override fork_override_is_not_restored)
+  plant(${fault} conductor/control/other_sequencer.cpp
+    [[    if (!read.replicated) return true;]] [[    if (PLANTED) return false;
+    if (!read.replicated) return true;]])
+endforeach()
+
 plant(reorganisation_stops_the_chain conductor/member/reorganisation_follower.cpp
   [[    if (resetting_) return;]] [[    if (PLANTED || resetting_) return;]])
 plant(derived_blocks_stop_the_chain conductor/member/node_standing.cpp
@@ -121,7 +129,7 @@ plant(stuck_standbys_look_like_lost_gossip conductor/control/feed.cpp
   [[    if (!node_ || (*node_ < stored_ && now < refuses_until_)) return cannot;]]
   [[    if (!node_ || (!PLANTED && *node_ < stored_ && now < refuses_until_)) return cannot;]])
 plant(stuck_standbys_look_like_lost_gossip conductor/control/succession.cpp
-  [[            const bool fit = rank.continuation == Continuation::ready &&]] [[            const bool fit = (PLANTED || rank.continuation == Continuation::ready) &&]])
+  [[rank.continuation == Continuation::ready && rank.passes]] [[(PLANTED || rank.continuation == Continuation::ready) && rank.passes]])
 plant(priority_is_ignored conductor/peer_status/ranking.cpp
   [[status.priority};]] [[PLANTED ? 0 : status.priority};]])
 plant(stall_causes_an_election lib/raft/consensus/raft.cpp

@@ -8,6 +8,7 @@
 
 #include "advice_proof.hpp"
 #include "core/lib/base/text.hpp"
+#include "planted_stories.hpp"
 #include "scene.hpp"
 #include "stories.hpp"
 #include "tests/sim/cluster/mutations/planted.hpp"
@@ -137,13 +138,16 @@ int run_seeds(const Options& options) {
 }
 
 // A seed counts only if it passes without the fault.
-int hunt(const Options& options) {
+int hunt(const Options& given) {
     int missed = 0;
     for (std::size_t i = 0; i < planted_count; ++i) {
+        if (!given.fault.empty() && given.fault != planted_names[i]) continue;
+        auto options = given;
+        if (options.story.empty()) options.story = story_of_fault(planted_names[i]);
         std::string found;
         const bool placed = std::ranges::count(planted_misplaced, planted_names[i]) == 0;
         for (auto seed = options.first;
-             placed && found.empty() && seed < options.first + options.seeds.value_or(2000); ++seed) {
+             placed && found.empty() && seed < options.first + options.seeds.value_or(500); ++seed) {
             planted_fault = static_cast<Fault>(i + 1);
             const auto run = run_seed(options, seed);
             planted_fault = Fault::none;

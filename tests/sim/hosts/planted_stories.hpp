@@ -1,0 +1,51 @@
+// The story in which `--planted` hunts each fault of faults.cmake. A hunt through all stories would spend most
+// of its seeds where the fault cannot show.
+#pragma once
+
+#include <map>
+#include <string_view>
+
+namespace conductor::sim::hosts {
+
+[[nodiscard]] inline std::string_view story_of_fault(std::string_view fault) {
+    static const std::map<std::string_view, std::string_view> stories{
+        {"fork_founder_forgets_its_pause", "standby"},
+        {"fork_override_expires_on_a_leader", "override"},
+        {"fork_override_ends_after_a_failed_stop", "override"},
+        {"fork_silence_ends_an_override", "override"},
+        {"fork_rival_below_the_head", "power_cut"},
+        {"fork_sole_voter_asks_nobody", "founder_restored"},
+        {"fork_sole_voter_trusts_silence", "founder_restored"},
+        {"fork_override_beside_a_live_chain", "partition"},
+        {"fork_several_founders", "bootstrap"},
+        {"fork_directory_of_another_member", "directory_copied"},
+        {"recover_keeps_the_cluster_id", "recover"},
+        {"follows_another_cluster", "addresses"},
+        {"fork_restart_forgets_unstored_blocks", "override_ended"},
+        {"fork_leader_resumes_an_overridden_node", "override_ended"},
+        {"fork_longer_branch_replaces_an_override", "override_outgrown"},
+        {"fork_start_beside_arriving_blocks", "override_anywhere"},
+        {"fork_silence_denies_an_override", "override_anywhere"},
+        {"fork_override_of_a_nonvoter", "override_anywhere"},
+        {"fork_one_node_overrules_the_log", "confused_node"},
+        {"fork_holds_are_not_saved", "override_ended"},
+        {"fork_override_is_not_restored", "override"},
+        {"fork_commits_pass_unjudged", "power_cut"},
+        {"reorganisation_stops_the_chain", "l1_reorganised"},
+        {"derived_blocks_stop_the_chain", "window_expired"},
+        {"deep_reorganisation_moves_leadership", "l1_reorganised"},
+        {"stop_hangs_after_a_rewind", "l1_reorganised"},
+        {"stall_goes_unnoticed", "silent_fault"},
+        {"lost_gossip_goes_unnoticed", "silent_fault"},
+        {"witness_keeps_leadership", "witness"},
+        {"deep_gap_is_not_repaired", "far_behind"},
+        {"missing_builders_move_leadership", "builders_down"},
+        {"no_member_relays_leadership", "single_link_cut"},
+        {"turns_end_after_one_round", "long_outage"},
+        {"stuck_standbys_look_like_lost_gossip", "standbys_import_nothing"},
+        {"priority_is_ignored", "preferred_member"},
+        {"stall_causes_an_election", "conductors_stall"}};
+    return stories.at(fault);
+}
+
+}  // namespace conductor::sim::hosts
