@@ -39,8 +39,8 @@ bool own_head_is_new(Instant now, const StartReadings& read, const Sighting& see
     return !watched || (seen.arrived && now < *seen.arrived + quiet_span);
 }
 
-// Blocks that arrive at a stopped node prove another sequencer, whoever runs it: a member whose conductor is
-// down, one that was removed, or a host that was never a member.
+// Blocks that arrive at a stopped node prove another sequencer. It may belong to a member whose conductor is
+// down, to one that was removed, or to a host that was never a member.
 std::optional<StartFailure> arriving_blocks(Instant now, const StartReadings& read, const StartInputs& inputs) {
     StartFailure refusal{.why = StartRefusal::other_sequencer,
                          .text = "a stopped node receives blocks that the log lacks, so another sequencer runs",
@@ -62,7 +62,7 @@ std::optional<StartFailure> arriving_blocks(Instant now, const StartReadings& re
 
 // A member that answers in Raft is alive, so its silence about an override is no denial. But a wrong
 // `peers.rpc` looks the same, and must not stop the chain at every failover. So the leader waits without a
-// limit only if blocks above the log show that somebody was overridden. Otherwise a slow link gets time for a
+// limit only if blocks above the log show that a member was overridden. Otherwise a slow link gets time for a
 // first report, and such blocks get time to arrive.
 std::optional<StartFailure> silent_members(const StartReadings& read, const StartInputs& inputs) {
     if (!read.replicated) return std::nullopt;  // every voter must report then anyway

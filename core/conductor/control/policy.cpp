@@ -180,6 +180,7 @@ void Policy::on(const HeadMoved& event) {
     }
     started_on_newest_ = false;
     futile_starts_ = hand_overs_ = 0;
+    head_refusal_.reset();
     if (!s_.leads) last_target_ = {};
     newest_ = event.head;
     offered_ = event.head.number;

@@ -162,6 +162,8 @@ public:
     [[nodiscard]] const Situation& situation() const { return s_; }
     /// The failure of the last start; empty if it succeeded or there was none in this term.
     [[nodiscard]] const std::optional<StartFailure>& start_refusal() const { return start_failure_; }
+    /// Why the node has failed to continue the replicated head in this or an earlier term; empty if it has not.
+    [[nodiscard]] std::optional<StartFailure> head_refusal() const;
     /// Starts have been failing for `wedged_after`, or the failure needs an operator.
     [[nodiscard]] bool start_wedged(Instant now) const;
     /// Whether the node may have `offered` acknowledged although this policy has not started it. It may not if
@@ -284,7 +286,7 @@ private:
     Feed feed_;
     Succession succession_{settings_.succession};
     Verdict verdict_;
-    std::optional<std::vector<ServerId>> contacts_;  ///< empty if nobody reports them
+    std::optional<std::vector<ServerId>> contacts_;  ///< empty until set_contacts()
     BlockNumber offered_;
     std::optional<Instant> node_asked_since_;
     std::optional<Instant> retry_at_;
@@ -315,6 +317,7 @@ private:
     ServerId last_target_;  ///< of a transfer that no block has followed
 
     std::optional<StartFailure> start_failure_;
+    std::optional<StartFailure> head_refusal_;  ///< the last one that the node gave for `newest_`
     std::optional<Instant> start_failing_since_;
     RepeatFilter errors_;
     RepeatFilter feed_lines_;

@@ -88,6 +88,14 @@ bool Policy::drops_posted(Instant now) const {
     return futile_starts_ >= 2 && now < futile_at_ + settings_.target_memory;
 }
 
+// The members keep trying in turn. Meanwhile a node that drops the head has it again for a moment, and a new
+// leader has not failed yet. The operator must get the same diagnosis at every moment.
+std::optional<StartFailure> Policy::head_refusal() const {
+    if (!head_refusal_ || !newest_) return std::nullopt;
+    const bool holds = head_refusal_->why == StartRefusal::left || feed_.node_head() < newest_->number;
+    return holds ? head_refusal_ : std::nullopt;
+}
+
 void Policy::fill(Instant now, peer_status::Status& status) const {
     status.gave_up_in = watch_.gave_up_in(now);
     status.gave_up = status.gave_up_in != Term{};
@@ -96,8 +104,10 @@ void Policy::fill(Instant now, peer_status::Status& status) const {
     if (settings_.witness) return;
     status.priority = settings_.priority;
     status.builder = peer_status::tristate(settings_.builder);
+    status.drops_head = head_refusal_ && head_refusal_->why == StartRefusal::left;
+    const bool lacks_head = status.drops_head || (newest_ && feed_.node_head() < newest_->number);
     const bool unusable = s_.active == Active::unknown || s_.node_silent || !s_.node.may_lead() ||
-                          (drops_posted(now) && newest_ && feed_.node_head() < newest_->number) ||
+                          (drops_posted(now) && lacks_head) ||
                           (!s_.health.healthy && s_.health.fault == FaultClass::node_down);
     status.continuation =
         unusable ? peer_status::Continuation::cannot : feed_.continuation(now, head_is_published());
@@ -167,9 +177,10 @@ void Policy::refused(const StartFailure& refusal) {
     out_.counts.push_back({Counter::start_failures, false});
     using enum StartRefusal;
     const auto why = refusal.why;
-    if (why == not_inserted || why == post_failed || why == post_too_large || why == payload_corrupt ||
-        why == behind)
-        feed_.refused(now_);
+    const bool not_taken = why == not_inserted || why == post_failed || why == post_too_large ||
+                           why == payload_corrupt || why == behind;
+    if (not_taken) feed_.refused(now_);
+    if (not_taken || (why == left && drops_posted(now_))) head_refusal_ = refusal;
     // op-conductor hands over if it fails to start an unhealthy sequencer.
     if (!settings_.rules.go_table || s_.health.healthy || now_ < held_until())
         return action_failed(refusal.text, "start", name_of(why));

@@ -209,7 +209,7 @@ void Policy::conclude_hand_over() {
     }
     if (yielding) return;
     if (!run.transferred()) {
-        // Nobody has taken over, so this member's own node gets another try.
+        // No member has taken over, so this member's own node gets another try.
         for (const auto& group : verdict_.successors)
             for (const auto& id : group) failed_targets_[id] = now_;
         if (start_failure_ && !start_failure_->hold) start_failure_.reset();

@@ -33,56 +33,8 @@ std::string start_error_text(const control::StartFailure& failure) {
     return failure.text + " (" + name_of(failure.why) + (members.empty() ? "" : ":" + members) + ")";
 }
 
-cluster_view::StartReason reported_reason(control::StartRefusal why) {
-    using From = control::StartRefusal;
-    using To = cluster_view::StartReason;
-    switch (why) {
-        case From::unconfirmed:
-            return To::unconfirmed;
-        case From::no_first_poll:
-            return To::no_first_poll;
-        case From::peer_overridden:
-            return To::peer_overridden;
-        case From::peer_active:
-            return To::peer_active;
-        case From::peer_ahead:
-            return To::peer_ahead;
-        case From::no_unsafe_head:
-            return To::no_unsafe_head;
-        case From::head_unreadable:
-            return To::head_unreadable;
-        case From::behind:
-            return To::behind;
-        case From::not_inserted:
-            return To::not_inserted;
-        case From::post_failed:
-            return To::post_failed;
-        case From::post_too_large:
-            return To::post_too_large;
-        case From::payload_corrupt:
-            return To::payload_corrupt;
-        case From::fork:
-            return To::fork;
-        case From::rival_of_override:
-            return To::rival_of_override;
-        case From::payload_unavailable:
-            return To::payload_unavailable;
-        case From::commit_failed:
-            return To::commit_failed;
-        case From::start_failed:
-            return To::start_failed;
-        case From::left:
-            return To::left;
-        case From::other_sequencer:
-            return To::other_sequencer;
-        case From::peer_silent:
-            return To::peer_silent;
-    }
-    return To::unknown;
-}
-
 cluster_view::StartObstacle reported_obstacle(const control::StartFailure& failure) {
-    cluster_view::StartObstacle out{reported_reason(failure.why)};
+    cluster_view::StartObstacle out{cluster_view::read_start_reason(name_of(failure.why))};
     for (const auto& id : failure.blocked_by) out.members.push_back(id.text());
     return out;
 }
@@ -123,12 +75,14 @@ bool Member::stranded() const {
     const auto& situation = policy.situation();
     const auto& stored = node().stored_head();
     if (!ports_.raft.holds_lease() || !stored || !node().node_head()) return false;
-    // Leadership may go round meanwhile, so a block that the node has refused in an earlier term counts too.
     peer_status::Status own;
     policy.fill(now(), own);
-    const bool gave_up = own.continuation == peer_status::Continuation::cannot || policy.start_refusal();
+    const bool gave_up = own.continuation == peer_status::Continuation::cannot || policy.start_refusal() ||
+                         policy.head_refusal();
+    auto keepers = situation.peers;
+    std::erase_if(keepers.rows, [](const auto& row) { return row.status.drops_head; });
     return gave_up && node().standstill(now()) >= stranded_after &&
-           !control::any_node_has(situation.peers, *stored, node().has_stored_head());
+           !control::any_node_has(keepers, *stored, node().has_stored_head() && !own.drops_head);
 }
 
 // The loop assumes health until the first check has ended. Others must see "unknown" instead.
@@ -194,7 +148,8 @@ cluster_view::Report Member::current_report() const {
     const bool hangs = asked && now() - *asked >= node_hangs_after;
     if (situation.active != control::Active::unknown && !situation.node_silent && !hangs)
         out.sequencing = situation.sequencing();
-    if (const auto& failure = policy.start_refusal(); failure && situation.active != control::Active::yes) {
+    const bool refused = policy.start_refusal() && situation.active != control::Active::yes;
+    if (const auto failure = refused ? policy.start_refusal() : policy.head_refusal()) {
         out.start_obstacle = reported_obstacle(*failure);
         out.start_error = start_error_text(*failure);
     }

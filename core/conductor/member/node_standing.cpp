@@ -32,6 +32,8 @@ using cluster_view::Branch;
 void NodeStanding::stored_moved(Instant now, const control::Head& head) {
     const auto before = std::exchange(stored_, head);
     if (before && *before != head) stored_moved_at_ = now;
+    // The blocks that were rivals before a reset are the new branch. Another leader might undo the reset.
+    if (before && *before != head && head.number <= before->number) rivals_.reset();
     // A reset, or the commit of the node's own head, ends a fork at once.
     if (node_ == head) judge(true, head);
     if (own_ && own_->block == head) own_->branch = Branch::on_chain;

@@ -66,6 +66,7 @@ json::Object status_object(const ServerId& id, const Status& status) {
     if (status.left) object.add("left", nullable(status.left));
     if (status.follows_reorganisations) object.add("followsReorganisations", true);
     if (status.receives_blocks) object.add("receivesBlocks", true);
+    if (status.drops_head) object.add("dropsHead", true);
     return object;
 }
 
@@ -176,6 +177,7 @@ std::optional<Status> read_status(std::string_view text) {
     status.left = field("left", read_head);
     status.follows_reorganisations = flag("followsReorganisations") == Tristate::yes;
     status.receives_blocks = flag("receivesBlocks") == Tristate::yes;
+    status.drops_head = flag("dropsHead") == Tristate::yes;
     if (!valid || status.id.empty()) return std::nullopt;
     return status;
 }

@@ -91,6 +91,7 @@ struct Status {
     std::optional<Head> left{};  ///< its replicated head, if the chain's protocol has made the node drop that
     bool follows_reorganisations{false};  ///< it would report `left`
     bool receives_blocks{false};          ///< its stopped node is getting blocks that its log lacks
+    bool drops_head{false};               ///< its node drops the replicated head whenever it builds on it
     Continuation continuation{Continuation::unknown};
     std::uint64_t priority{0};
     Term gave_up_in{};  ///< zero unless `gave_up`

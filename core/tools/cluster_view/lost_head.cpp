@@ -44,11 +44,12 @@ std::optional<HeadLoss> loss_of(const Report& report) {
     return std::nullopt;
 }
 
-// As a leader it would be given the missing blocks. A node on the leader's block would fare no better.
+// As a leader it would be given the missing blocks. A node on the leader's block would fare no better, nor one
+// that has failed to take them.
 bool may_be_repaired(const Cluster& cluster, const Member& member) {
     if (!member.voter || !member.report) return false;
     const auto& report = *member.report;
-    return report.branch == Branch::on_chain && !report.offers_rival &&
+    return report.branch == Branch::on_chain && !report.offers_rival && !report.start_obstacle &&
            report.head != cluster.leader()->report->head && !has_had_its_turn(cluster, member);
 }
 
@@ -97,8 +98,10 @@ bool is_being_repaired(const Report& report) {
            report.head_age_ms.value_or(reaction_ms) < reaction_ms;
 }
 
-// Only a sentence tells this refusal from others. It is op-node's, and the same in all its versions.
+// For an older member, only a sentence tells this refusal from others. It is op-node's, and the same in all its
+// versions.
 bool disowns_head(const Report& report) {
+    if (reason_of(report) == StartReason::left) return true;
     return !report.follows_reorganisations && reason_of(report) == StartReason::start_failed &&
            report.start_error.find("block hash does not match") != std::string::npos;
 }

@@ -181,10 +181,13 @@ void reset_as_advised(Host& at, const Sight& sight) {
                                  }),
             "advice: it rewinds a node, although none has the replicated head");
     const std::string named{"conductorctl reset-head "};
-    const auto place = problem.fix.rfind(named);
+    // While the leader's node tries the head once more, only the command itself can learn the block.
+    const auto fix = problem.fix.ends_with("reset-head") ? command(at, {"reset-head"}).output : problem.fix;
+    const auto place = fix.rfind(named);
     require(place != std::string::npos, "advice: it names no block: " + describe(problem));
     if (!stored.orphaned) at.chain.ledger.risk_accepted(test::Risk::reset_head_hash);
-    const auto outcome = command(at, {"reset-head", problem.fix.substr(place + named.size()), "--wait", "20s"});
+    const auto hash = fix.substr(place + named.size(), to_hex(stored.hash).size());
+    const auto outcome = command(at, {"reset-head", hash, "--wait", "20s"});
     // A second fault may keep the blocks from coming after the reset.
     require(outcome.done() || outcome.output.find("[2/2] wait for the next block") != std::string::npos,
             "advice: the reset fails: " + describe(problem) + "\n" + outcome.output);

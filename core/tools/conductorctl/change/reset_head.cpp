@@ -142,8 +142,8 @@ void check_loss(Change& change, const std::string& id, const Block& stored, cons
             change.note("The node of " + other.id + " has that block, and is forked afterwards.");
 }
 
-// Between the plan and the call the node may derive another block, or leadership may pass to the next member
-// whose node has the same trouble.
+// Between the plan and the call the node may derive another block or try the stored ones again, or leadership
+// may pass to the next member whose node has the same trouble.
 void reset_to_branch(Change& change, std::string id, const Block& wanted) {
     const auto planned = change.report(id);
     auto head = *planned.head;
@@ -155,7 +155,11 @@ void reset_to_branch(Change& change, std::string id, const Block& wanted) {
             if (attempt == reset_attempts) throw;
             const auto ready = [&] {
                 const auto* leader = change.cluster().leader();
-                return leader != nullptr && leader->report->head && serves_reset(*leader->report) &&
+                if (leader == nullptr || !leader->report->head || !serves_reset(*leader->report)) return false;
+                // Above an ancestor of the replicated head lie the blocks that are to be given up.
+                if (planned.branch == cluster_view::Branch::on_chain && leader->report->head == wanted)
+                    return true;
+                return leader->report->branch != cluster_view::Branch::on_chain &&
                        (leader->id != id || leader->report->head != head);
             };
             change.session.refresh();
@@ -175,7 +179,9 @@ bool knows_its_state(const Cluster& cluster) {
     const auto* leader = cluster.leader();
     if (leader == nullptr) return false;
     const auto& report = *leader->report;
-    if (!leader->conductord || report.stranded) return true;
+    if (!leader->conductord) return true;
+    // A node that drops the replicated head has it for a moment whenever its leader tries again.
+    if (report.stranded) return report.head != report.stored_head;
     if (!report.sequencing || (report.stored_head && report.branch == cluster_view::Branch::unknown))
         return false;
     return serves_reset(report) || report.head == report.stored_head || stores_blocks(report);
