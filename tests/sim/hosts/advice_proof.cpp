@@ -123,6 +123,15 @@ struct Blow {
 };
 using Case = std::vector<Blow>;
 
+// In these known gaps (docs/guarantees.md) no conductor can keep one chain: two nodes agree on a wrong L1, or
+// an overridden node replaces its own blocks, which it publishes without a commit.
+bool is_known_gap(const Blow& one, const Blow& other) {
+    const auto wrong_l1 = [](const Blow& blow) { return blow.ailment->strike == trust_wrong_l1; };
+    if (wrong_l1(one) && wrong_l1(other)) return true;
+    return one.ailment->name.starts_with("left overridden") &&
+           (other.ailment->name == "invalid block" || (wrong_l1(other) && one.host == other.host));
+}
+
 // The two followers are alike until the first fault has struck.
 const std::vector<Case>& all_cases() {
     static const auto cases = [] {
@@ -137,7 +146,8 @@ const std::vector<Case>& all_cases() {
         for (const auto& first : blows(2)) out.push_back({first});
         for (const auto& first : blows(2))
             for (const auto& second : blows(first.host == 0 ? 2 : 3))
-                if (first.ailment != second.ailment || first.host != second.host)
+                if ((first.ailment != second.ailment || first.host != second.host) &&
+                    !is_known_gap(first, second))
                     out.push_back({first, second});
         return out;
     }();
@@ -164,6 +174,21 @@ void check_sight(Host& at, const Sight& sight, bool stopped_for_long) {
                 "advice: the chain has stopped, and " + first);
 }
 
+/// Whether a reset from `stored` to the block with that hash loses a block that L1 has not dropped.
+bool gives_up_sound_block(const Chain& chain, const Block& stored, const std::string& hash) {
+    const auto* kept = chain.find(hash);
+    const auto* lost = &stored;
+    while (kept != lost) {
+        if (kept->number > lost->number) {
+            kept = chain.find(kept->parent);
+            continue;
+        }
+        if (!lost->orphaned) return true;
+        lost = chain.find(lost->parent);
+    }
+    return false;
+}
+
 // The operator accepts the condition, and types the command as `status` has printed it.
 void reset_as_advised(Host& at, const Sight& sight) {
     const auto& problem = sight.problems.front();
@@ -185,8 +210,9 @@ void reset_as_advised(Host& at, const Sight& sight) {
     const auto fix = problem.fix.ends_with("reset-head") ? command(at, {"reset-head"}).output : problem.fix;
     const auto place = fix.rfind(named);
     require(place != std::string::npos, "advice: it names no block: " + describe(problem));
-    if (!stored.orphaned) at.chain.ledger.risk_accepted(test::Risk::reset_head_hash);
     const auto hash = fix.substr(place + named.size(), to_hex(stored.hash).size());
+    if (gives_up_sound_block(at.chain, stored, hash))
+        at.chain.ledger.risk_accepted(test::Risk::reset_head_hash);
     const auto outcome = command(at, {"reset-head", hash, "--wait", "20s"});
     // A second fault may keep the blocks from coming after the reset.
     require(outcome.done() || outcome.output.find("[2/2] wait for the next block") != std::string::npos,
