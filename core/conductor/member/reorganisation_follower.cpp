@@ -17,8 +17,20 @@ std::optional<ReorganisationFollower::Reset> ReorganisationFollower::due() const
     const auto& node = deps_.watch.standing();
     const auto departure = node.proven_departure();
     if (!departure || !node.stored_head() || !deps_.raft.holds_lease()) return std::nullopt;
-    if (!control::protocol_overrules(deps_.peers(), *node.stored_head())) return std::nullopt;
-    return Reset{*node.stored_head(), *node.node_head(), departure->replaced};
+    const auto peers = deps_.peers();
+    if (!control::protocol_overrules(peers, *node.stored_head())) return std::nullopt;
+    Reset reset{*node.stored_head(), *node.node_head(), departure->replaced};
+    if (reset.replaced) return reset;
+    // The second node confirms only the blocks that it has left itself. If this node has gone back further, it
+    // may be wrong about the rest.
+    const auto chain = deps_.raft.applied_chain();
+    for (const auto& row : peers.rows) {
+        const auto& head = row.status.head;
+        if (row.status.left == reset.from && head && head->number > reset.to.number &&
+            head->number < reset.from.number && chain.hash_at(head->number) == head->hash)
+            reset.to = *head;
+    }
+    return reset;
 }
 
 void ReorganisationFollower::consider() {

@@ -80,6 +80,9 @@ plant(fork_one_node_overrules_the_log conductor/control/ancestry.cpp
   [[    return left >= std::min]] [[    if (PLANTED) return true;
     return left >= std::min]])
 
+plant(fork_one_node_deepens_a_reorganisation conductor/member/reorganisation_follower.cpp
+  [[    if (reset.replaced) return reset;]] [[    if (PLANTED || reset.replaced) return reset;]])
+
 # These three lie in the member's own wiring.
 plant(fork_holds_are_not_saved conductor/member/member.cpp
   [[    if (saved_overrides_ != table_]] [[    if (!PLANTED && saved_overrides_ != table_]])

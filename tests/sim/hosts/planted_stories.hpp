@@ -28,6 +28,7 @@ namespace conductor::sim::hosts {
         {"fork_silence_denies_an_override", "override_anywhere"},
         {"fork_override_of_a_nonvoter", "override_anywhere"},
         {"fork_one_node_overrules_the_log", "confused_node"},
+        {"fork_one_node_deepens_a_reorganisation", "l1_reorganised"},
         {"fork_holds_are_not_saved", "override_ended"},
         {"fork_override_is_not_restored", "override"},
         {"fork_commits_pass_unjudged", "power_cut"},

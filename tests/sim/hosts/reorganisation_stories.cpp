@@ -90,7 +90,20 @@ void l1_reorganised(World& world, Twists& twists) {
         leader.start();
         world.actors.sleep(20s);
     };
-    twists.draw(1, 2, {all_notice, all_notice, only_the_sequencer_notices, leader_fails_meanwhile});
+    // The ledger excuses only the blocks that L1 has dropped.
+    const auto leader_goes_back_too_far = [&] {
+        auto& confused = sequencer_of(hosts).node;
+        const auto dropped = 1 + world.below(4);
+        confused.distrusted = &block_at_depth(confused, dropped + 1 + world.below(4));
+        reorganise_l1(hosts, dropped);
+        require_new_branch(hosts, 12s, "beside a leader that goes back too far");
+        confused.distrusted = nullptr;
+        confused.restart();
+        world.actors.sleep(20s);
+    };
+    twists.draw(
+        1, 2,
+        {all_notice, all_notice, only_the_sequencer_notices, leader_fails_meanwhile, leader_goes_back_too_far});
     mend(hosts);
 }
 
