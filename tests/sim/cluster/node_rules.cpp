@@ -77,6 +77,9 @@ void Node::check_sent(const consensus::Message& message) {
     if (const auto* append = std::get_if<consensus::AppendReply>(&message)) term = append->term;
     if (const auto* append = std::get_if<consensus::AppendRequest>(&message)) term = append->term;
     if (const auto* snapshot = std::get_if<consensus::SnapshotReply>(&message)) term = snapshot->term;
+    // The target may win at once, and this member may never hear of it.
+    if (std::holds_alternative<consensus::TimeoutNowRequest>(message) && raft_->holds_lease(local()))
+        throw Violation{"honest leadership: a member keeps its lease after TimeoutNow"};
     if (const auto* vote = std::get_if<consensus::VoteRequest>(&message)) {
         if (vote->last < acknowledged_end_)
             throw Violation{"forgetful: a campaign without all acknowledged entries"};
