@@ -308,7 +308,7 @@ void Member::tick() {
 // Not with each event, because the flush would compete with those of the election.
 void Member::save_history() {
     if (!open_) return;  // another process may own the directory
-    if (auto text = history_.take_unsaved()) ports_.saved.store(saved_name::history, std::move(*text));
+    if (auto text = history_.take_unsaved()) ports_.saved.store(saved_name::history, std::move(text));
 }
 
 void Member::check_reminders() {
