@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/lib/base/json_view.hpp"
+#include "core/lib/base/text.hpp"
 #include "core/tools/conductorctl/change/steps.hpp"
 
 namespace conductor::conductorctl {
@@ -100,9 +101,9 @@ void check_leader_may_ignore(Change& change, const std::vector<std::string>& ids
         });
         if (alone)
             change.refuse(
-                "the node of " + id +
-                    " has published blocks that neither the log nor another voter's node has, so the " + act +
-                    " would fork the chain",
+                text::concat("the node of ", id,
+                             " has published blocks that neither the log nor another voter's node has, so the ",
+                             act, " would fork the chain"),
                 "Let the other nodes get these blocks from it: start its host if it is down, and repair "
                 "the peer-to-peer connections. Then look again: conductorctl status");
     }
