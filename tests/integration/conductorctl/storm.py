@@ -62,14 +62,15 @@ class Storm:
 
     def calm(self, chance: random.Random) -> None:
         operator = chance.choice(self.hosts.all)
-        self.follow_advice(operator)
-        # An interrupted command may leave a sound cluster of two. The next round needs three.
+        # A command may leave a sound cluster of two. Its size is a person's decision, and the next round needs three.
+        self.follow_advice(operator, accepted="no_reserve")
         for host in self.hosts.all:
             members = json.loads(operator.ctl("members -o json").stdout)["members"]
             if not any(member["id"] == host.id and member["voter"] for member in members):
                 self.say(f"{host.id} is added again")
                 operator.ctl(f"member add {host.id} {host.raft}")
-                self.follow_advice(operator)
+                self.follow_advice(operator, accepted="no_reserve")
+        self.follow_advice(operator)
         self.await_blocks()
 
     def await_blocks(self) -> None:
@@ -77,13 +78,14 @@ class Storm:
         eventually(lambda: len(self.hosts.published()) >= count + SETTLED_BLOCKS)
         eventually(lambda: len(self.hosts.active()) == 1)
 
-    def follow_advice(self, operator: Host) -> None:
+    def follow_advice(self, operator: Host, accepted: str = "") -> None:
         """Acts on an advice that two looks in a row have given, as a person is not faster."""
         followed: collections.Counter = collections.Counter()
         previous, good_looks = None, 0
         deadline = time.monotonic() + LONGEST_CALM
         while good_looks < 2:
             problems = json.loads(operator.ctl("status -o json", None).stdout)["problems"]
+            problems = [problem for problem in problems if problem["code"] != accepted]
             good_looks = 0 if problems else good_looks + 1
             first = problems and (problems[0]["code"], problems[0]["member"], problems[0]["fix"])
             if problems and first != previous:
