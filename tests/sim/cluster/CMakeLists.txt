@@ -23,6 +23,8 @@ endif()
 target_link_libraries(sim PRIVATE sim_cluster)
 
 add_test(NAME sim COMMAND sim --seeds 500)
+# A bare majority of seven voters on slow disks must not split one vote after the other.
+add_test(NAME sim_slow_majority COMMAND sim --seed 1533)
 add_test(NAME sim_replay COMMAND sim --first 5000 --seeds 6 --twice)
 # Finding all planted faults takes minutes (./dev check full). Each of these needs only a few seeds.
 add_test(NAME sim_planted COMMAND sim --planted --seeds 200 --hunt
@@ -34,7 +36,7 @@ set(clean_binary ${CMAKE_CURRENT_SOURCE_DIR}/clean_binary.sh $<TARGET_FILE:sim>)
 add_test(NAME sim_daemon_is_clean COMMAND ${clean_binary} $<TARGET_FILE:conductord>)
 add_test(NAME sim_itself_is_not_clean COMMAND ${clean_binary} $<TARGET_FILE:sim>)
 set_tests_properties(sim_itself_is_not_clean PROPERTIES PASS_REGULAR_EXPRESSION "votes_before_the_disk: in ")
-set_tests_properties(sim sim_replay sim_planted sim_planted_places sim_shrink sim_daemon_is_clean sim_itself_is_not_clean
+set_tests_properties(sim sim_slow_majority sim_replay sim_planted sim_planted_places sim_shrink sim_daemon_is_clean sim_itself_is_not_clean
   PROPERTIES TIMEOUT 300 LABELS sim)
 set_tests_properties(sim sim_planted PROPERTIES PROCESSORS 3)
 if(CONDUCTOR_SANITIZE)

@@ -237,6 +237,12 @@ void Raft::State::vote_requested(const Received& received, const VoteRequest& re
         }
         set_hard_state({hard.term, request.term, received.from.address});
     }
+    // The pre-candidate asks for votes only after it has flushed its own. On slow disks a follower's timer
+    // would often end before that, and split the vote. A pre-candidate that cannot win delays it only once in a
+    // term.
+    if (granted && request.ballot == Ballot::pre_vote && role == Role::follower &&
+        std::exchange(head_start_in, hard.term) != hard.term)
+        election_at = std::max(election_at, now + std::min(hard_flush * 5 / 4, settings.election_timeout));
     if (!granted) out.votes_refused.push_back({received.from, request.ballot, decision});
     const bool echoes = request.ballot == Ballot::pre_vote && !keeps_term;
     const auto term = echoes ? std::max(hard.term, request.term) : hard.term;

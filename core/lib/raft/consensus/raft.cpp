@@ -312,6 +312,7 @@ void Raft::State::store_hard_state(HardState next) {
     hard = std::move(next);
     write().hard_state = hard;
     hard_ticket = last_ticket;
+    hard_written_at = now;
     if (new_term) term_ticket = last_ticket;
 }
 
@@ -439,6 +440,7 @@ void Raft::State::advance_commit(LogIndex to) {
 
 void Raft::State::persisted_up_to(WriteTicket ticket) {
     CONDUCTOR_CHECK(ticket <= last_ticket);
+    if (persisted < hard_ticket && hard_ticket <= ticket) hard_flush = now - hard_written_at;
     persisted = std::max(persisted, ticket);
     while (!unpersisted.empty() && unpersisted.front().ticket <= persisted) {
         auto& done = unpersisted.front();

@@ -132,6 +132,8 @@ struct Raft::State {
     WriteTicket last_ticket;
     WriteTicket hard_ticket;  ///< of the last hard state
     WriteTicket term_ticket;  ///< of the first hard state with the current term
+    Instant hard_written_at;  ///< when the last hard state went to the disk
+    Duration hard_flush{};    ///< how long the last one took that has arrived there
     WriteTicket persisted;
     std::deque<Unpersisted> unpersisted;
     LogIndex durable;  ///< the last index that is flushed on this node
@@ -155,6 +157,7 @@ struct Raft::State {
     Instant election_at;                      ///< end of the election timeout
     Instant old_lease_until{Instant::min()};  ///< a former leader's lease may run until then
     bool leader_gone{false};
+    Term head_start_in;         ///< the last term in which a pre-candidate got a head start
     bool stall_excused{false};  ///< since the last message of a leader
     std::set<ServerId> fast_failover_peers;
     Duration stuck_grace{longest_stuck_grace};  ///< see watch_progress()
