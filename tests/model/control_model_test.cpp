@@ -13,7 +13,7 @@ using namespace conductor::control::model;
 namespace {
 
 // A timer that is no whole number of seconds, or an age that never saturates, would make the search endless.
-constexpr std::size_t most_states = 1000000;
+constexpr std::size_t most_states = 2000000;
 
 struct Step {
     std::uint32_t before;
