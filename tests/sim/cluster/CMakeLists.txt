@@ -27,7 +27,7 @@ add_test(NAME sim COMMAND sim --seeds 500)
 add_test(NAME sim_slow_majority COMMAND sim --seed 1533)
 add_test(NAME sim_replay COMMAND sim --first 5000 --seeds 6 --twice)
 # Finding all planted faults takes minutes (./dev check full). Each of these needs only a few seeds.
-add_test(NAME sim_planted COMMAND sim --planted --seeds 200 --hunt
+add_test(NAME sim_planted COMMAND sim --planted --seeds 500 --hunt
   votes_twice,acknowledges_before_the_disk,held_vote_is_given,hold_waits_for_an_empty_append,replaces_a_leader_within_its_lease,obeys_an_old_leader,commits_an_old_term,stall_ends_only_on_a_fast_disk)
 add_test(NAME sim_planted_places COMMAND sim --places)
 add_test(NAME sim_shrink COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check_shrink.sh $<TARGET_FILE:sim> obeys_an_old_leader 1)
