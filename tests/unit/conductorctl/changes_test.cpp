@@ -88,9 +88,16 @@ TEST_CASE_METHOD(Scripted, "a hash stands for its branch while the node derives 
         CHECK(changes == Calls{R"(a conductor_resetUnsafeHead ["0x60"])"});
     }
     SECTION("during the command") {
-        on_change = [this] { a.head = Block{97, "0x61"}; };
+        on_change = [this] {
+            a.head = Block{97, "0x61"};
+            a.branch = Branch::forked;
+        };
         succeed("reset-head", {{"HASH", "0x60"}});
         CHECK(changes == Calls{R"(a conductor_resetUnsafeHead ["0x61"])"});
+    }
+    SECTION("but not for a stored block that is to be given up") {
+        on_change = [this] { a.head = Block{97, "0x61"}; };
+        be_refused("reset-head", {{"HASH", "0x60"}});
     }
     SECTION("but not for another branch") {
         on_change = [this] { a.head = Block{96, "0xff"}; };
