@@ -310,7 +310,7 @@ TEST_CASE("a restarted voter with an empty log also respects an old lease", "[co
     CHECK(only<VoteReply>(node.receive('b', vote(3, at(2, 9)))).granted);
 }
 
-TEST_CASE("a pre-vote moves no term, vote or timer, and echoes the term", "[consensus][election][C-31][C-32]") {
+TEST_CASE("a pre-vote moves no term or vote, and echoes the term", "[consensus][election][C-31][C-32]") {
     Node node{'a', stored("abc", {1})};
     node.after(500ms, StoreChanged{});
     const auto before = node.raft.next_deadline();
@@ -323,6 +323,30 @@ TEST_CASE("a pre-vote moves no term, vote or timer, and echoes the term", "[cons
     CHECK_FALSE(behind.write);
     CHECK(node.raft.next_deadline() == before);
     CHECK(node.raft.term() == Term{1});
+}
+
+TEST_CASE("on a slow disk a granted pre-vote delays the voter's own election, once in a term",
+          "[consensus][election]") {
+    Node node{'a', stored("abc", {1})};
+    node.after(500ms, StoreChanged{});
+    REQUIRE(only<VoteReply>(node.receive('b', vote(2, at(1, 2)))).granted);
+    node.after(400ms, Persisted{node.ticket});
+    const auto time_to_campaign = [](Node& voter) {
+        Duration waited{};
+        for (; voter.raft.role() == Role::follower; waited += 10ms) voter.after(10ms);
+        return waited;
+    };
+    Node undisturbed{'a', stored("abc", {1})};
+    undisturbed.after(500ms, StoreChanged{});
+    undisturbed.receive('b', vote(2, at(1, 2)));
+    undisturbed.after(400ms, Persisted{undisturbed.ticket});
+    for (auto left = time_to_campaign(undisturbed); left > 100ms; left -= 10ms) node.after(10ms);
+
+    REQUIRE(only<VoteReply>(node.receive('c', pre_vote(3, at(1, 2)))).granted);
+    for (int step = 0; step < 40; ++step) node.after(10ms);
+    REQUIRE(node.raft.role() == Role::follower);
+    REQUIRE(only<VoteReply>(node.receive('c', pre_vote(3, at(1, 2)))).granted);
+    CHECK(time_to_campaign(node) == 100ms);
 }
 
 TEST_CASE("a repeated vote request gets the same response without another write",
