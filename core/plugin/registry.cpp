@@ -50,9 +50,13 @@ ErrorText refused(const LibraryRequest& request, const std::string& why) {
 
 }  // namespace
 
+// Read once, because the link ends in ` (deleted)` after a package has replaced the file.
 fs::path own_executable() {
-    std::error_code error;
-    return fs::read_symlink("/proc/self/exe", error);
+    static const auto path = [] {
+        std::error_code error;
+        return fs::read_symlink("/proc/self/exe", error);
+    }();
+    return path;
 }
 
 RegistrySettings registry_settings(const config::Resolved& values) {
