@@ -137,12 +137,14 @@ cluster_view::Event& LeadershipHistory::add(std::string kind, std::string reason
     auto event = stamp_();
     event.kind = std::move(kind);
     event.reason = std::move(reason);
-    if (event.reason.size() > longest_reason) {
-        auto end = longest_reason;
-        while (end > 0 && (event.reason[end] & 0xc0) == 0x80) --end;  // not inside a character
-        event.reason.resize(end);
-    }
     if (!member.empty()) event.member = member.text();
+    // A caller chooses both texts, and a long one would displace all other events from the saved history.
+    for (auto* words : {&event.reason, &event.member}) {
+        if (words->size() <= longest_reason) continue;
+        auto end = longest_reason;
+        while (end > 0 && ((*words)[end] & 0xc0) == 0x80) --end;  // not inside a character
+        words->resize(end);
+    }
     // Retries of a failing transfer, or a script that repeats its call, must not displace the earlier events.
     if (!events_.empty() && (event.kind == "transfer" || event.kind == "paused" || event.kind == "resumed")) {
         auto& last = events_.back();
