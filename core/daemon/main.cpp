@@ -123,7 +123,8 @@ int main(int argc, char** argv) {
     const std::vector<std::string> arguments{argv + 1, argv + argc};
     auto loaded = config::load(arguments, deps);
 
-    logging::configure({loaded.log.level, loaded.log.format, loaded.log.color, loaded.log.pid});
+    logging::configure(
+        {loaded.log.level, loaded.log.format, loaded.log.color, loaded.log.pid, logging::stdout_is_journal()});
     if (auto* exit = std::get_if<config::Exit>(&loaded.outcome)) {
         if (loaded.checked) *exit = config::check_result(daemon::startup_problems(*loaded.checked));
         std::fputs(exit->output.c_str(), stdout);

@@ -2,10 +2,13 @@
 
 #include <limits.h>
 #include <poll.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
+#include <cstdlib>
 #include <list>
 #include <utility>
 
@@ -53,6 +56,14 @@ std::atomic<Logger*>& current() noexcept {
 
 }  // namespace
 
+// A child process inherits the variable, also if its output goes elsewhere.
+bool stdout_is_journal() {
+    const char* const stream = std::getenv("JOURNAL_STREAM");
+    struct stat output{};
+    return stream != nullptr && ::fstat(STDOUT_FILENO, &output) == 0 &&
+           stream == std::to_string(output.st_dev) + ":" + std::to_string(output.st_ino);
+}
+
 // A writable pipe accepts PIPE_BUF bytes without blocking.
 void write_to_stdout(std::string_view line) noexcept {
     const auto size = line.size();
@@ -72,26 +83,31 @@ void write_to_stdout(std::string_view line) noexcept {
 Logger::Logger(Options options, Sink sink, Now now)
     : level_{options.level},
       style_{options.format, options.color, options.pid ? ::getpid() : 0},
+      priorities_{options.priorities},
       sink_{std::move(sink)},
       now_{std::move(now)} {}
+
+void Logger::write(const Line& line) {
+    constexpr std::array prefixes{"<7>", "<7>", "<6>", "<4>", "<3>", "<2>"};  // sd-daemon(3), by Level
+    text_.clear();
+    render(text_, line, style_, padding_);
+    if (priorities_) text_.insert(0, prefixes.at(static_cast<std::size_t>(line.level)));
+    sink_(text_);
+}
 
 void Logger::log(Level level, std::string_view message, FieldSpan fields) {
     if (!enabled(level)) return;
     const std::lock_guard lock{mutex_};
-    text_.clear();
-    render(text_, Line{now_(), level, message, fields}, style_, padding_);
     const auto lost = output_state.lost.load();
-    sink_(text_);
+    write(Line{now_(), level, message, fields});
     if (lost != 0 && output_state.lost == lost) {  // writing works again
         output_state.lost = 0;
-        text_.clear();
         const std::initializer_list<Field> loss_fields{{"lines", lost}, {"event", "log_lines_lost"}};
         const Line line{now_(),
                         Level::warn,
                         "the log was not read, lines are lost",
                         {loss_fields.begin(), loss_fields.size()}};
-        render(text_, line, style_, padding_);
-        sink_(text_);
+        write(line);
     }
     if (text_.capacity() > kept_capacity) std::string{}.swap(text_);
 }

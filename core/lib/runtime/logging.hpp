@@ -26,7 +26,11 @@ struct Options {
     Format format{Format::text};
     bool color{false};
     bool pid{false};
+    bool priorities{false};  ///< each line begins with its syslog priority, which journald takes off
 };
+
+/// Whether standard output is the stream that systemd has connected to its journal.
+[[nodiscard]] bool stdout_is_journal();
 
 /// The destination of log lines. `line` ends with `\n`. Calls do not overlap.
 using Sink = std::function<void(std::string_view line)>;
@@ -53,8 +57,11 @@ public:
     void set_level(Level level) noexcept { level_.store(level, std::memory_order_relaxed); }
 
 private:
+    void write(const Line& line);
+
     std::atomic<Level> level_;
     const Style style_;
+    const bool priorities_;
     const Sink sink_;
     const Now now_;
     std::mutex mutex_;  // keeps lines whole and in time order; guards the two members below
