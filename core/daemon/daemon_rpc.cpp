@@ -97,6 +97,7 @@ Daemon::Started Daemon::start_rpc() {
     options.for_large_calls = with_low_priority(side_.next());
     options.batches.answer_bytes = answer_limit(settings_);
     options.for_answers = answer_thread;
+    options.not_caught_up = [&member] { return member.readiness().not_caught_up(); };
     options.auth = locks_.auth();
     options.tls = locks_.tls();
     options.callers = locks_.callers();

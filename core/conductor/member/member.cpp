@@ -297,6 +297,7 @@ void Member::after(Duration delay, std::function<void()> action) {
 void Member::tick() {
     after(tick_period, [this] { tick(); });
     save_history();
+    check_catch_up();
     const auto& policy = loop_.policy();
     const bool paced = policy.situation().sequencing() && !settings_.orders.compat_go;
     if (raft_runs())

@@ -124,6 +124,8 @@ private:
     void stop_node(const NodeQueries::StopConfirmed& done);
     void tick();
     void check_reminders();
+    void check_catch_up();
+    [[nodiscard]] std::string missing_for_catch_up() const;
     void save_history();
     void update_fast_failover(const peer_status::View& view);
 
@@ -174,6 +176,8 @@ private:
 
     std::set<ServerId> fast_failover_peers_;
     std::vector<peer_status::SeenOverride> saved_overrides_;  ///< of other members, as last saved
+    std::optional<control::Head> stored_at_last_tick_;
+    bool caught_up_{false};  ///< once since the start
     bool saved_by_hand_{false};
     bool looked_lately_{false};  ///< a report has asked the node since the last tick()
     bool node_confirmed_{false};

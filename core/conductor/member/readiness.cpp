@@ -13,6 +13,19 @@ void Readiness::object(std::string reason) {
     objection_ = std::move(reason);
 }
 
+void Readiness::await(std::string missing) {
+    const std::lock_guard lock{mutex_};
+    missing_ = std::move(missing);
+}
+
+// A member of no cluster counts for no quorum. If it failed the probe, an update could not correct a first
+// install whose nodes do not respond.
+std::string Readiness::not_caught_up() const {
+    if (auto reason = listed() ? not_ready() : ""; !reason.empty()) return reason;
+    const std::lock_guard lock{mutex_};
+    return missing_;
+}
+
 std::string Readiness::objection() const {
     const std::lock_guard lock{mutex_};
     return objection_;

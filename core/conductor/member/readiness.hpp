@@ -25,7 +25,11 @@ public:
     void reached_by_leader() { reached_.store(true); }
     /// Sets why this sole voter must not lead; empty if it may.
     void object(std::string reason);
+    /// Sets what the member has yet to catch up with since its start; empty if nothing.
+    void await(std::string missing);
 
+    /// Why a rolling update must not take the next member down yet; empty if it may.
+    [[nodiscard]] std::string not_caught_up() const;
     [[nodiscard]] std::string advertised() const;
     /// This member's address in the Raft configuration; empty if it is in no cluster.
     [[nodiscard]] std::optional<std::string> listed() const;
@@ -49,6 +53,7 @@ private:
     std::string advertised_;
     std::string resolved_;
     std::string objection_;
+    std::string missing_{"starting"};
 };
 
 }  // namespace conductor::member

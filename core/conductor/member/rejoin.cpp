@@ -199,6 +199,8 @@ void Rejoin::query_peers() {
 }
 
 void Rejoin::peers_responded(const PeerAnswers& responses) {
+    finds_no_cluster_ =
+        std::ranges::none_of(responses, have_not_answered) && std::ranges::none_of(responses, are_in_a_cluster);
     if (!asking()) return;
     if (wants_to_found_ && bootstrap_at_start(responses)) return;
     if (const auto listing = peers_that(responses, list_this_member); !listing.empty())

@@ -39,6 +39,8 @@ public:
     void allow_bootstrap(const Allowed& done);
     /// This member is about to create a cluster, or has done so. `conductor_peerStatus` reports it.
     [[nodiscard]] bool founding() const noexcept { return wants_to_found_ || bootstrapping_ || founded_; }
+    /// At the last query every conductor in `peers.rpc` responded, and none was in a cluster.
+    [[nodiscard]] bool finds_no_cluster() const noexcept { return finds_no_cluster_ || !settings_.has_peers; }
 
     /// For each of Output::votes_waiting.
     void vote_requested(const consensus::Sender& candidate);
@@ -68,6 +70,7 @@ private:
     std::vector<std::string> own_addresses_;
     std::function<void()> bootstrap_;
     std::string why_held_{"the vote was held before the restart"};
+    bool finds_no_cluster_{false};
     bool begun_{false};
     bool wants_to_found_{false};  ///< `raft.bootstrap` waits for the responses
     bool bootstrapping_{false};   ///< `conductor_bootstrap` waits for the responses

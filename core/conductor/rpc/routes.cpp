@@ -165,7 +165,10 @@ http::HttpResponse Routes::probe(const http::RequestHead& head) const {
         const bool leader = leads();
         return json_response(leader ? 200 : 503, leader ? "{\"leader\":true}\n" : "{\"leader\":false}\n");
     }
-    const auto why = parts_.control.stopped() ? std::string{"stopped"} : parts_.cluster.not_ready();
+    // A parameter and not a path, so that an older version answers the same probe with its plain readiness.
+    auto why = head.query == "caught-up" && options_.not_caught_up ? options_.not_caught_up()
+                                                                   : parts_.cluster.not_ready();
+    if (parts_.control.stopped()) why = "stopped";
     if (why.empty()) return json_response(200, "{\"ready\":true}\n");
     return json_response(503, R"({"ready":false,"why":)" + json::quote(why) + "}\n");
 }
@@ -227,6 +230,7 @@ asio::awaitable<http::HttpResponse> Routes::answer(http::HttpRequest& request) {
     auto answer = co_await answer_rpc(request);
     if (!answer) co_return http::overloaded();
     request.committed = answer->committed;
+    if (request.committed) gate_.note_node(request.head);
     auto response = json_response(200, std::move(answer->body));
     response.plain = answer->from_transport;
     http::add_cors_fields(response, request.head);
@@ -331,6 +335,7 @@ asio::awaitable<http::HttpResponse> Routes::answer_binary(http::HttpRequest& req
     if (!stored) co_return http::text_response(500, "failed to apply payload envelope: request timed out");
     if (!*stored) co_return http::text_response(500, stored->error().message);
     request.committed = true;
+    gate_.note_node(request.head);
     co_return http::HttpResponse{};
 }
 

@@ -24,6 +24,8 @@ struct RouteOptions {
     std::string server_id;  ///< a call that names another addressee is refused
     /// Renders the HTML for `GET /status`, on a network thread. If it is not set, the path does not exist.
     std::function<boost::asio::awaitable<std::string>()> status_page;
+    /// The reason for `/readyz?caught-up`; empty if it passes. Any thread.
+    std::function<std::string()> not_caught_up;
     auth::LivePolicy auth;
     tls::LivePolicy tls;
     std::shared_ptr<auth::CallerBook> callers;
