@@ -202,6 +202,7 @@ std::string still_starting(const Cluster& cluster) {
         if (member.conductord && (!member.report->sequencing ||
                                   (!member.report->head && !member.is_witness()) || member.address.empty()))
             return "the node of " + member.id + " has not responded to its conductor yet";
+        if (member.conductord && !member.report->term) return member.id + " is starting";
     }
     return cluster.voters() == 1 && cluster.leaders().empty() ? "the founder does not lead yet" : "";
 }
