@@ -1,6 +1,7 @@
 #include "core/conductor/config/raw_value.hpp"
 
 #include "core/lib/base/go_text.hpp"
+#include "core/lib/base/masked_path.hpp"
 #include "core/lib/base/masked_url.hpp"
 #include "core/lib/base/stray_syntax.hpp"
 #include "core/lib/base/text.hpp"
@@ -25,6 +26,8 @@ CleanValue clean_value(const Option& option, std::string_view raw) {
 }  // namespace
 
 std::string masked_value(const Option& option, std::string_view value) {
+    if (option.name == "auth.file" || (option.name.starts_with("tls.") && option.name != "tls.mode"))
+        return masked_path(value);
     const bool one_url = (option.name.ends_with(".rpc") || option.name.ends_with("url")) &&
                          (option.type != Type::list || value.find("://") == std::string_view::npos);
     return one_url ? masked_url(value) : masked_urls(value);

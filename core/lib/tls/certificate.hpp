@@ -12,6 +12,7 @@ struct Certificate {
     /// It is valid for servers and for clients. A client's certificate is valid for clients only.
     bool member{false};
     std::chrono::system_clock::time_point expires{};
+    std::chrono::seconds lifetime{};
 };
 
 }  // namespace conductor::tls

@@ -8,6 +8,7 @@
 #include <filesystem>
 #include <mutex>
 
+#include "core/lib/base/masked_path.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/lib/tls/pem.hpp"
 #include "core/lib/tls/session.hpp"
@@ -48,21 +49,26 @@ bool set_common_rules(SSL_CTX* ssl) {
     return ::SSL_CTX_set_num_tickets(ssl, 0) == 1 && ::SSL_CTX_set_min_proto_version(ssl, TLS1_2_VERSION) == 1;
 }
 
+// Vault and cert-manager often supply an intermediate authority without its root.
+bool accept_intermediates(SSL_CTX* ssl) {
+    return ::X509_STORE_set_flags(::SSL_CTX_get_cert_store(ssl), X509_V_FLAG_PARTIAL_CHAIN) == 1;
+}
+
 // AES-128-GCM comes first, because it is the fastest on a server's processor.
 bool set_cluster_rules(SSL_CTX* ssl) {
     constexpr long max_chain_bytes = 32L << 10U;
     ::SSL_CTX_ctrl(ssl, SSL_CTRL_SET_MAX_CERT_LIST, max_chain_bytes, nullptr);
-    // Vault and cert-manager often supply an intermediate authority without its root.
-    return ::X509_STORE_set_flags(::SSL_CTX_get_cert_store(ssl), X509_V_FLAG_PARTIAL_CHAIN) == 1 &&
+    return accept_intermediates(ssl) &&
            ::SSL_CTX_set_ciphersuites(
                ssl, "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256") == 1 &&
            ::SSL_CTX_set_cipher_list(ssl, "ECDHE+AESGCM+AES128:ECDHE+AESGCM:ECDHE+CHACHA20") == 1;
 }
 
-Result<void, ErrorText> present(SSL_CTX* ssl, const PemFile& cert, const PemFile& key) {
-    const auto chain = tls::read_certificates(cert);
+Result<void, ErrorText> present(SSL_CTX* ssl, const PemFile& cert, const PemFile& key,
+                                std::vector<std::string>& skipped) {
+    const auto chain = tls::read_certificates(cert, skipped);
     if (!chain) return chain.error();
-    const auto secret = tls::read_key(key);
+    const auto secret = tls::read_key(key, skipped);
     if (!secret) return secret.error();
     auto* const own = chain->front().get();
     if (::X509_check_private_key(own, secret->get()) != 1) {
@@ -89,6 +95,14 @@ Result<tls::Verified, ErrorText> verify_own(SSL_CTX* ssl) {
     auto as_client = tls::verify(authorities, own, chain, X509_PURPOSE_SSL_CLIENT);
     if (!as_client || !tls::describe(own).member) return as_client;
     return tls::verify(authorities, own, chain, X509_PURPOSE_SSL_SERVER);
+}
+
+std::optional<tls::Verified> trace_own(SSL_CTX* ssl) {
+    auto* const own = ::SSL_CTX_get0_certificate(ssl);
+    if (own == nullptr) return std::nullopt;
+    STACK_OF(X509)* chain = nullptr;
+    ::SSL_CTX_ctrl(ssl, SSL_CTRL_GET_CHAIN_CERTS, 0, static_cast<void*>(&chain));
+    return tls::trace_to_authority(::SSL_CTX_get_cert_store(ssl), own, chain);
 }
 
 }  // namespace
@@ -118,8 +132,8 @@ Result<std::shared_ptr<const TlsTrust>, ErrorText> TlsTrust::make(const std::str
     if (ca_file.empty()) {
         trust_system(ssl);
         trust->system_ = true;
-    } else if (::SSL_CTX_load_verify_file(ssl, ca_file.c_str()) != 1) {
-        return ErrorText{"ca " + ca_file +
+    } else if (::SSL_CTX_load_verify_file(ssl, ca_file.c_str()) != 1 || !accept_intermediates(ssl)) {
+        return ErrorText{"ca " + masked_path(ca_file) +
                          " cannot be read or holds no certificate: " + tls::take_openssl_error()};
     }
     if (ca_file.empty()) system_trust = trust;
@@ -128,17 +142,17 @@ Result<std::shared_ptr<const TlsTrust>, ErrorText> TlsTrust::make(const std::str
 
 Result<std::shared_ptr<const TlsTrust>, ErrorText> TlsTrust::load(const PemFile& ca, const PemFile& cert,
                                                                   const PemFile& key) {
-    std::shared_ptr<const TlsTrust> trust{new TlsTrust};
+    const std::shared_ptr<TlsTrust> trust{new TlsTrust};
     auto* const ssl = trust->context_;
     if (!set_common_rules(ssl) || !set_cluster_rules(ssl))
         return ErrorText{"cannot initialize TLS: " + tls::take_openssl_error()};
-    const auto authorities = tls::read_certificates(ca);
+    const auto authorities = tls::read_certificates(ca, trust->skipped_);
     if (!authorities) return authorities.error();
     for (const auto& authority : *authorities)
         if (::X509_STORE_add_cert(::SSL_CTX_get_cert_store(ssl), authority.get()) != 1)
             return tls::file_error(ca, tls::take_openssl_error());
     if (cert.path.empty() && key.path.empty()) return trust;
-    if (const auto presented = present(ssl, cert, key); !presented) return presented.error();
+    if (const auto presented = present(ssl, cert, key, trust->skipped_); !presented) return presented.error();
     return trust;
 }
 
@@ -154,11 +168,18 @@ std::string TlsTrust::why_own_distrusted() const {
 }
 
 std::optional<std::chrono::system_clock::time_point> TlsTrust::authority_expires() const {
-    auto* const certificate = ::SSL_CTX_get0_certificate(context_);
-    if (certificate == nullptr) return std::nullopt;
-    STACK_OF(X509)* chain = nullptr;
-    ::SSL_CTX_ctrl(context_, SSL_CTRL_GET_CHAIN_CERTS, 0, static_cast<void*>(&chain));
-    return tls::authority_expiry(::SSL_CTX_get_cert_store(context_), certificate, chain);
+    const auto traced = trace_own(context_);
+    return traced ? std::optional{traced->authority_expires} : std::nullopt;
+}
+
+std::chrono::seconds TlsTrust::authority_lifetime() const {
+    const auto traced = trace_own(context_);
+    return traced ? traced->authority_lifetime : std::chrono::seconds{};
+}
+
+std::vector<std::string> TlsTrust::own_hosts() const {
+    const auto* const certificate = ::SSL_CTX_get0_certificate(context_);
+    return certificate == nullptr ? std::vector<std::string>{} : tls::hosts_of(certificate);
 }
 
 }  // namespace conductor

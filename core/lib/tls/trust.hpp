@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "core/lib/base/result.hpp"
 #include "core/lib/tls/certificate.hpp"
@@ -36,6 +37,12 @@ public:
     [[nodiscard]] std::string why_own_distrusted() const;
     /// The first expiry among the authorities from which own() descends.
     [[nodiscard]] std::optional<std::chrono::system_clock::time_point> authority_expires() const;
+    /// Of the same authority.
+    [[nodiscard]] std::chrono::seconds authority_lifetime() const;
+    /// The DNS names and IP addresses of own().
+    [[nodiscard]] std::vector<std::string> own_hosts() const;
+    /// The lines and blocks of the files that load() has not used, each as an error would name it.
+    [[nodiscard]] const std::vector<std::string>& skipped() const noexcept { return skipped_; }
     /// These are the system's authorities.
     [[nodiscard]] bool is_system() const noexcept { return system_; }
     ~TlsTrust();
@@ -47,6 +54,7 @@ private:
     TlsTrust();
     ssl_ctx_st* context_;
     bool system_{false};
+    std::vector<std::string> skipped_;
 };
 
 }  // namespace conductor

@@ -1,5 +1,6 @@
 #include "core/lib/tls/x509.hpp"
 
+#include <arpa/inet.h>
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
 
@@ -44,10 +45,14 @@ std::string common_name(const X509_NAME* name) {
     return index < 0 ? "" : utf8_of(::X509_NAME_ENTRY_get_data(::X509_NAME_get_entry(name, index)));
 }
 
+Owned<GENERAL_NAMES, ::GENERAL_NAMES_free> alternative_names(const X509* certificate) {
+    return Owned<GENERAL_NAMES, ::GENERAL_NAMES_free>{
+        static_cast<GENERAL_NAMES*>(::X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr))};
+}
+
 std::string holder_name(const X509* certificate) {
     constexpr std::string_view scheme = "conductord:";
-    const Owned<GENERAL_NAMES, ::GENERAL_NAMES_free> names{
-        static_cast<GENERAL_NAMES*>(::X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr))};
+    const auto names = alternative_names(certificate);
     for (const auto* name : items_of<GENERAL_NAME>(names.get())) {
         if (name->type != GEN_URI) continue;
         const auto uri = utf8_of(name->d.uniformResourceIdentifier);
@@ -118,6 +123,28 @@ CalendarTime expiry_of(const X509* certificate) {
     return std::chrono::system_clock::from_time_t(std::clamp<std::time_t>(::timegm(&parts), 0, year_2200));
 }
 
+std::chrono::seconds lifetime_of(const X509* certificate) {
+    int days = 0, seconds = 0;
+    ::ASN1_TIME_diff(&days, &seconds, ::X509_get0_notBefore(certificate), ::X509_get0_notAfter(certificate));
+    return std::chrono::days{days} + std::chrono::seconds{seconds};
+}
+
+std::vector<std::string> hosts_of(const X509* certificate) {
+    std::vector<std::string> hosts;
+    const auto names = alternative_names(certificate);
+    for (const auto* name : items_of<GENERAL_NAME>(names.get())) {
+        if (name->type == GEN_DNS) hosts.push_back(utf8_of(name->d.dNSName));
+        if (name->type != GEN_IPADD) continue;
+        const auto size = ::ASN1_STRING_length(name->d.iPAddress);
+        std::array<char, INET6_ADDRSTRLEN> text{};
+        if ((size == 4 || size == 16) &&
+            ::inet_ntop(size == 4 ? AF_INET : AF_INET6, ::ASN1_STRING_get0_data(name->d.iPAddress), text.data(),
+                        text.size()) != nullptr)
+            hosts.emplace_back(text.data());
+    }
+    return hosts;
+}
+
 std::string time_text(const ASN1_TIME* time) {
     std::tm parts{};
     if (::ASN1_TIME_to_tm(time, &parts) != 1) return "an invalid time";
@@ -126,14 +153,16 @@ std::string time_text(const ASN1_TIME* time) {
 }
 
 Certificate describe(X509* certificate) {
-    return {holder_name(certificate), allows_both_sides(certificate), expiry_of(certificate)};
+    return {holder_name(certificate), allows_both_sides(certificate), expiry_of(certificate),
+            lifetime_of(certificate)};
 }
 
 Result<Verified, ErrorText> verify(X509_STORE_CTX* check) {
     if (::X509_verify_cert(check) != 1) return ErrorText{why_unverified(check)};
     const auto chain = items_of<X509>(::X509_STORE_CTX_get0_chain(check));
-    Verified found{describe(chain.front()), expiry_of(chain.back())};
+    Verified found{describe(chain.front()), expiry_of(chain.back()), lifetime_of(chain.back())};
     for (std::size_t i = 1; i < chain.size(); ++i) {
+        if (expiry_of(chain[i]) < found.authority_expires) found.authority_lifetime = lifetime_of(chain[i]);
         found.authority_expires = std::min(found.authority_expires, expiry_of(chain[i]));
         // An authority that is limited to clients cannot make a member.
         found.holder.member = found.holder.member && allows_both_sides(chain[i]);
@@ -152,8 +181,7 @@ Result<Verified, ErrorText> verify(X509_STORE* authorities, X509* certificate, S
     return outcome;
 }
 
-std::optional<CalendarTime> authority_expiry(X509_STORE* authorities, X509* certificate,
-                                             STACK_OF(X509) * chain) {
+std::optional<Verified> trace_to_authority(X509_STORE* authorities, X509* certificate, STACK_OF(X509) * chain) {
     // The first pass prefers an authority that is valid now, as a handshake does.
     for (const unsigned long flags : {0UL, static_cast<unsigned long>(X509_V_FLAG_NO_CHECK_TIME)}) {
         const Owned<X509_STORE_CTX, ::X509_STORE_CTX_free> check{::X509_STORE_CTX_new()};
@@ -161,7 +189,7 @@ std::optional<CalendarTime> authority_expiry(X509_STORE* authorities, X509* cert
         ::X509_STORE_CTX_set_flags(check.get(), flags);
         const auto verified = verify(check.get());
         ::ERR_clear_error();
-        if (verified) return verified->authority_expires;
+        if (verified) return *verified;
     }
     return std::nullopt;
 }
