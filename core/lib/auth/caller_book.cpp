@@ -59,6 +59,16 @@ bool CallerBook::note_plain(std::string_view port, std::string_view address, Ins
     return note_in(plain_, std::move(caller));
 }
 
+void CallerBook::note_node(NodeCall call) {
+    const std::lock_guard lock{mutex_};
+    node_ = std::move(call);
+}
+
+std::optional<NodeCall> CallerBook::node() const {
+    const std::lock_guard lock{mutex_};
+    return node_;
+}
+
 std::vector<RefusedCaller> CallerBook::refused(Instant since) const {
     const std::lock_guard lock{mutex_};
     return seen_since<RefusedCaller>(refused_, since);

@@ -2,14 +2,13 @@
 // operator whom the next step would lock out. The time is an argument. Any thread.
 #pragma once
 
-#include <atomic>
 #include <cstdint>
 #include <mutex>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "core/lib/auth/role.hpp"
+#include "core/lib/auth/node_call.hpp"
 #include "core/lib/base/clock.hpp"
 
 namespace conductor::auth {
@@ -40,9 +39,10 @@ public:
                       Instant now);
     bool note_plain(std::string_view port, std::string_view address, Instant now);
 
-    /// A caller has shown a credential with the role `node`.
-    void note_node() noexcept { node_seen_.store(true, std::memory_order_relaxed); }
-    [[nodiscard]] bool node_seen() const noexcept { return node_seen_.load(std::memory_order_relaxed); }
+    /// The member's node has called.
+    void note_node(NodeCall call);
+    /// Empty if it has not since the start.
+    [[nodiscard]] std::optional<NodeCall> node() const;
 
     /// The entries that were last seen at `since` or later, newest first.
     [[nodiscard]] std::vector<RefusedCaller> refused(Instant since = Instant::min()) const;
@@ -55,8 +55,8 @@ private:
         Instant logged;
     };
 
-    std::atomic<bool> node_seen_{false};
     mutable std::mutex mutex_;
+    std::optional<NodeCall> node_;
     std::vector<Entry<RefusedCaller>> refused_;
     std::vector<Entry<PlainCaller>> plain_;
 };

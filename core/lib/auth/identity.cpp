@@ -85,13 +85,19 @@ Identity identify(const std::vector<Credential>& credentials, const Proof& proof
         caller.roles |= line->role;
     }
     if (caller.roles.empty()) caller.fault = fault_of(proof, token.has_value());
+    const auto names_client = [&](const Credential& line) {
+        return line.name == proof.certificate && line.role != Role::member;
+    };
+    if (proof.member && caller.roles == Roles{Role::member} && std::ranges::any_of(credentials, names_client))
+        caller.fault =
+            "; its certificate allows serverAuth, so it counts as a member's and opens the Raft port";
     return caller;
 }
 
 std::string refusal_text(const Identity& caller, std::string_view what, Roles needed) {
     if (caller.roles.empty()) return "unauthorized: " + caller.fault;
     return text::concat("permission denied: ", what, " needs the role ", (needed | Role::admin).text(),
-                        ", and ", caller.name, " has only ", caller.roles.text(" and "));
+                        ", and ", caller.name, " has only ", caller.roles.text(" and "), caller.fault);
 }
 
 }  // namespace conductor::auth

@@ -24,7 +24,7 @@ struct Proof {
 struct Identity {
     std::string name{};  ///< printable ASCII of at most `longest_name` bytes; empty without a role
     Roles roles{};
-    std::string fault{};  ///< why there is no role, for the caller; never shows a token
+    std::string fault{};  ///< why a role is missing, for the caller; never shows a token
 };
 
 /// The caller has the roles of its token and of its certificate. The time does not depend on whether, or

@@ -25,6 +25,15 @@ private:
     std::set<std::string, std::less<>> labels_;
 };
 
+auth::Proof proof_of(const RequestHead& head) {
+    auth::Proof proof{head.authorization};
+    if (const auto& certificate = head.client.certificate) {
+        proof.certificate = certificate->name;
+        proof.member = certificate->member;
+    }
+    return proof;
+}
+
 }  // namespace
 
 struct Gate::State {
@@ -72,17 +81,17 @@ Pass Gate::pass(const RequestHead& head) const {
     if (!state_->options.auth) return pass;
     const auto policy = state_->options.auth->get();
     if (policy->mode == auth::Mode::off) return pass;
-    auth::Proof proof{head.authorization};
-    if (const auto& certificate = head.client.certificate) {
-        proof.certificate = certificate->name;
-        proof.member = certificate->member;
-    }
     pass.gate_ = state_.get();
     pass.mode_ = policy->mode;
-    pass.identity_ = auth::identify(policy->credentials, proof);
-    if (pass.identity_.roles.has(auth::Role::node)) state_->options.callers->note_node();
+    pass.identity_ = auth::identify(policy->credentials, proof_of(head));
+    if (pass.identity_.roles.has(auth::Role::node)) note_node(head);
     pass.address_ = head.client.address;
     return pass;
+}
+
+void Gate::note_node(const RequestHead& head) const {
+    state_->options.callers->note_node(
+        auth::node_call(proof_of(head), !head.client.tls && !head.client.loopback));
 }
 
 std::string Pass::refusal(std::string_view what, auth::Roles needed) const {

@@ -44,6 +44,8 @@ public:
     /// Uses the credentials of this moment, so a reload also affects open connections. The gate and `head`
     /// outlive the result.
     [[nodiscard]] Pass pass(const RequestHead& head) const;
+    /// Records that the request came from the member's node. pass() does so for the role `node`.
+    void note_node(const RequestHead& head) const;
 
 private:
     friend class Pass;
