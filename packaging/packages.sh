@@ -11,7 +11,7 @@ declare -A section=([daemon]=net [plugins]=net [sdk]=libdevel [ctl]=net [compat]
 
 # @VERSION@, @ABI@ (0.3) and @ABI_MAJOR@ (0) are substituted. The daemon provides every ABI that it loads, because
 # the package of a plugin may depend on exactly one.
-declare -A depends=([daemon]='conductord-plugins (= @VERSION@), passwd, procps'
+declare -A depends=([daemon]='conductord-plugins (= @VERSION@), passwd'
   [plugins]='conductord-plugin-abi-@ABI_MAJOR@ (= @ABI@)'
   [sdk]='' [ctl]='' [compat]='conductord (>= @VERSION@)')
 declare -A provides=([daemon]='conductord-plugin-abi-@ABI_MAJOR@ (= 0.1), conductord-plugin-abi-@ABI_MAJOR@ (= 0.2), conductord-plugin-abi-@ABI_MAJOR@ (= @ABI@)'

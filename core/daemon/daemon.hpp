@@ -24,7 +24,9 @@
 #include "core/daemon/cluster/raft_port.hpp"
 #include "core/daemon/control/control_runtime.hpp"
 #include "core/daemon/locks/locks.hpp"
+#include "core/daemon/locks/renewal_watch.hpp"
 #include "core/daemon/plugins/plugin_manager.hpp"
+#include "core/daemon/plugins/reload_state.hpp"
 #include "core/daemon/plugins/reloader.hpp"
 #include "core/daemon/rpc_log.hpp"
 #include "core/daemon/startup/service_manager.hpp"
@@ -101,7 +103,8 @@ private:
 
     // daemon_locks.cpp
     [[nodiscard]] Started load_locks();
-    std::vector<std::string> apply_locks(LockFiles files);
+    std::vector<std::string> apply_locks(LockFiles files, bool renewal = false);
+    [[nodiscard]] RenewalWatch::Events renewal_events();
     [[nodiscard]] diagnostics::LockState lock_state() const;
 
     // daemon_rpc.cpp
@@ -146,6 +149,8 @@ private:
     std::optional<raft_node::RaftLinks> links_;
     std::shared_ptr<metrics::Metrics> metrics_;
     Locks locks_{core_, *metrics_};
+    ReloadState reload_state_{*metrics_};
+    RenewalWatch renewals_{core_, renewal_events()};
     std::unique_ptr<PluginManager> plugins_;
     std::optional<StoreOpener> opener_;
     std::optional<raft_node::IdentityGuard> identity_;

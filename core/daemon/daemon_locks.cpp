@@ -15,15 +15,26 @@ Daemon::Started Daemon::load_locks() {
     return {};
 }
 
-std::vector<std::string> Daemon::apply_locks(LockFiles files) {
-    auto changed = locks_.apply(std::move(files));
+std::vector<std::string> Daemon::apply_locks(LockFiles files, bool renewal) {
+    renewals_.follow(files);
+    auto changed = locks_.apply(std::move(files), renewal);
     if (links_) links_->tls_changed();
     return changed;
 }
 
+RenewalWatch::Events Daemon::renewal_events() {
+    return {[this](LockFiles files) {
+                apply_locks(std::move(files), true);
+                reload_state_.files_judged({});
+            },
+            [this](const std::vector<std::string>& problems) { reload_state_.files_judged(problems); }};
+}
+
 diagnostics::LockState Daemon::lock_state() const {
-    diagnostics::LockState state{locks_.values(), tls::current(locks_.tls()), locks_.callers(),
-                                 locks_.applied()};
+    const auto& files = locks_.files();
+    diagnostics::LockState state{files.values, files.tls, locks_.callers(), locks_.applied()};
+    state.credentials = files.auth.credentials;
+    state.warnings = files.warnings;
     if (!links_) return state;
     for (auto& peer : links_->plain_peers()) state.plain_peers.emplace(peer.id.text(), std::move(peer.why));
     return state;

@@ -129,6 +129,8 @@ void Daemon::add_conductorctl_methods() {
     const auto report = [this](const auto& done) {
         control_->report([this, done](cluster_view::Report state) {
             if (relay_) state.relay_connected = relay_->builder_connected();
+            locks_.fill(state);
+            reload_state_.fill(state);
             done(std::move(state));
         });
     };

@@ -55,6 +55,7 @@ void Daemon::stop(int code) {
     if (stopping_) return;
     stopping_ = true;
     if (reloader_) reloader_->stop();
+    renewals_.stop();
     exit_code_ = code;
     service_manager_.stopping();
     logging::info("stopping OpConductor");

@@ -97,7 +97,10 @@ Daemon::Started Daemon::load_plugins() {
     plugins_ = std::move(*plugins);
     reloader_.emplace(DaemonReloader::Dependencies{
         core_, *plugins_, context_.read, context_.effective, [this] { service_manager_.reloading(); },
-        [this] { service_manager_.reloaded(); },
+        [this](const control::ReloadReport& report, bool only_files) {
+            reload_state_.reloaded(report, only_files);
+            service_manager_.reloaded();
+        },
         [this](LockFiles files) { return apply_locks(std::move(files)); }});
     return {};
 }

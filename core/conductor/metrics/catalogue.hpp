@@ -145,6 +145,12 @@ struct Catalogue {
                              "Calls that tls.mode=require or auth.mode=enforce refuses, or would refuse"};
     Gauges certificate_expiry{registry, "op_conductor_tls_certificate_expiry_timestamp_seconds",
                               "When this member's certificate or its authority expires"};
+    Gauges certificate_lifetime{registry, "op_conductor_tls_certificate_lifetime_seconds",
+                                "For how long this member's certificate or its authority was issued"};
+    Gauges reload_refused{registry, "op_conductor_reload_refused",
+                          "1 while the last reload, or a changed certificate or credential file, is refused"};
+    Gauges restart_pending{registry, "op_conductor_restart_pending",
+                           "1 while a change of the configuration waits for a restart"};
     Gauges lock_mode{registry, "op_conductor_lock_mode",
                      "1 for the current value of tls.mode and of auth.mode"};
     Counters relay_drops{registry, "op_conductor_ws_slow_client_drops_total",

@@ -17,6 +17,12 @@ std::string string_at(const json::View& object, std::string_view key) {
     return object[key].string().value_or("");
 }
 
+std::vector<std::string> strings_at(const json::View& object, std::string_view key) {
+    std::vector<std::string> out;
+    for (const auto& item : object[key].elements()) out.push_back(item.string().value_or(""));
+    return out;
+}
+
 std::optional<Block> read_block(const json::View& block) {
     const auto number = block["number"].u64();
     if (!number) return std::nullopt;
@@ -176,6 +182,11 @@ std::string to_json(const Report& report) {
         .add("contacts", contacts)
         .add("unreachablePeers", report.unreachable_peers)
         .add("unknownPeers", report.unknown_peers)
+        .add("tlsMode", report.tls_mode)
+        .add("certificateLeftMs", report.certificate_left_ms)
+        .add("certificateHosts", report.certificate_hosts)
+        .add("reloadRefused", report.reload_refused)
+        .add("restartPending", report.restart_pending)
         .text();
 }
 
@@ -248,10 +259,13 @@ std::optional<Report> read_report(std::string_view text) {
     report.relay_connected = in["relayConnected"].boolean();
     for (const auto& contact : in["contacts"].elements())
         report.contacts.push_back({string_at(contact, "id"), contact["ageMs"].i64(), contact["lag"].u64()});
-    for (const auto& id : in["unreachablePeers"].elements())
-        report.unreachable_peers.push_back(id.string().value_or(""));
-    for (const auto& id : in["unknownPeers"].elements())
-        report.unknown_peers.push_back(id.string().value_or(""));
+    report.unreachable_peers = strings_at(in, "unreachablePeers");
+    report.unknown_peers = strings_at(in, "unknownPeers");
+    report.tls_mode = string_at(in, "tlsMode");
+    report.certificate_left_ms = in["certificateLeftMs"].i64();
+    report.certificate_hosts = strings_at(in, "certificateHosts");
+    report.reload_refused = string_at(in, "reloadRefused");
+    report.restart_pending = strings_at(in, "restartPending");
     return report;
 }
 

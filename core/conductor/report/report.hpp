@@ -135,6 +135,13 @@ struct Report {
     std::vector<std::string> unreachable_peers{};  ///< other followers whose Raft port it cannot reach
     std::vector<std::string> unknown_peers{};      ///< members from which it gets no status
 
+    std::string tls_mode{};
+    /// Until its certificate or that of its authority expires; negative afterwards. Empty without TLS.
+    std::optional<std::int64_t> certificate_left_ms{};
+    std::vector<std::string> certificate_hosts{};
+    std::string reload_refused{};                ///< why its last reload or its changed files were refused
+    std::vector<std::string> restart_pending{};  ///< changed options and plugin instances
+
     std::map<std::string, std::string> settings{};  ///< options that must be equal on all members, by name
     std::vector<Event> events{};                    ///< oldest first
     friend bool operator==(const Report&, const Report&) = default;

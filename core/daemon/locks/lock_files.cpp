@@ -6,8 +6,10 @@
 
 #include "core/conductor/config/load.hpp"
 #include "core/lib/base/go_text.hpp"
+#include "core/lib/base/masked_path.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/lib/runtime/logging.hpp"
+#include "core/lib/tls/self_test.hpp"
 #include "core/tools/diagnostics/exposed_files.hpp"
 
 namespace conductor::daemon {
@@ -23,6 +25,8 @@ public:
 
     Result<LockFiles, std::vector<std::string>> read() && {
         files_.values = values_;
+        // First, so that a file which changes meanwhile is read again.
+        files_.digests = read_lock_digests(values_);
         const auto& tls_mode = values_.text("tls.mode");
         if (tls_mode != "off") files_.tls.mode = tls_mode == "require" ? tls::Mode::require : tls::Mode::prefer;
         const auto& auth_mode = values_.text("auth.mode");
@@ -34,24 +38,16 @@ public:
         for (const auto& file : diagnostics::exposed_files(values_))
             files_.warnings.push_back(subject(file.option) +
                                       "every user of this host has access to it; run chmod o= on it");
-        for (const auto name : lock_options) files_.digests.emplace(name, digest(name));
         return std::move(files_);
     }
 
 private:
     [[nodiscard]] std::string subject(std::string_view option) const {
-        return values_.origin(option) + " " + values_.text(option) + ": ";
+        return values_.origin(option) + " " + masked_path(values_.text(option)) + ": ";
     }
 
     [[nodiscard]] PemFile pem(std::string_view option) const {
         return {values_.text(option), values_.origin(option)};
-    }
-
-    [[nodiscard]] auth::Digest digest(std::string_view option) const {
-        const auto& value = values_.text(option);
-        if (option.ends_with(".mode") || value.empty()) return auth::digest_of(value);
-        const auto file = config::disk_files().read(value);
-        return auth::digest_of(file ? value + '\n' + file->text : value);
     }
 
     void refuse(std::string_view mode, std::string problem) {
@@ -77,6 +73,7 @@ private:
         if (!complete("tls.mode", {"tls.ca", "tls.cert", "tls.key"})) return;
         const auto trust = TlsTrust::load(pem("tls.ca"), pem("tls.cert"), pem("tls.key"));
         if (!trust) return refuse("tls.mode", trust.error().text);
+        for (const auto& note : (*trust)->skipped()) files_.warnings.push_back(note);
         if (const auto why = why_unfit(**trust); !why.empty())
             return refuse("tls.mode", subject("tls.cert") + why);
         if (files_.tls.mode != tls::Mode::off) files_.tls.trust = *trust;
@@ -89,11 +86,16 @@ private:
         const auto& id = values_.text("raft.server.id");
         if (own.name != id)
             return "the certificate names " + go_quote(own.name) + ", but " + values_.origin("raft.server.id") +
-                   " is " + go_quote(id);
+                   " is " + go_quote(id) +
+                   "; write the id as the common name, or as the alternative name URI:conductord:" + id;
         if (!own.member)
             return "it is not a member's certificate: its extended key usage needs serverAuth and clientAuth";
         if (const auto why = trust.why_own_distrusted(); !why.empty())
             return "the authorities in " + values_.text("tls.ca") + " do not accept it: " + why;
+        if (const auto why = tls::why_handshake_fails(trust); !why.empty())
+            return "a handshake with it fails (" + why +
+                   "); use keys of P-256, P-384, Ed25519 or RSA with at least 2048 bits, also for the "
+                   "authorities, and a chain of less than 32 KiB";
         return {};
     }
 
@@ -110,6 +112,10 @@ private:
         }
         // Also under `off`: the other members may already ask for this member's token.
         files_.auth.credentials = std::move(*credentials);
+        for (const auto& line : files_.auth.credentials)
+            if (line.token.starts_with('\'') && line.token.ends_with('\''))
+                files_.warnings.push_back(subject("auth.file") + "the token of " + line.name +
+                                          " is in quotes, which count as part of it; remove them");
         if (files_.auth.mode != auth::Mode::off) check_roles();
     }
 
@@ -143,6 +149,17 @@ private:
 
 Result<LockFiles, std::vector<std::string>> read_lock_files(const config::Resolved& values) {
     return LockReader{values}.read();
+}
+
+LockDigests read_lock_digests(const config::Resolved& values) {
+    LockDigests digests;
+    for (const auto option : lock_options) {
+        auto content = values.text(option);
+        if (!option.ends_with(".mode") && !content.empty())
+            if (const auto file = config::disk_files().read(content)) content += '\n' + file->text;
+        digests.emplace(option, auth::digest_of(content));
+    }
+    return digests;
 }
 
 void log_warnings(const LockFiles& files) {

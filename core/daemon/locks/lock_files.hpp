@@ -1,5 +1,5 @@
-// Reads and checks the files that `tls.*` and `auth.*` name (docs/design/process.md#locks). The start, a reload
-// and `--check-config` share these rules. Blocks on the disk; any thread.
+// Reads and checks the files that `tls.*` and `auth.*` name (docs/design/process.md#locks). The start, a
+// reload, a renewal and `--check-config` share these rules. Blocks on the disk; any thread.
 #pragma once
 
 #include <map>
@@ -14,18 +14,22 @@
 
 namespace conductor::daemon {
 
+/// Of each option's value, and of the file that it names. They show what has changed.
+using LockDigests = std::map<std::string, auth::Digest>;
+
 struct LockFiles {
     tls::Policy tls{};
     auth::Policy auth{};
     config::Resolved values{};
-    /// Of each option's value, and of the file that it names. They show what a reload has changed.
-    std::map<std::string, auth::Digest> digests{};
+    LockDigests digests{};
     std::vector<std::string> warnings{};
 };
 
 /// Each problem begins with an option as the user wrote it. While a mode is `off`, the problems of its files
 /// are only warnings, so that `off` remains a way out.
 [[nodiscard]] Result<LockFiles, std::vector<std::string>> read_lock_files(const config::Resolved& values);
+
+[[nodiscard]] LockDigests read_lock_digests(const config::Resolved& values);
 
 void log_warnings(const LockFiles& files);
 

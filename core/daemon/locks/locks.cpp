@@ -1,9 +1,11 @@
 #include "core/daemon/locks/locks.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <optional>
 #include <utility>
 
+#include "core/lib/base/expiry.hpp"
 #include "core/lib/runtime/clock.hpp"
 #include "core/lib/runtime/logging.hpp"
 
@@ -11,32 +13,45 @@ namespace conductor::daemon {
 
 namespace {
 
-constexpr std::chrono::days expiry_notice{30};
 constexpr std::chrono::hours expiry_reminder{6};
 
 void show_expiry(metrics::Metrics& metrics, const char* certificate, const char* option,
-                 std::optional<std::chrono::system_clock::time_point> expires) {
+                 std::optional<std::chrono::system_clock::time_point> expires, std::chrono::seconds lifetime) {
     const metrics::Labels labels{{"certificate", certificate}};
-    if (!expires) return metrics.certificate_expiry.set(labels, std::nullopt);
+    if (!expires) {
+        metrics.certificate_lifetime.set(labels, std::nullopt);
+        return metrics.certificate_expiry.set(labels, std::nullopt);
+    }
+    metrics.certificate_lifetime.set(labels, lifetime);
     metrics.certificate_expiry.set(labels, expires->time_since_epoch());
     const auto left = *expires - std::chrono::system_clock::now();
-    if (left >= expiry_notice) return;
-    logging::warn(left.count() > 0 ? "a certificate expires soon: renew it and reload"
-                                   : "a certificate has expired: renew it and reload",
-                  {{"option", option},
-                   {"days_left", std::chrono::floor<std::chrono::days>(left).count()},
-                   {"event", "certificate_expires"}});
+    if (!expires_soon(std::chrono::floor<std::chrono::seconds>(left), lifetime)) return;
+    logging::warn(
+        left.count() > 0 ? "a certificate expires soon: renew it" : "a certificate has expired: renew it",
+        {{"option", option},
+         {"days_left", std::chrono::floor<std::chrono::days>(left).count()},
+         {"event", "certificate_expires"}});
+}
+
+void warn_if_lowered(const char* option, bool lowered, const LockFiles& before, const LockFiles& after) {
+    if (!lowered) return;
+    logging::warn("a reload has lowered a lock", {{"option", option},
+                                                  {"old", before.values.text(option)},
+                                                  {"new", after.values.text(option)},
+                                                  {"event", "lock_lowered"}});
 }
 
 }  // namespace
 
-std::vector<std::string> Locks::apply(LockFiles files) {
+std::vector<std::string> Locks::apply(LockFiles files, bool renewal) {
     std::vector<std::string> changed;
     for (const auto& [option, digest] : files.digests)
         if (files_.digests[option] != digest) changed.push_back(option);
     const bool first = applied_ == Instant{};
+    warn_if_lowered("tls.mode", files.tls.mode < files_.tls.mode, files_, files);
+    warn_if_lowered("auth.mode", files.auth.mode < files_.auth.mode, files_, files);
     files_ = std::move(files);
-    applied_ = now();
+    if (!renewal) applied_ = now();
     // The own credentials come last: this member's status page presents them to its own port.
     tls_->set(files_.tls);
     auth_->set(files_.auth);
@@ -58,12 +73,26 @@ std::vector<std::string> Locks::apply(LockFiles files) {
     return changed;
 }
 
+void Locks::fill(cluster_view::Report& report) const {
+    report.tls_mode = files_.values.text("tls.mode");
+    const auto& trust = files_.tls.trust;
+    if (!trust) return;
+    report.certificate_hosts = trust->own_hosts();
+    const auto left = first_expiry_ - std::chrono::system_clock::now();
+    report.certificate_left_ms = std::chrono::floor<std::chrono::milliseconds>(left).count();
+}
+
 void Locks::watch_expiry() {
     const auto& trust = files_.tls.trust;
     const auto own = trust ? trust->own() : std::nullopt;
-    show_expiry(metrics_, "member", "tls.cert", own ? std::optional{own->expires} : std::nullopt);
-    show_expiry(metrics_, "authority", "tls.ca", trust ? trust->authority_expires() : std::nullopt);
-    reminder_.expires_after(expiry_reminder);
+    if (own) first_expiry_ = std::min(own->expires, trust->authority_expires().value_or(own->expires));
+    const auto lifetime = own ? own->lifetime : std::chrono::seconds{};
+    show_expiry(metrics_, "member", "tls.cert", own ? std::optional{own->expires} : std::nullopt, lifetime);
+    show_expiry(metrics_, "authority", "tls.ca", trust ? trust->authority_expires() : std::nullopt,
+                trust ? trust->authority_lifetime() : lifetime);
+    reminder_.expires_after(
+        own ? std::clamp<std::chrono::seconds>(lifetime / 10, std::chrono::minutes{1}, expiry_reminder)
+            : expiry_reminder);
     reminder_.async_wait([this](const auto& error) {
         if (!error) watch_expiry();
     });

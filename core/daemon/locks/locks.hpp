@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "core/conductor/metrics/metrics.hpp"
+#include "core/conductor/report/report.hpp"
 #include "core/daemon/locks/lock_files.hpp"
 #include "core/lib/auth/caller_book.hpp"
 #include "core/lib/http/member_access.hpp"
@@ -21,15 +22,17 @@ public:
     /// Both modes are `off` until the first apply().
     Locks(boost::asio::io_context& core, metrics::Metrics& metrics) : metrics_{metrics}, reminder_{core} {}
 
-    /// Returns the options whose value or file has changed.
-    std::vector<std::string> apply(LockFiles files);
+    /// Returns the options whose value or file has changed. A `renewal` keeps the record of callers.
+    std::vector<std::string> apply(LockFiles files, bool renewal = false);
+    /// Sets the mode and the facts about the certificate.
+    void fill(cluster_view::Report& report) const;
 
     [[nodiscard]] tls::LivePolicy tls() const { return tls_; }
     [[nodiscard]] auth::LivePolicy auth() const { return auth_; }
     [[nodiscard]] std::shared_ptr<const Live<http::OwnCredentials>> credentials() const { return own_; }
     [[nodiscard]] const std::shared_ptr<auth::CallerBook>& callers() const { return callers_; }
-    /// The options of the last apply(), and its time.
-    [[nodiscard]] const config::Resolved& values() const { return files_.values; }
+    [[nodiscard]] const LockFiles& files() const { return files_; }
+    /// The time of the start or of the last reload.
     [[nodiscard]] Instant applied() const { return applied_; }
 
 private:
@@ -39,6 +42,7 @@ private:
     boost::asio::steady_timer reminder_;
     LockFiles files_;
     Instant applied_{};
+    std::chrono::system_clock::time_point first_expiry_{};
     std::shared_ptr<Live<tls::Policy>> tls_{std::make_shared<Live<tls::Policy>>()};
     std::shared_ptr<Live<auth::Policy>> auth_{std::make_shared<Live<auth::Policy>>()};
     std::shared_ptr<Live<http::OwnCredentials>> own_{std::make_shared<Live<http::OwnCredentials>>()};

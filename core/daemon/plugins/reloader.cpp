@@ -41,6 +41,7 @@ struct DaemonReloader::Read {
             locks = std::move(*files);
             return;
         }
+        only_files_refused = plan->has_value();
         auto problems = *plan ? Problems{} : plan->error();
         for (const auto& problem : files.error()) problems.push_back(problem);
         plan.emplace(std::move(problems));
@@ -51,6 +52,8 @@ struct DaemonReloader::Read {
     std::optional<Result<PluginPlan, Problems>> plan;
     LockFiles locks;  ///< valid if `plan` is
     std::vector<std::string> options;
+    std::string effective;
+    bool only_files_refused{false};
 };
 
 DaemonReloader::~DaemonReloader() {
@@ -84,6 +87,7 @@ void DaemonReloader::begin() {
         auto reloaded = read_again();
         if (reloaded) {
             read->options = changed_options(previous, reloaded->effective);
+            read->effective = reloaded->effective;
             read->plan.emplace(resolve_for_reload(reloaded->settings, running));
             read->take(read_lock_files(reloaded->settings.values));
         } else {
@@ -100,20 +104,23 @@ void DaemonReloader::apply(const std::shared_ptr<Read>& read) {
     if (!plan) {
         control::ReloadReport refused;
         refused.problems = plan.error();
-        return end(std::move(refused));
+        return end(std::move(refused), read->only_files_refused && read->effective == accepted_);
     }
     deps_.plugins.apply_reload(std::move(*plan), [this, read](control::ReloadReport report) {
         report.options = read->options;
         // Last, because the plugins may still refuse the reload.
-        if (report.problems.empty() && !stopped_) report.applied = deps_.apply_locks(std::move(read->locks));
+        if (report.problems.empty() && !stopped_) {
+            report.applied = deps_.apply_locks(std::move(read->locks));
+            accepted_ = read->effective;
+        }
         end(std::move(report));
     });
 }
 
-void DaemonReloader::end(control::ReloadReport report) {
+void DaemonReloader::end(control::ReloadReport report, bool only_files) {
     for (auto* list : {&report.reloaded, &report.kept, &report.needs_restart}) std::ranges::sort(*list);
+    deps_.ended(report, only_files);
     log_report(report);
-    deps_.ended();
     for (const auto& done : std::exchange(waiting_, {})) done(report);
     begin();
 }

@@ -33,7 +33,8 @@ public:
         ConfigReader read;
         std::string effective;        ///< of the configuration at the start
         std::function<void()> began;  ///< notifies the service manager
-        std::function<void()> ended;
+        /// As ReloadState::reloaded().
+        std::function<void(const control::ReloadReport&, bool only_files)> ended;
         /// Returns the options that have changed.
         std::function<std::vector<std::string>(LockFiles)> apply_locks;
     };
@@ -53,9 +54,10 @@ private:
     struct Read;
     void begin();
     void apply(const std::shared_ptr<Read>& read);
-    void end(control::ReloadReport report);
+    void end(control::ReloadReport report, bool only_files = false);
 
     Dependencies deps_;
+    std::string accepted_{deps_.effective};  ///< the configuration of the last reload that was not refused
     bool allowed_{false};
     bool stopped_{false};
     std::vector<Done> queued_;   ///< requests for the next reload

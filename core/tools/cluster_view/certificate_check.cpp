@@ -23,6 +23,7 @@ boost::asio::awaitable<void> verify_by_handshake(const http::Endpoint& server, C
     while (!error) {
         const auto step = tls.handshake();
         if (step == TlsSession::Step::done) state.expires_in = tls.expires_in();
+        if (const auto& holder = tls.peer()) state.lifetime = holder->lifetime;
         if (step == TlsSession::Step::broken) state.error = tls.why();
         if (step == TlsSession::Step::done || step == TlsSession::Step::broken) co_return;
         const auto awaited = step == TlsSession::Step::wants_read ? Socket::wait_read : Socket::wait_write;

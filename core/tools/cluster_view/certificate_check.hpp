@@ -16,6 +16,7 @@ namespace conductor::cluster_view {
 struct CertificateState {
     std::string error{};                               ///< why the handshake failed
     std::optional<std::chrono::seconds> expires_in{};  ///< until the first certificate of the chain expires
+    std::chrono::seconds lifetime{std::chrono::seconds::max()};  ///< of the server's own certificate
 };
 
 /// `server.trust` is not null. `state` outlives the call.

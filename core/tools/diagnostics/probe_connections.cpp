@@ -146,7 +146,9 @@ private:
             state.error = server.error().text;  // the CA file has become unreadable since the start
         }
         if (!state.error.empty()) out.add("error", state.error);
-        if (state.expires_in) out.add("expiresInSeconds", state.expires_in->count());
+        if (state.expires_in)
+            out.add("expiresInSeconds", state.expires_in->count())
+                .add("lifetimeSeconds", state.lifetime.count());
         certificates_.add(out);
     }
 

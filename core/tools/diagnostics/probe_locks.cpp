@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <array>
 #include <future>
 
 #include "core/lib/base/json_write.hpp"
@@ -47,9 +48,11 @@ json::Array ports_json(const config::Settings& settings) {
 void add_expiry(json::Object& out, const TlsTrust& trust) {
     const auto today = std::chrono::system_clock::now();
     if (const auto own = trust.own())
-        out.add("certificateExpiresInSeconds", whole_seconds(own->expires - today));
+        out.add("certificateExpiresInSeconds", whole_seconds(own->expires - today))
+            .add("certificateLifetimeSeconds", own->lifetime.count());
     if (const auto authority = trust.authority_expires())
-        out.add("authorityExpiresInSeconds", whole_seconds(*authority - today));
+        out.add("authorityExpiresInSeconds", whole_seconds(*authority - today))
+            .add("authorityLifetimeSeconds", trust.authority_lifetime().count());
 }
 
 // A reload begins a new record, because the callers before it were judged by other credentials and modes.
@@ -74,7 +77,18 @@ void add_callers(json::Object& out, const LockState& state) {
     out.add("watchedSeconds", whole_seconds(now() - since))
         .add("refusedCallers", refused)
         .add("plainCallers", plain);
-    out.add("nodeSeen", state.callers->node_seen());
+}
+
+void add_node(json::Object& out, const LockState& state) {
+    constexpr std::array verdicts{"refused", "superseded", "valid"};
+    const auto call = state.callers->node();
+    const auto credential = call ? judge(*call, state.credentials) : auth::NodeCredential::refused;
+    out.add("nodeSeen", credential != auth::NodeCredential::refused);
+    if (!call) return;
+    out.add("node", json::Object{}
+                        .add("credential", verdicts.at(static_cast<std::size_t>(credential)))
+                        .add("hasToken", call->token.has_value())
+                        .add("plain", call->plain));
 }
 
 }  // namespace
@@ -93,7 +107,9 @@ std::string probe_locks(const ProbeTargets& targets) {
     for (const auto& [id, why] : state->plain_peers)
         plain_peers.add(json::Object{}.add("id", id).add("why", why));
     out.add("exposedFiles", exposed).add("plainPeers", plain_peers);
+    out.add("warnings", state->warnings);
     add_callers(out, *state);
+    add_node(out, *state);
     return out.text();
 }
 

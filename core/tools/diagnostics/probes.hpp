@@ -22,6 +22,8 @@ struct LockState {
     Instant applied{};  ///< the time of the start or of the last reload
     /// The members with a plain Raft connection, each with the reason why TLS has failed.
     std::map<std::string, std::string> plain_peers{};
+    std::vector<auth::Credential> credentials{};
+    std::vector<std::string> warnings{};  ///< about the files
 };
 
 struct ProbeTargets {
