@@ -21,6 +21,11 @@ enum class NoReport : std::uint8_t {
 inline constexpr const char* secret_path_remedy =
     "Run the command on a member's host without --rpc, so that it reads peers.rpc, or add --cluster FILE.";
 
+/// After certificates have expired. `prefer` is no way out, because it refuses such a certificate too.
+inline constexpr const char* expiry_remedy =
+    "Install renewed certificates; the members apply them by themselves. If you have none, set tls.mode=off on "
+    "every member and reload, or restart if a variable sets it.";
+
 struct Member {
     std::string id{};
     std::string rpc{};      ///< URL at which it was asked, without credentials; empty: none is known

@@ -90,11 +90,13 @@ Advice advice_for_silent(const Members& members) {
 
 std::vector<Problem> diagnose(const Cluster& cluster) {
     Diagnosis diagnosis{cluster};
+    check_certificates(diagnosis);
     check_strangers(diagnosis);
     check_leadership(diagnosis);
     check_chain(diagnosis);
     check_members(diagnosis);
     check_reserve(diagnosis);
+    check_changes(diagnosis);
     return std::move(diagnosis.problems);
 }
 

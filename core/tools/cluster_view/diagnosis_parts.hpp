@@ -37,6 +37,8 @@ public:
     std::vector<Problem> problems;
 };
 
+/// Expired certificates. They come first, because they explain every broken link.
+void check_certificates(Diagnosis& diagnosis);
 /// Members of other clusters.
 void check_strangers(Diagnosis& diagnosis);
 /// Why there is not exactly one leader.
@@ -47,6 +49,8 @@ void check_chain(Diagnosis& diagnosis);
 void check_members(Diagnosis& diagnosis);
 /// What works now, but would not survive the loss of one member; and the leader's builder.
 void check_reserve(Diagnosis& diagnosis);
+/// Refused reloads, and changes that wait for a restart.
+void check_changes(Diagnosis& diagnosis);
 
 /// The next step towards the end of the member's override.
 [[nodiscard]] Advice advice_for_override(const Diagnosis& diagnosis, const Member& member);
