@@ -7,6 +7,7 @@ import subprocess
 import time
 import unittest
 
+from certificates import Authority
 from harness import BIN, LIMIT, local, response, until
 from processes import Case, Conductor, Node, form_cluster, three_members
 from rpc_proxy import UNKNOWN_METHOD, RpcProxy
@@ -73,11 +74,13 @@ class DoctorTest(Case):
         self.assertNotIn("\x1b", text)
 
     def test_certificates_a_wrong_network_and_a_slow_disk(self):
-        conductor, soon, good = Conductor(self, network="op-sepolia"), self.certificate("soon", days=4), self.certificate("good")
+        conductor, soon, good = Conductor(self, network="op-sepolia"), self.work / "soon.pem", self.certificate("good")
+        issued = Authority(self.work).member("soon", days=4, starts_in=-86)
+        soon.write_text(issued.key.read_text() + issued.cert.read_text())
         node = Node(self, "--conductor", local(conductor.rpc))
         conductor.set(node_rpc=RpcProxy(self, node.cl, soon).url.replace("//", "//me:secret@") + "/secret",
                       execution_rpc=RpcProxy(self, node.el, good).url + "/secret")
-        conductor.environment["SSL_CERT_FILE"] = str(soon)
+        conductor.environment["SSL_CERT_FILE"] = str(issued.ca)
         disk = self.preload(conductor, "DISK_FAULTS", "")
         conductor.start()
         until(lambda: conductor.call("leader"))

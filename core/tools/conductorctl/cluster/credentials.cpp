@@ -5,7 +5,9 @@
 
 #include "core/conductor/config/load.hpp"
 #include "core/lib/auth/policy.hpp"
+#include "core/lib/base/masked_path.hpp"
 #include "core/lib/base/text.hpp"
+#include "core/tools/cluster_view/cluster.hpp"
 #include "core/tools/local_daemon/local_daemon.hpp"
 
 namespace conductor::conductorctl {
@@ -27,7 +29,7 @@ std::string token_of_option(const Context& context) {
 
 Result<std::string, std::vector<std::string>> local_operator_token(const std::string& path) {
     const auto file = config::disk_files().read(path);
-    if (!file) return std::vector{"auth.file: open " + path + ": " + file.error().text};
+    if (!file) return std::vector{"auth.file: open " + masked_path(path) + ": " + file.error().text};
     const auto credentials = auth::read_credentials(file->text, path);
     if (!credentials) return credentials.error();
     return auth::first_token(*credentials, auth::Role::admin);
@@ -83,6 +85,7 @@ struct CredentialSearch {
         if (!trust && !setting("tls.cert").empty()) {
             // The token still works if the member's own certificate has expired.
             problems.push_back(trust.error().text);
+            certificate_unusable = true;
             trust = TlsTrust::load(ca, {}, {});
         }
         if (trust) own.tls.trust = std::move(*trust);
@@ -97,6 +100,7 @@ struct CredentialSearch {
     PemFile ca;
     http::OwnCredentials own{};
     std::vector<std::string> problems{};
+    bool certificate_unusable{false};  ///< that of the local daemon
 };
 
 std::string hint_for(const CredentialSearch& search) {
@@ -140,6 +144,14 @@ Credentials::Credentials(const Context& context, const std::string& authority) {
         const bool locked = search.local_authority && search.setting("tls.mode") == "require";
         search.own.tls.mode = locked ? tls::Mode::require : tls::Mode::prefer;
     }
+    // The local member cannot prove who it is then. On loopback it need not, and serves plain calls.
+    if (const auto own =
+            search.certificate_unusable ? http::read_endpoint(search.local->rpc_url, "") : ErrorText{};
+        own && (own->url.host.starts_with("127.") || own->url.host == "::1" || own->url.host == "localhost")) {
+        local_ = own->url;
+        without_tls_ =
+            std::make_shared<const Live<http::OwnCredentials>>(http::OwnCredentials{.token = search.own.token});
+    }
     if (search.own.tls.trust || !search.own.token.empty())
         own_ = std::make_shared<const Live<http::OwnCredentials>>(std::move(search.own));
 }
@@ -151,6 +163,17 @@ std::shared_ptr<const TlsTrust> Credentials::trust_for_discovered(std::shared_pt
     return usual;
 }
 
+std::string Credentials::hint(std::string_view error) const {
+    const auto says = [&](std::string_view part) { return error.find(part) != std::string_view::npos; };
+    if (says("refused our certificate"))
+        return "Give --client-cert a current certificate of the cluster's authority. On a member's host, renew "
+               "tls.cert.";
+    if (says("certificate has expired")) return cluster_view::expiry_remedy;
+    if (says("mismatch")) return "Use a host name or address that the member's certificate has.";
+    if (says("failed to verify certificate")) return "Give the cluster's present authority with --cert FILE.";
+    return hint_;
+}
+
 http::Endpoint Credentials::for_named(http::Endpoint conductor) const {
     return attach(std::move(conductor), "", true);
 }
@@ -160,7 +183,8 @@ http::Endpoint Credentials::for_discovered(http::Endpoint conductor, const std::
 }
 
 http::Endpoint Credentials::attach(http::Endpoint conductor, const std::string& id, bool named) const {
-    conductor.member = {own_, id, named};
+    const bool local = without_tls_ && conductor.url.host == local_.host && conductor.url.port == local_.port;
+    conductor.member = {local ? without_tls_ : own_, id, named};
     if (conductor.trust && client_certificate_) conductor.trust = client_certificate_;
     return conductor;
 }

@@ -25,8 +25,8 @@ public:
     /// SurveyPlan::trust, if `usual` has the authorities for https.
     [[nodiscard]] std::shared_ptr<const TlsTrust> trust_for_discovered(
         std::shared_ptr<const TlsTrust> usual) const;
-    /// The fix if a member refuses the tool.
-    [[nodiscard]] const std::string& hint() const { return hint_; }
+    /// The fix if a member refuses the tool with this error.
+    [[nodiscard]] std::string hint(std::string_view error = {}) const;
 
 private:
     [[nodiscard]] http::Endpoint attach(http::Endpoint conductor, const std::string& id, bool named) const;
@@ -34,6 +34,8 @@ private:
     std::shared_ptr<const Live<http::OwnCredentials>> own_;
     std::shared_ptr<const TlsTrust> client_certificate_;  // with the authority; null without --client-cert
     std::string hint_;
+    std::shared_ptr<const Live<http::OwnCredentials>> without_tls_;  // for `local_`; null if TLS works
+    http::Url local_;
 };
 
 }  // namespace conductor::conductorctl

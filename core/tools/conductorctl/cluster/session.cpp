@@ -156,7 +156,7 @@ cluster_view::Survey Session::run_survey(std::vector<Contact> contacts, bool dis
     if (limit) plan.timeout = std::min(plan.timeout, *limit);
     auto found = surroundings_.survey(plan);
     for (auto& row : found.cluster.members)
-        if (row.locked() && row.unlock.empty()) row.unlock = credentials_.hint();
+        if (row.locked() && row.unlock.empty()) row.unlock = credentials_.hint(row.error);
     return found;
 }
 
@@ -367,7 +367,8 @@ CommandError Session::explain(const http::Endpoint& endpoint, const std::string&
     using Kind = http::RpcFailure::Kind;
     const auto failure = failed.error();
     const auto prefix = endpoint.shown() + ": ";
-    if (cluster_view::is_lockout(failure)) return CommandError{prefix + failure.message, credentials_.hint()};
+    if (cluster_view::is_lockout(failure))
+        return CommandError{prefix + failure.message, credentials_.hint(failure.message)};
     if (failure.kind == Kind::no_answer)
         return CommandError{prefix + "this is no conductor: its response is not JSON-RPC", address_hint_};
     if (!is_unknown_method(failed))

@@ -176,8 +176,10 @@ private:
             add(Grade::error,
                 id_ + " is locked out of the " + (string_of(link["port"]) == "raft" ? "Raft" : "RPC") +
                     " port of " + other + " at " + address + ": " + detail,
-                "Go back to tls.mode=prefer and auth.mode=warn on both and reload, until the check `locks` "
-                "finds nothing.");
+                detail.find("expired") != std::string::npos ? cluster_view::expiry_remedy
+                                                            : "Go back to tls.mode=prefer and auth.mode=warn "
+                                                              "on both and reload, until the check `locks` "
+                                                              "finds nothing.");
         } else if (result == "closed") {
             add(Grade::error,
                 "The Raft port of " + other + " (" + address + ") closes connections from " + id_ + ".",
@@ -312,9 +314,8 @@ private:
                 Grade::error, "The certificate of " + server + " is not accepted: " + state.error,
                 "Install a current certificate for that name, or name its authority in " + ca_option + ".");
         if (!state.expires_in) return;
-        const auto days = *state.expires_in / std::chrono::hours{24};
-        const auto expires = server + " expires in " + std::to_string(days) + (days == 1 ? " day" : " days");
-        if (days >= certificate_warning_days) return add(Grade::ok, expires);
+        const auto expires = server + " expires in " + time_left_text(*state.expires_in);
+        if (!expires_soon(*state.expires_in, state.lifetime)) return add(Grade::ok, expires);
         add(Grade::warning, "The certificate of " + expires + ".",
             "Renew it, or the authority that signed it.");
     }
@@ -326,6 +327,8 @@ private:
             cluster_view::CertificateState state{.error = string_of(entry["error"])};
             if (const auto seconds = entry["expiresInSeconds"].i64())
                 state.expires_in = std::chrono::seconds{*seconds};
+            if (const auto seconds = entry["lifetimeSeconds"].i64())
+                state.lifetime = std::chrono::seconds{*seconds};
             if (state.error.empty() && !state.expires_in)
                 add(Grade::warning, "No TLS handshake with " + server + ".",
                     "Start that server, or correct " + option + ".");

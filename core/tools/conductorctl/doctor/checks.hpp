@@ -8,8 +8,10 @@
 #include <string>
 #include <vector>
 
+#include "core/lib/base/expiry.hpp"
 #include "core/tools/cluster_view/certificate_check.hpp"
 #include "core/tools/cluster_view/cluster.hpp"
+#include "core/tools/cluster_view/progress.hpp"
 
 namespace conductor::conductorctl::doctor {
 
@@ -36,7 +38,9 @@ struct Finding {
     std::string fix{};
 };
 
-inline constexpr std::int64_t certificate_warning_days = 30;
+[[nodiscard]] inline std::string time_left_text(std::chrono::seconds left) {
+    return cluster_view::span_text(std::chrono::milliseconds{left}.count());
+}
 
 /// Why a check has no facts about this member.
 [[nodiscard]] std::string why_skipped(const cluster_view::Member& member, const MemberFacts& facts);

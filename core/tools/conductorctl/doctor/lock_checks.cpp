@@ -28,6 +28,11 @@ std::string shortened(std::vector<std::string> items) {
     return text::join(items, "; ");
 }
 
+std::string let_it_lead(const std::string& id) {
+    return ", restart the node, and let " + id +
+           " lead once: " + cluster_view::command_for("transfer --to", id);
+}
+
 std::string age_of(const json::View& caller) {
     return std::to_string(caller["secondsAgo"].i64().value_or(0)) + " s ago";
 }
@@ -44,8 +49,8 @@ public:
                 continue;
             }
             show_ports(member.id);
-            check_expiry(member.id, "certificateExpiresInSeconds", "certificate", "tls.cert");
-            check_expiry(member.id, "authorityExpiresInSeconds", "authority", "tls.ca");
+            check_expiry(member.id, "certificate", "tls.cert");
+            check_expiry(member.id, "authority", "tls.ca");
             check_files(member.id);
         }
         check_step("tlsMode", "tls.mode", "prefer", "require", &LockExamination::check_tls);
@@ -96,16 +101,16 @@ private:
         for (const auto& who : audiences) add(id, Grade::ok, "open to " + who + ": " + text::join(ports[who]));
     }
 
-    void check_expiry(const std::string& id, const char* key, const std::string& what,
-                      const std::string& option) {
-        const auto seconds = locks(id)[key].i64();
+    void check_expiry(const std::string& id, const std::string& what, const std::string& option) {
+        const auto seconds = locks(id)[what + "ExpiresInSeconds"].i64();
         if (!seconds) return;
-        const auto days = *seconds / 86400;
-        const auto expires = " expires in " + std::to_string(days) + (days == 1 ? " day" : " days");
-        if (days >= certificate_warning_days) return add(id, Grade::ok, "its " + what + expires);
+        const std::chrono::seconds left{*seconds};
+        const std::chrono::seconds lifetime{locks(id)[what + "LifetimeSeconds"].i64().value_or(INT64_MAX)};
+        const auto expires = " expires in " + time_left_text(left);
+        if (*seconds > 0 && !expires_soon(left, lifetime)) return add(id, Grade::ok, "its " + what + expires);
         add(id, *seconds > 0 ? Grade::warning : Grade::error,
             "The " + what + " of " + id + " (" + option + ")" + (*seconds > 0 ? expires : " has expired") + ".",
-            "Replace it as security.md describes, and on " + id + ": systemctl reload conductord");
+            "Replace the file on " + id + " as security.md describes.");
     }
 
     void check_files(const std::string& id) {
@@ -115,6 +120,9 @@ private:
                     field(file, "option") + ").",
                 "Give the file to the daemon's group, and run chmod 0640 on it. If the host has other users, "
                 "replace the secret.");
+        for (const auto& warning : locks(id)["warnings"].elements())
+            if (const auto text = warning.string().value_or(""); text.find("chmod o=") == std::string::npos)
+                add(id, Grade::warning, text + ".", "Correct the file on " + id + ".");
     }
 
     void check_step(const char* key, const std::string& option, const std::string& middle,
@@ -196,6 +204,12 @@ private:
                                  " has no TLS: ", field(peer, "why")),
                     "Members try TLS again by themselves. If this stays, read the log of " + other + ".");
         }
+        if (locks(id)["node"]["plain"].boolean() == true)
+            add(id, mode == "require" ? Grade::error : Grade::warning,
+                "The node of " + id +
+                    " has last called without TLS and not on loopback, so under tls.mode=require it cannot "
+                    "sequence.",
+                "Give the node an https URL, or one on loopback" + let_it_lead(id));
         std::vector<std::string> callers;
         for (const auto& caller : locks(id)["plainCallers"].elements())
             callers.push_back(field(caller, "address") + " on the " + field(caller, "port") + " port, " +
@@ -217,7 +231,7 @@ private:
                               field(caller, "method") + " needs " + field(caller, "needs") + ", " +
                               age_of(caller) + ")");
         }
-        const bool node_seen = locks(id)["nodeSeen"].boolean().value_or(false);
+        if (member.voter && !member.is_witness()) check_node_credential(id, mode == "enforce");
         if (mode == "enforce") {
             if (!callers.empty()) add(id, Grade::ok, "refused: " + shortened(callers));
             return;
@@ -226,14 +240,30 @@ private:
             add(id, Grade::warning,
                 "auth.mode=enforce on " + id + " would lock out: " + shortened(callers) + ".",
                 std::string{"Give these callers a credential with that role."} + new_record);
-        // A node calls its conductor only when it sequences, so a missing token would show at a failover.
-        if (!node_seen && member.voter)
+    }
+
+    // A node calls its conductor only when it sequences, so a wrong token would first show at a failover.
+    void check_node_credential(const std::string& id, bool enforced) {
+        const auto node = locks(id)["node"];
+        const auto credential = field(node, "credential");
+        const auto fix = "Put the present token into the node's conductor URL" + let_it_lead(id);
+        if (credential == "superseded")
             add(id, Grade::warning,
+                "The node of " + id +
+                    " has last shown the older of two tokens. Without that line it could not sequence.",
+                fix);
+        else if (credential == "refused" && node["hasToken"].boolean() == true)
+            add(id, enforced ? Grade::error : Grade::warning,
+                "The node of " + id +
+                    " has last shown a token that auth.file does not give the role node, so under "
+                    "auth.mode=enforce it cannot sequence.",
+                fix);
+        else if (locks(id)["nodeSeen"].boolean() != true && (!enforced || node.exists()))
+            add(id, enforced ? Grade::error : Grade::warning,
                 "The node of " + id +
                     " has never shown a credential with the role node, so under auth.mode=enforce it might not "
                     "be able to take over.",
-                "Put the token into the node's conductor URL, and let " + id +
-                    " lead once: conductorctl transfer --to " + id);
+                fix);
     }
 
     const cluster_view::Cluster& cluster_;
