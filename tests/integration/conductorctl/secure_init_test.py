@@ -65,7 +65,7 @@ class SecureInit(HostsTest):
 
     def test_a_run_that_died_after_any_file_is_completed(self):
         order = json.loads(self.init("whole seq-1=10.0.0.1 -o json").stdout)["written"]
-        self.assertEqual(len(order), 14)
+        self.assertEqual(len(order), 15)
         for count in range(len(order)):
             shutil.rmtree(self.locks, ignore_errors=True)
             shutil.copytree(self.folder / "whole", self.locks)

@@ -101,15 +101,19 @@ bool PrivateFolder::has(const std::string& name) const {
 Pem PrivateFolder::provide(const std::string& name, const std::function<std::string()>& make) {
     if (has(name)) return read_whole_file(path(name));
     Pem file{path(name).string(), make()};
+    replace(name, file.text);
+    written_.push_back(file.path);
+    return file;
+}
+
+void PrivateFolder::replace(const std::string& name, const std::string& content) const {
     auto folder = root_;
     for (const auto& part : fs::path{name}.parent_path()) make_folder(folder /= part);
     const auto unfinished = path(".unfinished");
     ::unlink(unfinished.c_str());  // left by a run that was killed
-    write_and_flush(unfinished, file.text);
-    if (std::rename(unfinished.c_str(), file.path.c_str()) != 0) throw system_failure("create", file.path);
+    write_and_flush(unfinished, content);
+    if (std::rename(unfinished.c_str(), path(name).c_str()) != 0) throw system_failure("create", path(name));
     flush_folder(folder);
-    written_.push_back(file.path);
-    return file;
 }
 
 }  // namespace conductor::conductorctl::secure

@@ -1,5 +1,5 @@
 // The folder of `secure init`, which only its owner can read. A file in it is complete or absent, whenever the
-// process dies, and is never replaced. Every failure throws a CommandError.
+// process dies. A key, token or certificate is never replaced. Every failure throws a CommandError.
 #pragma once
 
 #include <filesystem>
@@ -25,6 +25,8 @@ public:
     [[nodiscard]] bool has(const std::string& name) const;
     /// Reads the file. If it is absent, writes the result of `make` first.
     Pem provide(const std::string& name, const std::function<std::string()>& make);
+    /// Writes a record of the tool's own, also over an older one.
+    void replace(const std::string& name, const std::string& content) const;
     /// The paths that provide() has written.
     [[nodiscard]] const std::vector<std::string>& written() const { return written_; }
 

@@ -65,6 +65,10 @@ HostsById members_of_cluster(const Context& context) {
         auto& hosts = out[member.id];
         if (const auto raft = transport::split_address(member.address)) hosts.insert(raft->host);
         if (!member.rpc.empty()) hosts.insert(session.contact(member.id).conductor.url.host);
+        // A renewal must keep the names under which only clients reach the member.
+        if (member.report)
+            for (const auto& host : member.report->certificate_hosts)
+                if (why_unfit({member.id, true, {host}}).empty()) hosts.insert(host);
         // The local member is asked on loopback; the other members know its real address.
         for (const auto& other : session.cluster().members) {
             if (!other.report) continue;
@@ -83,16 +87,31 @@ HostsById members_of_cluster(const Context& context) {
     return out;
 }
 
+bool is_folder_name(const std::string& id) {
+    return id != "." && id != ".." && id.find('/') == std::string::npos;
+}
+
+/// The hosts of the member's last certificate, as an earlier run has recorded them.
+void add_recorded_hosts(const std::filesystem::path& folder, const std::string& id,
+                        std::set<std::string>& hosts) {
+    const auto path = folder / "hosts" / id / "names";
+    if (std::error_code unreadable; !is_folder_name(id) || !std::filesystem::exists(path, unreadable)) return;
+    const auto record = read_whole_file(path);
+    for (const auto line : text::split(record.text, '\n'))
+        if (const auto host = text::trim(line, " \t\r"); !host.empty()) hosts.emplace(host);
+}
+
 std::vector<Holder> wanted_members(const Context& context) {
     std::vector<Holder> out;
     for (auto& [id, hosts] :
          context.has("ID=HOST") ? members_of_arguments(context) : members_of_cluster(context)) {
+        for (const auto* folder : {"DIR", "--replaces"})
+            if (context.has(folder)) add_recorded_hosts(context.value(folder), id, hosts);
         hosts.insert({"localhost", "127.0.0.1", "::1"});
         Holder holder{id, true};
         for (const auto& host : hosts) holder.hosts.push_back(host.substr(0, host.find('%')));  // no IPv6 zone
         auto problem = why_unfit(holder);
-        if (id == "." || id == ".." || id.find('/') != std::string::npos)
-            problem = "an id must be the name of a folder";
+        if (!is_folder_name(id)) problem = "an id must be the name of a folder";
         if (!problem.empty()) throw CommandError{masked_urls(go_quote(id) + ": " + problem), {}, exit_usage};
         out.push_back(std::move(holder));
     }
@@ -170,6 +189,11 @@ private:
 
     void provide_host(const Holder& member) {
         const auto host = "hosts/" + member.name + "/";
+        // Apart from the certificate, because a renewal begins with deleting that.
+        const auto names = text::join(member.hosts, "\n") + '\n';
+        if (folder_.provide(host + "names", [&names] { return std::string{names}; }).text != names &&
+            !folder_.has(host + "member.pem"))
+            folder_.replace(host + "names", names);
         provide_certificate(host + "member", member);
         provide_copy(host + "ca.pem", authority_.text, "ca.pem");
         if (folder_.has("ca-both.pem"))
@@ -190,6 +214,33 @@ json::Array array_of(const std::vector<std::string>& texts) {
     json::Array out;
     for (const auto& item : texts) out.add(item);
     return out;
+}
+
+// Only the files of this run are named. The settings lower both modes, so a host that has them keeps its own.
+std::string install_advice(const std::filesystem::path& hosts, const std::vector<Holder>& members,
+                           const Init& init) {
+    const auto was_written = [&](const char* name) {
+        return std::ranges::any_of(members, [&](const Holder& member) {
+            return std::ranges::count(init.written(), (hosts / member.name / name).string()) > 0;
+        });
+    };
+    std::string files;
+    for (const auto* name : {"ca.pem", "member.pem", "member.key", "auth"})
+        if (was_written(name)) files += text::concat(" ", name);
+    if (files.empty()) return "No host needs a new file.\n";
+    auto advice =
+        "Copy each written folder to its host, and run in it:\n"
+        "  sudo install -D -m 640 -g conductord -t /etc/conductord/security" +
+        files + "\n";
+    if (was_written("security.toml"))
+        return advice +
+               "  sudo test -e /etc/conductord/conf.d/security.toml ||"
+               " sudo install -D -m 640 -g conductord -t /etc/conductord/conf.d security.toml\n"
+               "  sudo systemctl reload conductord\n";
+    if (was_written("auth"))
+        advice +=
+            "That withdraws a renewed token at once. If clients still use it, first add only its new line.\n";
+    return advice;
 }
 
 void print_outcome(const Context& context, const std::vector<Holder>& members, const Init& init) {
@@ -220,11 +271,7 @@ void print_outcome(const Context& context, const std::vector<Holder>& members, c
     context.out << "Done: no member was changed. "
                 << (context.has("--replaces")
                         ? "Every member must trust ca-both.pem before the first one gets its new certificate.\n"
-                        : "Copy each folder to its host, and run in it:\n"
-                          "  sudo install -D -m 640 -g conductord -t /etc/conductord/security ca.pem "
-                          "member.pem member.key auth\n"
-                          "  sudo install -D -m 640 -g conductord -t /etc/conductord/conf.d security.toml\n"
-                          "  sudo systemctl reload conductord\n")
+                        : install_advice(hosts, members, init))
                 << "The next steps are in security.md of the manual.\n";
 }
 
