@@ -138,16 +138,34 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The leader {{ $labels.instance }} forwards no flashblocks'
+      # A certificate with a short life is renewed late, so both limits are also a part of its lifetime.
       - alert: CertificateExpiresSoon
-        expr: op_conductor_tls_certificate_expiry_timestamp_seconds - time() < 30 * 86400
+        expr: >-
+          op_conductor_tls_certificate_expiry_timestamp_seconds - time() < 30 * 86400
+          unless op_conductor_tls_certificate_expiry_timestamp_seconds - time() >= op_conductor_tls_certificate_lifetime_seconds / 4
         labels: {severity: warning}
         annotations:
-          summary: 'The {{ $labels.certificate }} certificate of {{ $labels.instance }} expires within 30 days; renew it and reload'
+          summary: 'The {{ $labels.certificate }} certificate of {{ $labels.instance }} expires soon; renew it'
       - alert: CertificateStopsMember
-        expr: op_conductor_tls_certificate_expiry_timestamp_seconds - time() < 7 * 86400 and on (job, instance) op_conductor_lock_mode{option="tls.mode", mode="require"}
+        expr: >-
+          (op_conductor_tls_certificate_expiry_timestamp_seconds - time() < 7 * 86400
+          unless op_conductor_tls_certificate_expiry_timestamp_seconds - time() >= op_conductor_tls_certificate_lifetime_seconds / 10)
+          and on (job, instance) op_conductor_lock_mode{option="tls.mode", mode="require"}
         labels: {severity: critical}
         annotations:
-          summary: 'The {{ $labels.certificate }} certificate of {{ $labels.instance }} expires within 7 days, and the member then loses its cluster'
+          summary: 'The {{ $labels.certificate }} certificate of {{ $labels.instance }} is about to expire, and the member then loses its cluster'
+      - alert: ReloadRefused
+        expr: op_conductor_reload_refused == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} has refused a reload or renewed files; run conductorctl status'
+      - alert: RestartPending
+        expr: op_conductor_restart_pending == 1
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: 'A change on {{ $labels.instance }} waits for a restart; run conductorctl status'
       - alert: LockModesDiffer
         expr: count by (option) (count by (option, mode) (op_conductor_lock_mode)) > 1
         for: 1h

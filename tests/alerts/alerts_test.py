@@ -106,6 +106,19 @@ class Alerts(unittest.TestCase):
                  for member, mode in (("a", "require"), ("b", "require"), ("c", "require"), ("d", "prefer"))]
         self.expect({}, [*(f"CertificateExpiresSoon@{m}" for m in "bcd"), "CertificateStopsMember@c"], extra=expiries + modes)
 
+    def test_a_short_life_shortens_the_notice(self):
+        hour, kind = 3600, ',certificate="member"'
+        facts = [found for member, hours in (("a", 23), ("b", 5), ("c", 2)) for found in (
+            series("op_conductor_tls_certificate_expiry_timestamp_seconds", member, 24 * hour, hours * hour, kind),
+            series("op_conductor_tls_certificate_lifetime_seconds", member, 24 * hour, 24 * hour, kind),
+            series("op_conductor_lock_mode", member, 1, 1, ',option="tls.mode",mode="require"'))]
+        self.expect({}, ["CertificateExpiresSoon@b", "CertificateExpiresSoon@c", "CertificateStopsMember@c"], extra=facts)
+
+    def test_changes_that_have_not_taken_effect_are_named(self):
+        self.expect({}, ["ReloadRefused@a"], minutes=[8], extra=[series("op_conductor_reload_refused", "a", 0, 1)])
+        pending = {"series": 'op_conductor_restart_pending{job="pods",instance="b"}', "values": "1x300"}
+        self.expect({}, ["RestartPending@b"], minutes=[31], extra=[pending])
+
     def test_modes_may_differ_only_during_a_change(self):
         def modes(*values):
             return [{"series": f'op_conductor_lock_mode{{job="pods",instance="{member}",option="{option}",mode="{mode}"}}', "values": "1x300"}
