@@ -47,7 +47,8 @@ json::Object member_json(const Cluster& cluster, const Member& member) {
         .add("overrideUntilMs", report.override_until_ms)
         .add("witness", if_known(report.witness))
         .add("raftLag", cluster.raft_contact(member).lag)
-        .add("lastContactMs", cluster.raft_contact(member).age_ms);
+        .add("lastContactMs", cluster.raft_contact(member).age_ms)
+        .add("pauseReason", member.report && member.report->pause ? member.report->pause->reason : "");
 }
 
 const char* severity_of(const Problem& problem) {
