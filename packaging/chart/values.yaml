@@ -2,6 +2,8 @@
 
 # Build it from packaging/container/Containerfile.
 image: conductord:0.3.0
+imagePullPolicy: IfNotPresent
+imagePullSecrets: []
 replicas: 3
 
 # Options of conductord, as its variables without OP_CONDUCTOR_. $(POD_NAME) stands for the member's id.
@@ -13,10 +15,14 @@ options:
   HEALTHCHECK_MIN_PEER_COUNT: "1"
   CONTROL_BLOCK_TIMEOUT: 4s
 
+# Further variables as Kubernetes writes them, for example from a Secret.
+env: []
+envFrom: []
+
 # The text of conductord.toml, for plugins and their options.
 config: ""
 
-# A first install runs `conductorctl bootstrap`. Set this to false if your tool renders every update as an install.
+# A Job forms the cluster. It changes nothing once the cluster has been complete.
 bootstrap: true
 
 storage:
@@ -29,8 +35,12 @@ locks:
   tlsMode: prefer
   authMode: warn
 
-# The source of a volume with plugin libraries, such as {image: {reference: our-plugins:1}}.
+# The source of a volume with plugin libraries, such as {persistentVolumeClaim: {claimName: plugins, readOnly: true}}.
 pluginVolume: {}
+
+# Further volumes of the conductor, for example for health scripts or networks.d.
+volumes: []
+volumeMounts: []
 
 # Containers for op-node and its engine, if they run in the member's pod, and their volumes. They become sidecars,
 # so they outlive the conductor while it hands over.
@@ -44,9 +54,28 @@ leaderService:
   image: haproxy:3.0
   replicas: 2
   clusterDomain: cluster.local
+  # HAProxy also listens on IPv6. That fails on a host without it.
+  ipv6: false
+  resources:
+    requests: {cpu: 50m, memory: 64Mi}
 
-# Needs the Prometheus operator.
+# Both need the Prometheus operator.
 prometheusRules: false
+podMonitor: false
 
 resources:
   requests: {cpu: 500m, memory: 512Mi}
+
+# An engine in nodeContainers gets what the conductor leaves of this time.
+terminationGracePeriodSeconds: 120
+
+# For all pods of the release.
+nodeSelector: {}
+tolerations: []
+priorityClassName: ""
+podAnnotations: {}
+podLabels: {}
+
+# For the members. Without an affinity, they prefer different hosts and zones.
+affinity: {}
+topologySpreadConstraints: []

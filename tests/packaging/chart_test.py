@@ -1,46 +1,38 @@
-"""The container image and the Helm chart, without a container engine: chart_test.py PACKAGES. Needs root and helm.
+"""The container image and the Helm chart: chart_test.py PACKAGES. Needs root, helm, kubectl, etcd and Kubernetes' servers.
 
-The test follows the Containerfile in a bare Debian. It then plays kubelet: each container gets that root read-only, its own
-network, and exactly the rendered command, variables, user and volumes. A shared /etc/hosts stands in for the cluster's DNS.
+The test follows the Containerfile in a bare Debian, and runs the chart on a real control plane with kubelet.py.
 """
+import base64
 import contextlib
+import itertools
 import json
 import os
-import re
-import shlex
 import shutil
+import signal
+import ssl
 import subprocess
 import sys
 import tempfile
 import time
 import unittest
-import urllib.request
 from pathlib import Path
 
 import yaml
+from control_plane import ControlPlane, run
 from harness import BIN, ROOT, rpc, until
+from kubelet import PATH, SUBNET, Kubelet
 from ledger import Ledger
 from namespaces import Router
 
 PACKAGES = Path(sys.argv.pop(1)).resolve()
 CHART = ROOT / "packaging/chart"
-SUBNET = "10.9.0."
 PODS = ["seq-0", "seq-1", "seq-2"]
-PATH = "/usr/sbin:/usr/bin:/sbin:/bin"
+STALE = 30  # seconds for which a name keeps its old address
+BLOCK_MS = 2000
 
 
-def run(*command, **options):
-    done = subprocess.run(command, text=True, stdout=subprocess.PIPE, stderr=subprocess.PIPE, **options)
-    assert done.returncode == 0, f"{command}\n{done.stdout}{done.stderr}"
-    return done.stdout
-
-
-def eventually(condition):
-    return until(condition, 60, OSError)
-
-
-def render(values, *flags):
-    text = run("helm", "template", "seq", CHART, "-f", "-", *flags, input=json.dumps(values))
+def render(values):
+    text = run("helm", "template", "seq", CHART, "-f", "-", input=values if isinstance(values, str) else json.dumps(values))
     return {(item["kind"], item["metadata"]["name"]): item for item in yaml.safe_load_all(text) if item}
 
 
@@ -61,141 +53,201 @@ def build_image(root):
     return instructions
 
 
-class Chart(unittest.TestCase):
+class Rendering(unittest.TestCase):
     def test_every_part_renders(self):
         run("helm", "lint", "--strict", CHART)
-        objects = render({"prometheusRules": True, "nodeContainers": [{"name": "op-node"}], "options": {"RAFT_TRAILING_LOGS": 2_000_000},
-                          "pluginVolume": {"image": {"reference": "ours:1"}}})
+        everywhere = {"imagePullSecrets": [{"name": "ours"}], "nodeSelector": {"pool": "a"}, "tolerations": [{"operator": "Exists"}],
+                      "priorityClassName": "high"}
+        token = {"name": "TOKEN", "valueFrom": {"secretKeyRef": {"name": "ours", "key": "token"}}}
+        objects = render({"prometheusRules": True, "podMonitor": True, "nodeContainers": [{"name": "op-node"}], "env": [token],
+                          "options": {"RAFT_TRAILING_LOGS": 2_000_000}, "pluginVolume": {"image": {"reference": "ours:1"}},
+                          "podAnnotations": {"team": "a"}, "affinity": {"nodeAffinity": {}}, "leaderService": {"ipv6": True}, **everywhere})
         pod = objects["StatefulSet", "seq"]["spec"]["template"]["spec"]
         self.assertEqual(pod["initContainers"], [{"name": "op-node", "restartPolicy": "Always"}])
+        self.assertEqual(pod["affinity"], {"nodeAffinity": {}})
         self.assertIn({"name": "plugins", "image": {"reference": "ours:1"}}, pod["volumes"])
-        self.assertIn({"name": "OP_CONDUCTOR_RAFT_TRAILING_LOGS", "value": "2000000"}, pod["containers"][0]["env"])
+        for variable in ({"name": "OP_CONDUCTOR_RAFT_TRAILING_LOGS", "value": "2000000"}, token):
+            self.assertIn(variable, pod["containers"][0]["env"])
         self.assertIn("NoLeader", [rule["alert"] for rule in objects["PrometheusRule", "seq"]["spec"]["groups"][0]["rules"]])
-        self.assertNotIn(("Job", "seq-bootstrap"), render({}, "--is-upgrade"))
+        self.assertIn("bind :::8547 v4v6", objects["ConfigMap", "seq-leader"]["data"]["haproxy.cfg"])
+        self.assertIn(("PodMonitor", "seq"), objects)
+        templates = [item["spec"]["template"] for item in objects.values() if "template" in item.get("spec", {})]
+        self.assertEqual(len(templates), 4)
+        for template in templates:
+            self.assertEqual(template["spec"] | everywhere, template["spec"])
+            self.assertEqual(template["metadata"]["annotations"]["team"], "a")
 
-    def test_an_install_forms_the_cluster_and_an_update_keeps_the_chain(self):
+    def test_off_needs_no_quotes(self):
+        pod = render("locks: {secret: locks, tlsMode: off, authMode: off}")["StatefulSet", "seq"]["spec"]["template"]["spec"]
+        self.assertEqual([entry["value"] for entry in pod["containers"][0]["env"] if entry["name"].endswith("_MODE")], ["off", "off"])
+
+    def test_an_unknown_key_is_refused(self):
+        with self.assertRaisesRegex(AssertionError, "tlsmode"):
+            render({"locks": {"tlsmode": "require"}})
+
+
+class Cluster(unittest.TestCase):
+    def setUp(self):
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        root = self.folder / "root"
+        image = build_image(root)
+        run("chroot", root, "apt-get", "update", env={"PATH": PATH})
+        run("chroot", root, "apt-get", "install", "-y", "--no-install-recommends", "haproxy", env={"PATH": PATH})  # in place of its image
+        (root / "etc/resolv.conf").write_text(f"nameserver {SUBNET}254\n")
+        router = Router()
+        router.listen(f"{SUBNET}254")
         self.resources = self.enterContext(contextlib.ExitStack())
-        self.folder = Path(self.resources.enter_context(tempfile.TemporaryDirectory()))
-        self.image = build_image(self.folder / "root")
-        run("chroot", self.folder / "root", "apt-get", "update", env={"PATH": PATH})
-        run("chroot", self.folder / "root", "apt-get", "install", "-y", "haproxy", env={"PATH": PATH})  # in place of its image
-        (self.folder / "root/etc/resolv.conf").write_text(f"nameserver {SUBNET}254\n")
-        self.objects = render({"locks": {"secret": "locks"}, "options": {"NODE_RPC": "http://node.$(POD_NAME):9545",
-                                                                         "EXECUTION_RPC": "http://node.$(POD_NAME):8545"}})
-        self.secret = self.make_secret()
-        self.router = Router()
-        self.router.listen(f"{SUBNET}254")
-        self.addresses, self.names = {}, {}
-        ledger = self.start_nodes()
+        self.api = ControlPlane(self.folder, self.launch)
+        self.kubelet = Kubelet(self.api, router, self.folder, image, self.launch, STALE, self.pod_started)
+        self.ledger = Ledger(self.folder / "published")
+        self.start_nodes()
+        self.enterContext(self.kubelet)
+        self.api.call("POST", "secrets", {"metadata": {"name": "locks"}, "data": self.make_locks()})
 
-        job = self.start(("Job", "seq-bootstrap"), "bootstrap")  # it may run before the members
-        members = {pod: self.start_member(pod) for pod in PODS}
-        self.assertEqual(job.wait(120), 0, self.log("bootstrap"))
-        for pod in reversed(PODS):
-            led = rpc(self.url(pod), "conductor_leader")
-            members[pod].terminate()
-            self.assertEqual(members[pod].wait(30), 0, self.log(pod))
-            if led:
-                self.assertIn("event=seq_stop_ok", self.log(pod))
-                self.assertIn("was handed leadership", str([rpc(self.url(other), "conductor_status") for other in PODS if other != pod]))
-            members[pod] = self.start_member(pod)
-            self.await_ready(pod)
-            count = len(ledger.blocks())
-            eventually(lambda count=count: len(ledger.blocks()) > count + 8)
-        self.assertEqual(ledger.violations(), [])
+    def test_the_life_of_a_release(self):
+        try:
+            for step in (self.correct_a_first_install, self.upgrade_while_blocks_flow, self.renew_the_secret, self.follow_the_leader,
+                         self.refuse_to_take_a_second_member_down, self.roll_back_a_stopped_chain, self.apply_without_helm):
+                print(time.strftime("%T"), step.__name__, flush=True)
+                step()
+                self.assertEqual(self.ledger.violations(), [])
+        except BaseException:
+            print(self.kubelet.failure, self.api.tool("kubectl", "get", "pods,jobs"))
+            for log in sorted(self.folder.glob("seq-*.log")):
+                print(f"== {log.name}", *(line[:300] for line in log.read_text().splitlines()[-12:]), sep="\n")
+            raise
 
-        self.start(("Deployment", "seq-leader"), "proxy")
-        first = eventually(lambda: self.leader_behind_proxy())
+    def correct_a_first_install(self):
+        self.helm("install", "seq", CHART, *self.values(node_port=1))
+        self.helm("upgrade", "seq", CHART, *self.values(), "--wait-for-jobs")
+        self.await_blocks()
+
+    def upgrade_while_blocks_flow(self):
+        before = self.member_pods()
+        with self.no_empty_slot():
+            self.helm("upgrade", "seq", CHART, *self.values(image="conductord:next"), "--wait-for-jobs")
+        self.assertFalse(before & self.member_pods())
+
+    def renew_the_secret(self):
+        before = self.member_pods()
+        with self.no_empty_slot():
+            for pod in PODS:
+                (self.folder / f"locks/hosts/{pod}/member.pem").unlink()
+            self.api.call("PATCH", "secrets/locks", {"data": self.make_locks()})
+            for pod in PODS:
+                renewed = (self.folder / f"locks/hosts/{pod}/member.pem").read_text()
+                self.eventually(lambda pod=pod, renewed=renewed: ssl.get_server_certificate((self.kubelet.addresses[pod], 8547)) == renewed)
+        self.assertEqual(before, self.member_pods())
+
+    def follow_the_leader(self):
+        first = self.eventually(self.leader_behind_proxy)
         rpc(self.url(first), "conductor_transferLeader")
-        eventually(lambda: self.leader_behind_proxy() not in (None, first))
+        self.eventually(lambda: self.leader_behind_proxy() not in (None, first))
+
+    def refuse_to_take_a_second_member_down(self):
+        self.kubelet.pending.add("seq-0")
+        self.api.tool("kubectl", "delete", "pod", "seq-0")
+        self.eventually(lambda: len(self.member_pods()) == 3)
+        before = self.member_pods()
+        with self.no_empty_slot(), self.assertRaisesRegex(AssertionError, "upgrade-check"):
+            self.helm("upgrade", "seq", CHART, *self.values(image="conductord:refused"))
+        self.assertEqual(before, self.member_pods())
+        self.kubelet.pending.clear()
+        self.api.tool("kubectl", "rollout", "status", "statefulset/seq", "--timeout=5m")
+
+    def roll_back_a_stopped_chain(self):
+        self.ctl("pause", "--all")
+        self.ctl("sequencer", "stop")
+        time.sleep(1)
+        count = len(self.ledger.blocks())
+        self.helm("rollback", "seq", "2", "--wait-for-jobs")
+        self.assertEqual([rpc(self.url(pod), "conductor_paused") for pod in PODS], [True] * 3)
+        self.assertEqual(len(self.ledger.blocks()), count)
+        self.ctl("resume", "--all")
+        self.await_blocks()
+
+    def apply_without_helm(self):
+        with self.no_empty_slot():
+            for image in ("conductord:one", "conductord:two"):
+                manifests = self.api.tool("helm", "template", "seq", CHART, *self.values(image=image))
+                self.api.tool("kubectl", "apply", "-f", "-", input=manifests)
+            self.api.tool("kubectl", "rollout", "status", "statefulset/seq", "--timeout=10m")
+        self.api.tool("kubectl", "wait", "--for=condition=complete", "jobs", "-l", "app.kubernetes.io/component=bootstrap", "--timeout=2m")
+
+    def values(self, node_port=9545, image="conductord:first"):
+        options = {"NODE_RPC": f"http://node.$(POD_NAME):{node_port}", "EXECUTION_RPC": "http://node.$(POD_NAME):8545"}
+        path = self.folder / "values.yaml"
+        path.write_text(json.dumps({"image": image, "options": options, "locks": {"secret": "locks"}, "leaderService": {"replicas": 1}}))
+        return "-f", path
+
+    def helm(self, *arguments):
+        self.api.tool("helm", *arguments, "--wait", "--timeout=6m")
+
+    def ctl(self, *arguments):
+        run(self.folder / "root/usr/bin/conductorctl", *arguments, "--rpc", ",".join(map(self.url, PODS)), stdin=subprocess.DEVNULL)
+
+    def eventually(self, condition):
+        return until(lambda: self.assertEqual(self.kubelet.failure, "") or condition(), 120, OSError)
+
+    def await_blocks(self):
+        count = len(self.ledger.blocks())
+        self.eventually(lambda: len(self.ledger.blocks()) > count + 1)
+
+    @contextlib.contextmanager
+    def no_empty_slot(self):
+        self.await_blocks()
+        began = time.time() * 1000
+        yield
+        self.await_blocks()
+        produced = (block["unix_ms"] for node in self.nodes.values() for block in rpc(node, "sim_produced", 0))
+        longest = max(later - first for first, later in itertools.pairwise(sorted([began, *(at for at in produced if at > began)])))
+        print(f"  the longest time between two blocks of {BLOCK_MS} ms was {longest:.0f} ms", flush=True)
+        self.assertLess(longest, 2 * BLOCK_MS)
+
+    def member_pods(self):
+        return {pod["metadata"]["uid"] for pod in self.api.call("GET", "pods")["items"] if pod["metadata"]["name"] in PODS}
 
     def leader_behind_proxy(self):
-        status = rpc(self.url("proxy"), "conductor_status")
+        proxy = [name for name in list(self.kubelet.addresses) if name.startswith("seq-leader")][-1]
+        status = rpc(self.url(proxy), "conductor_status")
         return status["id"] if status["leader"] else None
 
-    def make_secret(self):
+    def make_locks(self):
         """As docs/kubernetes.md does."""
         locks = self.folder / "locks"
         run(self.folder / "root/usr/bin/conductorctl", "secure", "init", locks, *(f"{pod}={pod}.seq" for pod in PODS))
         files = {"ca.pem": "ca.pem", "auth": "hosts/seq-0/auth", "operator": "tokens/operator"}
         files |= {f"{pod}.{end}": f"hosts/{pod}/member.{end}" for pod in PODS for end in ("pem", "key")}
-        return {key: (locks / path).read_text() for key, path in files.items()}
+        return {key: base64.b64encode((locks / path).read_bytes()).decode() for key, path in files.items()}
 
     def start_nodes(self):
-        ledger = Ledger(self.folder / "published")
         self.nodes = {}
         genesis = int(time.time()) - 3600
         for number, pod in enumerate(PODS, 1):
-            address = self.names[f"node.{pod}"] = f"{SUBNET}{240 + number}"
+            address = f"{SUBNET}{240 + number}"
+            self.kubelet.name(f"node.{pod}", address)
             run("ip", "address", "add", f"{address}/32", "dev", "lo")
             self.launch(f"node.{pod}", [BIN / "simnode", f"--address={address}", "--cl-port=9545", "--el-port=8545", "--control-port=9000",
-                                        f"--conductor=http://{SUBNET}254:1", f"--name={pod}", f"--salt={number}", "--block-time-ms=250",
-                                        f"--genesis-time={genesis}", f"--journal={ledger.path}"])
+                                        f"--conductor=http://{SUBNET}254:1", f"--name={pod}", f"--salt={number}", f"--block-time-ms={BLOCK_MS}",
+                                        f"--genesis-time={genesis}", f"--journal={self.ledger.path}"])
             self.nodes[pod] = f"http://{address}:9000"
         for url in self.nodes.values():
-            eventually(lambda url=url: rpc(url, "sim_status"))
+            until(lambda url=url: rpc(url, "sim_status"))
             rpc(url, "sim_peers", [other for other in self.nodes.values() if other != url])
-        return ledger
 
-    def start_member(self, pod):
-        process = self.start(("StatefulSet", "seq"), pod)
-        rpc(self.nodes[pod], "sim_conductor", self.url(pod))
-        return process
-
-    def await_ready(self, pod):
-        container, = self.objects["StatefulSet", "seq"]["spec"]["template"]["spec"]["containers"]
-        for probe in (container["livenessProbe"]["httpGet"], container["readinessProbe"]["httpGet"]):
-            url = f"http://{self.addresses[pod]}:{probe['port']}{probe['path']}"
-            eventually(lambda url=url: urllib.request.build_opener(urllib.request.ProxyHandler({})).open(url, timeout=2).close() is None)
-
-    def volume(self, spec, name, pod):
-        folder = self.folder / f"{pod}.{name}"
-        folder.mkdir(exist_ok=True)
-        os.chown(folder, 0, spec["securityContext"]["fsGroup"])
-        source = next((volume for volume in spec["volumes"] if volume["name"] == name), None)
-        if source is None:  # a claim
-            folder.chmod(0o2775)
-            return folder
-        files = self.secret if "secret" in source else self.objects["ConfigMap", source["configMap"]["name"]]["data"]
-        for key, text in files.items():
-            (folder / key).write_text(text)
-            (folder / key).chmod(source.get("secret", {}).get("defaultMode", 0o644))
-            os.chown(folder / key, 0, spec["securityContext"]["fsGroup"])
-        return folder
-
-    def start(self, owner, pod):
-        """Each start gets a new IP address."""
-        address = self.addresses[pod] = f"{SUBNET}{len(self.router.namespaces) + 1}"
-        self.names |= {f"{pod}.seq": address, f"{pod}.seq.default.svc.cluster.local": address}
-        (self.folder / "root/etc/hosts").write_text("".join(f"{ip} {name}\n" for name, ip in self.names.items()))
-        spec = self.objects[owner]["spec"]["template"]["spec"]
-        container, = spec["containers"]
-        variables = {"PATH": PATH}
-        for entry in container.get("env", []):
-            variables[entry["name"]] = re.sub(r"\$\((\w+)\)", lambda match: variables[match[1]], entry.get("value", pod))
-        user = "{runAsUser}:{runAsGroup}".format(**spec["securityContext"])
-        self.assertEqual(user, self.image["USER"])
-        root = self.folder / "root"
-        steps = [["mount", "--bind", "-o", "ro", root, root], ["mount", "-t", "proc", "proc", root / "proc"]]
-        steps += [["mount", "--bind", "-o", "ro" if mount.get("readOnly") else "rw", self.volume(spec, mount["name"], pod),
-                   f"{root}{mount['mountPath']}"] for mount in container["volumeMounts"]]
-        steps += [["exec", "chroot", f"--userspec={user}", root, *container.get("command", json.loads(self.image["ENTRYPOINT"])),
-                   *container.get("args", [])]]
-        with self.router.attach(address)():
-            return self.launch(pod, ["unshare", "--mount", "sh", "-ec", "\n".join(shlex.join(map(str, step)) for step in steps)], variables)
+    def pod_started(self, name, address):
+        if name in self.nodes:
+            rpc(self.nodes[name], "sim_conductor", f"http://{address}:8547")
 
     def launch(self, name, command, variables=None):
-        with open(self.folder / f"{name}.log", "w", encoding="utf-8") as log:
-            process = subprocess.Popen(command, env=variables, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        with open(self.folder / f"{name}.log", "a", encoding="utf-8") as log:
+            process = subprocess.Popen(command, env=variables, stdin=subprocess.DEVNULL, stdout=log, stderr=log, process_group=0)
         self.resources.callback(process.wait)
-        self.resources.callback(process.kill)
+        self.resources.callback(lambda: process.poll() is None and os.killpg(process.pid, signal.SIGKILL))
         return process
 
     def url(self, pod):
-        return f"http://{self.addresses[pod]}:8547"
-
-    def log(self, name):
-        return (self.folder / f"{name}.log").read_text()
+        return f"http://{self.kubelet.addresses[pod]}:8547"
 
 
 if __name__ == "__main__":

@@ -13,7 +13,7 @@ data:
       parse-resolv-conf
     listen leader
       mode tcp
-      bind :8547
+      bind {{ default false .Values.leaderService.ipv6 | ternary ":::8547 v4v6" ":8547" }}
       timeout connect 2s
       timeout client 5m
       timeout server 5m
@@ -31,15 +31,18 @@ spec:
   selector: {matchLabels: {{ $labels }}}
   template:
     metadata:
-      labels: {{ $labels }}
-      annotations: {members: {{ quote .Values.replicas }}}
+      {{- $settings := dict "members" (toString .Values.replicas) "ipv6" (toString .Values.leaderService.ipv6) }}
+      {{- include "conductord.podMetadata" (list . "leader" $settings) | nindent 6 }}
     spec:
       {{- include "conductord.pod" . | nindent 6 }}
+      affinity:
+        {{- include "conductord.apart" $labels | nindent 8 }}
       containers:
         - name: haproxy
           image: {{ quote .Values.leaderService.image }}
           {{- include "conductord.confined" . | nindent 10 }}
           command: [haproxy, -db, -f, /etc/haproxy/haproxy.cfg]
+          resources: {{ toJson .Values.leaderService.resources }}
           readinessProbe: {tcpSocket: {port: 8547}}
           volumeMounts: [{name: config, mountPath: /etc/haproxy, readOnly: true}]
       volumes: [{name: config, configMap: {name: {{ $name }}}}]
@@ -48,6 +51,9 @@ apiVersion: v1
 kind: Service
 metadata: {name: {{ $name }}, labels: {{ $labels }}}
 spec:
+  {{- if .Values.leaderService.ipv6 }}
+  ipFamilyPolicy: PreferDualStack
+  {{- end }}
   selector: {{ $labels }}
   ports: [{name: rpc, port: 8547}]
 {{- end }}

@@ -41,18 +41,18 @@ spec:
   replicas: {{ .Values.replicas }}
   serviceName: {{ quote .Release.Name }}
   podManagementPolicy: Parallel
-  minReadySeconds: 15  # for the node of a restarted pod to catch up
   selector: {matchLabels: {{ $labels }}}
   template:
     metadata:
-      labels: {{ $labels }}
-      annotations: {checksum/config: {{ sha256sum .Values.config | quote }}}
+      {{- include "conductord.podMetadata" (list . "member" (dict "checksum/config" (sha256sum .Values.config))) | nindent 6 }}
     spec:
       {{- include "conductord.pod" . | nindent 6 }}
+      terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
       affinity:
-        podAntiAffinity:
-          preferredDuringSchedulingIgnoredDuringExecution:
-            - {weight: 100, podAffinityTerm: {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {{ $labels }}}}}
+        {{- empty .Values.affinity | ternary (include "conductord.apart" $labels) (toYaml .Values.affinity) | nindent 8 }}
+      {{- with .Values.topologySpreadConstraints }}
+      topologySpreadConstraints: {{ toJson . }}
+      {{- end }}
       {{- with .Values.nodeContainers }}
       initContainers:
         {{- range . }}
@@ -62,15 +62,26 @@ spec:
       containers:
         - name: conductord
           image: {{ quote .Values.image }}
+          imagePullPolicy: {{ .Values.imagePullPolicy }}
           {{- include "conductord.confined" . | nindent 10 }}
           env:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            {{- range .Values.env }}
+            - {{ toJson . }}
+            {{- end }}
             {{- range $name, $value := mergeOverwrite $options .Values.options }}
+            {{- /* YAML reads `off` without quotes as false. */}}
+            {{- if and (has $name (list "TLS_MODE" "AUTH_MODE" "COMMIT_CHECK_HASH")) (eq (toString $value) "false") }}
+            {{- $value = "off" }}
+            {{- end }}
             - {name: OP_CONDUCTOR_{{ $name }}, value: {{ kindIs "string" $value | ternary $value (toJson $value) | quote }}}
             {{- end }}
+          {{- with .Values.envFrom }}
+          envFrom: {{ toJson . }}
+          {{- end }}
           ports: [{name: rpc, containerPort: 8547}, {name: raft, containerPort: 50050}, {name: metrics, containerPort: 7300}]
           livenessProbe: {httpGet: {path: /livez, port: 8547}, timeoutSeconds: 5, failureThreshold: 6}
-          readinessProbe: {httpGet: {path: /readyz, port: 8547}, timeoutSeconds: 2, periodSeconds: 2}
+          readinessProbe: {httpGet: {path: "/readyz?caught-up", port: 8547}, timeoutSeconds: 2, periodSeconds: 2}
           resources: {{ toJson .Values.resources }}
           volumeMounts:
             - {name: data, mountPath: /var/lib/conductord}
@@ -81,6 +92,9 @@ spec:
             {{- if .Values.pluginVolume }}
             - {name: plugins, mountPath: /usr/local/lib/conductord/plugins, readOnly: true}
             {{- end }}
+            {{- range .Values.volumeMounts }}
+            - {{ toJson . }}
+            {{- end }}
       volumes:
         - {name: config, configMap: {name: {{ quote .Release.Name }}}}
         {{- if .Values.locks.secret }}
@@ -89,7 +103,7 @@ spec:
         {{- with .Values.pluginVolume }}
         - {{ merge (dict "name" "plugins") . | toJson }}
         {{- end }}
-        {{- range .Values.nodeVolumes }}
+        {{- range concat (default list .Values.volumes) .Values.nodeVolumes }}
         - {{ toJson . }}
         {{- end }}
   volumeClaimTemplates:
