@@ -15,6 +15,7 @@ import subprocess
 import tempfile
 
 LOOPBACK = ("localhost", "127.0.0.1", "::1")
+P256 = ("ec", "-pkeyopt", "ec_paramgen_curve:P-256")  # as `openssl req -newkey` takes it
 
 CONFIGURATION = """\
 [ca]
@@ -58,7 +59,7 @@ def _alternative_name(host):
         return f"DNS:{host}"
 
 
-def _make(directory, common_name, extensions, issuer, days, starts_in=None):
+def _make(directory, common_name, extensions, issuer, days, starts_in=None, kind=P256):
     """Returns the paths of a new certificate and its key. Without an issuer it signs itself."""
     place = pathlib.Path(tempfile.mkdtemp(prefix="certificate-", dir=directory)).resolve()
     cert, key = place / "cert.pem", place / "key.pem"
@@ -66,7 +67,7 @@ def _make(directory, common_name, extensions, issuer, days, starts_in=None):
         extensions = [*extensions, "authorityKeyIdentifier = keyid"]
     (place / "index").touch()
     (place / "openssl.cnf").write_text(CONFIGURATION + "\n".join(extensions) + "\n")
-    _openssl(place, "req", "-new", "-config", "openssl.cnf", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
+    _openssl(place, "req", "-new", "-config", "openssl.cnf", "-newkey", *kind, "-nodes",
              "-keyout", key, "-subj", f"/CN={common_name}", "-out", "request.pem")
     signer = ["-cert", issuer.cert, "-keyfile", issuer.key] if issuer else ["-selfsign", "-keyfile", key]
     start = min(days, 0) - 1 if starts_in is None else starts_in
@@ -93,7 +94,7 @@ class Authority:
     def client(self, name, **details):
         return self.issue(name, "clientAuth", (), **details)
 
-    def issue(self, name, usage, hosts=(), days=365, starts_in=None, uri=True):
+    def issue(self, name, usage, hosts=(), days=365, starts_in=None, uri=True, kind=P256):
         """`usage` is the extended key usage, or None. With uri=False only the common name holds `name`."""
         extensions = ["basicConstraints = CA:FALSE", "keyUsage = critical, digitalSignature"]
         if usage:
@@ -101,7 +102,7 @@ class Authority:
         names = ([f"URI:conductord:{name}"] if uri else []) + [_alternative_name(host) for host in hosts]
         if names:
             extensions.append("subjectAltName = " + ", ".join(names))
-        cert, key = _make(self.directory, name, extensions, self, days, starts_in)
+        cert, key = _make(self.directory, name, extensions, self, days, starts_in, kind)
         cert.write_text(cert.read_text() + self._chain)
         return Issued(cert, key, self.root)
 

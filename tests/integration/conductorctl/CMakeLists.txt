@@ -9,6 +9,7 @@ foreach(script IN LISTS scripts)
   set_tests_properties(${name} PROPERTIES TIMEOUT 900 SKIP_RETURN_CODE 77 LABELS integration ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/support)
 endforeach()
 set_tests_properties(conductorctl_orders conductorctl_runbook PROPERTIES COST 160)
+set_tests_properties(conductorctl_renewal PROPERTIES COST 400)
 # Its floods would cost the clusters of other tests their leaders.
 set_tests_properties(conductorctl_limits PROPERTIES RUN_SERIAL ON)
 
