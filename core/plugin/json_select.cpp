@@ -64,13 +64,21 @@ void fit_number(conductor_json& out, std::string_view decimal) {
         out.fits |= CONDUCTOR_FITS_REAL;
 }
 
-// `0x` with 1 to 16 digits is an Ethereum quantity and also counts as a number.
+// `0x` with 1 to 64 digits is an Ethereum quantity and also counts as a number.
+void fit_quantity(conductor_json& out, std::string_view content) {
+    if (content.size() > 66 || (!content.starts_with("0x") && !content.starts_with("0X"))) return;
+    const auto digits = content.substr(2);
+    if (digits.empty() || digits.find_first_not_of("0123456789abcdefABCDEF") != std::string_view::npos) return;
+    if (digits.size() <= 16)
+        return fit_number(out, std::to_string(text::to_integer<std::uint64_t>(digits, 16).value_or(0)));
+    std::from_chars(digits.data(), digits.data() + digits.size(), out.as_real, std::chars_format::hex);
+    out.fits |= CONDUCTOR_FITS_REAL;
+}
+
 conductor_status describe_string(const std::string& content, conductor_json& out) {
     out.kind = CONDUCTOR_JSON_STRING;
     out.length = content.size();
-    if (content.size() <= 18 && (content.starts_with("0x") || content.starts_with("0X")))
-        if (const auto quantity = text::to_integer<std::uint64_t>(content.substr(2), 16))
-            fit_number(out, std::to_string(*quantity));
+    fit_quantity(out, content);
     return write_to(out.text, content) ? CONDUCTOR_OK : CONDUCTOR_TRUNCATED;
 }
 

@@ -20,13 +20,6 @@ namespace {
 constexpr std::int64_t http_too_large = 413;
 constexpr int insertion_ms = 50;  // from the engine's insertion of a block until op-node's status shows it
 
-int digit(char c) {
-    if (c >= '0' && c <= '9') return c - '0';
-    if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-    if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-    return -1;
-}
-
 conductor_block to_block(const conductor::Json& json) {
     conductor_block block{};
     if (!parse_hash(json.string("/hash"), block.hash) || !parse_hash(json.string("/parentHash"), block.parent))
@@ -69,25 +62,10 @@ Failure failure_at(const std::string& method, const std::string& endpoint, const
     return {cause.status, method + " at endpoint \"" + endpoint + "\": " + cause.what()};
 }
 
-std::string to_hex(const Hash& hash) {
-    constexpr char digits[] = "0123456789abcdef";
-    std::string out{"0x"};
-    for (const auto byte : hash) {
-        out += digits[byte >> 4];
-        out += digits[byte & 15];
-    }
-    return out;
-}
-
 bool parse_hash(const std::string& text, std::uint8_t* out) {
-    if (text.size() != 66 || text[0] != '0' || (text[1] != 'x' && text[1] != 'X')) return false;
-    for (std::size_t i = 0; i < 32; ++i) {
-        const int high = digit(text[2 + 2 * i]);
-        const int low = digit(text[3 + 2 * i]);
-        if (high < 0 || low < 0) return false;
-        out[i] = static_cast<std::uint8_t>(high * 16 + low);
-    }
-    return true;
+    const auto hash = conductor::hash_from_hex(text);
+    if (hash) std::memcpy(out, hash->data(), hash->size());
+    return hash.has_value();
 }
 
 [[noreturn]] void fail(const Answer& answer, const char* method) {
@@ -218,10 +196,11 @@ Outcome Driver::compare_and_start(const conductor_call& call, const std::optiona
     Hash actual{};
     std::memcpy(actual.data(), own.hash, actual.size());
     if (head && *head != actual)
-        throw Failure(CONDUCTOR_REMOTE_ERROR, "block hash does not match: head " + to_hex(actual) + ":" +
-                                                  std::to_string(own.number) + ", received " + to_hex(*head));
+        throw Failure(CONDUCTOR_REMOTE_ERROR,
+                      "block hash does not match: head " + conductor::hash_to_hex(actual) + ":" +
+                          std::to_string(own.number) + ", received " + conductor::hash_to_hex(*head));
     const auto send = [&](bool hash) {
-        return ask(call, "admin_startSequencer", hash ? "[\"" + to_hex(actual) + "\"]" : "[]");
+        return ask(call, "admin_startSequencer", hash ? "[\"" + conductor::hash_to_hex(actual) + "\"]" : "[]");
     };
     auto answer = send(with_hash);
     // The node may have been replaced by another version since the last start.

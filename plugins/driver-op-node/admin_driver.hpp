@@ -13,13 +13,12 @@ inline constexpr std::int64_t method_not_found = -32601;
 inline constexpr std::int64_t invalid_params = -32602;
 
 [[nodiscard]] bool contains(const std::string& text, std::string_view part);
-[[nodiscard]] std::string to_hex(const conductor::Hash& hash);
 /// An Ethereum quantity such as `0x1f`.
 [[nodiscard]] std::string quantity(std::uint64_t number);
 /// `cause` with the method and the endpoint in front of its text.
 [[nodiscard]] conductor::Failure failure_at(const std::string& method, const std::string& endpoint,
                                             const conductor::Failure& cause);
-/// Parses `0x` and 64 digits. Returns false for any other text, and may then have written a part of `out`.
+/// Parses `0x` and 64 digits. Returns false for any other text.
 [[nodiscard]] bool parse_hash(const std::string& text, std::uint8_t* out);
 /// Throws the error in `answer`. A transport error keeps its status. An error of the node becomes BAD_CONFIG if
 /// the operator must act, otherwise REMOTE_ERROR.

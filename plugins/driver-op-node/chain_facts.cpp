@@ -40,7 +40,7 @@ void add_number(ChainFacts& facts, std::string key, const conductor::Json& json,
 void add_hash(ChainFacts& facts, const char* key, const conductor::Json& json, const char* pointer) {
     conductor::Hash hash{};
     if (json.kind(pointer) == CONDUCTOR_JSON_STRING && parse_hash(json.string(pointer), hash.data()))
-        facts.emplace_back(key, to_hex(hash));
+        facts.emplace_back(key, conductor::hash_to_hex(hash));
 }
 
 void add_error(ChainFacts& facts, const std::string& part, const conductor::Answer& answer) {

@@ -26,7 +26,7 @@ public:
         if (!head) throw Failure(CONDUCTOR_BAD_CONFIG, "op-node needs the hash of the block to build on");
         if (!with_hash_) return compare_and_start(call, head, false, may_switch_);
 
-        const auto answer = ask(call, "admin_startSequencer", "[\"" + admin::to_hex(*head) + "\"]");
+        const auto answer = ask(call, "admin_startSequencer", "[\"" + conductor::hash_to_hex(*head) + "\"]");
         if (answer.ok()) return Outcome::done;
         if (admin::contains(answer.why(), "sequencer already running")) return Outcome::already;
         if (may_switch_ && answer.code() == admin::invalid_params) {

@@ -57,7 +57,7 @@ enum {
 enum { CONDUCTOR_FITS_INT64 = 1, CONDUCTOR_FITS_UINT64 = 2, CONDUCTOR_FITS_REAL = 4 };
 typedef struct conductor_json {         /* the caller sets size and text, select() the rest */
     uint32_t size, kind, fits, boolean; /* fits: which of the numbers hold the value; real is the nearest */
-    int64_t as_int64;                   /* numbers, and strings "0x" + 1-16 hex digits */
+    int64_t as_int64;                   /* numbers, and strings "0x" + 1-16 hex digits; as_real takes 1-64 */
     uint64_t as_uint64;
     double as_real;
     uint64_t length;     /* elements, members, or bytes of the string */

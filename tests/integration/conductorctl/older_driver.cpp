@@ -20,7 +20,7 @@ public:
 
     Outcome start_sequencer(const conductor_call& call, const std::optional<Hash>& head) override {
         if (!head) throw conductor::Failure(CONDUCTOR_BAD_CONFIG, "op-node needs a hash");
-        return outcome_of(call, "admin_startSequencer", "[\"" + admin::to_hex(*head) + "\"]",
+        return outcome_of(call, "admin_startSequencer", "[\"" + conductor::hash_to_hex(*head) + "\"]",
                           "already running");
     }
     Outcome stop_sequencer(const conductor_call& call, Hash& /*head*/) override {

@@ -48,9 +48,13 @@ TEST_CASE("a pointer leads to the value it names", "[plugin][select]") {
     CHECK(select(document, "/").value.as_int64 == 7);
 }
 
-TEST_CASE("a short hex string is a number too, a hash is not", "[plugin][select]") {
+TEST_CASE("a short hex string is an integer too, and one of up to 256 bits a real", "[plugin][select]") {
     CHECK(select(document, "/a/b~1c/2").value.as_int64 == 25);
-    CHECK(select(document, "/h").value.fits == 0);
+    CHECK(select(document, "/h").value.fits == CONDUCTOR_FITS_REAL);
+    CHECK(select(R"("0x15af1d78b58c40000")", "").value.as_real == 25e18);
+    CHECK(select("\"0x" + std::string(64, 'f') + '"', "").value.as_real == 0x1p256);
+    CHECK(select("\"0x" + std::string(65, '1') + '"', "").value.fits == 0);
+    CHECK(select(R"("0x10000000000000000p3")", "").value.fits == 0);
     CHECK(select(document, "/h").value.length == 66);
     CHECK(select(R"("0x")", "").value.fits == 0);
     CHECK(select(R"("0xffffffffffffffff")", "").value.as_uint64 == UINT64_MAX);

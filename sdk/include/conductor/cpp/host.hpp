@@ -4,6 +4,7 @@
 #pragma once
 
 #include <conductor/draft/rpc_batch.h>
+#include <conductor/cpp/hex.hpp>
 #include <conductor/cpp/plugin.hpp>
 
 #include <initializer_list>
@@ -39,10 +40,20 @@ public:
         if ((v.fits & CONDUCTOR_FITS_UINT64) == 0) wrong(at);
         return v.as_uint64;
     }
+    /// The nearest double to a number, or to a string of "0x" and 1 to 64 hex digits, such as a balance.
     [[nodiscard]] double real(std::string_view at = {}) const {
         const auto v = get(at);
         if ((v.fits & CONDUCTOR_FITS_REAL) == 0) wrong(at);
         return v.as_real;
+    }
+    /// The exact value of such a string.
+    [[nodiscard]] Quantity quantity(std::string_view at = {}) const {
+        if (const auto read = quantity_from_hex(string(at))) return *read;
+        wrong(at);
+    }
+    [[nodiscard]] Hash hash(std::string_view at = {}) const {
+        if (const auto read = hash_from_hex(string(at))) return *read;
+        wrong(at);
     }
     [[nodiscard]] bool boolean(std::string_view at = {}) const {
         const auto v = get(at);

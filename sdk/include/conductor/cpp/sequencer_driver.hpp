@@ -11,8 +11,6 @@
 namespace conductor {
 inline namespace sdk_0_3 {
 
-using Hash = std::array<std::uint8_t, 32>;  ///< bytes in printed order
-
 enum class Outcome : std::int32_t { done = CONDUCTOR_OK, already = CONDUCTOR_ALREADY };
 
 /// Keys and values, such as `chain_id` and `10`. Neither contains a line break.

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <conductor/services.h>
+#include <conductor/cpp/hex.hpp>
 
 #include <algorithm>
 #include <charconv>
@@ -160,12 +161,13 @@ private:
         }
     }
     static void quantity(conductor_json& found, const std::string& text) {
-        if (text.size() < 3 || text.size() > 18 || text[0] != '0' || (text[1] != 'x' && text[1] != 'X')) return;
+        if (!quantity_from_hex(text)) return;
         const auto* end = text.data() + text.size();
-        const auto read = std::from_chars(text.data() + 2, end, found.as_uint64, 16);
-        if (read.ec != std::errc{} || read.ptr != end) return;
-        found.fits = CONDUCTOR_FITS_UINT64 | CONDUCTOR_FITS_REAL;
-        found.as_real = static_cast<double>(found.as_uint64);
+        (void)std::from_chars(text.data() + 2, end, found.as_real, std::chars_format::hex);
+        found.fits = CONDUCTOR_FITS_REAL;
+        if (text.size() > 18) return;
+        (void)std::from_chars(text.data() + 2, end, found.as_uint64, 16);
+        found.fits |= CONDUCTOR_FITS_UINT64;
         if (found.as_uint64 > INT64_MAX) return;
         found.fits |= CONDUCTOR_FITS_INT64;
         found.as_int64 = static_cast<std::int64_t>(found.as_uint64);
