@@ -37,6 +37,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The sequencer of {{ $labels.instance }} is not healthy'
+      - alert: AdviceCheckFails
+        expr: op_conductor_health_check_ok == 0 and ignoring (check) op_conductor_healthy == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The check {{ $labels.check }} fails on {{ $labels.instance }}, whose sequencer still counts as healthy'
       - alert: SequencerStartWedged
         expr: op_conductor_start_wedged == 1
         labels: {severity: critical}

@@ -114,6 +114,9 @@ class Alerts(unittest.TestCase):
             series("op_conductor_lock_mode", member, 1, 1, ',option="tls.mode",mode="require"'))]
         self.expect({}, ["CertificateExpiresSoon@b", "CertificateExpiresSoon@c", "CertificateStopsMember@c"], extra=facts)
 
+    def test_a_failing_advice_check_is_named(self):
+        self.expect({}, ["AdviceCheckFails@a"], extra=[series("op_conductor_health_check_ok", "a", 1, 0, ',check="wallet"')])
+
     def test_changes_that_have_not_taken_effect_are_named(self):
         self.expect({}, ["ReloadRefused@a"], minutes=[8], extra=[series("op_conductor_reload_refused", "a", 0, 1)])
         pending = {"series": 'op_conductor_restart_pending{job="pods",instance="b"}', "values": "1x300"}

@@ -56,6 +56,7 @@ HealthStatus HealthAggregator::record(Instant now, std::size_t number, const Fin
 
     if (finding.status == CheckStatus::unknown) {
         if (!check.unknown_since) check.unknown_since = now;
+        check.error = finding.detail.empty() ? finding.reason : finding.detail;
         return health(now);
     }
     check.unknown_since.reset();
@@ -154,7 +155,10 @@ std::vector<CheckReport> HealthAggregator::report(Instant now) const {
         report.instance = check.settings.instance;
         report.role = check.settings.role;
         report.status = state.status;
-        report.since = check.since;
+        report.plugin = check.settings.plugin;
+        report.since = state.fault ? check.unknown_since : check.since;
+        report.broken_since = check.unknown_since;
+        if (check.unknown_since) report.error = check.error;
         if (state.finding) {
             report.fault = state.finding->fault;
             report.reason = state.finding->reason;

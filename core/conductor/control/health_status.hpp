@@ -71,6 +71,7 @@ enum class OnUnknown : std::uint8_t { hold, unhealthy, healthy };
 
 struct CheckSettings {
     std::string instance;
+    std::string plugin{};  ///< its id
     CheckRole role{CheckRole::gate};
     bool names_reason{true};  ///< false for bundled checks, whose error text is that of op-conductor
     bool logs_itself{false};  ///< the check writes op-conductor's log lines, so the daemon adds none
@@ -92,6 +93,10 @@ struct CheckReport {
     std::optional<Instant> since;            ///< last change of `status`; empty before the first result
     std::chrono::nanoseconds since_unix{0};  ///< the same according to the check, or 0
     std::optional<Duration> took;            ///< duration of the last run; empty if none has ended
+    std::string plugin{};
+    /// The first of the runs without a result, if the last run had none.
+    std::optional<Instant> broken_since{};
+    std::string error{};  ///< why the last run had no result
 };
 
 class HealthAggregator {
@@ -115,6 +120,7 @@ private:
         std::uint32_t streak{0};         ///< consecutive results that contradict `counted`
         std::optional<Instant> since;
         std::optional<Instant> unknown_since;
+        std::string error;
         bool skip{false};
     };
     struct CheckState {

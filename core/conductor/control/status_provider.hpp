@@ -27,6 +27,7 @@ struct HealthReport {
         CheckReport report;
         std::string plugin;             ///< its id
         std::optional<UnixTime> since;  ///< start of its state; empty before the first result
+        std::optional<UnixTime> broken_since{};
     };
     HealthStatus health;
     std::optional<UnixTime> since;  ///< empty before the first result

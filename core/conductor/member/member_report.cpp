@@ -15,15 +15,21 @@ namespace {
 constexpr Duration node_hangs_after = std::chrono::seconds{2};
 constexpr Duration stranded_after = std::chrono::seconds{3};
 
-std::string failing_gates(const control::ControlLoop& loop) {
+cluster_view::CheckState state_of(const control::CheckReport& check, Instant now, std::int64_t now_unix_ms) {
+    cluster_view::CheckState out{
+        check.instance, check.role == control::CheckRole::gate, std::string{to_text(check.status)},
+        check.detail.empty() ? check.reason : check.detail, check.broken_since.has_value()};
+    if (out.broken) out.reason = check.error.empty() ? "no result" : "no result: " + check.error;
+    if (const auto since = out.broken ? check.broken_since : check.since)
+        out.since_ms = now_unix_ms - std::chrono::floor<std::chrono::milliseconds>(now - *since).count();
+    return out;
+}
+
+std::string failing_gates(const std::vector<cluster_view::CheckState>& checks) {
     std::vector<std::string> gates;
-    for (const auto& check : loop.health_report()) {
-        const bool fails =
-            check.status == control::CheckStatus::unhealthy || check.status == control::CheckStatus::degraded;
-        if (check.role != control::CheckRole::gate || !fails) continue;
-        const auto& reason = check.detail.empty() ? check.reason : check.detail;
-        gates.push_back(check.instance + ": " + (reason.empty() ? "no result" : reason));
-    }
+    for (const auto& check : checks)
+        if (check.gate && (check.verdict == "unhealthy" || check.verdict == "degraded"))
+            gates.push_back(check.name + ": " + (check.reason.empty() ? check.verdict : check.reason));
     return text::join(gates, "; ");
 }
 
@@ -139,7 +145,9 @@ cluster_view::Report Member::current_report() const {
     add_orders(out);
 
     out.health = to_text(checked_health());
-    out.health_reason = failing_gates(loop_);
+    for (const auto& check : loop_.health_report())
+        out.checks.push_back(state_of(check, now(), out.unix_ms.value_or(0)));
+    out.health_reason = failing_gates(out.checks);
     out.witness = policy.witness();
     out.has_builder = settings_.peers.builder;
     if (const auto block_time = policy.block_watch().block_time())

@@ -60,6 +60,28 @@ std::optional<Pause> read_pause(const json::View& pause) {
                  pause["drained"].boolean().value_or(false)};
 }
 
+json::Array checks_json(const std::vector<CheckState>& checks) {
+    json::Array out;
+    for (const auto& check : checks)
+        out.add(json::Object{}
+                    .add("name", check.name)
+                    .add("gate", check.gate)
+                    .add("verdict", check.verdict)
+                    .add("reason", check.reason)
+                    .add("broken", check.broken)
+                    .add("sinceMs", check.since_ms));
+    return out;
+}
+
+std::vector<CheckState> read_checks(const json::View& checks) {
+    std::vector<CheckState> out;
+    for (const auto& check : checks.elements())
+        out.push_back({string_at(check, "name"), check["gate"].boolean().value_or(true),
+                       string_at(check, "verdict"), string_at(check, "reason"),
+                       check["broken"].boolean().value_or(false), check["sinceMs"].i64()});
+    return out;
+}
+
 std::string branch_json(Branch branch) {
     if (branch == Branch::unknown) return "null";
     return json::quote(branch == Branch::forked ? "forked" : "on_chain");
@@ -187,6 +209,7 @@ std::string to_json(const Report& report) {
         .add("certificateHosts", report.certificate_hosts)
         .add("reloadRefused", report.reload_refused)
         .add("restartPending", report.restart_pending)
+        .add("checks", checks_json(report.checks))
         .text();
 }
 
@@ -266,6 +289,7 @@ std::optional<Report> read_report(std::string_view text) {
     report.certificate_hosts = strings_at(in, "certificateHosts");
     report.reload_refused = string_at(in, "reloadRefused");
     report.restart_pending = strings_at(in, "restartPending");
+    report.checks = read_checks(in["checks"]);
     return report;
 }
 

@@ -65,6 +65,17 @@ struct Pause {
     friend bool operator==(const Pause&, const Pause&) = default;
 };
 
+/// One health check of a member.
+struct CheckState {
+    std::string name{};
+    bool gate{true};                         ///< false: it only gives advice
+    std::string verdict{};                   ///< healthy, degraded or unhealthy; empty before the first result
+    std::string reason{};                    ///< with the error, if the check itself is broken
+    bool broken{false};                      ///< its last run had no result
+    std::optional<std::int64_t> since_ms{};  ///< unix time of its first error, or else of its verdict
+    friend bool operator==(const CheckState&, const CheckState&) = default;
+};
+
 // NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): few exist, so the members are ordered by subject
 struct Report {
     std::string id{};
@@ -87,6 +98,7 @@ struct Report {
 
     std::string health{};         ///< healthy, degraded, stalled or unhealthy, as in `conductor_peerStatus`
     std::string health_reason{};  ///< the failing checks, each with its reason
+    std::vector<CheckState> checks{};
     bool paused{false};
     std::optional<Pause> pause{};
     bool overridden{false};

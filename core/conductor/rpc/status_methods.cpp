@@ -52,8 +52,8 @@ std::string_view name_of(FaultClass fault) {
 json::Object check_json(const HealthReport::Check& check) {
     const auto& report = check.report;
     const bool faulty = report.status == CheckStatus::unhealthy || report.status == CheckStatus::degraded;
-    return json::Object{}
-        .add("instance", report.instance)
+    json::Object out;
+    out.add("instance", report.instance)
         .add("plugin", unless_empty(check.plugin))
         .add("role", report.role == CheckRole::gate ? "gate" : "advice")
         .add("verdict", unless_empty(control::to_text(report.status)))
@@ -62,6 +62,9 @@ json::Object check_json(const HealthReport::Check& check) {
         .add("detail", unless_empty(report.detail))
         .add("sinceUnixMs", milliseconds(check.since))
         .add("tookMs", milliseconds(report.took));
+    if (check.broken_since)
+        out.add("error", report.error).add("errorSinceUnixMs", milliseconds(check.broken_since));
+    return out;
 }
 
 std::string plugins_json(const std::vector<control::PluginRow>& rows) {

@@ -91,13 +91,9 @@ control::HealthReport ControlRuntime::health_report() const {
     control::HealthReport out;
     out.health = member_.loop().policy().situation().health;
     out.since = to_unix_time(member_.loop().health_since());
-    auto reports = member_.loop().health_report();
-    const auto plugin_ids = deps_.plugins.check_plugin_ids();
-    CONDUCTOR_CHECK(reports.size() == plugin_ids.size());
-    for (std::size_t i = 0; i < reports.size(); ++i) {
-        const auto since = control::shown_since(reports[i], to_unix_time(reports[i].since), wall);
-        out.checks.push_back({std::move(reports[i]), plugin_ids[i], since});
-    }
+    for (const auto& check : member_.loop().health_report())
+        out.checks.push_back({check, check.plugin, control::shown_since(check, to_unix_time(check.since), wall),
+                              to_unix_time(check.broken_since)});
     return out;
 }
 

@@ -33,6 +33,7 @@ control::CheckPlan plan_of(const config::PluginInstance& instance, const plugin:
         instance.timeout.value_or(loaded.descriptor->timeout_or(values.duration("healthcheck.timeout")));
     auto& settings = plan.settings;
     settings.instance = instance.name;
+    settings.plugin = instance.plugin;
     settings.role = instance.role == "advice" ? control::CheckRole::advice : control::CheckRole::gate;
     settings.names_reason = !loaded.bundled;
     settings.logs_itself = loaded.bundled && opstack::is_op_conductor_check(loaded.descriptor->id);

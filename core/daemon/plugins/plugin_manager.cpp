@@ -223,13 +223,6 @@ std::vector<control::PluginRow> PluginManager::rows() const {
     return out;
 }
 
-std::vector<std::string> PluginManager::check_plugin_ids() const {
-    std::vector<std::string> ids;
-    for (const auto& slot : slots_)
-        if (slot.check) ids.push_back(slot.resolved->request.instance.plugin);
-    return ids;
-}
-
 std::vector<control::HealthCheck*> PluginManager::checks() {
     std::vector<control::HealthCheck*> out;
     for (const auto& slot : slots_)

@@ -57,8 +57,6 @@ public:
     /// In the order of `plans()`.
     [[nodiscard]] std::vector<control::HealthCheck*> checks();
     [[nodiscard]] const std::vector<control::CheckPlan>& plans() const { return plans_; }
-    /// The id of each check's plugin, in the order of `plans()`.
-    [[nodiscard]] std::vector<std::string> check_plugin_ids() const;
     /// The node's head, head ages and peer counts, as measured by the bundled checks.
     [[nodiscard]] const opstack::NodeGauges& gauges() const { return *gauges_; }
 

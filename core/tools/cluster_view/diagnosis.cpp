@@ -96,6 +96,7 @@ std::vector<Problem> diagnose(const Cluster& cluster) {
     check_chain(diagnosis);
     check_members(diagnosis);
     check_reserve(diagnosis);
+    check_advice(diagnosis);
     check_changes(diagnosis);
     return std::move(diagnosis.problems);
 }

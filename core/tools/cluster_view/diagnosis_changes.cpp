@@ -1,4 +1,5 @@
-// The part of the diagnosis that looks at certificates, and at changes that have not taken effect.
+// The part of the diagnosis that looks at certificates, at advice checks, and at changes that have not taken
+// effect.
 #include <algorithm>
 
 #include "core/lib/base/text.hpp"
@@ -29,6 +30,16 @@ void check_certificates(Diagnosis& d) {
               (parts ? "Under tls.mode=require no member connects to such a member."
                      : "Such a member goes on without TLS, but it cannot restart."),
           {Action::configure, ids_of(expired), {}, expiry_remedy});
+}
+
+void check_advice(Diagnosis& d) {
+    for (const auto* member : d.responding)
+        for (const auto& check : member->report->checks)
+            if (!check.gate && check.verdict == "unhealthy")
+                d.add(Severity::warning, "advice_failing", member,
+                      "The check " + check.name + " fails on " + member->id +
+                          ", which moves no leadership: " + check.reason,
+                      {Action::inspect, {member->id}, {}, command_for("health", member->id)});
 }
 
 void check_changes(Diagnosis& d) {

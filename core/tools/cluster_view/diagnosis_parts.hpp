@@ -50,6 +50,7 @@ void check_members(Diagnosis& diagnosis);
 /// What works now, but would not survive the loss of one member; and the leader's builder.
 void check_reserve(Diagnosis& diagnosis);
 /// Refused reloads, and changes that wait for a restart.
+void check_advice(Diagnosis& d);
 void check_changes(Diagnosis& diagnosis);
 
 /// The next step towards the end of the member's override.

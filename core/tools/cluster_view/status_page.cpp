@@ -24,10 +24,11 @@ h1 { font-size: 1.5rem; margin: 0 } h2 { font-size: 1.1rem; margin-top: 2rem }
 .dim, th { color: var(--dim) } th { font-size: .8rem }
 .scroll { overflow-x: auto } table { border-collapse: collapse; width: 100% }
 th, td { text-align: left; padding: .5rem .6rem; border-bottom: 1px solid #8884; white-space: nowrap }
-ul, ol { list-style: none; padding: 0 } li { overflow-wrap: anywhere } ul li { margin-bottom: 1rem }
+ul, ol, menu { list-style: none; padding: 0 } li { overflow-wrap: anywhere } ul li { margin-bottom: 1rem }
 code { display: block; margin-top: .25rem; padding: .4rem .6rem; background: #8882; border-radius: 4px }
 ol li { border-left: 2px solid #8886; padding: .3rem 0 .3rem 1rem }
 ol span { display: inline-block; min-width: 7rem }
+menu span:nth-child(2) { display: inline-block; min-width: 9rem }
 #stale:not([hidden]) + main { opacity: .45 }
 @media (max-width: 64rem) {
   tr:first-child { display: none }
@@ -82,6 +83,24 @@ std::string table_html(const Cluster& cluster) {
     return out + "</tr></table></div>";
 }
 
+std::string checks_html(const Cluster& cluster) {
+    std::string rows;
+    for (const auto& member : cluster.members) {
+        if (!member.report) continue;
+        for (const auto& check : member.report->checks) {
+            const auto* failing = check.gate && check.verdict == "unhealthy" ? "critical" : "warning";
+            const auto since =
+                check.since_ms ? "since " + utc_text(*check.since_ms).substr(0, 19) + " UTC" : "";
+            rows += "<li>" + element("span", member.id, "dim") + " " +
+                    element("span", check.name + (check.gate ? "" : " (advice)")) + " " +
+                    element("b", check.verdict.empty() ? "no result yet" : check.verdict,
+                            check.verdict == "healthy" && !check.broken ? "ok" : failing) +
+                    " " + element("span", since, "dim") + " " + element("span", check.reason) + "</li>\n";
+        }
+    }
+    return rows.empty() ? rows : R"(<h2>Health checks</h2><menu id="checks">)" + rows + "</menu>";
+}
+
 std::string_view severity_of(const Problem& problem) {
     return problem.critical ? "critical" : "warning";
 }
@@ -131,8 +150,8 @@ std::string status_page(const Cluster& cluster, std::string_view self, std::int6
            element("p", title + ".", problems.empty() ? "ok" : severity_of(problems.front())) +
            (reorganisation.empty() ? "" : element("p", reorganisation, "warning")) +
            element("p", "As seen by " + std::string{self} + " at " + utc_text(unix_ms) + " UTC", "dim") +
-           table_html(cluster) + problems_html(problems) + timeline_html(last_failover(cluster)) + "</main>" +
-           std::string{page_script} + "</body></html>\n";
+           table_html(cluster) + problems_html(problems) + timeline_html(last_failover(cluster)) +
+           checks_html(cluster) + "</main>" + std::string{page_script} + "</body></html>\n";
 }
 
 }  // namespace conductor::cluster_view

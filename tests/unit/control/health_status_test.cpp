@@ -201,3 +201,18 @@ TEST_CASE("the report lists every check in configured order with the time of its
     CHECK(report[1].status == CheckStatus::unknown);
     CHECK_FALSE(report[1].since.has_value());
 }
+
+TEST_CASE("a broken check reports its latest error and the time of its first one", "[control][health]") {
+    using namespace std::chrono_literals;
+    HealthAggregator fold{{gate("a")}};
+    (void)fold.record(t0, 0, {CheckStatus::healthy, FaultClass::hard, {}, {}});
+    (void)fold.record(t0 + 1s, 0, {CheckStatus::unknown, FaultClass::hard, {}, "first"});
+    (void)fold.record(t0 + 2s, 0, {CheckStatus::unknown, FaultClass::hard, {}, "second"});
+    const auto broken = fold.report(t0 + 9s).at(0);
+    CHECK(broken.status == CheckStatus::unhealthy);
+    CHECK(broken.error == "second");
+    CHECK(broken.since == t0 + 1s);
+    CHECK(broken.broken_since == t0 + 1s);
+    (void)fold.record(t0 + 10s, 0, {CheckStatus::healthy, FaultClass::hard, {}, {}});
+    CHECK(fold.report(t0 + 10s).at(0).error.empty());
+}

@@ -16,14 +16,18 @@ json::Object add_check_row(Table& table, const std::string& id, const json::View
     const auto took = check["tookMs"].i64();
     auto reason = check["reason"].string().value_or("");
     if (const auto detail = check["detail"].string()) reason += (reason.empty() ? "" : ": ") + *detail;
-    table.add({id, cell("instance"), cell("role"), cell("verdict"),
-               since ? cluster_view::utc_text(*since).substr(0, 19) : "-",
+    const auto time_text = [](std::int64_t at) { return cluster_view::utc_text(at).substr(0, 19); };
+    const auto broken_since = check["errorSinceUnixMs"].i64();
+    if (broken_since)
+        reason += (reason.empty() ? "no result since " : "; no result since ") + time_text(*broken_since) +
+                  ": " + cell("error");
+    table.add({id, cell("instance"), cell("role"), cell("verdict"), since ? time_text(*since) : "-",
                took ? std::to_string(*took) + " ms" : "-", reason},
               {Color::none, Color::none, Color::none, health_color(cell("verdict"))});
     json::Object out;
-    for (const auto* key : {"instance", "plugin", "role", "verdict", "class", "reason", "detail"})
+    for (const auto* key : {"instance", "plugin", "role", "verdict", "class", "reason", "detail", "error"})
         out.add(key, check[key].string());
-    return out.add("sinceUnixMs", since).add("tookMs", took);
+    return out.add("sinceUnixMs", since).add("tookMs", took).add("errorSinceUnixMs", broken_since);
 }
 
 }  // namespace
