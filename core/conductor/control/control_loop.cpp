@@ -59,6 +59,13 @@ void ControlLoop::head_moved(Head head) {
     end_commit_wait(!after_commit_.empty());
 }
 
+void ControlLoop::replace_checks(const std::vector<CheckPlan>& plans, std::vector<HealthCheck*> checks) {
+    CONDUCTOR_CHECK(plans.size() == checks.size());
+    deps_.checks = std::move(checks);
+    carry_out(scheduler_.replace(deps_.core.now(), plans));
+    request_turn();
+}
+
 void ControlLoop::after_next_commit(std::function<void()> then) {
     const auto wait = policy_.commit_wait();
     if (!wait) return then();
@@ -251,7 +258,9 @@ void ControlLoop::carry_out(const SchedulerOutput& step) {
     for (const auto& begin : step.begin) {
         CONDUCTOR_CHECK(begin.check < deps_.checks.size());
         const auto found = [this, begin, begun = deps_.core.now()](const std::optional<Finding>& finding) {
-            if (finding) deps_.observer.check_ended(begin.check, deps_.core.now() - begun, *finding);
+            const auto* settings = scheduler_.settings_of(begin.instance);
+            if (finding && settings != nullptr)
+                deps_.observer.check_ended(*settings, deps_.core.now() - begun, *finding);
             carry_out(scheduler_.found(deps_.core.now(), begin.run_id, finding));
             request_turn();  // the next deadline may have moved
         };

@@ -70,6 +70,9 @@ public:
     /// `finished` is called within `shutdown_limit`.
     void shut_down(std::function<void()> finished);
 
+    /// As HealthScheduler::replace(). The loop calls no other checks from now on.
+    void replace_checks(const std::vector<CheckPlan>& plans, std::vector<HealthCheck*> checks);
+
     /// Runs `then` right after the next commit, so that a transfer discards no block in progress. It runs at
     /// once if no commit is to be expected, and after at most two block times.
     void after_next_commit(std::function<void()> then);

@@ -9,7 +9,7 @@ namespace conductor::control {
 
 namespace {
 
-std::vector<CheckSettings> settings_of(const std::vector<CheckPlan>& plans) {
+std::vector<CheckSettings> settings_in(const std::vector<CheckPlan>& plans) {
     std::vector<CheckSettings> settings;
     settings.reserve(plans.size());
     for (const auto& plan : plans) settings.push_back(plan.settings);
@@ -33,14 +33,15 @@ bool same_status(HealthStatus a, HealthStatus b) {
 
 HealthScheduler::HealthScheduler(const HealthSchedulerSettings& settings, Instant now)
     : round_interval_{settings.round_interval},
-      aggregator_{settings_of(settings.checks)},
+      aggregator_{settings_in(settings.checks)},
       wall_{settings.wall_tolerance},
       next_round_{now + settings.round_interval} {
     CONDUCTOR_CHECK(round_interval_ > Duration::zero());
     checks_.reserve(settings.checks.size());
     for (const auto& plan : settings.checks) {
         CONDUCTOR_CHECK(plan.interval > Duration::zero());
-        checks_.push_back({plan.interval, plan.limit, now + plan.interval, std::nullopt, std::nullopt});
+        checks_.push_back({plan.settings.instance, plan.interval, plan.limit, now + plan.interval, std::nullopt,
+                           std::nullopt});
     }
 }
 
@@ -73,6 +74,27 @@ SchedulerOutput HealthScheduler::found(Instant now, CheckRunId run_id, const std
     check->running.reset();
     awaited_.erase(run_id);
     if (finding) (void)aggregator_.record(now, static_cast<std::size_t>(check - checks_.begin()), *finding);
+    close_if_over(now, step);
+    report_if_changed(now, step);
+    return step;
+}
+
+SchedulerOutput HealthScheduler::replace(Instant now, const std::vector<CheckPlan>& plans) {
+    auto removed = std::exchange(checks_, {});
+    for (const auto& plan : plans) {
+        CONDUCTOR_CHECK(plan.interval > Duration::zero());
+        const auto& name = plan.settings.instance;
+        if (const auto same = std::ranges::find(removed, name, &Check::instance); same != removed.end()) {
+            checks_.push_back(std::move(*same));
+            removed.erase(same);
+        } else {
+            checks_.push_back({name, plan.interval, plan.limit, next_round_, std::nullopt, std::nullopt});
+        }
+    }
+    for (const auto& check : removed)
+        if (check.running) awaited_.erase(check.running->run_id);
+    aggregator_.replace(settings_in(plans));
+    SchedulerOutput step;
     close_if_over(now, step);
     report_if_changed(now, step);
     return step;
@@ -117,7 +139,7 @@ void HealthScheduler::begin_due(Instant now, bool round_begins, SchedulerOutput&
         const CheckRunId run_id{++runs_};
         check.running = {run_id, now, now + check.limit};
         if (round_begins) awaited_.insert(run_id);
-        step.begin.push_back({run_id, i, check.limit});
+        step.begin.push_back({run_id, i, check.limit, check.instance});
     }
 }
 

@@ -39,6 +39,7 @@ struct SchedulerOutput {
         CheckRunId run_id;
         std::size_t check{0};
         Duration limit{};
+        std::string instance{};
     };
     std::vector<Begin> begin;
     std::optional<HealthStatus> health;  ///< the status to report now
@@ -56,6 +57,12 @@ public:
     [[nodiscard]] SchedulerOutput wake(Instant now, std::chrono::nanoseconds wall);
     /// A run has ended. `finding` is empty if the check was busy. A run that has timed out before is ignored.
     [[nodiscard]] SchedulerOutput found(Instant now, CheckRunId run_id, const std::optional<Finding>& finding);
+    /// As HealthAggregator::replace(). A new check runs with the next round, and the run of a removed one is
+    /// ignored.
+    [[nodiscard]] SchedulerOutput replace(Instant now, const std::vector<CheckPlan>& plans);
+    [[nodiscard]] const CheckSettings* settings_of(std::string_view instance) const {
+        return aggregator_.settings_of(instance);
+    }
     /// The latest time for the next wake().
     [[nodiscard]] Instant next_deadline(Instant now) const;
     [[nodiscard]] std::vector<CheckReport> report(Instant now) const;
@@ -67,6 +74,7 @@ private:
         Instant deadline;
     };
     struct Check {
+        std::string instance;
         Duration interval;
         Duration limit;
         Instant due;

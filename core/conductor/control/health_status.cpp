@@ -49,6 +49,25 @@ HealthAggregator::HealthAggregator(std::vector<CheckSettings> checks) {
     for (auto& settings : checks) checks_.emplace_back().settings = std::move(settings);
 }
 
+// An operator adds a check to all members at once. If it cannot run at all, as after a typo in its endpoint, it
+// would otherwise make every member unhealthy.
+void HealthAggregator::replace(std::vector<CheckSettings> checks) {
+    const auto earlier = std::exchange(checks_, {});
+    for (auto& settings : checks) {
+        const auto same = std::ranges::find_if(
+            earlier, [&](const Check& check) { return check.settings.instance == settings.instance; });
+        auto& check = checks_.emplace_back(same == earlier.end() ? Check{} : *same);
+        check.settings = std::move(settings);
+        if (same == earlier.end()) check.untried = true;
+    }
+}
+
+const CheckSettings* HealthAggregator::settings_of(std::string_view instance) const {
+    for (const auto& check : checks_)
+        if (check.settings.instance == instance) return &check.settings;
+    return nullptr;
+}
+
 HealthStatus HealthAggregator::record(Instant now, std::size_t number, const Finding& finding) {
     CONDUCTOR_CHECK(number < checks_.size());
     auto& check = checks_[number];
@@ -60,6 +79,7 @@ HealthStatus HealthAggregator::record(Instant now, std::size_t number, const Fin
         return health(now);
     }
     check.unknown_since.reset();
+    check.untried = false;
 
     const bool turns = !check.counted || fails(check.counted->status) != fails(finding.status);
     if (!turns) {
@@ -103,7 +123,7 @@ HealthStatus HealthAggregator::health(Instant now) const {
     bool partial = true;
     bool faults = true;
     for (const auto& check : checks_) {
-        if (check.settings.role != CheckRole::gate) continue;
+        if (check.role() != CheckRole::gate) continue;
         const auto state = state_of(now, check);
         if (state.status == CheckStatus::degraded) health.degraded = true;
         if (!fails(state.status)) continue;
@@ -153,7 +173,7 @@ std::vector<CheckReport> HealthAggregator::report(Instant now) const {
         const auto state = state_of(now, check);
         auto& report = reports.emplace_back();
         report.instance = check.settings.instance;
-        report.role = check.settings.role;
+        report.role = check.role();
         report.status = state.status;
         report.plugin = check.settings.plugin;
         report.since = state.fault ? check.unknown_since : check.since;

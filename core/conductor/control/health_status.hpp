@@ -103,6 +103,11 @@ class HealthAggregator {
 public:
     explicit HealthAggregator(std::vector<CheckSettings> checks);
 
+    /// A check keeps its state if its name stays. A new one only gives advice until its first result.
+    void replace(std::vector<CheckSettings> checks);
+    /// Null if no check has this name.
+    [[nodiscard]] const CheckSettings* settings_of(std::string_view instance) const;
+
     /// Records a result of check number `check`, and returns the new status.
     [[nodiscard]] HealthStatus record(Instant now, std::size_t check, const Finding& finding);
     /// The current status. It changes without a new result when `hold_for` runs out.
@@ -122,6 +127,9 @@ private:
         std::optional<Instant> unknown_since;
         std::string error;
         bool skip{false};
+        bool untried{false};  ///< it was added at run time, and has had no result since
+
+        [[nodiscard]] CheckRole role() const { return untried ? CheckRole::advice : settings.role; }
     };
     struct CheckState {
         CheckStatus status{CheckStatus::unknown};

@@ -66,8 +66,8 @@ public:
     virtual void count(const Count& count) = 0;
     /// A round of health checks has ended with this status (healthchecks_count).
     virtual void round_ended(const HealthStatus& health) = 0;
-    /// Check number `check` has answered (health_check_*).
-    virtual void check_ended(std::size_t /*check*/, Duration /*took*/, const Finding&) {}
+    /// A check has answered (health_check_*).
+    virtual void check_ended(const CheckSettings&, Duration /*took*/, const Finding&) {}
     /// A turn has ended, `took` after the one before it (loop_execution_time).
     virtual void turn_ended(Duration /*took*/) {}
 };

@@ -95,6 +95,10 @@ public:
     [[nodiscard]] OrderKeeper& orders() { return orders_; }
     /// As in control::ControlLoop. A planned transfer begins with it.
     void after_next_commit(std::function<void()> then) { loop_.after_next_commit(std::move(then)); }
+    void replace_checks(const std::vector<control::CheckPlan>& plans,
+                        std::vector<control::HealthCheck*> checks) {
+        loop_.replace_checks(plans, std::move(checks));
+    }
     void bootstrap(const control::OperatorDone& done);
 
     // ---- reports (member_report.cpp); the first two ask the node for its head ----
@@ -154,7 +158,8 @@ private:
     void write_log(const control::Line& line) override;
     void count(const control::Count& counted) override { ports_.observer.count(counted); }
     void round_ended(const control::HealthStatus& health) override { ports_.observer.round_ended(health); }
-    void check_ended(std::size_t check, Duration took, const control::Finding& found) override {
+    void check_ended(const control::CheckSettings& check, Duration took,
+                     const control::Finding& found) override {
         ports_.observer.check_ended(check, took, found);
     }
     void turn_ended(Duration took) override { ports_.observer.turn_ended(took); }

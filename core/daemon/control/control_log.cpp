@@ -49,14 +49,14 @@ void ControlLog::write_log(const control::Line& line) {
 
 // The health status has one of a few fixed texts, for alerts and labels. These lines add the check and its
 // reason.
-void ControlLog::check_ended(std::size_t check, Duration took, const control::Finding& found) {
-    const auto& settings = checks_.at(check).settings;
+void ControlLog::check_ended(const control::CheckSettings& settings, Duration took,
+                             const control::Finding& found) {
     const auto& name = settings.instance;
     const bool good =
         found.status == control::CheckStatus::healthy || found.status == control::CheckStatus::degraded;
     metrics_.check_answered(name, took, good);
     if (settings.logs_itself) return;
-    auto& repeats = repeats_[check];
+    auto& repeats = repeats_[name];
     if (found.status == control::CheckStatus::unknown) {
         if (!repeats.pass(now(), found.detail)) return;
         logging::warn("health check gave no result",

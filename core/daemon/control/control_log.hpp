@@ -1,11 +1,9 @@
 // Writes the lines of the control loop to the log, and passes its counts on to the metrics. Core thread.
 #pragma once
 
-#include <functional>
-#include <utility>
-#include <vector>
+#include <map>
+#include <string>
 
-#include "core/conductor/control/health_scheduler.hpp"
 #include "core/conductor/control/loop_interfaces.hpp"
 #include "core/conductor/metrics/metrics.hpp"
 
@@ -14,20 +12,19 @@ namespace conductor::daemon {
 class ControlLog final : public control::ControlObserver {
 public:
     /// `compat` is `log.compat`: log every healthy round as op-conductor does, not only the first.
-    ControlLog(bool compat, metrics::Metrics& metrics, std::vector<control::CheckPlan> checks = {})
-        : compat_{compat}, metrics_{metrics}, checks_{std::move(checks)}, repeats_(checks_.size()) {}
+    ControlLog(bool compat, metrics::Metrics& metrics) : compat_{compat}, metrics_{metrics} {}
 
     void write_log(const control::Line& line) override;
     void count(const control::Count& counted) override;
     void round_ended(const control::HealthStatus& health) override;
-    void check_ended(std::size_t check, Duration took, const control::Finding& found) override;
+    void check_ended(const control::CheckSettings& settings, Duration took,
+                     const control::Finding& found) override;
     void turn_ended(Duration took) override { metrics_.loop_time.observe(took); }
 
 private:
     bool compat_;
     metrics::Metrics& metrics_;
-    std::vector<control::CheckPlan> checks_;
-    std::vector<control::RepeatFilter> repeats_;  ///< one for each check
+    std::map<std::string, control::RepeatFilter> repeats_;  ///< by check
     bool was_healthy_{false};
 };
 

@@ -87,7 +87,7 @@ private:
     bool probe_succeeded_{false};
     AsioLoop clock_{deps_.core};
     AsioLoop probe_loop_{deps_.core};
-    ControlLog log_{settings_.log.compat, deps_.metrics, deps_.plugins.plans()};
+    ControlLog log_{settings_.log.compat, deps_.metrics};
     StateFiles saved_{deps_.files, settings_.raft.data_directory()};
     FetchedPayload fetched_payload_;
     NoNode no_node_;

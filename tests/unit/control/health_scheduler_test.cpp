@@ -205,3 +205,15 @@ TEST_CASE("the report has the duration of each check's last run", "[control][rou
     CHECK(fixture.scheduler.report(fixture.now)[1].took == Duration{2s});
     CHECK_FALSE(fixture.scheduler.report(fixture.now)[2].took.has_value());
 }
+
+TEST_CASE("a round does not wait for a removed check, and an added one runs with the next round",
+          "[control][health]") {
+    SchedulerFixture fixture{{plan("kept", 1s, 5s), plan("removed", 1s, 5s)}};
+    const auto runs = fixture.run_to(1s).at(0).begin;
+    CHECK_FALSE(fixture.find(runs.at(0).run_id, CheckStatus::healthy).ended);
+    CHECK(fixture.scheduler.replace(fixture.now, {plan("added", 1h, 5s), plan("kept", 1s, 5s)}).ended);
+    CHECK_FALSE(fixture.find(runs.at(1).run_id, CheckStatus::unhealthy).health);
+    const auto next = fixture.run_to(2s).at(0).begin;
+    REQUIRE(next.size() == 2);
+    CHECK((next[0].instance == "added" && next[0].check == 0 && next[1].instance == "kept"));
+}

@@ -216,3 +216,20 @@ TEST_CASE("a broken check reports its latest error and the time of its first one
     (void)fold.record(t0 + 10s, 0, {CheckStatus::healthy, FaultClass::hard, {}, {}});
     CHECK(fold.report(t0 + 10s).at(0).error.empty());
 }
+
+TEST_CASE("an added check decides nothing before its first result, and the others keep theirs",
+          "[control][health]") {
+    using namespace std::chrono_literals;
+    HealthAggregator fold{{gate("old")}};
+    REQUIRE_FALSE(fold.record(t0, 0, bad(FaultClass::stale)).healthy);
+    fold.replace({gate("new"), gate("old")});
+    CHECK(fold.health(t0).only_stale);
+    CHECK(fold.record(t0, 1, good).healthy);
+    (void)fold.record(t0, 0, cannot_look);
+    CHECK(fold.health(t0 + 1h).healthy);
+    CHECK(fold.report(t0 + 1h).at(0).status == CheckStatus::unhealthy);
+    CHECK(fold.report(t0 + 1h).at(0).role == CheckRole::advice);
+    CHECK_FALSE(fold.record(t0 + 1h, 0, bad(FaultClass::hard)).healthy);
+    fold.replace({gate("old")});
+    CHECK(fold.health(t0 + 1h).healthy);
+}

@@ -117,16 +117,16 @@ TEST_CASE("the daemon logs the failure of every check that op-conductor does not
     disk.bundled = true;
     const logging::Capture capture;
     metrics::Metrics registry{"v0"};
-    ControlLog log{true,
-                   registry,
-                   {plan_of({}, bundled_check(), health_settings()), plan_of({}, disk, health_settings())}};
+    ControlLog log{true, registry};
+    const auto known = plan_of({}, bundled_check(), health_settings()).settings;
+    const auto other = plan_of({}, disk, health_settings()).settings;
     const control::Finding failed{control::CheckStatus::unhealthy, control::FaultClass::hard, "disk.low",
                                   "1 MiB"};
-    log.check_ended(0, 1ms, failed);
+    log.check_ended(known, 1ms, failed);
     CHECK(capture.lines().empty());
-    log.check_ended(1, 1ms, failed);
+    log.check_ended(other, 1ms, failed);
     CHECK(capture.contains(R"(reason=disk.low detail="1 MiB" event=check_unhealthy)"));
-    log.check_ended(1, 1ms, {});
+    log.check_ended(other, 1ms, {});
     CHECK(capture.contains("event=check_faulty"));
 }
 
