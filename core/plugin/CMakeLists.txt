@@ -1,5 +1,5 @@
 conductor_module(plugin
-  SOURCES crash.cpp crash_report.cpp descriptor.cpp health_check.cpp instance.cpp json_select.cpp leader_transfer.cpp
+  SOURCES child.cpp crash.cpp crash_report.cpp descriptor.cpp health_check.cpp instance.cpp json_select.cpp leader_transfer.cpp
     library.cpp network_profile.cpp note.cpp options.cpp process_guard.cpp registry.cpp rpc_client.cpp
     sequencer_driver.cpp services.cpp text.cpp timer_thread.cpp trust.cpp worker.cpp
   LINK conductor_base conductor_config conductor_sdk Boost::headers OpenSSL::Crypto Threads::Threads ${CMAKE_DL_LIBS})
@@ -10,7 +10,7 @@ target_compile_definitions(conductor_plugin PRIVATE BOOST_DLL_USE_STD_FS)
 conductor_module(plugin_http SOURCES blocking_http.cpp LINK conductor_base conductor_http conductor_sdk)
 
 # Lookup of network profiles; separate for the same reason.
-conductor_module(plugin_networks SOURCES child.cpp network_lookup.cpp profile_plugins.cpp profile_text.cpp
+conductor_module(plugin_networks SOURCES network_lookup.cpp profile_plugins.cpp profile_text.cpp
   LINK conductor_plugin conductor_asio)
 conductor_rarely_run(conductor_plugin_networks)
 conductor_rarely_run(conductor_plugin)

@@ -1,5 +1,6 @@
-// Runs code that may hang, crash or exit in a child process, and returns its output and how it ended. The
-// caller must have only one thread. Blocks until the child has ended.
+// Runs code that may hang, crash or exit in a child process, and returns its output and how it ended. If
+// the caller has other threads, the code may take no lock but those of malloc and the loader. Blocks until the
+// child has ended.
 #pragma once
 
 #include <chrono>

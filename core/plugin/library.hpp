@@ -21,8 +21,13 @@ struct Library {
     std::vector<Descriptor> plugins;
 };
 
-/// Loads the file, or returns the library that was loaded from this path before. The result is valid until the
-/// process ends. A crash during loading is attributed to `id`, or to the first note if `id` is empty.
+/// Loads the file in a child process. Returns how that crashed or hung, or an empty text. A running daemon
+/// could not take back either: a constructor that hangs holds the loader's lock.
+[[nodiscard]] std::string try_library(const std::filesystem::path& file);
+
+/// Loads the file, or returns its library if it was loaded before. A new file under an old path is a new
+/// library. The result is valid until the process ends. A crash during loading is attributed to `id`, or to the
+/// first note if `id` is empty.
 ///
 /// Fails on a linker error, a missing `conductor_plugin_v1`, a wrong magic number, ABI or size, and a
 /// descriptor that is malformed or differs from `notes`. The error begins with the path.

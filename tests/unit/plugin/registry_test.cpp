@@ -178,7 +178,8 @@ TEST_CASE("a missing symbol or dependency is reported with the linker's message"
         std::string::npos);
 }
 
-TEST_CASE("a loaded library stays in use when its file is replaced", "[plugin][registry]") {
+TEST_CASE("a loaded library stays in use when its file is replaced, and the new file is a new library",
+          "[plugin][registry]") {
     const Installation installation;
     const auto file = installation.install(installation.third_party(), "sample");
     const auto registry = installation.registry();
@@ -194,7 +195,9 @@ TEST_CASE("a loaded library stays in use when its file is replaced", "[plugin][r
     fs::rename(installation.install(installation.bundled(), "sample"), file);
     const auto after = registry.find_and_load(request("org.example.second"));
     REQUIRE(after);
-    CHECK(after->library == before->library);
+    CHECK(after->library->entry != before->library->entry);
+    CHECK(registry.find_and_load(request("org.example.second"))->library == after->library);
+    CHECK(world.judge(instance).status == CheckStatus::healthy);
     world.close(instance);
 }
 
