@@ -33,6 +33,10 @@ bool is_complete(std::string_view kind, const void* table) {
         const auto* t = static_cast<const conductor_leader_transfer*>(table);
         return CONDUCTOR_HAS(conductor_leader_transfer, t, rank) && t->rank != nullptr;
     }
+    if (kind == CONDUCTOR_OBSERVER) {
+        const auto* t = static_cast<const conductor_observer*>(table);
+        return CONDUCTOR_HAS(conductor_observer, t, observe) && t->observe != nullptr;
+    }
     return false;
 }
 

@@ -1,6 +1,6 @@
 // One configured instance of a plugin. It is created, started, called and stopped on its own worker thread. The
 // core thread submits calls and gets callbacks; nothing here blocks. All data that an abandoned call may use
-// lives until that call returns. Only the wrappers of the four plugin kinds use call().
+// lives until that call returns. Only the wrappers of the plugin kinds use call().
 #pragma once
 
 #include <conductor/services.h>

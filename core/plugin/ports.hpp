@@ -1,10 +1,11 @@
-// The interfaces behind the host services: log, metrics, clock and HTTP. Any plugin thread may call them at any
-// time, even from an abandoned call. Implementations must be thread-safe, and a shared_ptr keeps them alive
-// until the last call has returned.
+// The interfaces behind the host services: log, metrics, clock, role and HTTP. Any plugin thread may call them
+// at any time, even from an abandoned call. Implementations must be thread-safe, and a shared_ptr keeps them
+// alive until the last call has returned.
 #pragma once
 
 #include <conductor/plugin.h>
 
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <memory>
@@ -94,6 +95,8 @@ struct Ports {
     std::shared_ptr<PluginMetrics> metrics{std::make_shared<PluginMetrics>()};
     std::shared_ptr<SystemClock> clock{std::make_shared<SystemClock>()};
     std::shared_ptr<PluginHttp> http{std::make_shared<PluginHttp>()};
+    /// As `conductor_role` tells it.
+    std::shared_ptr<std::atomic<std::uint32_t>> role{std::make_shared<std::atomic<std::uint32_t>>()};
 };
 
 }  // namespace conductor::plugin

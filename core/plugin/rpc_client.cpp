@@ -92,9 +92,11 @@ RpcReply RpcClient::batch(HttpCall target, std::span<const conductor_ask> asks, 
     return {CONDUCTOR_OK, {}};
 }
 
-RpcReply RpcClient::get(HttpCall target, std::string_view path, std::int32_t& http_status) {
+RpcReply RpcClient::fetch(HttpCall target, std::string_view path, std::optional<std::string_view> json,
+                          std::int32_t& http_status) {
     target.path = path;
-    auto reply = http_.get(target);
+    target.body = json.value_or("");
+    auto reply = json ? http_.post(target) : http_.get(target);
     if (!reply) return failed(reply.error());
     http_status = reply->status;
     return {CONDUCTOR_OK, std::move(reply->body)};

@@ -8,6 +8,7 @@
 #include <atomic>
 #include <cstddef>
 #include <functional>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -36,8 +37,9 @@ public:
     /// node returned a batch, which may be incomplete.
     using TakeAnswer = std::function<void(std::size_t index, conductor_status, std::string_view text)>;
     RpcReply batch(HttpCall target, std::span<const conductor_ask> asks, const TakeAnswer& take);
-    /// OK for any HTTP status. Else `text` is an error object.
-    RpcReply get(HttpCall target, std::string_view path, std::int32_t& http_status);
+    /// A POST if there is `json`, and else a GET. OK for any HTTP status. Else `text` is an error object.
+    RpcReply fetch(HttpCall target, std::string_view path, std::optional<std::string_view> json,
+                   std::int32_t& http_status);
 
 private:
     /// The body of a 2xx response, or an error object.

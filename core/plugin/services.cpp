@@ -34,6 +34,7 @@ struct ServiceTables {
         if (wanted == CONDUCTOR_CLOCK) return &clock;
         if (wanted == CONDUCTOR_CONFIG) return &config;
         if (wanted == CONDUCTOR_METRICS) return &metrics;
+        if (wanted == CONDUCTOR_ROLE) return &role;
         // A transfer strategy gets no network access. The host polls the other members for it.
         const bool has_network = services.descriptor_.kind != CONDUCTOR_LEADER_TRANSFER;
         if (wanted == CONDUCTOR_RPC && has_network) return &rpc;
@@ -64,6 +65,8 @@ struct ServiceTables {
         return of(host).ports_.clock->monotonic_ns();
     }
     static std::int64_t unix_ns(const conductor_host* host) { return of(host).ports_.clock->unix_ns(); }
+
+    static std::uint32_t current_role(const conductor_host* host) { return *of(host).ports_.role; }
 
     static std::uint32_t count_of(const conductor_host* host, const char* key) {
         return key == nullptr ? 0 : static_cast<std::uint32_t>(of(host).options_.of(key).size());
@@ -143,7 +146,14 @@ struct ServiceTables {
     static conductor_status get(const conductor_host* host, const conductor_call* call, conductor_text endpoint,
                                 conductor_text path, std::int32_t* http_status, conductor_sink body) {
         return request(host, call, endpoint, body, [&](RpcClient& client, const HttpCall& target) {
-            return client.get(target, as_view(path), *http_status);
+            return client.fetch(target, as_view(path), std::nullopt, *http_status);
+        });
+    }
+    static conductor_status post(const conductor_host* host, const conductor_call* call,
+                                 conductor_text endpoint, conductor_text path, conductor_text sent,
+                                 std::int32_t* http_status, conductor_sink body) {
+        return request(host, call, endpoint, body, [&](RpcClient& client, const HttpCall& target) {
+            return client.fetch(target, as_view(path), as_view(sent), *http_status);
         });
     }
     static conductor_status select(const conductor_host*, conductor_text json, conductor_text pointer,
@@ -156,7 +166,8 @@ struct ServiceTables {
     static constexpr conductor_config config{sizeof(conductor_config), 0,      &count_of, &number<std::int64_t>,
                                              &number<double>,          &string};
     static constexpr conductor_metrics metrics{sizeof(conductor_metrics), 0, &gauge, &count};
-    static constexpr conductor_rpc rpc{sizeof(conductor_rpc), 0, &json, &get, &select};
+    static constexpr conductor_rpc rpc{sizeof(conductor_rpc), 0, &json, &get, &select, &post};
+    static constexpr conductor_role role{sizeof(conductor_role), 0, &current_role};
     static constexpr conductor_rpc_batch rpc_batch{sizeof(conductor_rpc_batch), 0, &batch};
 };
 

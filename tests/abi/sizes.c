@@ -188,5 +188,27 @@ int main(void) {
     AT(conductor_rpc, json)
     AT(conductor_rpc, get)
     AT(conductor_rpc, select)
+#if CONDUCTOR_ABI_MINOR >= 3
+    AT(conductor_rpc, post)
+    SIZE(conductor_role)
+    AT(conductor_role, size)
+    AT(conductor_role, reserved)
+    AT(conductor_role, current)
+    SIZE(conductor_event)
+    AT(conductor_event, size)
+    AT(conductor_event, planned)
+    AT(conductor_event, unix_ns)
+    AT(conductor_event, term)
+    AT(conductor_event, kind)
+    AT(conductor_event, member)
+    AT(conductor_event, reason)
+    AT(conductor_event, by)
+    AT(conductor_event, line)
+    AT(conductor_event, json)
+    SIZE(conductor_observer)
+    AT(conductor_observer, size)
+    AT(conductor_observer, reserved)
+    AT(conductor_observer, observe)
+#endif
     return 0;
 }

@@ -15,3 +15,5 @@ const conductor_clock* abi_clock;
 const conductor_config* abi_config;
 const conductor_metrics* abi_metrics;
 const conductor_rpc* abi_rpc;
+const conductor_role* abi_role;
+const conductor_observer* abi_observer;

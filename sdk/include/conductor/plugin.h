@@ -269,6 +269,28 @@ typedef struct conductor_network_profile { /* truncated results are discarded */
     conductor_status (*list)(void* self, const conductor_call*, conductor_sink names); /* one per line */
     conductor_status (*resolve)(void* self, const conductor_call*, conductor_text name, conductor_sink profile);
 } conductor_network_profile; /* profile: text of a profile file; NOT_FOUND: unknown network */
+
+#define CONDUCTOR_OBSERVER "conductor.observer/1" /* since 0.3 */
+/* One entry of this member's history. No text has a control character, but operators and nodes choose parts of
+ * them. */
+typedef struct conductor_event {
+    uint32_t size,
+        planned; /* 1: a transfer without a fault, or an election that the old leader has asked for */
+    int64_t unix_ns;
+    uint64_t term;
+    conductor_text kind;       /* such as "elected"; docs/plugins.md#observers lists them, and more may come */
+    conductor_text member;     /* id of the member that the event is about */
+    conductor_text reason, by; /* may be empty; `by` is the operator */
+    conductor_text line;       /* all of it for a person */
+    conductor_text json;       /* all of it as an object */
+} conductor_event;
+
+typedef struct conductor_observer {
+    uint32_t size, reserved;
+    /* Gets the events in order, and may block until the deadline. After UNREACHABLE, REMOTE_ERROR or TIMED_OUT
+     * it gets the same event again; after another error the event is lost. [worker] */
+    conductor_status (*observe)(void* self, const conductor_call*, const conductor_event*);
+} conductor_observer;
 #ifdef __cplusplus
 }
 #endif

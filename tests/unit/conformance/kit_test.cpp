@@ -63,7 +63,7 @@ struct ShortHost : conductor_host {
             static constexpr conductor_metrics metrics{8, 0, [](auto...) { ++service_calls; },
                                                        [](auto...) { ++service_calls; }};
             static constexpr conductor_config config{8, 0, nullptr, nullptr, nullptr, nullptr};
-            static constexpr conductor_rpc rpc{8, 0, nullptr, nullptr, nullptr};
+            static constexpr conductor_rpc rpc{8, 0, nullptr, nullptr, nullptr, nullptr};
             const std::string_view wanted{id};
             if (wanted == CONDUCTOR_LOG) return &log;
             if (wanted == CONDUCTOR_CLOCK) return &clock;
@@ -206,7 +206,8 @@ TEST_CASE("a function table is validated before it is called", "[sdk][kit][abi]"
     CHECK(testing::table_problem(CONDUCTOR_HEALTH_CHECK, &too_short) == "the table of its kind is too short");
     CHECK(testing::table_problem(CONDUCTOR_HEALTH_CHECK, &empty) == "the table of its kind has empty members");
     CHECK(testing::table_problem(CONDUCTOR_HEALTH_CHECK, nullptr) == "it has no table of its own kind");
-    for (const auto* kind : {CONDUCTOR_SEQUENCER_DRIVER, CONDUCTOR_NETWORK_PROFILE, CONDUCTOR_LEADER_TRANSFER})
+    for (const auto* kind :
+         {CONDUCTOR_SEQUENCER_DRIVER, CONDUCTOR_NETWORK_PROFILE, CONDUCTOR_LEADER_TRANSFER, CONDUCTOR_OBSERVER})
         CHECK(testing::table_problem(kind, &too_short) == "the table of its kind is too short");
 }
 

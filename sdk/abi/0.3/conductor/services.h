@@ -1,6 +1,6 @@
-/* The host's services: log, clock, metrics, options and JSON-RPC. conductor_host.service() returns each table
- * by id, or NULL if the host does not offer it to this kind of plugin. Any thread may call the functions from
- * create() until destroy() has returned. */
+/* The host's services: log, clock, metrics, options, role and JSON-RPC. conductor_host.service() returns each
+ * table by id, or NULL if the host does not offer it to this kind of plugin. Any thread may call the functions
+ * from create() until destroy() has returned. */
 #ifndef CONDUCTOR_SERVICES_H
 #define CONDUCTOR_SERVICES_H
 #include "plugin.h"
@@ -44,6 +44,14 @@ typedef struct conductor_config { /* fixed at create; OK, NOT_FOUND (no value), 
     conductor_status (*string)(const conductor_host*, const char* key, uint32_t index, conductor_sink);
 } conductor_config;
 
+#define CONDUCTOR_ROLE "conductor.host.role/1"         /* since 0.3 */
+enum { CONDUCTOR_FOLLOWER = 1, CONDUCTOR_LEADER = 2 }; /* CONDUCTOR_UNKNOWN until Raft runs */
+typedef struct conductor_role {
+    uint32_t size, reserved;
+    /* This member's role in Raft. It may have changed when the call returns, so it cannot serve as a lock. */
+    uint32_t (*current)(const conductor_host*);
+} conductor_role;
+
 #define CONDUCTOR_RPC "conductor.host.rpc/1"
 enum {
     CONDUCTOR_JSON_MISSING = 0,
@@ -57,7 +65,7 @@ enum {
 enum { CONDUCTOR_FITS_INT64 = 1, CONDUCTOR_FITS_UINT64 = 2, CONDUCTOR_FITS_REAL = 4 };
 typedef struct conductor_json {         /* the caller sets size and text, select() the rest */
     uint32_t size, kind, fits, boolean; /* fits: which of the numbers hold the value; real is the nearest */
-    int64_t as_int64;                   /* numbers, and strings "0x" + 1-16 hex digits */
+    int64_t as_int64;                   /* numbers, and strings "0x" + 1-16 hex digits; as_real takes 1-64 */
     uint64_t as_uint64;
     double as_real;
     uint64_t length;     /* elements, members, or bytes of the string */
@@ -78,6 +86,10 @@ typedef struct conductor_rpc {
      * invalid JSON gives REMOTE_ERROR, and an invalid pointer BAD_CONFIG. */
     conductor_status (*select)(const conductor_host*, conductor_text json, conductor_text pointer,
                                conductor_json* out);
+    /* Since 0.3. As get(), but sends `json` in a POST. */
+    conductor_status (*post)(const conductor_host*, const conductor_call*, conductor_text endpoint,
+                             conductor_text path, conductor_text json, int32_t* http_status,
+                             conductor_sink body);
 } conductor_rpc;
 #ifdef __cplusplus
 }

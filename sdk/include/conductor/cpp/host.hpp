@@ -1,5 +1,5 @@
-// The host's services for a plugin: options, clock, log, metrics and JSON-RPC. JSON is read through the host,
-// so that a plugin needs no JSON library. Valid for the lifetime of the plugin; any thread. Getters throw
+// The host's services for a plugin: options, clock, log, metrics, role and JSON-RPC. JSON is read through the
+// host, so that a plugin needs no JSON library. Valid for the lifetime of the plugin; any thread. Getters throw
 // Failure.
 #pragma once
 
@@ -199,6 +199,12 @@ public:
         return need(CONDUCTOR_CLOCK, &conductor_clock::unix_ns)->unix_ns(host_);
     }
 
+    /// CONDUCTOR_LEADER, CONDUCTOR_FOLLOWER, or CONDUCTOR_UNKNOWN if the host cannot tell.
+    [[nodiscard]] std::uint32_t role() const {
+        const auto* service = find(CONDUCTOR_ROLE, &conductor_role::current);
+        return service == nullptr ? std::uint32_t{CONDUCTOR_UNKNOWN} : service->current(host_);
+    }
+
     /// `endpoint` must be the value of an ENDPOINT option of this instance. Returns before the deadline.
     [[nodiscard]] Answer call(const conductor_call& call, std::string_view endpoint, std::string_view method,
                               std::string_view params = "[]") const {
@@ -231,6 +237,16 @@ public:
         Page page{CONDUCTOR_OK, 0, {}, {}};
         page.status = need(CONDUCTOR_RPC, &conductor_rpc::get)
                           ->get(host_, &call, text(endpoint), text(path), &page.http_status, into(page.body));
+        if (!page.ok()) page.why = Answer{json(std::exchange(page.body, {})), page.status}.why();
+        return page;
+    }
+    /// As get(), but sends `body`, which is JSON, in a POST.
+    [[nodiscard]] Page post(const conductor_call& call, std::string_view endpoint, std::string_view path,
+                            std::string_view body) const {
+        Page page{CONDUCTOR_OK, 0, {}, {}};
+        page.status = need(CONDUCTOR_RPC, &conductor_rpc::post)
+                          ->post(host_, &call, text(endpoint), text(path), text(body), &page.http_status,
+                                 into(page.body));
         if (!page.ok()) page.why = Answer{json(std::exchange(page.body, {})), page.status}.why();
         return page;
     }

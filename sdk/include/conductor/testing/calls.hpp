@@ -3,6 +3,7 @@
 
 #include <conductor/cpp/leader_transfer.hpp>
 #include <conductor/cpp/network_profile.hpp>
+#include <conductor/cpp/observer.hpp>
 #include <conductor/cpp/sequencer_driver.hpp>
 #include <conductor/testing/library.hpp>
 
@@ -46,6 +47,16 @@ inline conductor_status rank(const conductor_leader_transfer& table, void* self,
     transfer.members = members.data();
     transfer.emit = [](void*, std::uint32_t index) -> std::int32_t { return index == 1 ? 1 : 0; };
     return table.rank(self, &call, &transfer);
+}
+
+inline conductor_status observe(const conductor_observer& table, void* self, const conductor_call& call) {
+    conductor_event event{};
+    event.size = sizeof event;
+    event.kind = conductor::text("elected");
+    event.member = conductor::text("seq-1");
+    event.line = conductor::text("seq-1 was elected");
+    event.json = conductor::text(R"({"text":"seq-1 was elected","kind":"elected","member":"seq-1"})");
+    return table.observe(self, &call, &event);
 }
 
 inline std::vector<WorkCall> driver_calls(const conductor_sequencer_driver& t) {
@@ -148,6 +159,10 @@ inline std::string table_problem(std::string_view kind, const void* table) {
         const auto& t = *static_cast<const conductor_network_profile*>(table);
         whole = CONDUCTOR_HAS(conductor_network_profile, &t, resolve);
         full = whole && t.list != nullptr && t.resolve != nullptr;
+    } else if (kind == CONDUCTOR_OBSERVER) {
+        const auto& t = *static_cast<const conductor_observer*>(table);
+        whole = CONDUCTOR_HAS(conductor_observer, &t, observe);
+        full = whole && t.observe != nullptr;
     }
     if (!whole) return "the table of its kind is too short";
     return full ? "" : "the table of its kind has empty members";
@@ -168,6 +183,11 @@ inline std::vector<WorkCall> work_calls(std::string_view kind, const void* table
     }
     if (kind == CONDUCTOR_NETWORK_PROFILE)
         return detail::profile_calls(*static_cast<const conductor_network_profile*>(table));
+    if (kind == CONDUCTOR_OBSERVER) {
+        const auto& t = *static_cast<const conductor_observer*>(table);
+        return {{"observe",
+                 [&t](void* self, const conductor_call& call) { return detail::observe(t, self, call); }}};
+    }
     return {};
 }
 

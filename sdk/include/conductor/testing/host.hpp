@@ -65,12 +65,15 @@ public:
     Node& page(const std::string& path, int http_status, const std::string& body) {
         return put("GET " + path, {CONDUCTOR_OK, http_status, body});
     }
+    Node& accepts(const std::string& path, int http_status, const std::string& body = {}) {
+        return put("POST " + path, {CONDUCTOR_OK, http_status, body});
+    }
     /// Refuses all further connections.
     Node& refuses() { return everything(CONDUCTOR_UNREACHABLE); }
     /// Accepts further requests but never responds.
     Node& hangs() { return everything(CONDUCTOR_TIMED_OUT); }
 
-    /// `method params`, or `GET path`, of every request.
+    /// `method params`, `GET path` or `POST path body` of every request.
     [[nodiscard]] std::vector<std::string> asked() const {
         const std::scoped_lock lock{mutex_};
         return asked_;
@@ -190,6 +193,8 @@ public:
     std::atomic<std::uint64_t> monotonic_ns{1'000'000'000};
     std::atomic<std::int64_t> unix_ns{1'700'000'000'000'000'000};
 
+    std::atomic<std::uint32_t> role{CONDUCTOR_FOLLOWER};
+
     [[nodiscard]] std::vector<Line> lines() const { return copy(lines_); }
     /// By `name`, or `name/label value` where there is one.
     [[nodiscard]] std::map<std::string, double> gauges() const { return copy(gauges_); }
@@ -238,7 +243,11 @@ private:
             }};
         static constexpr conductor_config config{sizeof(conductor_config), 0,           &Host::count,
                                                  &Host::integer,           &Host::real, &Host::string};
-        static constexpr conductor_rpc rpc{sizeof(conductor_rpc), 0, &Host::json, &Host::get, &select};
+        static constexpr conductor_rpc rpc{
+            sizeof(conductor_rpc), 0, &Host::json, &Host::get, &select, &Host::post};
+        static constexpr conductor_role roles{
+            sizeof(conductor_role), 0,
+            [](const conductor_host* of_plugin) -> std::uint32_t { return of(of_plugin).role; }};
         if (id == nullptr) return nullptr;
         for (const auto& missing : of(host).withheld)
             if (missing == id) return nullptr;
@@ -248,6 +257,7 @@ private:
         if (wanted == CONDUCTOR_METRICS) return &metrics;
         if (wanted == CONDUCTOR_CONFIG) return &config;
         if (wanted == CONDUCTOR_RPC) return &rpc;
+        if (wanted == CONDUCTOR_ROLE) return &roles;
         return nullptr;
     }
 
@@ -297,7 +307,17 @@ private:
     static conductor_status get(const conductor_host* host, const conductor_call* call, conductor_text endpoint,
                                 conductor_text path, std::int32_t* http_status, conductor_sink body) {
         const auto what = "GET " + std::string(view(path));
-        const auto reply = of(host).node(std::string(view(endpoint))).ask(what, what, call);
+        return answer(of(host).node(std::string(view(endpoint))).ask(what, what, call), http_status, body);
+    }
+    static conductor_status post(const conductor_host* host, const conductor_call* call,
+                                 conductor_text endpoint, conductor_text path, conductor_text sent,
+                                 std::int32_t* http_status, conductor_sink body) {
+        const auto what = "POST " + std::string(view(path));
+        return answer(
+            of(host).node(std::string(view(endpoint))).ask(what, what + " " + std::string(view(sent)), call),
+            http_status, body);
+    }
+    static conductor_status answer(const Node::Reply& reply, std::int32_t* http_status, conductor_sink body) {
         if (reply.status >= 0) *http_status = reply.http_status;
         const bool whole = write(body, reply.text);
         return reply.status < 0 || whole ? reply.status : CONDUCTOR_TRUNCATED;
