@@ -200,7 +200,7 @@ Result<std::shared_ptr<BlockingHttp>, ErrorText> BlockingHttp::make(const HttpEn
 BlockingHttp::BlockingHttp() : worker_{std::make_unique<Worker>()} {}
 BlockingHttp::~BlockingHttp() = default;
 
-Result<void, ErrorText> BlockingHttp::renew(const HttpEndpoints& endpoints) {
+Result<void, ErrorText> BlockingHttp::renew(const HttpEndpoints& endpoints, const std::set<std::string>& kept) {
     std::map<std::string, HttpTarget> targets;
     for (const auto& [name, endpoint] : endpoints) {
         auto target = target_of(name, endpoint);
@@ -208,11 +208,8 @@ Result<void, ErrorText> BlockingHttp::renew(const HttpEndpoints& endpoints) {
         targets.emplace(name, std::move(*target));
     }
     const std::lock_guard lock{worker_->mutex};
-    for (const auto& [name, target] : targets) {
-        auto& current = worker_->targets.try_emplace(name, target).first->second.endpoint;
-        // A new URL needs a restart. Its token must not be sent to the old URL.
-        if (current.url == target.endpoint.url) current.fields = target.endpoint.fields;
-    }
+    for (const auto& [name, target] : targets)
+        if (!kept.contains(name)) worker_->targets.insert_or_assign(name, target);
     return {};
 }
 

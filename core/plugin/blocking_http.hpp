@@ -4,6 +4,7 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -31,9 +32,10 @@ public:
     BlockingHttp();
     ~BlockingHttp() override;
 
-    /// Adds new endpoints, and updates the headers of endpoints whose URL is unchanged. Fails like make(), and
-    /// then changes nothing.
-    [[nodiscard]] Result<void, ErrorText> renew(const HttpEndpoints& endpoints);
+    /// Adds or replaces these endpoints, but only checks those of `kept`. Fails like make(), and then changes
+    /// nothing.
+    [[nodiscard]] Result<void, ErrorText> renew(const HttpEndpoints& endpoints,
+                                                const std::set<std::string>& kept = {});
 
     Result<HttpReply, HttpError> post(const HttpCall& call) override;
     Result<HttpReply, HttpError> get(const HttpCall& call) override;

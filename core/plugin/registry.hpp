@@ -3,8 +3,8 @@
 // and at a reload; blocks on the disk.
 //
 // core/daemon/plugins decides which plugins are requested. docs/plugins.md#finding-and-trusting lists the
-// checks. A plugin that passes them is still not loaded in three cases: the configuration does not name it, it
-// has crashed twice (crash.hpp), or it is a third-party plugin that was added by a reload.
+// checks. A plugin that passes them is still not loaded if the configuration does not name it, or if it
+// has crashed twice (crash.hpp).
 #pragma once
 
 #include <filesystem>

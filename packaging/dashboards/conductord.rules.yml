@@ -43,6 +43,11 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The check {{ $labels.check }} fails on {{ $labels.instance }}, whose sequencer still counts as healthy'
+      - alert: ObserverLosesEvents
+        expr: increase(op_conductor_observer_events_total{result="lost"}[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: 'The observer {{ $labels.observer }} on {{ $labels.instance }} has missed events'
       - alert: SequencerStartWedged
         expr: op_conductor_start_wedged == 1
         labels: {severity: critical}

@@ -117,6 +117,11 @@ class Alerts(unittest.TestCase):
     def test_a_failing_advice_check_is_named(self):
         self.expect({}, ["AdviceCheckFails@a"], extra=[series("op_conductor_health_check_ok", "a", 1, 0, ',check="wallet"')])
 
+    def test_lost_events_are_named(self):
+        counts = [series("op_conductor_observer_events_total", member, 0, 3, f',observer="chat",result="{result}"')
+                  for member, result in (("a", "handled"), ("b", "lost"))]
+        self.expect({}, ["ObserverLosesEvents@b"], minutes=[6], extra=counts)
+
     def test_changes_that_have_not_taken_effect_are_named(self):
         self.expect({}, ["ReloadRefused@a"], minutes=[8], extra=[series("op_conductor_reload_refused", "a", 0, 1)])
         pending = {"series": 'op_conductor_restart_pending{job="pods",instance="b"}', "values": "1x300"}

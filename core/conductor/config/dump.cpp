@@ -37,6 +37,10 @@ std::string effective_json(const Resolved& values, const FileContents& file,
 
     json::Object all;
     all.add("options", by_name).add("peers", peer_list).add("health", checks);
+    json::Array observers;
+    for (const auto& observer : file.observers)
+        observers.add(json::Object{}.add("name", observer.name).add("plugin", observer.plugin));
+    if (!file.observers.empty()) all.add("observers", observers);
     if (file.driver) all.add("driver", instance_json(*file.driver));
     if (file.transfer) all.add("transfer", instance_json(*file.transfer));
     return all.add("endpoints", endpoints).text();

@@ -75,7 +75,7 @@ private:
     void unknown(const std::string& key, const TomlEntry& entry) {
         const auto& place = entry.key_place;
         if (entry.node.as<TomlTable>() != nullptr) into_.incomplete = true;  // its keys are lost
-        std::vector<std::string> names{"health", "driver", "transfer", "endpoints"};
+        std::vector<std::string> names{"health", "observers", "driver", "transfer", "endpoints"};
         for (const auto& option : options())
             if (auto name = file_key_of(option); !name.empty()) names.push_back(std::move(name));
         // `network` and `paused` are tables in a file, so these two options have other keys.

@@ -14,7 +14,7 @@
 
 namespace conductor::config {
 
-/// An instance of a plugin: `[[health]]`, `[driver]`, `[transfer]` or `[[plugins.profiles]]`.
+/// An instance of a plugin: `[[health]]`, `[[observers]]`, `[driver]`, `[transfer]` or `[[plugins.profiles]]`.
 struct PluginInstance {
     std::string name;    ///< `[a-z0-9-]{1,63}`, unique
     std::string plugin;  ///< the id in the library's note
@@ -53,6 +53,7 @@ struct PeerRpc {
 
 struct PluginTables {
     std::vector<PluginInstance> health;
+    std::vector<PluginInstance> observers;
     std::optional<PluginInstance> driver;
     std::optional<PluginInstance> transfer;
     std::vector<PluginInstance> profiles;  ///< by id; the option `plugins.profiles` says which are asked

@@ -121,8 +121,9 @@ PluginInstance read_instance(FileContents& into, std::string_view kind, const To
     out.place = place;
     TableReader reader{into, std::string{kind}, table, place};
     const bool is_health = kind == "health";
-    out.name = reader.text("name", is_health);
-    if (!is_health && out.name.empty()) out.name = kind;
+    const bool one_of_many = is_health || kind == "observers";
+    out.name = reader.text("name", one_of_many);
+    if (!one_of_many && out.name.empty()) out.name = kind;
     reader.rename(std::string{kind} + " " + go_quote(out.name));
     if (out.name.size() > 63 ||
         out.name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") != std::string::npos)
@@ -167,14 +168,16 @@ std::vector<const TomlNode*> tables_of(FileContents& into, const std::string& ke
     return out;
 }
 
-void read_health(FileContents& into, const TomlNode& node) {
-    for (const auto* item : tables_of(into, "health", node)) {
-        auto instance = read_instance(into, "health", *item->as<TomlTable>(), item->place);
-        const auto same = std::ranges::find(into.health, instance.name, &PluginInstance::name);
-        if (same != into.health.end() && !instance.name.empty())
-            into.problems.push_back(to_string(item->place) + ": health " + go_quote(instance.name) +
-                                    ": the name is taken, see " + to_string(same->place));
-        into.health.push_back(std::move(instance));
+void read_many(FileContents& into, std::vector<PluginInstance>& target, const std::string& key,
+               const TomlNode& node) {
+    for (const auto* item : tables_of(into, key, node)) {
+        auto instance = read_instance(into, key, *item->as<TomlTable>(), item->place);
+        const auto same = std::ranges::find(target, instance.name, &PluginInstance::name);
+        if (same != target.end() && !instance.name.empty())
+            into.problems.push_back(text::concat(to_string(item->place), ": ", key, " ",
+                                                 go_quote(instance.name), ": the name is taken, see ",
+                                                 to_string(same->place)));
+        target.push_back(std::move(instance));
     }
 }
 
@@ -255,7 +258,9 @@ void read_profiles(FileContents& into, const std::string& key, const TomlNode& n
 
 bool read_special_table(FileContents& into, const std::string& key, const TomlEntry& entry) {
     if (key == "health")
-        read_health(into, entry.node);
+        read_many(into, into.health, key, entry.node);
+    else if (key == "observers")
+        read_many(into, into.observers, key, entry.node);
     else if (key == "driver")
         read_one(into, into.driver, key, entry.node);
     else if (key == "transfer")

@@ -7,8 +7,7 @@
 
 namespace conductor::control {
 
-/// The result of a reload. `reloaded`, `kept` and `needs_restart` name plugin instances; an unchanged instance
-/// is in none of them.
+/// The result of a reload. An unchanged plugin instance is in none of the lists.
 struct ReloadReport {
     std::vector<std::string> problems;       ///< if not empty, the reload was refused and nothing has changed
     std::vector<std::string> reloaded;       ///< running with the new options
@@ -16,6 +15,8 @@ struct ReloadReport {
     std::vector<std::string> needs_restart;  ///< changed in a way that cannot be applied at run time
     std::vector<std::string> options;        ///< changed options of the daemon, which need a restart
     std::vector<std::string> applied;        ///< options of the daemon whose new value or file is in effect
+    std::vector<std::string> added{};
+    std::vector<std::string> removed{};
 };
 
 class ConfigReloader {

@@ -86,6 +86,7 @@ void LeadershipHistory::operator_call(std::string_view method, std::string_view 
 
 void LeadershipHistory::restore(std::string_view saved) {
     events_ = cluster_view::read_events(saved);
+    untaken_ = 0;
     if (events_.size() > capacity) events_.erase(events_.begin(), events_.end() - capacity);
 }
 
@@ -95,6 +96,10 @@ std::optional<std::string> LeadershipHistory::take_unsaved() {
     for (; text.size() > most_bytes; text = cluster_view::events_json(events_))
         events_.erase(events_.begin(), events_.begin() + 1 + std::ssize(events_) / 16);
     return text;
+}
+
+std::vector<cluster_view::Event> LeadershipHistory::take_new() {
+    return {events_.end() - std::min(std::exchange(untaken_, 0), std::ssize(events_)), events_.end()};
 }
 
 void LeadershipHistory::observe(const control::Line& line, const control::Situation& situation) {
@@ -151,6 +156,8 @@ cluster_view::Event& LeadershipHistory::add(std::string kind, std::string reason
         if (last.kind == event.kind && last.term == event.term && last.reason == event.reason) return last;
     }
     unsaved_ = true;
+    ++untaken_;
+    if (added_) added_();
     if (events_.size() == capacity) events_.erase(events_.begin());
     return events_.emplace_back(std::move(event));
 }

@@ -41,6 +41,11 @@ public:
     /// The text to save; empty if no event has come since the last call.
     [[nodiscard]] std::optional<std::string> take_unsaved();
 
+    /// `added` is called inside the change that adds an event. Its caller is set only after that change.
+    void on_event(std::function<void()> added) { added_ = std::move(added); }
+    /// The events that were added since the last call, oldest first.
+    [[nodiscard]] std::vector<cluster_view::Event> take_new();
+
     /// Oldest first.
     [[nodiscard]] const std::vector<cluster_view::Event>& events() const { return events_; }
 
@@ -53,6 +58,8 @@ private:
     ServerId previous_leader_;  ///< the last other member that led
     std::string start_error_;   ///< the reason for the transfer that follows
     bool unsaved_{false};
+    std::function<void()> added_;
+    std::ptrdiff_t untaken_{0};
 };
 
 }  // namespace conductor::member

@@ -169,6 +169,8 @@ struct Catalogue {
                            "Messages that slow clients skipped"};
     Counters relay_refused{registry, "op_conductor_ws_refused_total",
                            "Relay clients that were refused, by reason"};
+    Counters observer_events{registry, "op_conductor_observer_events_total",
+                             "Events that an observer has handled, or that were lost"};
     Counters plugin_refusals{registry, "op_conductor_plugin_metrics_refused_total",
                              "Values of plugins under names that cannot be served"};
 };

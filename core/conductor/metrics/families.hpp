@@ -106,6 +106,12 @@ public:
         for (const auto& series : known_) values.try_emplace(series.first, std::nullopt);
         for (const auto& [labels, value] : values) put(labels, value);
     }
+    /// Removes the series that have this label.
+    void remove(const std::string& label, const std::string& value) {
+        const std::lock_guard lock{mutex_};
+        for (const auto& [labels, series] : std::map{known_})
+            if (labels.contains(label) && labels.at(label) == value) put(labels, std::nullopt);
+    }
 
 private:
     void put(const Labels& labels, const std::optional<SampleValue>& value) {

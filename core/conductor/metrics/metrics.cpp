@@ -175,6 +175,12 @@ void Metrics::plugin_gauge(const PluginSeries& series, double value) {
     family->set(plugin_labels(series), value);
 }
 
+void Metrics::plugin_removed(const std::string& instance) {
+    check_ok.remove("check", instance);
+    const std::lock_guard lock{plugin_mutex_};
+    for (auto& [name, family] : plugin_gauges_) family.remove("plugin", instance);
+}
+
 void Metrics::plugin_counter(const PluginSeries& series, std::uint64_t delta) {
     const std::lock_guard lock{plugin_mutex_};
     auto* const family = plugin_family(registry, plugin_counters_, plugin_gauges_, series);

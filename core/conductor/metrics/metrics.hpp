@@ -58,6 +58,8 @@ public:
     /// If the name is invalid, or another plugin uses it for the other type, the value is refused and counted.
     void plugin_gauge(const PluginSeries& series, double value);
     void plugin_counter(const PluginSeries& series, std::uint64_t delta);
+    /// Removes the gauges of this instance, because their last values could keep an alert firing.
+    void plugin_removed(const std::string& instance);
 
 private:
     std::atomic<int> scraping_{0};

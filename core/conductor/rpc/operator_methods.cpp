@@ -135,6 +135,8 @@ Answer reload_answer(const control::ReloadReport& report) {
         return application_error("reload refused: " + text::join(report.problems, "; "));
     json::Object out;
     if (!report.applied.empty()) out.add("applied", report.applied);
+    if (!report.added.empty()) out.add("added", report.added);
+    if (!report.removed.empty()) out.add("removed", report.removed);
     return out.add("reloaded", report.reloaded)
         .add("kept", report.kept)
         .add("needsRestart", report.needs_restart)

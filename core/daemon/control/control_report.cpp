@@ -6,7 +6,6 @@
 
 #include <boost/asio/post.hpp>
 #include "core/daemon/control/control_runtime.hpp"
-#include "core/lib/base/check.hpp"
 #include "core/lib/base/go_duration.hpp"
 #include "core/lib/runtime/clock.hpp"
 
@@ -71,11 +70,11 @@ void ControlRuntime::plugins(std::function<void(std::vector<control::PluginRow>)
 // A working check shows its health status. A check that is out of service shows the reason.
 std::vector<control::PluginRow> ControlRuntime::plugin_rows() const {
     auto rows = deps_.plugins.rows();
-    const auto reports = member_.loop().health_report();
-    CONDUCTOR_CHECK(reports.size() <= rows.size());
-    for (std::size_t i = 0; i < reports.size(); ++i)
-        if (rows[i].state == control::PluginRow::working && reports[i].status != control::CheckStatus::unknown)
-            rows[i].state = state_of(reports[i]);
+    for (const auto& report : member_.loop().health_report())
+        for (auto& row : rows)
+            if (row.instance == report.instance && row.state == control::PluginRow::working &&
+                report.status != control::CheckStatus::unknown)
+                row.state = state_of(report);
     for (auto& row : rows)
         if (!row.note.empty()) row.state += "; " + row.note;
     return rows;

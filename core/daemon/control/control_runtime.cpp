@@ -19,6 +19,14 @@ ControlRuntime::ControlRuntime(const config::Settings& settings, Dependencies de
     cluster_admin_.on_transfer([this](const ServerId& target) { member_.history().operator_transfer(target); });
     if (auto* strategy = deps_.plugins.transfer())
         cluster_port_.set_strategy(*strategy, [this] { return member_.peers(); });
+    deps_.plugins.on_checks_changed(
+        [this] { member_.replace_checks(deps_.plugins.plans(), deps_.plugins.checks()); });
+    member_.history().on_event([this] { clock_.post([this] { tell_observers(); }); });
+}
+
+void ControlRuntime::tell_observers() {
+    for (const auto& event : member_.history().take_new())
+        deps_.plugins.tell(observed(event, settings_.raft.server_id, settings_.network.profile));
 }
 
 ClusterAdmin::Dependencies ControlRuntime::admin_dependencies() {
@@ -48,11 +56,13 @@ void ControlRuntime::read_own_head(BlockHash hash, ClusterAdmin::PayloadDone don
 void ControlRuntime::listen_to(chain_log::Events& events) {
     events.elected = [this](Term term) {
         outage_.elected(raft_node_->raft().last().index);
+        deps_.plugins.set_role(CONDUCTOR_LEADER);
         member_.elected(term);
     };
     events.stepped_down = [this, log = std::move(events.stepped_down)](const consensus::SteppedDown& down) {
         log(down);
         outage_.leader_known(now(), false);
+        deps_.plugins.set_role(CONDUCTOR_FOLLOWER);
         member_.stepped_down(down);
     };
     events.leader_changed = [this](const consensus::Sender& leader) {
@@ -83,6 +93,7 @@ void ControlRuntime::listen_to(chain_log::Events& events) {
 void ControlRuntime::open(chain_log::ChainLog& raft_node, raft_node::IdentityGuard& identity) {
     raft_node_ = &raft_node;
     raft_.open(raft_node, identity);
+    deps_.plugins.set_role(CONDUCTOR_FOLLOWER);
     member_.open();
     tick();
 }

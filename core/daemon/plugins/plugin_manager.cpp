@@ -21,8 +21,10 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr auto open_limit = 5s;
-constexpr std::size_t left_behind_limit = 8;  // each holds a thread
-constexpr auto close_limit = 2s;              // applies twice in a row; the total must stay below 5 s
+// The wait for the observers, and `close_limit` twice in a row, must stay below 5 s.
+constexpr auto close_limit = 2s;
+constexpr auto observer_wait = 20ms;
+constexpr int observer_waits = 25;
 
 /// If the mark file is not writable, crashes are still reported but not counted.
 void watch_for_crashes(const std::filesystem::path& marks) {
@@ -50,7 +52,7 @@ Result<std::unique_ptr<PluginManager>, Problems> PluginManager::load(boost::asio
                                                                      const config::Settings& settings,
                                                                      std::shared_ptr<metrics::Metrics> metrics,
                                                                      Purpose purpose) {
-    const auto marks = std::filesystem::path{settings.raft.storage_dir} / "plugin-crashes";
+    const auto marks = crash_marks_file(settings);
     if (purpose == Purpose::start) {
         watch_for_crashes(marks);
         plugin::arm_process_guard([](const std::string& line) {
@@ -64,41 +66,73 @@ Result<std::unique_ptr<PluginManager>, Problems> PluginManager::load(boost::asio
                       {{"option", "plugins.trust"}});
     auto plan = resolve_plugins(settings, plugin::CrashMarks::read(marks, std::time(nullptr)));
     if (!plan) return plan.error();
-    auto http = plugin::BlockingHttp::make(plan->endpoints);
-    if (!http) return Problems{http.error().text};
 
-    std::unique_ptr<PluginManager> manager{new PluginManager{core, std::move(*plan)}};
-    manager->gauges_ = std::make_shared<opstack::NodeGauges>(std::move(metrics));
-    manager->http_ = *http;
-    manager->ports_ = {.log = std::make_shared<PluginLogWriter>(), .metrics = manager->gauges_, .http = *http};
-    for (auto& resolved : manager->plan_.plugins) manager->add_slot(resolved, settings);
+    std::unique_ptr<PluginManager> manager{new PluginManager{core, std::move(metrics)}};
+    if (const auto set = manager->set_endpoints(*plan, {}); !set) return Problems{set.error().text};
+    for (const auto& resolved : std::exchange(plan->plugins, {})) {
+        auto& instance = *manager->slots_.emplace_back(manager->make_slot(resolved)).instance;
+        if (resolved.request.kind == CONDUCTOR_SEQUENCER_DRIVER) manager->driver_ = &instance;
+        if (resolved.request.kind == CONDUCTOR_LEADER_TRANSFER) manager->transfer_.emplace(instance);
+    }
+    manager->plan_ = std::move(*plan);
     return manager;
 }
 
-void PluginManager::add_slot(ResolvedPlugin& resolved, const config::Settings& settings) {
-    auto& slot = slots_.emplace_back(PluginSlot{&resolved, make(resolved, resolved.options)});
-    if (resolved.request.kind == CONDUCTOR_SEQUENCER_DRIVER) driver_ = slot.instance.get();
-    if (resolved.request.kind == CONDUCTOR_LEADER_TRANSFER) transfer_.emplace(*slot.instance);
-    if (resolved.request.kind != CONDUCTOR_HEALTH_CHECK) return;
-    slot.check = std::make_unique<plugin::HealthCheck>(*slot.instance);
-    plans_.push_back(plan_of(resolved.request.instance, resolved.loaded, settings.values));
-    if (resolved.loaded.bundled) gauges_->add_bundled_check(resolved.name(), resolved.loaded.descriptor->id);
-}  // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks): `slots_` owns the instance and the check
+PluginManager::PluginManager(boost::asio::io_context& core, std::shared_ptr<metrics::Metrics> metrics)
+    : core_{core},
+      metrics_{std::move(metrics)},
+      ports_{.log = std::make_shared<PluginLogWriter>(), .metrics = gauges_, .http = http_} {}
+
+Result<void, ErrorText> PluginManager::set_endpoints(const PluginPlan& plan,
+                                                     const std::set<std::string>& kept) {
+    const auto observes = [](const ResolvedPlugin& one) { return one.request.kind == CONDUCTOR_OBSERVER; };
+    if (!observers_http_ && std::ranges::any_of(plan.plugins, observes)) {
+        auto made = plugin::BlockingHttp::make(plan_.endpoints);
+        if (!made) return made.error();
+        observers_http_ = std::move(*made);
+    }
+    if (auto renewed = http_->renew(plan.endpoints, kept); !renewed || !observers_http_) return renewed;
+    return observers_http_->renew(plan.endpoints, kept);
+}
+
+PluginManager::PluginSlot PluginManager::make_slot(const ResolvedPlugin& resolved) {
+    PluginSlot slot{resolved, make(resolved, resolved.options)};
+    const auto& descriptor = *resolved.loaded.descriptor;
+    if (descriptor.kind == CONDUCTOR_HEALTH_CHECK) {
+        slot.check = std::make_unique<plugin::HealthCheck>(*slot.instance);
+        if (resolved.loaded.bundled) gauges_->add_bundled_check(resolved.name(), descriptor.id);
+    } else if (descriptor.kind == CONDUCTOR_OBSERVER) {
+        ObserverLimits limits;
+        limits.call = resolved.request.instance.timeout.value_or(descriptor.timeout_or(limits.call));
+        slot.queue = std::make_unique<ObserverQueue>(core_, *slot.instance, *metrics_, limits);
+    }
+    return slot;
+}
 
 std::unique_ptr<plugin::Instance> PluginManager::make(const ResolvedPlugin& resolved,
                                                       const plugin::OptionValues& options) const {
     plugin::InstanceSpec spec{resolved.name(), resolved.loaded, options};
+    auto ports = ports_;
+    if (resolved.request.kind == CONDUCTOR_OBSERVER) ports.http = observers_http_;
     return std::make_unique<plugin::Instance>(
-        std::move(spec), ports_, timer_,
+        std::move(spec), std::move(ports), timer_,
         [core = &core_](std::function<void()> work) { boost::asio::post(*core, std::move(work)); });
 }
 
 void PluginManager::open(std::function<void(Problems)> done) {
-    if (slots_.empty()) return boost::asio::post(core_, [done = std::move(done)] { done({}); });
+    open_slots(slots_, [this, done = std::move(done)](Problems problems) {
+        for (const auto& slot : slots_)
+            if (slot.queue && problems.empty() && !closing_) slot.queue->begin();
+        done(std::move(problems));
+    });
+}
+
+void PluginManager::open_slots(Slots& slots, std::function<void(Problems)> done) {
+    if (slots.empty()) return boost::asio::post(core_, [done = std::move(done)] { done({}); });
     const auto problems = std::make_shared<Problems>();
     const auto opened =
-        after_all(slots_.size(), [problems, done = std::move(done)](bool) { done(std::move(*problems)); });
-    for (const auto& slot : slots_) {
+        after_all(slots.size(), [problems, done = std::move(done)](bool) { done(std::move(*problems)); });
+    for (const auto& slot : slots) {
         auto* instance = slot.instance.get();
         instance->open(open_limit, [problems, opened, instance](const Result<void, plugin::CallError>& result) {
             if (!result)
@@ -115,7 +149,20 @@ void PluginManager::open(std::function<void(Problems)> done) {
 
 void PluginManager::close(std::function<void(bool)> done) {
     closing_ = true;
-    if (slots_.empty()) return done(true);
+    close_after_observers(observer_waits, std::move(done));
+}
+
+// A leader that shuts down has handed over a moment ago, and its observers have not told that yet.
+void PluginManager::close_after_observers(int waits_left, std::function<void(bool)> done) {
+    const auto busy = [](const PluginSlot& slot) { return slot.queue && !slot.queue->idle(); };
+    if (waits_left == 0 || std::ranges::none_of(slots_, busy)) return close_all(std::move(done));
+    close_timer_.expires_after(observer_wait);
+    close_timer_.async_wait([this, waits_left, done = std::move(done)](const auto& error) {
+        if (!error) close_after_observers(waits_left - 1, done);
+    });
+}
+
+void PluginManager::close_all(std::function<void(bool)> done) {
     const auto close_instance = [](plugin::Instance& instance, std::function<void(bool)> closed) {
         instance.close(close_limit, [&instance, closed = std::move(closed)](bool ended) {
             if (!ended)
@@ -126,81 +173,33 @@ void PluginManager::close(std::function<void(bool)> done) {
         });
     };
     const auto driver = [this, close_instance, done = std::move(done)](bool others) {
+        if (driver_ == nullptr) return done(others);
         close_instance(*driver_, [others, done](bool ended) { done(others && ended); });
     };
     std::vector<plugin::Instance*> first;
-    for (const auto& slot : slots_)
-        if (slot.instance.get() != driver_) first.push_back(slot.instance.get());
+    for (const auto* slots : {&slots_, &arriving_})
+        for (const auto& slot : *slots) {
+            if (slot.queue) slot.queue->end();
+            if (slot.instance.get() != driver_) first.push_back(slot.instance.get());
+        }
     for (const auto& replacement : replacements_) first.push_back(replacement.get());
     if (first.empty()) return driver(true);
     const auto closed = after_all(first.size(), driver);
     for (auto* instance : first) close_instance(*instance, closed);
 }
 
-// ---- reload ------------------------------------------------------------------------------------------------
-
-struct PluginManager::Reload {
-    void ended() {
-        if (--pending == 0) done(std::move(report));
-    }
-
-    std::size_t pending{1};      ///< running rebuilds, plus one for apply_reload() itself
-    std::size_t left_behind{0};  ///< instances of earlier reloads that have not stopped
-    control::ReloadReport report{};
-    std::function<void(control::ReloadReport)> done;
-};
-
-void PluginManager::apply_reload(PluginPlan plan, std::function<void(control::ReloadReport)> done) {
-    auto reload =
-        std::make_shared<Reload>(Reload{.left_behind = replacements_.size(), .done = std::move(done)});
-    auto& report = reload->report;
-    if (const auto renewed = http_->renew(plan.endpoints); !renewed) {
-        report.problems.push_back(renewed.error().text);
-        return reload->ended();
-    }
-    plan_.endpoints.insert(plan.endpoints.begin(), plan.endpoints.end());  // adds only new endpoints
-    report.needs_restart = instances_needing_restart(plan_, plan);
-    for (auto& slot : slots_) {
-        slot.note = "its change waits for a restart";
-        if (std::ranges::count(report.needs_restart, slot.resolved->name()) != 0) continue;
-        const auto& updated = *plan.find(*slot.resolved);
-        const auto difference = difference_of(*slot.resolved, updated);
-        if (difference == Difference::restart)
-            report.needs_restart.push_back(updated.name());
-        else
-            slot.note.clear();
-        if (difference == Difference::live) rebuild(slot, updated, reload);
-    }
-    reload->ended();
-}
-
-void PluginManager::rebuild(PluginSlot& slot, const ResolvedPlugin& updated,
-                            const std::shared_ptr<Reload>& reload) {
-    ++reload->pending;
-    const auto ended = [&slot, updated, reload](const std::string& why) {
-        const auto& name = updated.name();
-        if (why.empty()) {
-            slot.resolved->options = updated.options;
-            reload->report.reloaded.push_back(name);
-        } else {
-            logging::error("plugin keeps its old options", {{"plugin", name},
-                                                            {"id", updated.request.instance.plugin},
-                                                            {"err", why},
-                                                            {"event", "reload_kept"}});
-            slot.note = "it keeps its old options: " + why;
-            reload->report.kept.push_back(name);
-        }
-        reload->ended();
-    };
-    if (reload->left_behind >= left_behind_limit)
-        return ended(std::to_string(reload->left_behind) +
-                     " instances have failed to stop: restart conductord");
-    const auto create = [this, &slot](const auto& options) { return make(*slot.resolved, options); };
-    begin_rebuild(core_, {*slot.instance, slot.check.get(), replacements_, closing_, create,
-                          slot.resolved->options, updated.options, ended});
+void PluginManager::tell(const plugin::ObservedEvent& event) {
+    for (const auto& slot : slots_)
+        if (slot.queue) slot.queue->add(event);
 }
 
 // ---- status ------------------------------------------------------------------------------------------------
+
+PluginPlan PluginManager::plan() const {
+    auto out = plan_;
+    for (const auto& slot : slots_) out.plugins.push_back(slot.resolved);
+    return out;
+}
 
 std::vector<control::PluginRow> PluginManager::rows() const {
     std::vector<control::PluginRow> out;
@@ -218,8 +217,17 @@ std::vector<control::PluginRow> PluginManager::rows() const {
             slot.note};
         if (instance.out_of_service())
             row.state = "out of service: " + std::to_string(instance.abandoned()) + " calls abandoned";
+        if (const auto trouble = slot.queue ? slot.queue->trouble() : ""; !trouble.empty())
+            row.state += "; " + trouble;
         out.push_back(std::move(row));
     }
+    return out;
+}
+
+std::vector<control::CheckPlan> PluginManager::plans() const {
+    std::vector<control::CheckPlan> out;
+    for (const auto& slot : slots_)
+        if (slot.check) out.push_back(slot.resolved.check);
     return out;
 }
 

@@ -1,9 +1,10 @@
 // Owns the daemon's plugin instances and their services. It loads the libraries at the start, opens the
-// instances, replaces them when a reload changes their options, and closes them at shutdown. Core thread.
+// instances, adds, removes and replaces them at a reload, and closes them at shutdown. Core thread.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
 #include <functional>
+#include <list>
 #include <memory>
 #include <optional>
 #include <string>
@@ -13,7 +14,7 @@
 #include "core/conductor/control/reload.hpp"
 #include "core/conductor/control/status_provider.hpp"
 #include "core/conductor/metrics/metrics.hpp"
-#include "core/daemon/plugins/check_plan.hpp"
+#include "core/daemon/plugins/observer_queue.hpp"
 #include "core/daemon/plugins/plugin_plan.hpp"
 #include "core/daemon/plugins/plugin_rebuild.hpp"
 #include "core/opstack/bindings/node_gauges.hpp"
@@ -37,56 +38,80 @@ public:
 
     /// Opens every instance within a time limit. `done` gets the errors.
     void open(std::function<void(Problems)> done);
-    /// Cancels running calls and stops all instances within a time limit, the driver last. If `all_ended` is
-    /// false, plugin code may still be running.
+    /// Gives the observers a moment for their last events. Then it cancels running calls and stops all
+    /// instances within a time limit, the driver last. If `all_ended` is false, plugin code may still be
+    /// running.
     void close(std::function<void(bool all_ended)> done);
 
-    [[nodiscard]] const PluginPlan& plan() const { return plan_; }
-    /// Applies a reloaded plan: replaces instances whose live options changed, updates the tokens of endpoints,
-    /// and notes changes that need a restart. Call after open(), one at a time. `done` is called once, unless
-    /// close() comes first.
+    /// The plan that is in effect.
+    [[nodiscard]] PluginPlan plan() const;
+    /// Applies a reloaded plan (docs/plugins.md#reload). Call after open(), one at a time. `done` is called
+    /// once, unless close() comes first.
     void apply_reload(PluginPlan plan, std::function<void(control::ReloadReport)> done);
+    /// `changed` must stop the use of the earlier checks(), which may be destroyed after it.
+    void on_checks_changed(std::function<void()> changed) { checks_changed_ = std::move(changed); }
 
-    /// Null on a witness, which has no plugins.
+    /// Queues the event for every observer.
+    void tell(const plugin::ObservedEvent& event);
+    /// CONDUCTOR_LEADER or CONDUCTOR_FOLLOWER.
+    void set_role(std::uint32_t role) { *ports_.role = role; }
+
+    /// Null on a witness, which has only observers.
     [[nodiscard]] plugin::Instance* driver() { return driver_; }
     [[nodiscard]] plugin::LeaderTransfer* transfer() { return transfer_ ? &*transfer_ : nullptr; }
     /// True if a gate check was left out after crashes. Sequencing must then wait for the operator.
     [[nodiscard]] bool gate_missing() const { return plan_.gate_missing; }
-    /// Every instance; checks first, in the order of `plans()`.
     [[nodiscard]] std::vector<control::PluginRow> rows() const;
     /// In the order of `plans()`.
     [[nodiscard]] std::vector<control::HealthCheck*> checks();
-    [[nodiscard]] const std::vector<control::CheckPlan>& plans() const { return plans_; }
+    [[nodiscard]] std::vector<control::CheckPlan> plans() const;
     /// The node's head, head ages and peer counts, as measured by the bundled checks.
     [[nodiscard]] const opstack::NodeGauges& gauges() const { return *gauges_; }
 
 private:
-    PluginManager(boost::asio::io_context& core, PluginPlan plan) : core_{core}, plan_{std::move(plan)} {}
+    PluginManager(boost::asio::io_context& core, std::shared_ptr<metrics::Metrics> metrics);
     /// One configured instance. `instance` keeps its address when a reload replaces the plugin in it.
     struct PluginSlot {
-        ResolvedPlugin* resolved;  ///< in `plan_`
+        ResolvedPlugin resolved;
         std::unique_ptr<plugin::Instance> instance;
         std::unique_ptr<plugin::HealthCheck> check{};  ///< null for other kinds
+        std::unique_ptr<ObserverQueue> queue{};        ///< null for other kinds
         std::string note{};                            ///< shown after the state in `conductor_plugins`
     };
+    using Slots = std::list<PluginSlot>;
     struct Reload;  ///< one apply_reload()
 
-    void add_slot(ResolvedPlugin& resolved, const config::Settings& settings);
+    [[nodiscard]] Result<void, ErrorText> set_endpoints(const PluginPlan& plan,
+                                                        const std::set<std::string>& kept);
+    [[nodiscard]] PluginSlot make_slot(const ResolvedPlugin& resolved);
     [[nodiscard]] std::unique_ptr<plugin::Instance> make(const ResolvedPlugin& resolved,
                                                          const plugin::OptionValues& options) const;
+    void open_slots(Slots& slots, std::function<void(Problems)> done);
+    void close_after_observers(int waits_left, std::function<void(bool)> done);
+    void close_all(std::function<void(bool)> done);
+
+    // plugin_manager_reload.cpp
+    void commit(const std::shared_ptr<Reload>& reload);
+    void retire(Slots slots);
     void rebuild(PluginSlot& slot, const ResolvedPlugin& updated, const std::shared_ptr<Reload>& reload);
 
     boost::asio::io_context& core_;
+    std::shared_ptr<metrics::Metrics> metrics_;
+    std::shared_ptr<opstack::NodeGauges> gauges_{std::make_shared<opstack::NodeGauges>(metrics_)};
+    std::shared_ptr<plugin::BlockingHttp> http_{std::make_shared<plugin::BlockingHttp>()};
+    /// A client has one thread and one resolver, so a slow webhook would hold up the driver's calls in `http_`.
+    /// Null until there is an observer.
+    std::shared_ptr<plugin::BlockingHttp> observers_http_;
     plugin::Ports ports_;
     std::shared_ptr<plugin::TimerThread> timer_{std::make_shared<plugin::TimerThread>()};
-    std::shared_ptr<plugin::BlockingHttp> http_;
-    std::shared_ptr<opstack::NodeGauges> gauges_;
-    PluginPlan plan_;  ///< the plan that is in effect
-    std::vector<PluginSlot> slots_;
+    PluginPlan plan_;  ///< without its plugins, which are in `slots_`
+    Slots slots_;      ///< in configured order
+    Slots arriving_;   ///< being started by a reload
     std::vector<std::unique_ptr<plugin::Instance>> replacements_;  ///< being started or stopped by a reload
     plugin::Instance* driver_{nullptr};
     std::optional<plugin::LeaderTransfer> transfer_;
-    std::vector<control::CheckPlan> plans_;
+    std::function<void()> checks_changed_{[] {}};
+    boost::asio::steady_timer close_timer_{core_};
     bool closing_{false};
 };
 

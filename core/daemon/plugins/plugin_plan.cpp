@@ -4,7 +4,7 @@
 #include <set>
 #include <utility>
 
-#include "core/conductor/config/load.hpp"
+#include "core/daemon/plugins/check_plan.hpp"
 #include "core/lib/runtime/logging.hpp"
 
 namespace conductor::daemon {
@@ -20,17 +20,22 @@ plugin::LibraryRequest lookup_of(const opstack::PluginRequest& request) {
 /// Resolves each requested plugin and collects all problems.
 class PlanBuilder {
 public:
-    /// `crashes` is set at the start, `running` at a reload.
-    PlanBuilder(const config::Settings& settings, const plugin::CrashMarks* crashes, const PluginPlan* running)
-        : registry_{plugin::registry_settings(settings.values)}, crashes_{crashes}, running_{running} {}
+    /// `running` is null at the start.
+    PlanBuilder(const config::Settings& settings, const plugin::CrashMarks& crashes, const PluginPlan* running)
+        : settings_{settings},
+          registry_{plugin::registry_settings(settings.values)},
+          crashes_{crashes},
+          running_{running} {}
 
-    Result<PluginPlan, Problems> plan(const config::Settings& settings) {
-        auto requests = opstack::plugin_requests(settings);
+    Result<PluginPlan, Problems> plan() {
+        auto requests = opstack::plugin_requests(settings_);
         if (!requests) return requests.error();
-        out_.profiles = settings.plugins.profiles;
-        out_.endpoints = opstack::endpoints_of_flags(settings);
-        for (const auto& table : settings.plugins.endpoints) out_.endpoints[table.name] = endpoint_of(table);
-        if (!problems_.empty()) return problems_;
+        auto endpoints = opstack::endpoints_of(settings_);
+        if (!endpoints) return endpoints.error();
+        out_.profiles = settings_.plugins.profiles;
+        out_.endpoints = std::move(*endpoints);
+        for (const auto& [name, endpoint] : opstack::endpoints_of_flags(settings_))
+            out_.fixed_endpoints.insert(name);
         for (const auto& [name, endpoint] : out_.endpoints) endpoints_.push_back(name);
         if (running_ == nullptr) load_bundled(*requests);
         for (const auto& request : *requests) add(request);
@@ -39,18 +44,6 @@ public:
     }
 
 private:
-    plugin::HttpEndpoint endpoint_of(const config::Endpoint& table) {
-        plugin::HttpEndpoint endpoint{.url = table.url, .ca = table.ca};
-        if (table.timeout) endpoint.timeout = *table.timeout;
-        if (table.token_file.empty()) return endpoint;
-        const auto token = config::read_token(table.token_file);
-        if (token.empty())
-            problems_.push_back(plugin::to_prefix(table.place) + "endpoint \"" + table.name +
-                                "\": token_file " + table.token_file + " cannot be read or is empty");
-        endpoint.fields.emplace_back("Authorization", "Bearer " + token);
-        return endpoint;
-    }
-
     /// Adds the plugin to the plan, leaves it out, or records why it cannot be used.
     void add(const opstack::PluginRequest& request) {
         if (!names_.insert(request.instance.name).second)
@@ -60,16 +53,17 @@ private:
         if (running_ != nullptr)
             for (const auto& earlier : running_->plugins)
                 if (earlier.request.instance.plugin == request.instance.plugin &&
-                    earlier.request.kind == request.kind)
+                    earlier.request.kind == request.kind && earlier.name() == request.instance.name)
                     return add_loaded(request, earlier.loaded);
         const auto lookup = lookup_of(request);
         const auto found = registry_.find(lookup);
         if (!found) return problems_.push_back(found.error().text);
         if (!found->bundled) {
-            // A reload loads only bundled libraries.
-            if (running_ != nullptr) return out_.plugins.push_back({request, {}, {}});
             // Checked before loading, because the library's constructors may cause the crash.
-            if (crashes_->excluded(request.instance.plugin)) return leave_out(request);
+            if (crashes_.excluded(request.instance.plugin)) return leave_out(request);
+            if (const auto end = running_ == nullptr ? "" : plugin::try_library(found->file); !end.empty())
+                return problems_.push_back(plugin::to_prefix(lookup.place) + request.subject + ": plugin \"" +
+                                           lookup.id + "\" cannot be loaded: a process that tried it " + end);
         }
         const auto loaded = plugin::Registry::load_in_time(lookup, *found, hung_);
         if (!loaded) return problems_.push_back(loaded.error().text);
@@ -79,8 +73,15 @@ private:
     void add_loaded(const opstack::PluginRequest& request, const plugin::LoadedPlugin& loaded) {
         auto options = plugin::check_options(request.subject, request.instance.place, *loaded.descriptor,
                                              request.instance.options.entries, endpoints_);
-        if (options) return out_.plugins.push_back({request, loaded, std::move(*options)});
-        for (const auto& problem : options.error()) problems_.push_back(problem);
+        if (!options) {
+            for (const auto& problem : options.error()) problems_.push_back(problem);
+            return;
+        }
+        for (const auto& name : endpoints_)
+            if (request.fixed && options->names_endpoint(*loaded.descriptor, name))
+                out_.fixed_endpoints.insert(name);
+        out_.plugins.push_back(
+            {request, loaded, std::move(*options), plan_of(request.instance, loaded, settings_.values)});
     }
 
     // Bundled libraries are loaded before any third-party code runs. add() reports their errors.
@@ -100,11 +101,13 @@ private:
                           "\" crashed the daemon twice within ten minutes and is left out";
         if (request.kind == CONDUCTOR_SEQUENCER_DRIVER) return problems_.push_back(text);
         logging::error("plugin left out", {{"err", text}, {"event", "plugin_left_out"}});
+        out_.left_out.push_back(request.instance.name);
         if (request.kind == CONDUCTOR_HEALTH_CHECK && request.instance.role == "gate") out_.gate_missing = true;
     }
 
+    const config::Settings& settings_;
     const plugin::Registry registry_;
-    const plugin::CrashMarks* crashes_;
+    const plugin::CrashMarks& crashes_;
     const PluginPlan* running_;
     PluginPlan out_;
     Problems problems_;
@@ -162,17 +165,20 @@ const ResolvedPlugin* PluginPlan::find(const ResolvedPlugin& other) const {
 
 Result<PluginPlan, Problems> resolve_plugins(const config::Settings& settings,
                                              const plugin::CrashMarks& crashes) {
-    return PlanBuilder{settings, &crashes, nullptr}.plan(settings);
+    return PlanBuilder{settings, crashes, nullptr}.plan();
 }
 
-Result<PluginPlan, Problems> resolve_for_reload(const config::Settings& settings, const PluginPlan& running) {
-    return PlanBuilder{settings, nullptr, &running}.plan(settings);
+Result<PluginPlan, Problems> resolve_for_reload(const config::Settings& settings, const PluginPlan& running,
+                                                const plugin::CrashMarks& crashes) {
+    return PlanBuilder{settings, crashes, &running}.plan();
+}
+
+std::filesystem::path crash_marks_file(const config::Settings& settings) {
+    return std::filesystem::path{settings.raft.storage_dir} / "plugin-crashes";
 }
 
 Difference difference_of(const ResolvedPlugin& previous, const ResolvedPlugin& updated) {
-    if (!same_instance(previous.request.instance, updated.request.instance) ||
-        updated.loaded.descriptor == nullptr)
-        return Difference::restart;
+    if (!same_instance(previous.request.instance, updated.request.instance)) return Difference::restart;
     auto out = Difference::none;
     for (const auto& spec : updated.loaded.descriptor->options) {
         if (std::ranges::equal(previous.options.of(spec.key), updated.options.of(spec.key))) continue;
@@ -182,31 +188,26 @@ Difference difference_of(const ResolvedPlugin& previous, const ResolvedPlugin& u
     return out;
 }
 
-std::vector<std::string> instances_needing_restart(const PluginPlan& previous, const PluginPlan& updated) {
+std::set<std::string> moved_endpoints(const PluginPlan& previous, const PluginPlan& updated) {
     std::set<std::string> out;
-    std::vector<std::string> old_order;
-    std::vector<std::string> new_order;
-    for (const auto& resolved : previous.plugins) {
-        if (updated.find(resolved) == nullptr)
-            out.insert(resolved.name());
-        else
-            old_order.push_back(resolved.name());
-    }
-    for (const auto& resolved : updated.plugins) {
-        if (previous.find(resolved) == nullptr)
-            out.insert(resolved.name());
-        else
-            new_order.push_back(resolved.name());
-    }
-    for (std::size_t i = 0; i < old_order.size(); ++i)
-        if (old_order[i] != new_order[i]) out.insert(old_order[i]);
-
     for (const auto& [name, after] : updated.endpoints) {
         const auto& before = previous.endpoints.contains(name) ? previous.endpoints.at(name) : after;
-        if (before.url == after.url && before.timeout == after.timeout && before.ca == after.ca) continue;
-        for (const auto& [request, loaded, options] : updated.plugins)
-            if (loaded.descriptor != nullptr && options.names_endpoint(*loaded.descriptor, name))
-                out.insert(request.instance.name);
+        if (before.url != after.url || before.timeout != after.timeout || before.ca != after.ca)
+            out.insert(name);
+    }
+    return out;
+}
+
+std::vector<std::string> instances_needing_restart(const PluginPlan& previous, const PluginPlan& updated) {
+    std::set<std::string> out;
+    for (const auto& resolved : previous.plugins)
+        if (resolved.request.fixed && updated.find(resolved) == nullptr) out.insert(resolved.name());
+    const auto moved = moved_endpoints(previous, updated);
+    for (const auto& resolved : updated.plugins) {
+        if (resolved.request.fixed && previous.find(resolved) == nullptr) out.insert(resolved.name());
+        for (const auto& name : previous.fixed_endpoints)
+            if (moved.contains(name) && resolved.options.names_endpoint(*resolved.loaded.descriptor, name))
+                out.insert(resolved.name());
     }
     add_changed_profiles(previous, updated, out);
     add_changed_profiles(updated, previous, out);

@@ -63,7 +63,7 @@ private:
 
     void replace_closed() {
         slot.swap(*replacement_);
-        destroy(std::exchange(replacement_, nullptr));
+        end_replacement(replacements, *std::exchange(replacement_, nullptr), true);
     }
 
     void open(const plugin::OptionValues& options, const std::function<void(const Opened&)>& next) {
@@ -92,17 +92,9 @@ private:
 
     void close_replacement() {
         auto* instance = std::exchange(replacement_, nullptr);
-        const auto closed = [this, instance](bool stopped) {
-            if (stopped) return destroy(instance);
-            logging::warn(
-                "plugin did not stop and is abandoned",
-                {{"plugin", instance->name()}, {"id", instance->descriptor().id}, {"event", "plugin_left"}});
-        };
-        instance->close(limits.stop, step(closed));
-    }
-
-    void destroy(const plugin::Instance* instance) {
-        std::erase_if(replacements, [instance](const auto& owned) { return owned.get() == instance; });
+        instance->close(limits.stop, step([this, instance](bool stopped) {
+                            end_replacement(replacements, *instance, stopped);
+                        }));
     }
 
     void end(std::string error) {
@@ -120,6 +112,16 @@ private:
 
 void begin_rebuild(boost::asio::io_context& core, Rebuild rebuild) {
     std::make_shared<RebuildSteps>(core, std::move(rebuild))->run();
+}
+
+void end_replacement(std::vector<std::unique_ptr<plugin::Instance>>& replacements,
+                     const plugin::Instance& instance, bool stopped) {
+    if (stopped)
+        std::erase_if(replacements, [&instance](const auto& owned) { return owned.get() == &instance; });
+    else
+        logging::warn(
+            "plugin did not stop and is abandoned",
+            {{"plugin", instance.name()}, {"id", instance.descriptor().id}, {"event", "plugin_left"}});
 }
 
 }  // namespace conductor::daemon

@@ -38,4 +38,8 @@ struct Rebuild {
 
 void begin_rebuild(boost::asio::io_context& core, Rebuild rebuild);
 
+/// Destroys an instance of `replacements` that has been closed. One that has not `stopped` stays there.
+void end_replacement(std::vector<std::unique_ptr<plugin::Instance>>& replacements,
+                     const plugin::Instance& instance, bool stopped);
+
 }  // namespace conductor::daemon

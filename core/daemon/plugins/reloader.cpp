@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <boost/asio/post.hpp>
+#include <ctime>
 #include <mutex>
 #include <optional>
 #include <utility>
@@ -24,7 +25,15 @@ void log_report(const control::ReloadReport& report) {
                                                {"needs_restart", text::join(report.needs_restart, ",")},
                                                {"options", text::join(report.options, ",")},
                                                {"applied", text::join(report.applied, ",")},
+                                               {"added", text::join(report.added, ",")},
+                                               {"removed", text::join(report.removed, ",")},
                                                {"event", "reloaded"}});
+}
+
+bool is_live_option(std::string_view name) {
+    const bool finds_libraries =
+        name == "plugins.directories" || name == "plugins.allow" || name == "plugins.trust";
+    return finds_libraries || opstack::is_live_plugin_flag(name) || is_lock_option(name);
 }
 
 }  // namespace
@@ -88,7 +97,9 @@ void DaemonReloader::begin() {
         if (reloaded) {
             read->options = changed_options(previous, reloaded->effective);
             read->effective = reloaded->effective;
-            read->plan.emplace(resolve_for_reload(reloaded->settings, running));
+            const auto crashes =
+                plugin::CrashMarks::read(crash_marks_file(reloaded->settings), std::time(nullptr));
+            read->plan.emplace(resolve_for_reload(reloaded->settings, running, crashes));
             read->take(read_lock_files(reloaded->settings.values));
         } else {
             read->plan.emplace(reloaded.error());
@@ -110,7 +121,8 @@ void DaemonReloader::apply(const std::shared_ptr<Read>& read) {
         report.options = read->options;
         // Last, because the plugins may still refuse the reload.
         if (report.problems.empty() && !stopped_) {
-            report.applied = deps_.apply_locks(std::move(read->locks));
+            for (auto& option : deps_.apply_locks(std::move(read->locks)))
+                report.applied.push_back(std::move(option));
             accepted_ = read->effective;
         }
         end(std::move(report));
@@ -129,9 +141,7 @@ std::vector<std::string> changed_options(std::string_view previous, std::string_
     const auto before = json::View::parse(previous)["options"];
     std::vector<std::string> out;
     for (const auto& [name, option] : json::View::parse(updated)["options"].members())
-        if (option["value"].raw() != before[name]["value"].raw() && !opstack::is_live_plugin_flag(name) &&
-            !is_lock_option(name))
-            out.push_back(name);
+        if (option["value"].raw() != before[name]["value"].raw() && !is_live_option(name)) out.push_back(name);
     std::ranges::sort(out);
     return out;
 }

@@ -23,11 +23,22 @@ std::optional<Duration> as_duration(const std::optional<double>& value) {
 
 }  // namespace
 
+void NodeGauges::add_bundled_check(const std::string& instance, const std::string& id) {
+    const std::lock_guard lock{mutex_};
+    ids_[instance] = id;
+}
+
+void NodeGauges::remove(const std::string& instance) {
+    metrics_->plugin_removed(instance);
+    const std::lock_guard lock{mutex_};
+    ids_.erase(instance);
+}
+
 void NodeGauges::gauge(const plugin::MetricSeries& series, double value) {
     metrics_->plugin_gauge(series, value);
+    const std::lock_guard lock{mutex_};
     const auto known = ids_.find(series.instance);
     if (known == ids_.end() || !series.label.empty()) return;
-    const std::lock_guard lock{mutex_};
     samples_[{known->second, std::string{series.name}}] = {value, now()};
 }
 

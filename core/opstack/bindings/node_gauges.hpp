@@ -19,8 +19,10 @@ public:
     /// Shared ownership, because an abandoned call may report a value after shutdown has begun.
     explicit NodeGauges(std::shared_ptr<metrics::Metrics> registry) : metrics_{std::move(registry)} {}
 
-    /// Registers an instance of the bundled plugin `id`. Call before plugins run.
-    void add_bundled_check(const std::string& instance, const std::string& id) { ids_[instance] = id; }
+    /// Registers an instance of the bundled plugin `id`. Call before it runs.
+    void add_bundled_check(const std::string& instance, const std::string& id);
+    /// Forgets an instance that has been removed, and its gauges.
+    void remove(const std::string& instance);
 
     void gauge(const plugin::MetricSeries& series, double value) override;
     void count(const plugin::MetricSeries& series, std::uint64_t delta) override {
@@ -38,8 +40,8 @@ private:
     [[nodiscard]] std::optional<double> recent_value(Instant now, const char* id, const char* name) const;
 
     std::shared_ptr<metrics::Metrics> metrics_;
+    mutable std::mutex mutex_;  // workers and the core thread use both maps
     std::map<std::string, std::string, std::less<>> ids_;
-    mutable std::mutex mutex_;  // workers write, the core thread reads
     std::map<std::pair<std::string, std::string>, Sample> samples_;
 };
 

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <utility>
 
+#include "core/conductor/config/load.hpp"
 #include "core/lib/base/go_duration.hpp"
 
 namespace conductor::opstack {
@@ -23,8 +24,9 @@ constexpr const char* builder_id = "io.conductord.rollup-boost";
 constexpr const char* el_peers_endpoint = "execution-p2p";
 constexpr const char* builder_endpoint = "rollup-boost";
 
-// Each check has its own thread (docs/adr/0005-one-thread-per-plugin-instance.md).
+// Each instance has its own thread (docs/adr/0005-one-thread-per-plugin-instance.md).
 constexpr std::size_t checks_limit = 64;
+constexpr std::size_t observers_limit = 16;
 
 // Added to the time limit of the check, so that the HTTP request gets the whole timeout of its flag.
 constexpr auto answer_margin = std::chrono::milliseconds{100};
@@ -109,6 +111,13 @@ std::vector<config::PluginInstance> all_checks(const config::Settings& settings)
     return checks;
 }
 
+Problems too_many(const std::vector<config::PluginInstance>& instances, std::size_t limit, const char* table,
+                  const char* what) {
+    return {plugin::to_prefix(instances[limit].place) + table + " \"" + instances[limit].name +
+            "\": " + std::to_string(instances.size()) + " " + what + " are too many: at most " +
+            std::to_string(limit) + " are allowed, because each needs a thread"};
+}
+
 }  // namespace
 
 plugin::HttpEndpoints endpoints_of_flags(const config::Settings& settings) {
@@ -121,6 +130,23 @@ plugin::HttpEndpoints endpoints_of_flags(const config::Settings& settings) {
             {"execution", {settings.execution.url, settings.execution.timeout}},
             {el_peers_endpoint, {values.text("healthcheck.execution-p2p-rpc-url"), settings.execution.timeout}},
             {builder_endpoint, {boost_url, values.duration("rollup-boost.healthcheck-timeout")}}};
+}
+
+Result<plugin::HttpEndpoints, Problems> endpoints_of(const config::Settings& settings) {
+    auto endpoints = endpoints_of_flags(settings);
+    Problems problems;
+    for (const auto& table : settings.plugins.endpoints) {
+        auto& endpoint = endpoints[table.name] = {.url = table.url, .ca = table.ca};
+        if (table.timeout) endpoint.timeout = *table.timeout;
+        if (table.token_file.empty()) continue;
+        const auto token = config::read_token(table.token_file);
+        if (token.empty())
+            problems.push_back(plugin::to_prefix(table.place) + "endpoint \"" + table.name + "\": token_file " +
+                               table.token_file + " cannot be read or is empty");
+        endpoint.fields.emplace_back("Authorization", "Bearer " + token);
+    }
+    if (!problems.empty()) return problems;
+    return endpoints;
 }
 
 bool is_op_conductor_check(std::string_view id) {
@@ -140,18 +166,20 @@ bool is_live_plugin_flag(std::string_view name) {
 }
 
 Result<std::vector<PluginRequest>, Problems> plugin_requests(const config::Settings& settings) {
-    if (settings.witness) return std::vector<PluginRequest>{};
     const auto checks = all_checks(settings);
-    if (checks.size() > checks_limit)
-        return Problems{plugin::to_prefix(checks[checks_limit].place) + "health \"" +
-                        checks[checks_limit].name + "\": " + std::to_string(checks.size()) +
-                        " health checks are too many: at most " + std::to_string(checks_limit) +
-                        " are allowed, because each needs a thread"};
+    const auto& observers = settings.plugins.observers;
+    if (checks.size() > checks_limit) return too_many(checks, checks_limit, "health", "health checks");
+    if (observers.size() > observers_limit)
+        return too_many(observers, observers_limit, "observers", "observers");
 
     std::vector<PluginRequest> out;
-    const auto add = [&](const char* kind, const std::string& table, config::PluginInstance instance) {
+    const auto add = [&](std::string_view kind, const std::string& table, config::PluginInstance instance) {
+        if (settings.witness && kind != CONDUCTOR_OBSERVER) return;
         apply_flags(instance, settings.values);
-        out.push_back({instance, kind, table + " \"" + instance.name + '"'});
+        // Whether a member checks a builder is a part of its rank, which is set up at the start.
+        const bool fixed =
+            instance.plugin == builder_id || (kind != CONDUCTOR_HEALTH_CHECK && kind != CONDUCTOR_OBSERVER);
+        out.push_back({instance, std::string{kind}, table + " \"" + instance.name + '"', fixed});
     };
     for (const auto& check : checks) add(CONDUCTOR_HEALTH_CHECK, "health", check);
     add(CONDUCTOR_SEQUENCER_DRIVER, "driver",
@@ -162,6 +190,7 @@ Result<std::vector<PluginRequest>, Problems> plugin_requests(const config::Setti
         add(CONDUCTOR_LEADER_TRANSFER, "transfer", bundled_instance("round-robin", round_robin_id));
     else if (!settings.compat_go)  // without a strategy Raft chooses the target, as in op-conductor
         add(CONDUCTOR_LEADER_TRANSFER, "transfer", bundled_instance("health-aware", health_aware_id));
+    for (const auto& observer : observers) add(CONDUCTOR_OBSERVER, "observers", observer);
     return out;
 }
 

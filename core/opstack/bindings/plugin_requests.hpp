@@ -1,5 +1,5 @@
 // Derives the list of plugins and their options from the configuration (docs/plugins.md#default-plugins). Flags
-// set those options of bundled plugins that the file leaves out. Pure.
+// set those options of bundled plugins that the file leaves out.
 #pragma once
 
 #include <string>
@@ -21,10 +21,14 @@ struct PluginRequest {
     config::PluginInstance instance;
     std::string kind;
     std::string subject;  ///< the instance in messages: `health "data-disk"`
+    bool fixed{false};    ///< only a restart adds or removes it
 };
 
 /// The endpoints that flags define. An `[endpoints.…]` table with the same name replaces one.
 [[nodiscard]] plugin::HttpEndpoints endpoints_of_flags(const config::Settings& settings);
+
+/// Those of the flags and of the tables. Reads the token files, and fails if one is unusable.
+[[nodiscard]] Result<plugin::HttpEndpoints, Problems> endpoints_of(const config::Settings& settings);
 
 /// True for the id of a check that op-conductor has too.
 [[nodiscard]] bool is_op_conductor_check(std::string_view id);
@@ -32,8 +36,8 @@ struct PluginRequest {
 /// True for a flag that takes effect at a reload, because it sets a live option of a bundled plugin.
 [[nodiscard]] bool is_live_plugin_flag(std::string_view name);
 
-/// The health checks in their order, then the driver, then the transfer strategy if there is one. Fails if
-/// there are too many health checks.
+/// The health checks in their order, then the driver, the transfer strategy if there is one, and the
+/// observers. A witness has only observers. Fails if there are too many checks or observers.
 [[nodiscard]] Result<std::vector<PluginRequest>, Problems> plugin_requests(const config::Settings& settings);
 
 /// A gate checks this member's rollup-boost and its builder.

@@ -183,7 +183,7 @@ TEST_CASE("an invalid endpoint fails at startup, and the error names it", "[plug
     CHECK(created.error().text.find("must begin with http://") != std::string::npos);
 }
 
-TEST_CASE("a reload updates the token of an endpoint but not its URL", "[plugin][http]") {
+TEST_CASE("a reload replaces an endpoint unless that is to be kept", "[plugin][http]") {
     std::vector<std::string> requests;
     const auto record_requests = [&](PeerConnection& line) {
         requests.push_back(line.read_request());
@@ -203,7 +203,7 @@ TEST_CASE("a reload updates the token of an endpoint but not its URL", "[plugin]
     moved.fields = {{"Authorization", "Bearer of another place"}};
     node.fields = {{"Authorization", "Bearer new"}};
     REQUIRE(http->renew({{"node", node}}).has_value());
-    REQUIRE(http->renew({{"node", moved}, {"more", node}}).has_value());
+    REQUIRE(http->renew({{"node", moved}, {"more", node}}, {"node"}).has_value());
     REQUIRE(http->post(call_to("node")).has_value());
     CHECK(requests.at(0).find("Bearer old\r\n") != std::string::npos);
     CHECK(requests.at(1).find("Bearer new\r\n") != std::string::npos);

@@ -26,8 +26,9 @@ std::string reload_outcomes(const json::View& result) {
     Table table{{"instance", "outcome"}};
     bool changed = false;
     for (const auto& [key, outcome] :
-         {std::pair{"reloaded", "reloaded"}, std::pair{"kept", "kept"},
-          std::pair{"applied", "option of the program, applied"}, std::pair{"needsRestart", "needs a restart"},
+         {std::pair{"added", "added"}, std::pair{"removed", "removed"}, std::pair{"reloaded", "reloaded"},
+          std::pair{"kept", "kept"}, std::pair{"applied", "option of the program, applied"},
+          std::pair{"needsRestart", "needs a restart"},
           std::pair{"options", "option of the program, needs a restart"}}) {
         for (const auto& name : result[key].elements()) {
             table.add({name.string().value_or(""), outcome});

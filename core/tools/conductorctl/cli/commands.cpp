@@ -120,11 +120,13 @@ std::vector<Command> everyday_commands() {
         {"reload",
          reload,
          "Make the daemon read its configuration again",
-         "Lists each changed plugin instance as reloaded, kept (the new one failed, and the log has the "
-         "reason) or needs a restart. Of the options of the program, only tls.* and auth.* change without a "
-         "restart. An invalid "
-         "configuration changes nothing, and each problem is printed with file, line and column. Needs "
-         "rpc.enable-admin; without it, send SIGHUP. Exits with 3 if the daemon does not respond.",
+         "Lists each changed plugin instance as added, removed, reloaded, kept (the new one failed, and the "
+         "log has "
+         "the reason) or needs a restart. Of the options of the program, only tls.* and auth.* change without "
+         "a "
+         "restart. An invalid configuration changes nothing, and each problem is printed with file, line and "
+         "column. Needs rpc.enable-admin; without it, send SIGHUP. Exits with 3 if the daemon does not "
+         "respond.",
          {optional_id(), yes_option(), dry_run_option()}},
     };
 }

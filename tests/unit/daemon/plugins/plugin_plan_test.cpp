@@ -89,27 +89,30 @@ TEST_CASE("a changed secret needs no restart", "[daemon][reload]") {
     CHECK(gone.error().front().find("/c.toml:7:") != std::string::npos);
 }
 
-TEST_CASE("added, removed and reordered instances need a restart", "[daemon][reload]") {
+TEST_CASE("only the driver, the strategy and the check of a builder come and go with a restart",
+          "[daemon][reload]") {
     const std::string second = "[[health]]\nname = \"second\"\nplugin = \"org.example.second\"\n";
     const auto before = plan_at_start(sample_check("") + second);
-    CHECK(instances_needing_restart(before, plan_at_reload(before, sample_check("") + second)).empty());
-    CHECK(instances_needing_restart(before, plan_at_reload(before, sample_check(""))) == Names{"second"});
-    CHECK(instances_needing_restart(before, plan_at_reload(before, second + sample_check(""))) ==
-          Names{"extra", "second"});
-    const std::string third = "[[health]]\nname = \"third\"\nplugin = \"org.example.second\"\n";
-    CHECK(instances_needing_restart(before, plan_at_reload(before, sample_check("") + second + third)) ==
-          Names{"third"});
+    for (const auto& tables : {sample_check("") + second, sample_check(""), second + sample_check("")})
+        CHECK(instances_needing_restart(before, plan_at_reload(before, tables)).empty());
+    const std::string others =
+        "[transfer]\nplugin = \"io.conductord.round-robin\"\n[rollup-boost]\nenabled = true\n";
+    CHECK(instances_needing_restart(before, plan_at_reload(before, others)) ==
+          Names{"health-aware", "rollup-boost", "transfer"});
 }
 
-TEST_CASE("a changed endpoint URL needs a restart, but a new token does not", "[daemon][reload]") {
+TEST_CASE("only an endpoint that the driver or the daemon calls needs a restart to move", "[daemon][reload]") {
     const auto endpoint = [](const std::string& url) { return "[endpoints.there]\nurl = \"" + url + "\"\n"; };
-    const auto before = plan_at_start(sample_check("node = \"there\"") + endpoint("http://127.0.0.1:1"));
-    CHECK(instances_needing_restart(
-              before, plan_at_reload(before, sample_check("node = \"there\"") + endpoint("http://127.0.0.1:1")))
-              .empty());
-    CHECK(instances_needing_restart(before, plan_at_reload(before, sample_check("node = \"there\"") +
-                                                                       endpoint("http://127.0.0.1:2"))) ==
-          Names{"extra"});
+    const auto check = sample_check("node = \"there\"");
+    const auto before = plan_at_start(check + endpoint("http://127.0.0.1:1"));
+    const auto moved = plan_at_reload(before, check + endpoint("http://127.0.0.1:2"));
+    CHECK(moved_endpoints(before, moved) == std::set<std::string>{"there"});
+    CHECK(instances_needing_restart(before, moved).empty());
+    const auto driver =
+        check + "[driver]\nplugin = \"io.conductord.op-node\"\noptions = { node = \"there\" }\n";
+    const auto shared = plan_at_start(driver + endpoint("http://127.0.0.1:1"));
+    CHECK(instances_needing_restart(shared, plan_at_reload(shared, driver + endpoint("http://127.0.0.1:2"))) ==
+          Names{"driver", "extra"});
     const auto token =
         std::filesystem::temp_directory_path() / ("conductor-token-" + std::to_string(::getpid()));
     // An editor may add a line end, spaces or a byte order mark.
@@ -122,12 +125,11 @@ TEST_CASE("a changed endpoint URL needs a restart, but a new token does not", "[
     std::filesystem::remove(token);
 }
 
-TEST_CASE("a reload reports all errors with positions and loads no third-party library", "[daemon][reload]") {
+TEST_CASE("a reload reports all errors with positions", "[daemon][reload]") {
     const auto before = plan_at_start(sample_check("mode = \"healthy\""));
     const auto bad =
         resolve_for_reload(settings_with(sample_check("mod = \"healthy\", min = 5000") +
-                                         "[[health]]\nname = \"new\"\nplugin = \"org.example.smaple\"\n" +
-                                         "[[health]]\nname = \"crashes\"\nplugin = \"org.example.unborn\"\n"),
+                                         "[[health]]\nname = \"new\"\nplugin = \"org.example.smaple\"\n"),
                            before);
     REQUIRE_FALSE(bad.has_value());
     const auto& problems = bad.error();
@@ -139,13 +141,13 @@ TEST_CASE("a reload reports all errors with positions and loads no third-party l
           std::string::npos);
 }
 
-TEST_CASE("a reload checks a new third-party library only on disk", "[daemon][reload]") {
+TEST_CASE("a reload loads a new third-party library", "[daemon][reload]") {
     const auto before = plan_at_start("");
-    const auto after = plan_at_reload(before, sample_check("whatever = 1"));
+    const auto after = plan_at_reload(before, sample_check("min = 2"));
     REQUIRE(after.plugins.size() == before.plugins.size() + 1);
-    CHECK(file_check(after).request.instance.plugin == sample_id);
-    CHECK(file_check(after).loaded.library == nullptr);
-    CHECK(instances_needing_restart(before, after) == Names{"extra"});
+    CHECK(file_check(after).loaded.descriptor->id == sample_id);
+    CHECK(instances_needing_restart(before, after).empty());
+    CHECK_FALSE(resolve_for_reload(settings_with(sample_check("whatever = 1")), before).has_value());
 }
 
 TEST_CASE("a reload validates the options of a newly added bundled plugin", "[daemon][reload]") {

@@ -1,0 +1,155 @@
+// How a reload changes the instances (docs/plugins.md#reload). The new checks and observers start first. Only
+// if all of them have started does anything else change.
+#include <algorithm>
+#include <utility>
+
+#include "core/daemon/plugins/plugin_manager.hpp"
+#include "core/lib/runtime/logging.hpp"
+
+namespace conductor::daemon {
+
+namespace {
+
+constexpr std::size_t left_behind_limit = 8;  // each holds a thread
+
+std::string left_behind_text(std::size_t count) {
+    return std::to_string(count) + " instances have failed to stop: restart conductord";
+}
+
+}  // namespace
+
+struct PluginManager::Reload {
+    void ended() {
+        if (--pending == 0) done(std::move(report));
+    }
+    void refuse(Problems problems) const {
+        control::ReloadReport refused;
+        refused.problems = std::move(problems);
+        done(std::move(refused));
+    }
+    [[nodiscard]] bool waits_for_restart(const ResolvedPlugin& resolved) const {
+        return std::ranges::count(report.needs_restart, resolved.name()) != 0;
+    }
+
+    PluginPlan plan;
+    std::size_t left_behind{0};  ///< instances of earlier reloads that have not stopped
+    std::function<void(control::ReloadReport)> done;
+    std::set<std::string> kept_endpoints{};  ///< they have moved, but are fixed
+    std::size_t pending{1};                  ///< running rebuilds, plus one for commit() itself
+    control::ReloadReport report{};
+};
+
+void PluginManager::apply_reload(PluginPlan updated, std::function<void(control::ReloadReport)> done) {
+    const auto running = plan();
+    const auto reload =
+        std::make_shared<Reload>(Reload{std::move(updated), replacements_.size(), std::move(done)});
+    auto& report = reload->report;
+    report.needs_restart = instances_needing_restart(running, reload->plan);
+    report.kept = reload->plan.left_out;
+    for (const auto& name : moved_endpoints(running, reload->plan))
+        if (running.fixed_endpoints.contains(name))
+            reload->kept_endpoints.insert(name);
+        else
+            report.applied.push_back("endpoints." + name);
+
+    std::vector<const ResolvedPlugin*> added;
+    for (const auto& resolved : reload->plan.plugins)
+        if (running.find(resolved) == nullptr && !reload->waits_for_restart(resolved))
+            added.push_back(&resolved);
+    if (!added.empty() && reload->left_behind >= left_behind_limit)
+        return reload->refuse({left_behind_text(reload->left_behind)});
+    // A plugin may call its endpoint while it starts.
+    if (const auto set = set_endpoints(reload->plan, reload->kept_endpoints); !set)
+        return reload->refuse({set.error().text});
+    for (const auto* resolved : added) arriving_.push_back(make_slot(*resolved));
+    open_slots(arriving_, [this, reload](Problems problems) {
+        if (closing_) return;
+        if (problems.empty()) return commit(reload);
+        retire(std::exchange(arriving_, {}));
+        if (const auto restored = set_endpoints(plan_, {}); !restored)
+            problems.push_back(restored.error().text);
+        reload->refuse(std::move(problems));
+    });
+}
+
+void PluginManager::commit(const std::shared_ptr<Reload>& reload) {
+    const auto& updated = reload->plan;
+    auto& report = reload->report;
+    for (const auto& [name, endpoint] : updated.endpoints)
+        if (!reload->kept_endpoints.contains(name)) plan_.endpoints[name] = endpoint;
+
+    Slots removed;
+    for (auto next = slots_.begin(); next != slots_.end();) {
+        const auto slot = next++;
+        const auto& name = slot->resolved.name();
+        const auto* wanted = updated.find(slot->resolved);
+        slot->note = "its change waits for a restart";
+        if (reload->waits_for_restart(slot->resolved)) continue;
+        if (wanted == nullptr) {
+            report.removed.push_back(name);
+            removed.splice(removed.end(), slots_, slot);
+        } else if (const auto difference = difference_of(slot->resolved, *wanted);
+                   difference == Difference::restart) {
+            report.needs_restart.push_back(name);
+        } else {
+            slot->note.clear();
+            if (difference == Difference::live) rebuild(*slot, *wanted, reload);
+        }
+    }
+    for (const auto& slot : arriving_) {
+        report.added.push_back(slot.resolved.name());
+        if (slot.queue) slot.queue->begin();
+    }
+    slots_.splice(slots_.end(), arriving_);
+    const auto position = [&updated](const PluginSlot& slot) {
+        const auto* wanted = updated.find(slot.resolved);
+        return wanted == nullptr ? std::ssize(updated.plugins) : wanted - updated.plugins.data();
+    };
+    slots_.sort(
+        [&](const PluginSlot& one, const PluginSlot& other) { return position(one) < position(other); });
+    checks_changed_();
+    retire(std::move(removed));
+    reload->ended();
+}
+
+void PluginManager::retire(Slots slots) {
+    for (auto& slot : slots) {
+        if (slot.queue) slot.queue->end();
+        auto* instance = replacements_.emplace_back(std::move(slot.instance)).get();
+        instance->close(RebuildLimits{}.stop, [this, instance](bool stopped) {
+            if (closing_) return;
+            // Only now, because its last call may have set a gauge.
+            const auto same_name = [instance](const PluginSlot& other) {
+                return other.resolved.name() == instance->name();
+            };
+            if (std::ranges::none_of(slots_, same_name)) gauges_->remove(instance->name());
+            end_replacement(replacements_, *instance, stopped);
+        });
+    }
+}
+
+void PluginManager::rebuild(PluginSlot& slot, const ResolvedPlugin& updated,
+                            const std::shared_ptr<Reload>& reload) {
+    ++reload->pending;
+    const auto ended = [&slot, updated, reload](const std::string& why) {
+        const auto& name = updated.name();
+        if (why.empty()) {
+            slot.resolved.options = updated.options;
+            reload->report.reloaded.push_back(name);
+        } else {
+            logging::error("plugin keeps its old options", {{"plugin", name},
+                                                            {"id", updated.request.instance.plugin},
+                                                            {"err", why},
+                                                            {"event", "reload_kept"}});
+            slot.note = "it keeps its old options: " + why;
+            reload->report.kept.push_back(name);
+        }
+        reload->ended();
+    };
+    if (reload->left_behind >= left_behind_limit) return ended(left_behind_text(reload->left_behind));
+    const auto create = [this, &slot](const auto& options) { return make(slot.resolved, options); };
+    begin_rebuild(core_, {*slot.instance, slot.check.get(), replacements_, closing_, create,
+                          slot.resolved.options, updated.options, ended});
+}
+
+}  // namespace conductor::daemon
