@@ -22,7 +22,7 @@ declare -A suggests=([daemon]='conductorctl' [sdk]='cmake, conductorctl' [plugin
 
 declare -A summary=(
   [daemon]='keep the sequencer of an OP Stack rollup highly available'
-  [plugins]='health checks, drivers, profiles and strategies of conductord'
+  [plugins]='checks, drivers, profiles, strategies and observers of conductord'
   [sdk]='headers and CMake package to write plugins for conductord'
   [ctl]='operators'\'' tool for conductord'
   [compat]='start conductord under the name op-conductor')
@@ -33,8 +33,8 @@ after a quorum has it on disk, and if the sequencer of the leader fails,
 another one takes over. Flags, variables, JSON-RPC, metrics and the Raft
 protocol are compatible with op-conductor.'
   [plugins]='The bundled plugins of conductord: health checks, drivers that start and stop
-a sequencer, profiles of the superchain networks, and strategies that choose
-the next leader.'
+a sequencer, profiles of the superchain networks, strategies that choose
+the next leader, and observers that tell of a failover.'
   [sdk]='A plugin is one shared library behind a C interface. This package holds the
 C headers, a header-only C++ layer over them, and conductor_add_plugin() for
 CMake.'

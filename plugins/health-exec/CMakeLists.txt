@@ -1,1 +1,1 @@
-conductor_add_plugin(health-exec SOURCES health_exec.cpp child.cpp LINK conductor_flags)
+conductor_add_plugin(health-exec SOURCES health_exec.cpp child.cpp program.cpp LINK conductor_flags)

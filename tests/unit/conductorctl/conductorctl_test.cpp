@@ -141,7 +141,8 @@ TEST_CASE("every bundled plugin keeps the contract", "[ctl]") {
         const auto id = all.text.substr(at + 6, all.text.find('"', at + 6) - at - 6);
         std::vector<std::string> words{"plugin", "validate", id};
         // These options have no default.
-        if (id == "io.conductord.exec") words.insert(words.end(), {"--set", "command=/bin/true"});
+        if (id == "io.conductord.exec" || id == "io.conductord.program")
+            words.insert(words.end(), {"--set", "command=/bin/true"});
         if (id == "io.conductord.disk") words.insert(words.end(), {"--set", "paths=/tmp"});
         const auto run = conductorctl(words);
         INFO(id << "\n" << run.text);

@@ -6,7 +6,8 @@ namespace {
 
 // Options for which a generated value would not work.
 void set_up(const std::string& id, conductor::testing::Host& host) {
-    if (id == "io.conductord.exec") host.option("command", std::string{"/bin/true"});
+    if (id == "io.conductord.exec" || id == "io.conductord.program")
+        host.option("command", std::string{"/bin/true"});
 }
 
 }  // namespace
@@ -19,6 +20,7 @@ CONDUCTOR_CONFORMANCE(CONDUCTOR_PLUGINS "/health-exec.so", set_up)
 CONDUCTOR_CONFORMANCE(CONDUCTOR_PLUGINS "/health-http.so", set_up)
 CONDUCTOR_CONFORMANCE(CONDUCTOR_PLUGINS "/health-op-node.so", set_up)
 CONDUCTOR_CONFORMANCE(CONDUCTOR_PLUGINS "/health-rollup-boost.so", set_up)
+CONDUCTOR_CONFORMANCE(CONDUCTOR_PLUGINS "/observer-notify.so", set_up)
 CONDUCTOR_CONFORMANCE(CONDUCTOR_PLUGINS "/profile-files.so", set_up)
 CONDUCTOR_CONFORMANCE(CONDUCTOR_PLUGINS "/profile-superchain.so", set_up)
 CONDUCTOR_CONFORMANCE(CONDUCTOR_PLUGINS "/transfer-health-aware.so", set_up)
@@ -28,5 +30,5 @@ TEST_CASE("the suite covers all bundled libraries", "[conformance]") {
     int libraries = 0;
     for (const auto& file : std::filesystem::directory_iterator{CONDUCTOR_PLUGINS})
         libraries += file.path().extension() == ".so" ? 1 : 0;
-    CHECK(libraries == 12);
+    CHECK(libraries == 13);
 }

@@ -130,8 +130,10 @@ bool run_instance(const testing::Library& library, const conductor_descriptor& p
     if (std::string_view{plugin.id} == "io.conductord.op-node-sync")
         host.option("unsafe_interval", std::int64_t{9});
     if (std::string_view{plugin.id} == "io.conductord.disk") host.option("paths", std::string{"/"});
-    if (std::string_view{plugin.id} == "io.conductord.http") host.option("endpoint", std::string{"node"});
-    if (std::string_view{plugin.id} == "io.conductord.exec") host.option("command", std::string{"/bin/true"});
+    for (const std::string_view id : {"io.conductord.http", "io.conductord.webhook"})
+        if (id == plugin.id) host.option("endpoint", std::string{"node"});
+    for (const std::string_view id : {"io.conductord.exec", "io.conductord.program"})
+        if (id == plugin.id) host.option("command", std::string{"/bin/true"});
     const testing::Call real;
     conductor_call full_call{real};
     full_call.cancelled = [](const conductor_call*) -> std::int32_t {
