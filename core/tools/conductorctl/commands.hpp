@@ -51,6 +51,7 @@ int secure_init(const Context& context);
 int plugin_list(const Context& context);
 int plugin_inspect(const Context& context);
 int plugin_validate(const Context& context);
+int plugin_try(const Context& context);
 int profile_list(const Context& context);
 int profile_show(const Context& context);
 int profile_diff(const Context& context);

@@ -286,6 +286,9 @@ std::vector<Command> security_commands() {
 std::vector<Command> plugin_commands() {
     const auto library =
         required_argument("PLUGIN", Value::file, "The path of a library, or the id of a plugin.");
+    const Parameter set{"--set", Value::key_value, "KEY=VALUE",
+                        "An option of the plugin. Repeat it for a list. For a secret, give its file.",
+                        Count::any};
     const auto network = required_argument("NETWORK", Value::text, "A name from profile list.");
     return {
         {"plugin list", plugin_list, "List the installed plugins and their state",
@@ -304,9 +307,15 @@ std::vector<Command> plugin_commands() {
          "instances without memory growth, deadline and cancellation within 50 ms while no node responds, and "
          "no thread, descriptor or signal handler left behind.",
          {library,
-          {"--set", Value::key_value, "KEY=VALUE",
-           "An option of the plugin. Repeat it for a list. For a secret, give its file.", Count::any},
+          set,
           {"--limit", Value::duration, "TIME", "Timeout for one plugin.", Count::optional, "60s"}}},
+        {"plugin try",
+         plugin_try,
+         "Run a health check once against this host's node",
+         "The check need not be configured, and the daemon is not involved. The endpoints are those of the "
+         "local "
+         "configuration. Exits with 3 if the verdict is not healthy, and with 1 if there is none.",
+         {library, set}},
         {"profile list", profile_list, "List the known networks"},
         {"profile show", profile_show, "Show the facts and limits of a network", "", {network}},
         {"profile diff",

@@ -1,5 +1,6 @@
 #include "core/tools/conductorctl/plugins/lookup.hpp"
 
+#include <algorithm>
 #include <system_error>
 
 #include "core/conductor/config/tables.hpp"
@@ -44,6 +45,32 @@ std::string refusal(const Context& context, const ChosenLibrary& chosen) {
         reason = "it " + checked.error().text;
     }
     return reason;
+}
+
+std::vector<config::TomlEntry> options_from_set(const plugin::Library& library,
+                                                const plugin::Descriptor& descriptor,
+                                                const std::vector<std::string>& values) {
+    std::vector<config::TomlEntry> out;
+    for (const auto& assignment : values) {
+        const auto equals = assignment.find('=');
+        const auto key = assignment.substr(0, equals);
+        const auto text = equals == std::string::npos ? std::string{} : assignment.substr(equals + 1);
+        const auto* spec = descriptor.option(key);
+        const bool of_other_plugin = std::ranges::any_of(
+            library.plugins, [&](const auto& other) { return other.option(key) != nullptr; });
+        if (spec == nullptr && of_other_plugin) continue;
+        const plugin::OptionSpec unknown;
+        const auto& like = spec == nullptr ? unknown : *spec;
+        const auto value = plugin::option_from_text(like, text);
+        const auto before = std::ranges::find(out, key, &config::TomlEntry::key);
+        if (!like.list)
+            out.push_back({key, {}, value});
+        else if (before == out.end())
+            out.push_back({key, {}, {{}, config::TomlArray{value}}});
+        else
+            std::get<config::TomlArray>(before->node.content).push_back(value);
+    }
+    return out;
 }
 
 }  // namespace conductor::conductorctl

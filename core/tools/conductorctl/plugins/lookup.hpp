@@ -24,4 +24,10 @@ struct ChosenLibrary {
 /// Why this host's daemon would load none of the chosen plugins; empty if it would load one.
 [[nodiscard]] std::string refusal(const Context& context, const ChosenLibrary& chosen);
 
+/// The values of `--set`. Skips the options of the library's other plugins. An option that no plugin has is an
+/// error for each.
+[[nodiscard]] std::vector<config::TomlEntry> options_from_set(const plugin::Library& library,
+                                                              const plugin::Descriptor& descriptor,
+                                                              const std::vector<std::string>& values);
+
 }  // namespace conductor::conductorctl

@@ -51,32 +51,6 @@ ValidationResult decoded(const std::string& written) {
     return out;
 }
 
-/// Skips the options of the library's other plugins. An option that no plugin has is an error for each.
-std::vector<config::TomlEntry> options_of(const plugin::Library& library, const plugin::Descriptor& descriptor,
-                                          const std::vector<std::string>& values) {
-    std::vector<config::TomlEntry> out;
-    for (const auto& assignment : values) {
-        const auto equals = assignment.find('=');
-        const auto key = assignment.substr(0, equals);
-        const auto text = equals == std::string::npos ? std::string{} : assignment.substr(equals + 1);
-        const auto* spec = descriptor.option(key);
-        const bool of_other_plugin = std::ranges::any_of(
-            library.plugins, [&](const auto& other) { return other.option(key) != nullptr; });
-        if (spec == nullptr && of_other_plugin) continue;
-        const plugin::OptionSpec unknown;
-        const auto& like = spec == nullptr ? unknown : *spec;
-        const auto value = plugin::option_from_text(like, text);
-        const auto before = std::ranges::find(out, key, &config::TomlEntry::key);
-        if (!like.list)
-            out.push_back({key, {}, value});
-        else if (before == out.end())
-            out.push_back({key, {}, {{}, config::TomlArray{value}}});
-        else
-            std::get<config::TomlArray>(before->node.content).push_back(value);
-    }
-    return out;
-}
-
 void validate_in_child(int out, const ChosenLibrary& chosen, const std::string& id,
                        const std::vector<std::string>& values) {
     const auto begins = [out](const std::string& name) { plugin::write_all(out, encoded('b', {name})); };
@@ -92,7 +66,7 @@ void validate_in_child(int out, const ChosenLibrary& chosen, const std::string& 
         const auto& plugins = (*library)->plugins;
         const auto descriptor = std::ranges::find(plugins, id, &plugin::Descriptor::id);
         if (descriptor != plugins.end())
-            run_conformance_suite(**library, *descriptor, options_of(**library, *descriptor, values),
+            run_conformance_suite(**library, *descriptor, options_from_set(**library, *descriptor, values),
                                   {begins, ended});
     }
     plugin::write_all(out, encoded('f', {}));

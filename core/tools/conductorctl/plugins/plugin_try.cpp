@@ -1,0 +1,110 @@
+// `plugin try`: runs a health check once, in a child process, with the endpoints of the local daemon.
+#include <algorithm>
+#include <future>
+#include <ostream>
+
+#include "core/lib/base/json_view.hpp"
+#include "core/lib/base/json_write.hpp"
+#include "core/lib/base/text.hpp"
+#include "core/opstack/bindings/plugin_requests.hpp"
+#include "core/plugin/child.hpp"
+#include "core/plugin/health_check.hpp"
+#include "core/tools/conductorctl/commands.hpp"
+#include "core/tools/conductorctl/plugins/lookup.hpp"
+#include "core/tools/conductorctl/show/status.hpp"
+#include "core/tools/local_daemon/local_daemon.hpp"
+
+namespace conductor::conductorctl {
+namespace {
+
+constexpr std::chrono::seconds trial_open_limit{5};
+
+/// Begins a call of the plugin, and returns what its callback gets.
+template <class Outcome, class Begin>
+Outcome outcome_of(Begin begin) {
+    const auto promise = std::make_shared<std::promise<Outcome>>();
+    begin([promise](Outcome outcome) { promise->set_value(std::move(outcome)); });
+    return promise->get_future().get();
+}
+
+control::Finding run_once(const Context& context, const ChosenLibrary& chosen, const plugin::Note& note,
+                          const config::Settings& settings) {
+    const auto loaded = value_or_fail(
+        plugin::Registry::load({note.id, note.kind, "it", {}, {}}, {chosen.file, note, chosen.bundled}));
+    const auto endpoints = opstack::endpoints_of(settings);
+    if (!endpoints) throw CommandError{text::join(endpoints.error(), "; ")};
+    std::vector<std::string> names;
+    for (const auto& [name, endpoint] : *endpoints) names.push_back(name);
+    auto options = plugin::check_options(
+        "--set", {}, *loaded.descriptor,
+        options_from_set(*loaded.library, *loaded.descriptor, context.list("--set")), names);
+    if (!options) throw CommandError{text::join(options.error(), "; ")};
+
+    // Without an event loop, a callback runs on the thread that has ended the call.
+    plugin::Instance instance{{"try", loaded, std::move(*options)},
+                              {.http = value_or_fail(plugin::BlockingHttp::make(*endpoints))},
+                              std::make_shared<plugin::TimerThread>(),
+                              [](const std::function<void()>& callback) { callback(); }};
+    const auto opened = outcome_of<Result<void, plugin::CallError>>(
+        [&](const auto& done) { instance.open(trial_open_limit, done); });
+    if (!opened) throw CommandError{"it does not start: " + opened.error().text};
+    const auto limit = loaded.descriptor->timeout_or(settings.values.duration("healthcheck.timeout"));
+    plugin::HealthCheck check{instance};
+    const auto found =
+        outcome_of<std::optional<control::Finding>>([&](const auto& done) { check.judge(limit, done); });
+    (void)outcome_of<bool>([&](const auto& done) { instance.close(trial_open_limit, done); });
+    return found.value_or(control::Finding{});
+}
+
+std::string finding_json(const std::string& id, const control::Finding& found) {
+    return json::Object{}
+        .add("plugin", id)
+        .add("verdict", unless_empty(std::string{to_text(found.status)}))
+        .add("reason", unless_empty(found.reason))
+        .add("detail", unless_empty(found.detail))
+        .text();
+}
+
+}  // namespace
+
+int plugin_try(const Context& context) {
+    const auto chosen = choose(context, context.value("PLUGIN"));
+    const auto settings = context.local_daemon().settings;
+    Table table{{"plugin", "result", "reason"}};
+    json::Array rows;
+    std::vector<std::string> verdicts;
+    for (const auto& note : chosen.notes) {
+        if (note.kind != CONDUCTOR_HEALTH_CHECK) continue;
+        const auto work = [&](int out) {
+            try {
+                plugin::write_all(out, finding_json(note.id, run_once(context, chosen, note, settings)));
+            } catch (const CommandError& error) {
+                plugin::write_all(out, json::Object{}.add("error", error.what()).text());
+            }
+        };
+        const auto end = plugin::in_child(work, std::chrono::seconds{90});
+        const auto result = json::View::parse(end.written);
+        if (!result["plugin"].exists())
+            throw CommandError{
+                note.id + ": " + result["error"].string().value_or("the plugin " + end.failure),
+                "conductorctl plugin inspect --options " + cluster_view::shell_word(context.value("PLUGIN"))};
+        auto reason = result["reason"].string().value_or("");
+        if (const auto detail = result["detail"].string()) reason += (reason.empty() ? "" : ": ") + *detail;
+        const auto& verdict = verdicts.emplace_back(result["verdict"].string().value_or("no result"));
+        table.add({note.id, verdict, reason}, {Color::none, health_color(verdict)});
+        rows.raw(end.written);
+    }
+    if (verdicts.empty()) throw CommandError{context.value("PLUGIN") + " is not a health check"};
+    const auto refused = refusal(context, chosen);
+    if (context.json()) {
+        context.out << json::Object{}.add("checks", rows).add("refused", refused).text() << '\n';
+    } else {
+        context.out << table.text(context.color);
+        if (!refused.empty())
+            context.out << "\nthe daemon would not load it from this path: " << refused << '\n';
+    }
+    if (std::ranges::count(verdicts, "no result") != 0) return exit_failed;
+    return std::ranges::count(verdicts, "healthy") == std::ssize(verdicts) ? exit_ok : exit_degraded;
+}
+
+}  // namespace conductor::conductorctl
