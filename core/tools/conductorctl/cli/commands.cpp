@@ -53,8 +53,11 @@ std::vector<Command> inspect_commands() {
         {"log",
          show_log,
          "Show recent changes of leadership with their reasons",
-         "The members keep these events in memory. Times are in UTC.",
-         {{"--last", Value::number, "N", "Number of events.", Count::optional, "50"}}},
+         "Each member keeps its last 256 events, also across a restart. Times are in UTC.",
+         {{"--last", Value::number, "N", "Number of events.", Count::optional, "50"},
+          flag_option("--follow",
+                      "Print further events as they come, until interrupted. In JSON each is one line.",
+                      "-f")}},
         {"networks", show_networks, "List the networks of the cluster file"},
         {"doctor", run_doctor, "Check ports, clocks, disks, settings and networks",
          "Every member tests its connections to the others, its disk, its certificates, and the network of its "

@@ -1,7 +1,9 @@
 // `members`, `log` and `networks`.
 #include <algorithm>
 #include <ostream>
+#include <set>
 #include <span>
+#include <tuple>
 
 #include "core/lib/base/text.hpp"
 #include "core/tools/cluster_view/history.hpp"
@@ -9,6 +11,48 @@
 #include "core/tools/conductorctl/show/status.hpp"
 
 namespace conductor::conductorctl {
+
+namespace {
+
+json::Object event_json(const cluster_view::Event& event) {
+    return json::Object{}
+        .add("unixMs", event.unix_ms)
+        .add("term", event.term)
+        .add("kind", event.kind)
+        .add("member", event.member)
+        .add("reason", unless_empty(event.reason))
+        .add("by", unless_empty(event.by));
+}
+
+// Several members see an election or a lost leader, each at its own time. Which of them tells it can change.
+auto identity_of(const cluster_view::Event& event) {
+    const bool election = event.kind == "elected" || event.kind == "new_leader";
+    const bool shared = election || event.kind == "leader_lost";
+    return std::tuple{shared ? 0 : event.unix_ms, event.term, election ? "elected" : event.kind, event.member};
+}
+
+// Ends by a signal, or when the reader closes the pipe. A member that returns may bring older events.
+int follow_log(const Context& context, Session& session, std::size_t skipped) {
+    std::set<decltype(identity_of({}))> seen;
+    while (context.out) {
+        for (const auto& event : history(session.cluster())) {
+            const bool is_new = seen.insert(identity_of(event)).second;
+            if (skipped > 0)
+                --skipped;
+            else if (is_new && context.json())
+                context.out << event_json(event).text() << '\n';
+            else if (is_new)
+                context.out << cluster_view::utc_text(event.unix_ms) << "  term " << event.term << "  "
+                            << describe(event) << '\n';
+        }
+        context.out.flush();
+        session.sleep(std::chrono::milliseconds{500});
+        session.refresh();
+    }
+    return exit_ok;
+}
+
+}  // namespace
 
 int show_members(const Context& context) {
     Session session{context};
@@ -52,17 +96,13 @@ int show_log(const Context& context) {
     Session session{context};
     const auto events = history(session.connect());
     const auto wanted = text::to_integer<std::size_t>(context.value("--last")).value_or(0);
+    if (context.has("--follow"))
+        return follow_log(context, session, events.size() - std::min(wanted, events.size()));
     Table table{{"time (UTC)", "term", "event"}};
     json::Array rows;
     for (const auto& event : std::span{events}.last(std::min(wanted, events.size()))) {
         table.add({cluster_view::utc_text(event.unix_ms), std::to_string(event.term), describe(event)});
-        rows.add(json::Object{}
-                     .add("unixMs", event.unix_ms)
-                     .add("term", event.term)
-                     .add("kind", event.kind)
-                     .add("member", event.member)
-                     .add("reason", unless_empty(event.reason))
-                     .add("by", unless_empty(event.by)));
+        rows.add(event_json(event));
     }
     std::vector<std::string> missing;
     for (const auto& member : session.cluster().members)
