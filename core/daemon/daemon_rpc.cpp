@@ -136,6 +136,12 @@ void Daemon::add_conductorctl_methods() {
     };
     methods_.add<>("conductor_status", rpc::Access::read(auth::Role::monitor | auth::Role::member),
                    [report] { return rpc::answer_from_callback(report, &cluster_view::to_json); });
+    const auto config = [this](const auto& done) {
+        boost::asio::post(core_, [this, done] { done(reloader_->options_in_effect()); });
+    };
+    methods_.add<>("conductor_config", rpc::Access::read(auth::Role::monitor), [config] {
+        return rpc::answer_from_callback(config, +[](const std::string& json) { return json; });
+    });
     const auto bootstrap = [this](const control::OperatorDone& done) {
         boost::asio::post(core_, [this, done] { control_->member().bootstrap(done); });
     };

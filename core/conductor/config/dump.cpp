@@ -20,7 +20,10 @@ std::string effective_json(const Resolved& values, const FileContents& file,
         if (!option.alias_of.empty()) continue;
         const auto value = masked_value(option, write_value(option, values.value(option.name)));
         const auto source = source_name(values.source(option.name));
-        by_name.add(option.name, json::Object{}.add("value", value).add("from", source));
+        auto entry = json::Object{}.add("value", value).add("from", source);
+        if (const auto* overridden = values.overridden_profile(option.name))
+            entry.add("profile", masked_value(option, write_value(option, *overridden)));
+        by_name.add(option.name, entry);
     }
     json::Array peer_list;
     for (const auto& peer : peers)

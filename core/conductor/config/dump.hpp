@@ -9,7 +9,8 @@
 
 namespace conductor::config {
 
-/// `{"options":{"raft.join":{"value":"auto","from":"default"},…},"health":[…],…}`, options sorted by name.
+/// `{"options":{"raft.join":{"value":"auto","from":"default"},…},"health":[…],…}`, options sorted by name. An
+/// option that overrides the network profile also has that value as `profile`.
 [[nodiscard]] std::string effective_json(const Resolved& values, const FileContents& file,
                                          const std::vector<PeerRpc>& peers);
 

@@ -284,6 +284,13 @@ private:
             const std::string name{option.name};
             if (!option.no_effect.empty() && values_.value(name) != defaults.value(name))
                 warn("option has no effect", {{"option", name}, {"why", std::string{option.no_effect}}});
+            if (const auto* overridden = values_.overridden_profile(name))
+                // No warning, because op-conductor requires these options beside its network.
+                out_.lines.push_back({Level::info,
+                                      "a setting overrides the network's profile",
+                                      {{"option", values_.origin(name)},
+                                       {"profile", masked_value(option, write_value(option, *overridden))},
+                                       {"event", "profile_overridden"}}});
             if (name.ends_with("body-limit-mb") && values_.integer(name) > largest_body_mb)
                 warn("body limit is reduced to 256 MB", {{"option", name}});
             if (option.need == Need::required_by_go && !values_.given(name) && !is_compat_go() &&

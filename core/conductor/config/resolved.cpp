@@ -29,8 +29,15 @@ const Assignment& Resolved::item(std::string_view name) const {
 
 void Resolved::set(const Assignment& assignment) {
     const auto& option = *assignment.option;
-    auto& current = items_[option.alias_of.empty() ? option.name : option.alias_of];
+    const auto name = option.alias_of.empty() ? option.name : option.alias_of;
+    if (assignment.source == Source::profile) profile_[name] = assignment.value;
+    auto& current = items_[name];
     if (assignment.source >= current.source) current = assignment;
+}
+
+const Value* Resolved::overridden_profile(std::string_view name) const {
+    const auto found = profile_.find(name);
+    return found == profile_.end() || found->second == value(name) ? nullptr : &found->second;
 }
 
 void Resolved::set(std::string_view name, std::string_view written) {

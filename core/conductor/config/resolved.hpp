@@ -41,6 +41,11 @@ public:
     [[nodiscard]] const Value& value(std::string_view name) const { return item(name).value; }
     [[nodiscard]] Source source(std::string_view name) const { return item(name).source; }
     [[nodiscard]] const std::string& origin(std::string_view name) const { return item(name).origin; }
+    /// The network profile's value, if the option has got another one from a file, a variable or a flag; else
+    /// null.
+    [[nodiscard]] const Value* overridden_profile(std::string_view name) const;
+    /// The values of the network profile, whether they are in effect or not.
+    [[nodiscard]] const std::map<std::string_view, Value>& profile() const { return profile_; }
     /// False if the option only has its default.
     [[nodiscard]] bool given(std::string_view name) const { return source(name) != Source::default_value; }
     [[nodiscard]] bool is_auto(std::string_view name) const {
@@ -69,6 +74,7 @@ private:
     [[nodiscard]] const Assignment& item(std::string_view name) const;
 
     std::map<std::string_view, Assignment> items_;
+    std::map<std::string_view, Value> profile_;
 };
 
 }  // namespace conductor::config

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "core/lib/base/json_view.hpp"
+#include "core/lib/base/json_write.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/lib/runtime/logging.hpp"
 
@@ -82,6 +83,19 @@ void DaemonReloader::reload(Done done) {
 void DaemonReloader::allow() {
     allowed_ = true;
     begin();
+}
+
+std::string DaemonReloader::options_in_effect() const {
+    const auto at_start = json::View::parse(deps_.effective)["options"];
+    json::Object options;
+    for (const auto& [name, latest] : json::View::parse(accepted_)["options"].members()) {
+        const auto in_effect = is_live_option(name) ? latest : at_start[name];
+        json::Object entry;
+        for (const auto& [key, value] : in_effect.members()) entry.raw(key, value.raw());
+        if (latest["value"].raw() != in_effect["value"].raw()) entry.raw("pending", latest["value"].raw());
+        options.add(name, entry);
+    }
+    return json::Object{}.add("options", options).text();
 }
 
 void DaemonReloader::begin() {

@@ -46,6 +46,9 @@ public:
     void reload(std::function<void(control::ReloadReport)> done) override;
     /// Call when the plugins are open. Earlier requests are served now.
     void allow();
+    /// The response of `conductor_config`: the options in effect, as in config::Loaded::effective. One whose
+    /// change waits for a restart also has its next value as `pending`.
+    [[nodiscard]] std::string options_in_effect() const;
     /// No further reload starts.
     void stop() { stopped_ = true; }
 

@@ -12,6 +12,7 @@ namespace conductor::conductorctl {
 // show/
 int show_status(const Context& context);
 int show_health(const Context& context);
+int show_config(const Context& context);
 int show_members(const Context& context);
 int show_log(const Context& context);
 int show_networks(const Context& context);

@@ -31,7 +31,8 @@ OPERATOR_ONLY = [f"conductor_{name}" for name in (
     "transferLeaderToServer", "callNode", "bootstrap", "waivePeerCheck", "reload", "effectiveConfig", "resetUnsafeHead")]
 # Besides the operator.
 ROLES_OF = {"conductor_commitUnsafePayload": {"node"}, "miner_setMaxDASize": {"batcher"}, "optimism_syncStatus": {"batcher"},
-            "conductor_status": {"monitor", "member"}, "conductor_healthReport": {"monitor"}, **dict.fromkeys(OPERATOR_ONLY, set())}
+            "conductor_status": {"monitor", "member"}, "conductor_healthReport": {"monitor"}, "conductor_config": {"monitor"},
+            **dict.fromkeys(OPERATOR_ONLY, set())}
 # An open Raft port rejects this AppendEntries for its term 0, and says so.
 STALE_APPEND = b"\x00\x82\xafProtocolVersion\x03\xa4Term\x00"
 

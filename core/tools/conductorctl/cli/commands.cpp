@@ -45,6 +45,15 @@ std::vector<Command> inspect_commands() {
          "Show each health check of each member",
          "Exits with 3 if a member is not healthy or does not respond.",
          {{"ID", Value::member, "", "The members. Default: all.", Count::any}}},
+        {"config",
+         show_config,
+         "Show each option in effect and its source",
+         "The source is default, profile, file, variable or flag. Marks a value that overrides the network's "
+         "profile, "
+         "differs among the members, or waits for a restart. Secrets are masked. Exits with 3 if a member does "
+         "not "
+         "tell its options.",
+         {{"ID", Value::member, "", "The members. Default: all.", Count::any}}},
         {"members",
          show_members,
          "Show the Raft configuration and its version",
