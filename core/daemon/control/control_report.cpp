@@ -2,11 +2,14 @@
 // `conductor_healthReport` and `conductor_plugins` from the state of the control loop and of Raft.
 #include <chrono>
 #include <map>
+#include <set>
 #include <utility>
 
 #include <boost/asio/post.hpp>
+#include "core/conductor/config/raw_value.hpp"
 #include "core/daemon/control/control_runtime.hpp"
 #include "core/lib/base/go_duration.hpp"
+#include "core/lib/base/text.hpp"
 #include "core/lib/runtime/clock.hpp"
 
 namespace conductor::daemon {
@@ -30,6 +33,26 @@ std::map<std::string, std::string> cluster_wide_options(const config::Settings& 
     return out;
 }
 
+/// Adds the driver, the checks and the values of the profile, each as one text that `doctor` compares.
+void add_plugins(std::map<std::string, std::string>& out, const config::Settings& settings,
+                 PluginManager& plugins) {
+    if (plugins.driver() == nullptr) return;
+    out["driver"] = plugins.driver()->descriptor().id;
+    std::multiset<std::string> checks;
+    for (const auto& plan : plugins.plans()) {
+        const auto& check = plan.settings;
+        checks.insert(check.plugin + (check.role == control::CheckRole::gate ? "" : " (advice)"));
+    }
+    out["checks"] = text::join(std::vector<std::string>{checks.begin(), checks.end()}, " + ");
+    std::vector<std::string> profile;
+    for (const auto& [name, value] : settings.values.profile()) {
+        const auto& option = *config::find_option(name);
+        profile.push_back(
+            text::concat(name, "=", config::masked_value(option, config::write_value(option, value))));
+    }
+    out["profile"] = text::join(profile, " ");
+}
+
 /// `healthy, 3 ms`: the effective status and the duration of the last run.
 std::string state_of(const control::CheckReport& report) {
     std::string out{control::to_text(report.status)};
@@ -49,6 +72,7 @@ void ControlRuntime::report(std::function<void(cluster_view::Report)> done) {
     boost::asio::post(deps_.core, [this, done = std::move(done)] {
         member_.report([this, done](cluster_view::Report state) {
             state.settings = cluster_wide_options(settings_);
+            add_plugins(state.settings, settings_, deps_.plugins);
             state.unreachable_peers = links_.unreachable();
             done(std::move(state));
         });

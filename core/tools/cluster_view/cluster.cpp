@@ -5,6 +5,7 @@
 #include <cctype>
 #include <ctime>
 
+#include "core/lib/base/text.hpp"
 #include "core/tools/cluster_view/progress.hpp"
 
 namespace conductor::cluster_view {
@@ -125,6 +126,16 @@ std::optional<std::uint64_t> Cluster::lag(const Member& member) const {
             newest = std::max(newest, other.report->stored_head->number);
     }
     return newest - own;
+}
+
+std::string Cluster::network() const {
+    std::vector<std::string> names;
+    for (const auto& member : members) {
+        if (!member.report || !member.report->settings.contains("network")) continue;
+        const auto& name = member.report->settings.at("network");
+        if (!name.empty() && std::ranges::count(names, name) == 0) names.push_back(name);
+    }
+    return text::join(names);
 }
 
 std::optional<std::int64_t> Cluster::block_time_ms() const {

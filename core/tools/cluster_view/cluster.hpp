@@ -76,6 +76,8 @@ struct Cluster {
     /// A larger lag counts as "behind".
     [[nodiscard]] std::uint64_t tolerated_lag() const;
     [[nodiscard]] std::optional<std::int64_t> block_time_ms() const;
+    /// The names that the members have for their network, with commas; empty if none has one.
+    [[nodiscard]] std::string network() const;
     /// As the leader sees the member, or else as the member sees its leader. Empty for the leader.
     [[nodiscard]] RaftContact raft_contact(const Member& member) const;
 };

@@ -143,13 +143,18 @@ std::string status_page(const Cluster& cluster, std::string_view self, std::int6
     const auto title = headline(cluster, problems);
     const auto state = chain_state(cluster, problems);
     const auto reorganisation = recent_reorganisation(cluster);
-    return std::string{page_head} + element("title", title + " - conductord") + "</head><body>" +
+    const auto network = cluster.network();
+    return std::string{page_head} +
+           element("title", title + " - " + (network.empty() ? "conductord" : network)) + "</head><body>" +
            R"(<p id="stale" class="critical" role="alert" hidden>This conductor does not respond. )"
            "The state below is out of date.</p><main>" +
            element("h1", production_text(cluster, state), state == ChainState::running ? "ok" : "critical") +
            element("p", title + ".", problems.empty() ? "ok" : severity_of(problems.front())) +
            (reorganisation.empty() ? "" : element("p", reorganisation, "warning")) +
-           element("p", "As seen by " + std::string{self} + " at " + utc_text(unix_ms) + " UTC", "dim") +
+           element("p",
+                   (network.empty() ? "As" : "Network " + network + ", as") + " seen by " + std::string{self} +
+                       " at " + utc_text(unix_ms) + " UTC",
+                   "dim") +
            table_html(cluster) + problems_html(problems) + timeline_html(last_failover(cluster)) +
            checks_html(cluster) + "</main>" + std::string{page_script} + "</body></html>\n";
 }

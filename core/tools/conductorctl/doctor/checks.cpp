@@ -279,8 +279,11 @@ private:
         }
         begin("settings");
         for (const auto& [name, groups] : differences(settings, false))
-            add(Grade::warning, name + " differs: " + groups_text(groups) + ".",
-                "Give " + name + " one value on all members, and restart them one at a time.");
+            add(Grade::warning,
+                (name == "checks" ? "the list of checks" : name) + " differs: " + groups_text(groups) + ".",
+                name == "checks"
+                    ? "Give all members the same health checks, and reload them."
+                    : "Give " + name + " one value on all members, and restart them one at a time.");
         if (!compared.empty()) otherwise_ok("equal on " + text::join(compared));
     }
 

@@ -83,10 +83,12 @@ std::string status_text(const Context& context, const Session& session) {
     const auto problems = problems_of(session);
     const auto state = chain_state(cluster, problems);
     const auto reorganisation = recent_reorganisation(cluster);
+    const auto network = cluster.network();
     const auto head = context.paint(wrapped(production_text(cluster, state), 0, context.line_width()),
                                     state == cluster_view::ChainState::running ? Color::green : Color::red) +
                       (reorganisation.empty() ? "" : '\n' + wrapped(reorganisation, 0, context.line_width())) +
-                      "\n\n" + member_table(context, cluster) + '\n';
+                      (network.empty() ? "" : "\nNetwork: " + cluster_view::printable(network)) + "\n\n" +
+                      member_table(context, cluster) + '\n';
     if (!problems.empty() || cluster.leader() == nullptr) return head + problem_list(context, problems);
     const auto sequencers = static_cast<std::size_t>(std::ranges::count_if(
         cluster.members, [](const Member& member) { return member.voter && !member.is_witness(); }));
@@ -223,6 +225,7 @@ std::string status_json(const Session& session) {
         .add("severity", found.empty() ? "ok" : severity_of(found.front()))
         .add("blockTimeMs", cluster.block_time_ms())
         .add("reorganisation", unless_empty(recent_reorganisation(cluster)))
+        .add("network", unless_empty(cluster.network()))
         .text();
 }
 
