@@ -1,5 +1,9 @@
 # docs/kubernetes.md explains the chart.
 
+# The name of your network. Its profile supplies the health limits. Without a name these `options` are preset:
+# HEALTHCHECK_INTERVAL 1, HEALTHCHECK_UNSAFE_INTERVAL 12, HEALTHCHECK_MIN_PEER_COUNT 1, CONTROL_BLOCK_TIMEOUT 4s.
+network: ""
+
 # Build it from packaging/container/Containerfile.
 image: conductord:0.3.0
 imagePullPolicy: IfNotPresent
@@ -7,13 +11,10 @@ imagePullSecrets: []
 replicas: 3
 
 # Options of conductord, as its variables without OP_CONDUCTOR_. $(POD_NAME) stands for the member's id.
+# They override the profile. Beside a built-in profile, set CONTROL_BLOCK_TIMEOUT to two block times.
 options:
   NODE_RPC: http://127.0.0.1:9545
   EXECUTION_RPC: http://127.0.0.1:8545
-  HEALTHCHECK_INTERVAL: "1"
-  HEALTHCHECK_UNSAFE_INTERVAL: "12"
-  HEALTHCHECK_MIN_PEER_COUNT: "1"
-  CONTROL_BLOCK_TIMEOUT: 4s
 
 # Further variables as Kubernetes writes them, for example from a Secret.
 env: []
@@ -38,7 +39,7 @@ locks:
 # The source of a volume with plugin libraries, such as {persistentVolumeClaim: {claimName: plugins, readOnly: true}}.
 pluginVolume: {}
 
-# Further volumes of the conductor, for example for health scripts or networks.d.
+# Further volumes of the conductor, for example for health scripts, or for your own profile in /usr/share/conductord/networks.d.
 volumes: []
 volumeMounts: []
 

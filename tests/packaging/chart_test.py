@@ -81,6 +81,17 @@ class Rendering(unittest.TestCase):
         pod = render("locks: {secret: locks, tlsMode: off, authMode: off}")["StatefulSet", "seq"]["spec"]["template"]["spec"]
         self.assertEqual([entry["value"] for entry in pod["containers"][0]["env"] if entry["name"].endswith("_MODE")], ["off", "off"])
 
+    def test_a_network_replaces_the_limits(self):
+        def limits(values):
+            variables = render(values)["StatefulSet", "seq"]["spec"]["template"]["spec"]["containers"][0]["env"]
+            return {entry["name"].removeprefix("OP_CONDUCTOR_"): entry["value"] for entry in variables
+                    if any(part in entry["name"] for part in ("NETWORK", "UNSAFE_INTERVAL", "BLOCK_TIMEOUT"))}
+
+        self.assertEqual(limits({}), {"HEALTHCHECK_UNSAFE_INTERVAL": "12", "CONTROL_BLOCK_TIMEOUT": "4s"})
+        self.assertEqual(limits({"network": "ours"}), {"NETWORK": "ours"})
+        self.assertEqual(limits({"options": {"NETWORK": "ours", "CONTROL_BLOCK_TIMEOUT": None}}),
+                         {"NETWORK": "ours", "HEALTHCHECK_UNSAFE_INTERVAL": "12"})
+
     def test_an_unknown_key_is_refused(self):
         with self.assertRaisesRegex(AssertionError, "tlsmode"):
             render({"locks": {"tlsmode": "require"}})

@@ -7,10 +7,15 @@
       "RAFT_SERVER_ID" "$(POD_NAME)" "RAFT_STORAGE_DIR" "/var/lib/conductord" "PEERS_RPC" (join "," $peers)
       "CONSENSUS_ADDR" "0.0.0.0" "CONSENSUS_PORT" "50050" "CONSENSUS_ADVERTISED" (printf "$(POD_NAME).%s:50050" .Release.Name)
       "RPC_ADDR" "0.0.0.0" "RPC_PORT" "8547" "METRICS_ENABLED" "true" "PAUSED_PERSIST" "true" "CONFIG" "/etc/conductord/conductord.toml" }}
+{{- $limits := dict "HEALTHCHECK_INTERVAL" "1" "HEALTHCHECK_UNSAFE_INTERVAL" "12" "HEALTHCHECK_MIN_PEER_COUNT" "1" "CONTROL_BLOCK_TIMEOUT" "4s" }}
+{{- $options = merge $options (empty .Values.network | ternary $limits (dict "NETWORK" .Values.network)) }}
 {{- if .Values.locks.secret }}
 {{- $options = merge $options (dict
       "TLS_MODE" .Values.locks.tlsMode "AUTH_MODE" .Values.locks.authMode "TLS_CA" "/run/locks/ca.pem" "AUTH_FILE" "/run/locks/auth"
       "TLS_CERT" "/run/locks/$(POD_NAME).pem" "TLS_KEY" "/run/locks/$(POD_NAME).key") }}
+{{- end }}
+{{- range $name, $value := .Values.options }}
+{{- $options = kindIs "invalid" $value | ternary (omit $options $name) (set $options $name $value) }}
 {{- end }}
 apiVersion: v1
 kind: ConfigMap
@@ -69,7 +74,7 @@ spec:
             {{- range .Values.env }}
             - {{ toJson . }}
             {{- end }}
-            {{- range $name, $value := mergeOverwrite $options .Values.options }}
+            {{- range $name, $value := $options }}
             {{- /* YAML reads `off` without quotes as false. */}}
             {{- if and (has $name (list "TLS_MODE" "AUTH_MODE" "COMMIT_CHECK_HASH")) (eq (toString $value) "false") }}
             {{- $value = "off" }}

@@ -1,6 +1,6 @@
 """Simulated hosts: each has its own loopback address, a real conductord and a simnode.
 
-A host is configured as the manual says, from the first block of the packaged conductord.env. Host.localize
+A host is configured as the manual says, from the packaged conductord.env, as for a network without a profile. Host.localize
 maps the manual's addresses, ports and paths to those of the test.
 
 CONDUCTOR_PRODUCT_BIN names another folder for conductord and conductorctl, to see a test fail with older programs.
@@ -104,6 +104,7 @@ class Host(Machine):
         self.flashblocks_url = urls.get("flashblocks")
         self.variables, self.environment = {}, {}
         self.configure((ROOT / "packaging/etc/conductord.env").read_text().split("# ---- All")[0])
+        del self.variables["OP_CONDUCTOR_NETWORK"]
         self.set(NODE_RPC=self.node_url, EXECUTION_RPC=engine_url, METRICS_ADDR=self.ip, METRICS_PORT="0")
 
     def localize(self, text):

@@ -33,7 +33,7 @@ class Runbook(HostsTest):
                     host.configure(text)
             elif language == "toml":
                 (self.hosts.folder / "cluster.toml").write_text(self.hosts[1].localize(text))
-            else:
+            elif language != "text":
                 for line in text.splitlines():
                     if prompt := re.fullmatch(r"(?:seq-(\d)|laptop)\$ (.*?)(?: +# exits with (\d))?", line):
                         self.last = self.execute(prompt[1] and self.hosts[int(prompt[1])], prompt[2], int(prompt[3] or 0))
@@ -76,8 +76,9 @@ class Runbook(HostsTest):
 
     def test_every_section_with_commands_is_followed(self):
         # A script in bash starts processes of its own on fixed ports, so it cannot run beside other tests.
+        # tests/sdk/drop_in_test.py runs the blocks of text, which are about profiles.
         written = {title for page in PAGES for title, blocks in sections(page).items()
-                   if any(language != "bash" for language, _ in blocks)}
+                   if any(language not in ("bash", "text") for language, _ in blocks)}
         self.assertEqual(written, set(re.findall(r'self\.follow\("([^"]+)"\)', Path(__file__).read_text())))
 
     def test_three_empty_hosts_become_a_cluster_that_survives_the_death_of_each(self):
