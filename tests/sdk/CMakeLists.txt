@@ -11,11 +11,13 @@ add_dependencies(test_sdk conductord conductorctl)
 add_test(NAME sdk_from_git COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/from_git.sh ${PROJECT_SOURCE_DIR})
 
 # Real daemons with plugins that are built from the installed SDK. One case by hand:
-#   PYTHONPATH=tests/support CONDUCTOR_BIN=build/…/bin python3 -B tests/sdk/profiles_test.py -k reload
+#   PYTHONPATH=tests/support:tests/integration/conductorctl CONDUCTOR_BIN=build/…/bin python3 -B tests/sdk/profiles_test.py -k reload
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
-foreach(name IN ITEMS cluster profiles)
+foreach(name IN ITEMS cluster drop_in profiles)
   add_test(NAME sdk_${name} COMMAND ${CMAKE_COMMAND} -E env CONDUCTOR_BIN=$<TARGET_FILE_DIR:conductord> CMAKE=${CMAKE_COMMAND}
     ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py -v)
-  set_tests_properties(sdk_${name} PROPERTIES TIMEOUT 900 LABELS integration ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/support)
+  set_tests_properties(sdk_${name} PROPERTIES TIMEOUT 900 LABELS integration
+    ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/support:${PROJECT_SOURCE_DIR}/tests/integration/conductorctl)
 endforeach()
+add_dependencies(integration_tests sample crash-in-constructor hangs-in-describe misses-symbol)
 add_test(NAME sdk_readme_check COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/readme_check.sh ${PROJECT_SOURCE_DIR} ${CMAKE_CXX_COMPILER})

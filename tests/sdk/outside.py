@@ -16,7 +16,7 @@ def run(*command):
 
 
 def build_plugins(folder, examples=(), own=()):
-    """Builds sources of the SDK's examples and of tests/sdk/plugins, and returns the directory of the libraries."""
+    """Builds sources of the SDK's examples, and of tests/sdk/plugins or with absolute paths, and returns the directory of the libraries."""
     sdk, project, build, prefix = (Path(folder) / name for name in ("sdk", "project", "build", "prefix"))
     run(CMAKE, "--install", BIN.parent, "--component", "sdk", "--prefix", sdk)
     project.mkdir()
