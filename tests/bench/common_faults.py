@@ -8,6 +8,7 @@ import http.server
 import itertools
 import json
 import socket
+import statistics
 import threading
 import time
 from collections.abc import Callable, Iterator
@@ -173,6 +174,30 @@ def planned_transfers() -> list[Figure]:
         return [Figure(f"of {len(messages)} lost", sum(message not in chain for message in messages), 0, 0)]
 
 
+def failover_beside_observers() -> list[Figure]:
+    """Two clusters lose their leaders in turn. One has webhooks whose servers are silent and down, and a program that hangs."""
+    def observe(host: Host) -> None:
+        tables = "".join(f'[endpoints.{name}]\nurl = "http://127.0.0.1:{port}"\n[[observers]]\nname = "{name}"\n'
+                         f'plugin = "io.conductord.webhook"\noptions = {{ endpoint = "{name}" }}\n' for name, port in ports.items())
+        tables += '[[observers]]\nname = "hangs"\nplugin = "io.conductord.program"\noptions = { command = ["/bin/sh", "-c", "sleep 9"] }\n'
+        (host.folder / "conductord.toml").write_text(tables)
+        host.set(CONFIG=str(host.folder / "conductord.toml"))
+
+    def failover(hosts: Hosts) -> float:
+        eventually(lambda: hosts[1].ctl("status", None).returncode == 0)
+        leader = hosts.leader()
+        first_block(hosts, lambda: None)  # so that each kill hits the same phase of a block
+        took = first_block(hosts, leader.kill)
+        leader.start()
+        return took
+
+    with socket.create_server(("127.0.0.1", 0), backlog=1024) as silent, contextlib.ExitStack() as stack:
+        ports = {"silent": silent.getsockname()[1], "down": reserve_port(stack.enter_context)}
+        plain, observed = stack.enter_context(cluster()), stack.enter_context(cluster(observe))
+        without, beside = map(statistics.median, zip(*((failover(plain), failover(observed)) for _ in range(2 * TRIES)), strict=True))
+        return [Figure(f"times {without:.3f} s", beside / without, 1.05, 1.05)]
+
+
 ROWS: list[tuple[str, Callable[[], list[Figure]]]] = [
     ("power failure, nodes 100 blocks short", power_failure),
     ("no node builds for 30 s, then a standby", outage),
@@ -182,6 +207,7 @@ ROWS: list[tuple[str, Callable[[], list[Figure]]]] = [
     ("all conductors stall for 2 s", lambda: stalls(2)),
     ("the leader stalls for 0.4 s", lambda: stalls(0.4, only_leader=True)),
     ("flashblocks in planned transfers", planned_transfers),
+    ("failover beside failing observers", failover_beside_observers),
 ]
 
 
