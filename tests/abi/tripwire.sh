@@ -4,7 +4,7 @@
 # usage: tripwire.sh SDK_DIRECTORY TYPES_C [freeze]
 set -eu
 sdk=$1 program=$2
-command -v abidw >/dev/null || { echo "not installed, left out: abigail-tools"; exit 0; }
+command -v abidw >/dev/null || { echo "skipped: abigail-tools is not installed"; exit 0; }
 number() { sed -n "s/^#define CONDUCTOR_ABI_$1 *\([0-9]*\).*/\1/p" "$sdk/include/conductor/plugin.h"; }
 today=$(number MAJOR).$(number MINOR)
 work=$(mktemp -d)

@@ -120,7 +120,7 @@ TEST_CASE("the watchdog is pinged twice within its period, and no longer once th
     {
         const HeldThread core{daemon.process().pid()};
         if (!core.held() && errno == EPERM) {
-            WARN("this system forbids ptrace");
+            WARN("skipped: this system forbids ptrace");
             return;
         }
         REQUIRE(core.held());

@@ -93,7 +93,7 @@ TEST_CASE("the examples, built outside the tree, pass the suites of the test kit
 
 TEST_CASE("the commands of the README lead from an empty folder to a running check", "[sdk]") {
     if (!installed("curl") || !installed("pkg-config")) {
-        WARN("curl or pkg-config is not installed: the README was not tried");
+        WARN("skipped: curl or pkg-config is not installed");
         return;
     }
     const auto readme = content(fs::path{checkout::sources()} / "sdk/README.md");

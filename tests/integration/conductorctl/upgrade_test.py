@@ -11,7 +11,6 @@ from pathlib import Path
 from hosts import PRODUCT, HostsTest, eventually
 
 OLD = os.environ.get("CONDUCTOR_OLD_BIN")
-SKIPPED = 77
 BLOCK_MS = 2000
 
 
@@ -96,6 +95,5 @@ class Upgrade(HostsTest):
 
 if __name__ == "__main__":
     if not OLD:
-        print("skipped: set CONDUCTOR_OLD_BIN, or run ./dev check full upgrade")
-        sys.exit(SKIPPED)
+        sys.exit("set CONDUCTOR_OLD_BIN, or run ./dev check full upgrade")
     unittest.main()

@@ -68,9 +68,9 @@ class BuilderTest(RelayCase):
     def test_builder_and_client_may_be_silent_for_40_ping_intervals(self):
         self.stay_silent(4, websocket_ping_interval="100ms", websocket_pong_timeout="2s")
 
-    @unittest.skipUnless(os.environ.get("CONDUCTOR_SLOW"), "takes ten minutes; set CONDUCTOR_SLOW=1")
-    def test_builder_and_client_may_be_silent_for_ten_minutes(self):
-        self.stay_silent(600)
+    if os.environ.get("CONDUCTOR_SLOW"):  # as the tag [slow] of the tests in C++
+        def test_builder_and_client_may_be_silent_for_ten_minutes(self):
+            self.stay_silent(600)
 
     def test_peers_that_do_not_respond_to_pings_are_disconnected(self):
         conductor = self.leader(websocket_ping_interval="50ms", websocket_pong_timeout="500ms")

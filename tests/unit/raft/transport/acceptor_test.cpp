@@ -468,7 +468,7 @@ TEST_CASE("an expired TimeoutNow is declined without reaching consensus", "[tran
     }
     SECTION("it waited while the process was frozen") {
         if (!client.has_tcp_info()) {
-            WARN("not tested: this system does not tell when data has arrived");
+            WARN("skipped: this system does not tell when data has arrived");
             return;
         }
         member.core().on([&] {
