@@ -11,8 +11,8 @@ foreach(script IN LISTS scripts)
 endforeach()
 set_tests_properties(conductorctl_orders conductorctl_runbook PROPERTIES COST 160)
 set_tests_properties(conductorctl_renewal PROPERTIES COST 400)
-# Its floods would cost the clusters of other tests their leaders.
-set_tests_properties(conductorctl_limits PROPERTIES RUN_SERIAL ON)
+# Their floods would cost the clusters of other tests their leaders.
+set_tests_properties(conductorctl_limits conductorctl_raft_limits PROPERTIES RUN_SERIAL ON)
 
 set(shared ${PROJECT_SOURCE_DIR}/plugins/driver-op-node)
 conductor_add_plugin(older-driver SOURCES older_driver.cpp ${shared}/admin_driver.cpp ${shared}/envelope.cpp

@@ -1,17 +1,11 @@
-"""TLS and the limits on the Raft port (docs/formats/wire.md#tls). Python's ssl module plays the other side."""
-import contextlib
-import os
+"""TLS on the Raft port (docs/formats/wire.md#tls). Python's ssl module plays the other side."""
 import re
-import resource
 import select
 import signal
 import socket
 import ssl
 import struct
-import threading
-import time
 import unittest
-from pathlib import Path
 
 from certificates import Authority, bundle, client_context
 from hosts import HostsTest, eventually
@@ -66,33 +60,9 @@ def is_closed(connection):
     return bool(poll.poll(0))
 
 
-class StallWitness(threading.Thread):
-    """Measures how long this machine can take to flush a byte. No option lets a leader wait long for its followers' disks."""
-
-    def __init__(self, path):
-        super().__init__()
-        self.path, self.longest, self.ended = path, 0, threading.Event()
-
-    def run(self):
-        with open(self.path, "wb", buffering=0) as file:
-            last = time.monotonic()
-            while not self.ended.wait(0.2):
-                file.write(b".")
-                os.fsync(file.fileno())
-                earlier, last = last, time.monotonic()
-                self.longest = max(self.longest, last - earlier)
-
-    def end(self):
-        self.ended.set()
-        self.join()
-
-
 class RaftPortTest(HostsTest):
     def start_cluster(self, *modes, **variables):
         hosts = self.make_hosts(3, **PATIENT, **variables)
-        self.witness = StallWitness(hosts.folder / "witness")
-        self.witness.start()
-        self.addCleanup(self.witness.end)
         self.authority = Authority(hosts.folder / "certificates")
         for host, mode in zip(hosts.all, modes, strict=True):
             host.tls = {"mode": mode, "ca": self.authority.cert, "own": self.authority.member(host.id)}
@@ -134,8 +104,6 @@ class RaftPortTest(HostsTest):
 
     def assert_undisturbed(self, terms):
         self.assert_one_growing_chain()
-        if self.terms() != terms and self.witness.longest > 3:
-            self.skipTest(f"the machine stalled for {self.witness.longest:.0f} s, which explains an election")
         self.assertEqual(self.terms(), terms, "\n".join(host.log()[-5000:] for host in self.hosts.all))
         self.assertNotIn("commit-failed", self.hosts.ledger.text())
         for host in self.hosts.all:
@@ -248,64 +216,6 @@ class Prefer(RaftPortTest):
 
         roll(first, lambda _: {"mode": "prefer"})
         roll(last, lambda _: {"mode": "off"})
-
-
-class Limits(RaftPortTest):
-    def test_connections_that_claim_a_members_address_cannot_starve_the_leader(self):
-        largest = 257 * MIB
-        self.start_cluster("off", "off", "off", RAFT_MAX_MESSAGE_SIZE="257MiB")
-        target, other = self.followers
-        other.stop()  # from here on every commit needs the target
-        terms = self.terms()
-
-        def memory(kind):
-            return int(re.search(rf"{kind}:\s+(\d+) kB", Path(f"/proc/{target.daemon.pid}/status").read_text())[1]) << 10
-        # A sanitizer keeps freed memory, and reserves terabytes of address space.
-        capped = memory("VmSize") < 1 << 40
-        before = memory("VmRSS")
-        if capped:
-            resource.prlimit(target.daemon.pid, resource.RLIMIT_AS, (memory("VmSize") + 700 * MIB,) * 2)
-
-        def claim(size):
-            connection = self.connect(target)
-            with contextlib.suppress(ConnectionError):
-                connection.sendall(announcement(self.leader, 200 * MIB))
-                send_zeros(connection, size)
-            return connection
-
-        with self.subTest("beside the largest message, 60 MiB fit and 65 do not"):
-            claims = [claim(MIB - 4096) for _ in range(60)]
-            self.assert_undisturbed(terms)
-            self.assertFalse(any(map(is_closed, claims)))
-            claims += [claim(MIB - 4096) for _ in range(6)]
-            eventually(lambda: any(map(is_closed, claims)))
-            self.assert_logs(target, "raft_overloaded", "too much memory")
-
-        senders = [threading.Thread(target=claim, args=(190 * MIB,)) for _ in range(8)]
-        for sender in senders:
-            sender.start()
-        for sender in senders:
-            sender.join()
-        self.assert_undisturbed(terms)
-
-        with self.subTest("one message of the largest size still fits"):
-            connection, end = self.connect(target), old_append(other)[1]
-            padding = largest - len(announcement(other, 0)) - len(end)
-            connection.sendall(announcement(other, padding))
-            send_zeros(connection, padding)
-            self.assertTrue(is_answered(connection, end))
-        if capped:
-            self.assertLess(memory("VmHWM") - before, largest + 128 * MIB)
-
-        with self.subTest("connections"):
-            idle = []
-            for _ in range(260):
-                idle.append(self.connect(target))
-                self.assertTrue(is_answered(idle[-1], request(self.leader)))
-            eventually(lambda: sum(not is_closed(connection) for connection in idle) < 256)
-            self.assert_logs(target, "raft_overloaded", "too many connections")
-        self.assert_undisturbed(terms)
-        self.assertNotRegex(self.leader.log(), f"does not answer.*id={target.id}.*(closed|reset|pipe)")
 
 
 if __name__ == "__main__":
