@@ -13,6 +13,8 @@ set_tests_properties(conductorctl_orders conductorctl_runbook PROPERTIES COST 16
 set_tests_properties(conductorctl_renewal PROPERTIES COST 400)
 # Their floods would cost the clusters of other tests their leaders.
 set_tests_properties(conductorctl_limits conductorctl_raft_limits PROPERTIES RUN_SERIAL ON)
+# At its bounds a handshake has 350 ms to spare, and the packets pass through a thread of the test.
+set_tests_properties(conductorctl_slow PROPERTIES RUN_SERIAL ON)
 
 set(shared ${PROJECT_SOURCE_DIR}/plugins/driver-op-node)
 conductor_add_plugin(older-driver SOURCES older_driver.cpp ${shared}/admin_driver.cpp ${shared}/envelope.cpp
