@@ -141,7 +141,11 @@ TEST_CASE("the daemon keeps working while any call to the node hangs", "[sequenc
         const auto before = host.calls(call.method);
         inject_fault(host, call, how);
         stop_one_behind(host);
-        CHECK(eventually(time_limit, [&] { return host.calls(call.method) > before; }));
+        CHECK(eventually(time_limit, [&] {
+            // If the dropped block was not stored yet, the node is not behind, and starts without a post.
+            if (host.node().flag("active") && host.calls(call.method) == before) stop_one_behind(host);
+            return host.calls(call.method) > before;
+        }));
         CHECK(host.ask("conductor_leader") == "true");
         CHECK(host.status("/livez") == 200);
         host.heal();
