@@ -144,7 +144,7 @@ Credentials::Credentials(const Context& context, const std::string& authority) {
         const bool locked = search.local_authority && search.setting("tls.mode") == "require";
         search.own.tls.mode = locked ? tls::Mode::require : tls::Mode::prefer;
     }
-    // The local member cannot prove who it is then. On loopback it need not, and serves plain calls.
+    // If the certificate is unusable, a TLS handshake fails. The local member serves plain calls on loopback.
     if (const auto own =
             search.certificate_unusable ? http::read_endpoint(search.local->rpc_url, "") : ErrorText{};
         own && (own->url.host.starts_with("127.") || own->url.host == "::1" || own->url.host == "localhost")) {
