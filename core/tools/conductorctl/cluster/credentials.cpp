@@ -1,6 +1,7 @@
 #include "core/tools/conductorctl/cluster/credentials.hpp"
 
 #include <algorithm>
+#include <boost/asio/ip/address.hpp>
 #include <optional>
 
 #include "core/conductor/config/load.hpp"
@@ -12,6 +13,13 @@
 
 namespace conductor::conductorctl {
 namespace {
+
+// A name such as 127.example.org may resolve to any host, so only an address and `localhost` count.
+bool is_loopback(const std::string& host) {
+    boost::system::error_code error;
+    const auto address = boost::asio::ip::make_address(host, error);
+    return error ? host == "localhost" : address.is_loopback();
+}
 
 std::string token_of_option(const Context& context) {
     const auto path = context.value("--token-file");
@@ -147,7 +155,7 @@ Credentials::Credentials(const Context& context, const std::string& authority) {
     // If the certificate is unusable, a TLS handshake fails. The local member serves plain calls on loopback.
     if (const auto own =
             search.certificate_unusable ? http::read_endpoint(search.local->rpc_url, "") : ErrorText{};
-        own && (own->url.host.starts_with("127.") || own->url.host == "::1" || own->url.host == "localhost")) {
+        own && is_loopback(own->url.host)) {
         local_ = own->url;
         without_tls_ =
             std::make_shared<const Live<http::OwnCredentials>>(http::OwnCredentials{.token = search.own.token});
