@@ -13,6 +13,10 @@ namespace {
 // Keeps the reserved memory close to the bytes that have arrived.
 constexpr std::size_t largest_growth = 16 << 20;
 
+// One thread reads all connections in turn, and the kernel maps each new page inside the read. With reads of
+// megabytes, a few bulk senders would delay the leader's appends until the leader steps down.
+constexpr std::size_t largest_read = 256 << 10;
+
 }  // namespace
 
 std::size_t ReceiveBuffer::growth() const noexcept {
@@ -32,7 +36,7 @@ void ReceiveBuffer::reallocate(std::size_t capacity) {
 
 std::span<std::uint8_t> ReceiveBuffer::room() {
     if (const auto more = growth(); more != 0) reallocate(capacity_ + more);
-    return {memory_.get() + size_, capacity_ - size_};
+    return {memory_.get() + size_, std::min(capacity_ - size_, largest_read)};
 }
 
 std::span<char> ReceiveBuffer::room_as_text() {

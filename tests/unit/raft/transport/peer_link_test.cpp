@@ -564,6 +564,17 @@ TEST_CASE("the buffer grows at once to the last block's size, and shrinks when i
     CHECK(receive(1'300'000) > 1'000'000);  // blocks had turned small
 }
 
+TEST_CASE("one read takes at most 256 KiB of a large message", "[transport]") {
+    transport::ReceiveBuffer buffer;
+    std::size_t largest = 0;
+    while (buffer.size() < (64U << 20U)) {
+        const auto some = buffer.room().size();
+        largest = std::max(largest, some);
+        buffer.grew(some);
+    }
+    CHECK(largest == 256U << 10U);
+}
+
 TEST_CASE("a large message keeps the buffer it came in, a small one does not", "[transport]") {
     transport::ReceiveBuffer buffer;
     const auto fill = [&](std::size_t bytes) {
