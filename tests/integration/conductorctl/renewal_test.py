@@ -95,6 +95,21 @@ class Renewal(LockedTest):
         self.assertRegex(hosts[1].log(), "lvl=warn .*option=tls.mode old=require new=off event=lock_lowered")
         self.assert_one_growing_chain()
 
+    def test_with_an_expired_certificate_the_tool_drops_tls_only_for_a_loopback_address(self):
+        host = self.prepare(1)[1]
+        self.install(host, self.authority.member(host.id, [host.ip], days=-1))
+        self.modes(host, "require", "enforce")
+        host.preload("name_server", "CONDUCTOR_NAME_SERVER").write_text("127.0.0.")
+        host.tool_variables |= host.environment
+        for address, is_plain in (("127.0.0.127", True), ("127.test", False)):
+            with self.subTest(address), socket.create_server(("127.0.0.127", 0)) as listener:
+                listener.settimeout(60)
+                host.set(RPC_ADDR=address, RPC_PORT=str(listener.getsockname()[1]))
+                host.launch_tool("status", stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+                with listener.accept()[0] as connection:
+                    connection.settimeout(60)
+                    self.assertEqual(connection.recv(1), b"P" if is_plain else b"\x16")  # POST, or a TLS handshake
+
     def test_an_unusable_set_is_refused_shown_and_tried_again(self):
         host = self.prepare(1)[1]
         host.start()
