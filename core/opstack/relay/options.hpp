@@ -1,4 +1,4 @@
-// The settings of the flashblocks relay. docs/flashblocks.md#options explains each one. Values only.
+// The settings of the flashblocks relay. docs/options.md explains each one. Values only.
 #pragma once
 
 #include <cstddef>

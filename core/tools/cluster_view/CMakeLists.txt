@@ -1,4 +1,4 @@
-conductor_module(cluster_view BATCH 9
+conductor_module(cluster_view
   SOURCES cluster.cpp diagnosis.cpp status_page.cpp live_page.cpp member_query.cpp survey.cpp certificate_check.cpp
           advice.cpp fitness.cpp kinship.cpp progress.cpp lost_head.cpp
           diagnosis_chain.cpp diagnosis_changes.cpp diagnosis_leadership.cpp diagnosis_members.cpp diagnosis_reserve.cpp history.cpp status_table.cpp

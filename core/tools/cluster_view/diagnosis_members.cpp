@@ -173,7 +173,7 @@ void check_pause(Diagnosis& d, const Member& member, const Report& report) {
     if (!member.voter || report.witness || d.has("all_paused", "") || d.has("leader_paused", member.id)) return;
     const bool leads = &member == d.leader;
     const auto details = pause_details(report);
-    // Resuming an unhealthy leader stops its sequencer.
+    // With compat=go, and before version 0.3, resuming an unhealthy leader stops its sequencer.
     d.add(Severity::warning, "paused", &member,
           member.id +
               (leads ? " is paused. If its sequencer fails, it does not hand over."
