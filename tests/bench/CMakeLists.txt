@@ -24,7 +24,7 @@ if(TARGET conductord)
   add_dependencies(bench_plugins sample)
   conductor_daemon_bench(group SOURCES group_commit.cpp group_cost.cpp group_elections.cpp group_floor.cpp
     group_breakdown.cpp group_growth.cpp group_leadership.cpp group_locked.cpp group_overhead.cpp group_cluster.cpp process_cost.cpp rate_limited_link.cpp)
-  target_link_libraries(bench_group PRIVATE conductor_tls OpenSSL::Crypto)
+  target_link_libraries(bench_group PRIVATE conductor_test_sites conductor_tls OpenSSL::Crypto)
   add_library(call_trace MODULE EXCLUDE_FROM_ALL call_trace.c)
   target_link_libraries(call_trace PRIVATE ${CMAKE_DL_LIBS})
   target_compile_definitions(bench_group PRIVATE CONDUCTOR_CALL_TRACE_LIBRARY="$<TARGET_FILE:call_trace>")

@@ -1,18 +1,16 @@
-// A cluster of conductor processes on loopback, formed by RPC and configured with peers.rpc. Each member can
-// have a simulated node. Blocking and not thread-safe; other threads must use their own clients.
+// The cluster of the tests (tests/support/sites.hpp), prepared for timing: it is formed at once, keeps one
+// connection to each member, and ends the benchmark at a failure. Other threads must use their own clients.
 #pragma once
 
 #include <deque>
 #include <functional>
 #include <map>
 #include <memory>
-#include <optional>
 #include <string>
 #include <vector>
 
-#include "tests/support/conductor_daemon.hpp"
 #include "tests/support/recorded_blocks.hpp"
-#include "tests/support/simnode_process.hpp"
+#include "tests/support/sites.hpp"
 
 namespace conductor::bench {
 
@@ -44,11 +42,11 @@ void rest_after(const test::RecordedBlock& block);
 
 class Cluster {
 public:
-    Cluster(const std::string& name, ClusterPlan plan);
+    Cluster(const std::string& name, const ClusterPlan& plan);
 
     [[nodiscard]] std::size_t size() const noexcept { return sites_.size(); }
-    [[nodiscard]] test::ConductorDaemon& daemon(std::size_t member) { return sites_[member]->daemon; }
-    [[nodiscard]] test::SimnodeProcess& node(std::size_t member) { return *sites_[member]->node; }
+    [[nodiscard]] test::ConductorDaemon& daemon(std::size_t member) { return sites_.at(member).daemon; }
+    [[nodiscard]] test::SimnodeProcess& node(std::size_t member) { return sites_.at(member).node; }
     [[nodiscard]] pid_t pid(std::size_t member) { return daemon(member).process().pid(); }
 
     /// Commits 585 MB, or proportionally less if `scale` is below 1.
@@ -76,18 +74,8 @@ public:
     [[nodiscard]] bool ready(std::size_t member);
 
 private:
-    struct Site {
-        std::optional<test::SimnodeProcess> node;
-        test::ConductorDaemon daemon;
-        std::unique_ptr<test::HttpClient> client;
-    };
-    void serve(std::size_t member);
-    void configure_peers();
-    void form();
-
-    test::TempDir work_;
-    ClusterPlan plan_;
-    std::vector<std::unique_ptr<Site>> sites_;
+    test::Sites sites_;
+    std::vector<std::unique_ptr<test::HttpClient>> clients_;
     std::uint64_t next_number_{first_number};
 };
 

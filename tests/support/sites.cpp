@@ -9,8 +9,8 @@ namespace {
 
 using namespace std::chrono_literals;
 
-std::string local(std::uint16_t port) {
-    return "http://127.0.0.1:" + std::to_string(port);
+std::string local(std::uint16_t port, const std::string& user = {}) {
+    return "http://" + user + "127.0.0.1:" + std::to_string(port);
 }
 
 bool succeeded(const std::string& answer) {
@@ -36,16 +36,20 @@ std::optional<double> metric_of(ConductorDaemon& daemon, const std::string& seri
     return std::strtod(text.c_str() + position + name.size(), nullptr);
 }
 
-Sites::Sites(const SitesSetup& setup) : work_{setup.name} {
+Sites::Sites(const SitesSetup& setup)
+    : work_{setup.name}, has_nodes_{!setup.node_flags.empty()}, token_{setup.token} {
     auto flags = setup.node_flags;
     flags.emplace_back("--genesis-seed=7");
     flags.push_back("--genesis-time=" + std::to_string(std::time(nullptr) - 10));
-    for (const auto* id : {"seq-1", "seq-2", "seq-3"}) {
+    for (std::size_t i = 0; i < setup.size; ++i) {
+        const auto id = "seq-" + std::to_string(i + 1);
         const auto work = work_.path() / id;
         std::filesystem::create_directories(work);
         SimnodeProcess node{{setup.simnode, work, id, flags}};
-        node.start();
-        if (!node.serves()) throw std::runtime_error(std::string{id} + ": simnode does not serve");
+        if (has_nodes_) {
+            node.start();
+            if (!node.serves()) throw std::runtime_error(id + ": simnode does not serve");
+        }
         std::map<std::string, std::string> environment{
             {"OP_CONDUCTOR_RAFT_BOOTSTRAP", sites_.empty() ? "true" : "false"},
             {"OP_CONDUCTOR_PAUSED", "true"},
@@ -61,7 +65,7 @@ Sites::Sites(const SitesSetup& setup) : work_{setup.name} {
     if (setup.networked) {
         network_.emplace();
         join_network();
-    } else {
+    } else if (has_nodes_) {
         join_directly();
     }
 }
@@ -100,12 +104,20 @@ void Sites::join_network() {
     }
 }
 
+std::unique_ptr<HttpClient> Sites::client(std::size_t which) {
+    auto connection = at(which).daemon.client();
+    if (!token_.empty()) connection->authorize(token_);
+    return connection;
+}
+
 bool Sites::start(std::size_t which) {
     auto& site = at(which);
     if (network_) network_->open(site.id, true);
     site.daemon.start();
     site.runs = site.daemon.serves() && !site.daemon.raft_address().empty();
-    if (site.runs) site.node.sim("sim_conductor", "[\"" + local(site.daemon.port()) + "\"]");
+    const auto user = token_.empty() ? "" : "node:" + token_ + "@";
+    if (site.runs && has_nodes_)
+        site.node.sim("sim_conductor", "[\"" + local(site.daemon.port(), user) + "\"]");
     return site.runs;
 }
 
@@ -164,7 +176,7 @@ bool Sites::sequence() {
 }
 
 std::string Sites::call(std::size_t which, const std::string& method, const std::string& params) {
-    return rpc_call(*at(which).daemon.client(), method, params);
+    return rpc_call(*client(which), method, params);
 }
 
 bool Sites::leads(std::size_t which) {

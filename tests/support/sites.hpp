@@ -1,4 +1,4 @@
-// Three conductord processes with three simnodes on loopback, for cluster tests and the demo. Optionally a
+// Conductor processes with a simnode each on loopback, for cluster tests, benchmarks and the demo. Optionally a
 // proxy injects network faults between them. Blocking; one thread.
 #pragma once
 
@@ -26,11 +26,13 @@ struct Site {
 struct SitesSetup {
     std::filesystem::path conductord;
     std::filesystem::path simnode;
-    std::string name;                                  ///< of the temporary directory
-    std::map<std::string, std::string> environment{};  ///< variables of every conductor
-    std::vector<std::string> node_flags{"--block-time-ms=100"};
+    std::string name;                                            ///< of the temporary directory
+    std::map<std::string, std::string> environment{};            ///< variables of every conductor
+    std::vector<std::string> node_flags{"--block-time-ms=100"};  ///< empty: no node runs
     /// All traffic between hosts goes through network(), and `peers.rpc` is set.
     bool networked{false};
+    std::size_t size{3};
+    std::string token{};  ///< for call() and for the nodes
 };
 
 /// The body of /metrics. Empty without a response.
@@ -43,6 +45,8 @@ public:
     /// The nodes serve, know each other, and share a genesis. No conductor runs yet.
     explicit Sites(const SitesSetup& setup);
 
+    /// A new connection to a conductor, with the token.
+    [[nodiscard]] std::unique_ptr<HttpClient> client(std::size_t which);
     /// Starts or restarts a conductor and points its node at it. False if it does not serve.
     [[nodiscard]] bool start(std::size_t which);
     /// Sends SIGKILL to the conductor alone, or to the conductor and its node.
@@ -89,6 +93,8 @@ private:
     void join_directly();
 
     TempDir work_;
+    bool has_nodes_;
+    std::string token_;
     std::optional<Network> network_;  // outlives the processes that use it
     std::vector<std::unique_ptr<Site>> sites_;
 };
