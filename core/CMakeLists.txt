@@ -11,6 +11,8 @@ target_compile_options(conductor_flags INTERFACE
   $<$<CXX_COMPILER_ID:GNU>:-Wno-error=maybe-uninitialized -Wno-restrict>)
 # Clang 19 reports a deprecated call inside std::stable_sort of libstdc++ 12. GCC still rejects such calls in our code.
 target_compile_options(conductor_flags INTERFACE $<$<CXX_COMPILER_ID:Clang>:-Wno-error=deprecated-declarations>)
+# GCC collects its garbage only above 1 GiB. That saves a tenth of its time, and the largest units need that much anyway.
+target_compile_options(conductor_flags INTERFACE $<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=1048576>)
 if(CONDUCTOR_SANITIZE)
   target_compile_options(conductor_flags INTERFACE -fsanitize=${CONDUCTOR_SANITIZE} -fno-omit-frame-pointer
     -fno-sanitize-recover=all)
@@ -65,16 +67,13 @@ function(conductor_rarely_run target)
   target_compile_options(${target} PRIVATE $<$<CONFIG:RelWithDebInfo>:-Os>)
 endfunction()
 
-# conductor_module(NAME [BATCH n] SOURCES a.cpp … LINK targets …): the static library conductor_NAME. A small BATCH
-# compiles a few sources at a time: a change then rebuilds less.
+# conductor_module(NAME SOURCES a.cpp … LINK targets …): the static library conductor_NAME. Every unit instantiates
+# and compiles the same templates again, so only the two largest modules have a second one.
 function(conductor_module name)
-  cmake_parse_arguments(arg "" "BATCH" "SOURCES;LINK" ${ARGN})
-  if(NOT arg_BATCH)
-    set(arg_BATCH 12)
-  endif()
+  cmake_parse_arguments(arg "" "" "SOURCES;LINK" ${ARGN})
   add_library(conductor_${name} STATIC ${arg_SOURCES})
   target_link_libraries(conductor_${name} PUBLIC conductor_flags ${arg_LINK})
-  conductor_unity(conductor_${name} ${arg_BATCH})
+  conductor_unity(conductor_${name} 26)
 endfunction()
 
 foreach(module IN ITEMS

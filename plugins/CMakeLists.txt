@@ -9,6 +9,7 @@ file(GLOB folders CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} */CMake
 foreach(folder IN LISTS folders)
   get_filename_component(name ${folder} DIRECTORY)
   add_subdirectory(${name})
+  conductor_unity(${name} 0)
   list(APPEND bundled ${name})
 endforeach()
 set(CONDUCTOR_BUNDLED_PLUGINS ${bundled} CACHE INTERNAL "every library of this directory")

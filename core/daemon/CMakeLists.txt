@@ -1,6 +1,6 @@
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} *.cpp)
 list(REMOVE_ITEM sources main.cpp)
-conductor_module(daemon BATCH 13
+conductor_module(daemon
   SOURCES ${sources}
   LINK conductor_bindings conductor_cluster_view conductor_config conductor_control conductor_diagnostics conductor_logging conductor_metrics conductor_peer_poller conductor_peer_status
     conductor_plugin conductor_plugin_http conductor_plugin_networks conductor_chain_log conductor_relay conductor_rpc conductor_member conductor_storage conductor_transport)

@@ -25,7 +25,7 @@ using namespace std::string_view_literals;
 
 // ELF counts the NUL at the end of a name.
 constexpr auto section_name = ".note.conductord\0"sv;
-constexpr auto owner = "conductord\0"sv;
+constexpr auto note_owner = "conductord\0"sv;
 constexpr std::uint32_t note_type = 1;
 
 #if defined(__x86_64__)
@@ -111,7 +111,7 @@ bool parse_section(std::string_view section, std::vector<Note>& notes) {
         const auto name_room = padded(head.n_namesz);
         const auto text_room = padded(head.n_descsz);
         if (section.size() < name_room || section.size() - name_room < text_room) return false;
-        if (head.n_type == note_type && section.substr(0, head.n_namesz) == owner) {
+        if (head.n_type == note_type && section.substr(0, head.n_namesz) == note_owner) {
             auto note = parse(section.substr(name_room, head.n_descsz));
             if (!note) return false;
             notes.push_back(std::move(*note));

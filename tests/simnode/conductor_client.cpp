@@ -14,7 +14,7 @@ using namespace std::chrono_literals;
 
 namespace {
 constexpr Duration budget = 1s;
-constexpr Duration pause = 50ms;
+constexpr Duration retry_pause = 50ms;
 constexpr int attempts = 2;
 constexpr std::string_view no_endpoint{"no conductor RPC endpoint available: not configured"};
 
@@ -35,7 +35,7 @@ asio::awaitable<Result<JsonText, ErrorText>> ConductorClient::within_budget(Try 
     ErrorText last;
     for (int attempt = 0; attempt < attempts; ++attempt) {
         if (attempt > 0) {
-            timer.expires_after(pause);
+            timer.expires_after(retry_pause);
             co_await timer.async_wait(asio::use_awaitable);
         }
         const auto left = until - now();

@@ -17,9 +17,6 @@ using rpc::RpcError;
 
 namespace {
 
-Answer done() {
-    return std::string{"null"};
-}
 RpcError bad(std::string why) {
     return {rpc::code::invalid_params, std::move(why), {}};
 }

@@ -30,10 +30,6 @@ std::uint64_t unix_ms() {
     return static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::milliseconds>(since).count());
 }
 
-rpc::Answer done() {
-    return std::string{"null"};
-}
-
 asio::awaitable<void> sleep(Duration time) {
     asio::steady_timer timer{co_await asio::this_coro::executor, time};
     co_await timer.async_wait(asio::use_awaitable);

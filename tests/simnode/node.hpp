@@ -18,6 +18,11 @@
 
 namespace conductor::simnode {
 
+/// The answer of a call that has no result.
+inline rpc::Answer done() {
+    return std::string{"null"};
+}
+
 /// Whose conduct towards the conductor the node copies.
 enum class Flavour : std::uint8_t {
     op_node,

@@ -1,4 +1,4 @@
-conductor_module(payload BATCH 6
+conductor_module(payload
   SOURCES block_hash.cpp draft.cpp envelope.cpp hex_kernel.cpp keccak.cpp list_root.cpp rlp.cpp scalar.cpp ssz_pool.cpp
     transcode_exact.cpp transcode_fast.cpp transcode_output.cpp unsafe_head.cpp
   LINK conductor_base)

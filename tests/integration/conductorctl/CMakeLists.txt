@@ -16,8 +16,5 @@ set_tests_properties(conductorctl_limits conductorctl_raft_limits PROPERTIES RUN
 # At its bounds a handshake has 350 ms to spare, and the packets pass through a thread of the test.
 set_tests_properties(conductorctl_slow PROPERTIES RUN_SERIAL ON)
 
-set(shared ${PROJECT_SOURCE_DIR}/plugins/driver-op-node)
-conductor_add_plugin(older-driver SOURCES older_driver.cpp ${shared}/admin_driver.cpp ${shared}/envelope.cpp
-  ${shared}/chain_facts.cpp ${shared}/transaction_encoding.cpp ${shared}/transaction_source.cpp
-  LINK conductor_flags OUTPUT_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
+conductor_add_plugin(older-driver SOURCES older_driver.cpp LINK conductor_admin_driver OUTPUT_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
 add_dependencies(integration_tests older-driver)

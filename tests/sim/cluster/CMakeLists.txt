@@ -11,7 +11,7 @@ planted_library(sim_planted MODULES lib/raft/consensus lib/raft/storage conducto
 add_library(sim_cluster STATIC block.cpp checker.cpp model_disk.cpp nemesis.cpp network.cpp node.cpp node_control.cpp node_disk.cpp
   node_rules.cpp plan.cpp real_disk.cpp sequencer_host.cpp shrink.cpp world.cpp ../../support/crash_files.cpp
   ../../support/faulty_files.cpp)
-conductor_unity(sim_cluster 8)
+conductor_unity(sim_cluster 0)
 target_link_libraries(sim_cluster PUBLIC sim_planted conductor_chain_head conductor_payload conductor_flags)
 
 add_executable(sim main.cpp mutations/hunt.cpp)

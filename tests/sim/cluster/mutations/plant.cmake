@@ -79,7 +79,7 @@ function(planted_library target)
     list(APPEND sources ${planted_root}/core/${file})
   endforeach()
   add_library(${target} STATIC ${sources})
-  conductor_unity(${target} 12)
+  conductor_unity(${target} 0)
   # This check.hpp throws, whereas that of core aborts.
   target_include_directories(${target} BEFORE PRIVATE ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/checks)
   target_include_directories(${target} PUBLIC ${planted_root})
