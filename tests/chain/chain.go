@@ -41,6 +41,6 @@ func newChain(testbed *Testbed) *Cluster {
 		h.startNode()
 	}
 	c.connect()
-	report("an L1, and three op-node with their op-geth")
+	report("an L1, and three %s with their op-geth", testbed.node())
 	return c
 }

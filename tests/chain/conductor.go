@@ -43,6 +43,9 @@ func (h *Host) startConductor(paused bool, more ...string) {
 			"OP_CONDUCTOR_CONTROL_BLOCK_TIMEOUT="+h.testbed.blockTimeout.String())
 		more = append(more, h.testbed.locks.daemonVariables(h)...)
 		more = append(more, h.testbed.builders.daemonVariables(h)...)
+		if h.testbed.node() == konaNode {
+			more = append(more, "OP_CONDUCTOR_CONFIG="+h.testbed.writeText("kona.toml", konaSettings))
+		}
 		if h.persists {
 			more = append(more, "OP_CONDUCTOR_PAUSED_PERSIST=true")
 		}

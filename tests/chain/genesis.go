@@ -92,10 +92,14 @@ func rollupConfig(l1, l2 Block, window int) object {
 
 func (s *Testbed) write(name string, content any) string {
 	text, err := json.Marshal(content)
-	if err == nil {
-		err = os.WriteFile(s.path(name), text, 0o644)
-	}
 	if err != nil {
+		fail("%v", err)
+	}
+	return s.writeText(name, string(text))
+}
+
+func (s *Testbed) writeText(name, text string) string {
+	if err := os.WriteFile(s.path(name), []byte(text), 0o644); err != nil {
 		fail("%v", err)
 	}
 	return s.path(name)

@@ -30,26 +30,34 @@ func (s *Testbed) host(id, l1 string) *Host {
 func (h *Host) nodeURL() string { return url(h.nodeRPC) }
 
 func (h *Host) startNode() {
-	// Without a boot node op-node takes those of OP Mainnet; this one does not exist.
-	const unusedBootNode = "enode://79be667ef9dcbbac55a06295ce870b07029bfcdb2dce28d959f2815b16f81798" +
-		"483ada7726a3c4655da4fbfc0e1108a8fd17b448a68554199c47d08ffb10d4b8@127.0.0.1:1"
 	own := h.testbed.path("node-" + h.id)
 	if err := os.MkdirAll(own, 0o755); err != nil {
 		fail("%v", err)
 	}
-	h.node = h.testbed.start("op-node-"+h.id, h.testbed.program("op-node"), nil,
-		"--l1="+h.l1, "--l1.beacon.ignore", "--l1.trustrpc", "--l1.http-poll-interval=1s", "--l1.epoch-poll-interval=5s",
-		"--rollup.l1-chain-config="+h.testbed.path("l1.json"), "--rollup.config="+h.testbed.path("rollup.json"),
-		"--l2="+url(h.engineAuth), "--l2.jwt-secret="+h.testbed.path("jwt"), "--l2.enginekind=geth",
+	node, arguments := h.testbed.node(), h.opNodeArguments
+	if node == konaNode {
+		arguments = h.konaArguments
+	}
+	h.node = h.testbed.start(node+"-"+h.id, h.testbed.program(node), []string{"NO_COLOR=1"}, arguments(own)...)
+	h.testbed.await(node+" of "+h.id, time.Minute, func() bool { return answers(h.nodeURL(), "optimism_syncStatus") })
+}
+
+func (h *Host) opNodeArguments(own string) []string {
+	// Without a boot node op-node takes those of OP Mainnet; this one does not exist.
+	const unusedBootNode = "enode://79be667ef9dcbbac55a06295ce870b07029bfcdb2dce28d959f2815b16f81798" +
+		"483ada7726a3c4655da4fbfc0e1108a8fd17b448a68554199c47d08ffb10d4b8@127.0.0.1:1"
+	return []string{
+		"--l1=" + h.l1, "--l1.beacon.ignore", "--l1.trustrpc", "--l1.http-poll-interval=1s", "--l1.epoch-poll-interval=5s",
+		"--rollup.l1-chain-config=" + h.testbed.path("l1.json"), "--rollup.config=" + h.testbed.path("rollup.json"),
+		"--l2=" + url(h.engineAuth), "--l2.jwt-secret=" + h.testbed.path("jwt"), "--l2.enginekind=geth",
 		"--rpc.addr=127.0.0.1", fmt.Sprintf("--rpc.port=%d", h.nodeRPC), "--rpc.enable-admin",
 		"--p2p.listen.ip=127.0.0.1", fmt.Sprintf("--p2p.listen.tcp=%d", h.nodeP2P), "--p2p.no-discovery",
-		"--p2p.bootnodes="+unusedBootNode, "--p2p.ban.peers=false", "--p2p.priv.path="+own+"/p2p-key",
-		"--p2p.discovery.path="+own+"/discovery", "--p2p.peerstore.path="+own+"/peers", "--p2p.sequencer.key="+signerKey,
+		"--p2p.bootnodes=" + unusedBootNode, "--p2p.ban.peers=false", "--p2p.priv.path=" + own + "/p2p-key",
+		"--p2p.discovery.path=" + own + "/discovery", "--p2p.peerstore.path=" + own + "/peers", "--p2p.sequencer.key=" + signerKey,
 		"--sequencer.enabled", "--sequencer.stopped", "--sequencer.l1-confs=0", fmt.Sprintf("--verifier.l1-confs=%d", h.l1Confs),
-		"--conductor.enabled", "--conductor.rpc="+h.proxyURL,
+		"--conductor.enabled", "--conductor.rpc=" + h.proxyURL,
 		"--conductor.rpc-timeout=3s", // instead of 1: an op-conductor on a busy machine needs it for large blocks
-		"--metrics.enabled=false", "--log.format=logfmt")
-	h.testbed.await("op-node of "+h.id, time.Minute, func() bool { return answers(h.nodeURL(), "optimism_syncStatus") })
+		"--metrics.enabled=false", "--log.format=logfmt"}
 }
 
 func (h *Host) sequences() bool { return returnsTrue(h.nodeURL(), "admin_sequencerActive") }

@@ -25,7 +25,7 @@ func parse() settings {
 	flag.StringVar(&s.conductord, "conductord", "build/release/bin/conductord", "the program")
 	programs := flag.String("programs", "", "the folder with op-node, op-geth and op-conductor; default $"+programsVariable)
 	flag.IntVar(&s.restarts, "restarts", 10, "restarts of the leader's conductor, before and again after the replacement")
-	only := flag.String("only", "", "run one part: restarts, overrides, outages, reorganisations, or reorganisations:NAME with one of "+
+	only := flag.String("only", "", "run one part: restarts, overrides, outages, kona, reorganisations, or reorganisations:NAME with one of "+
 		strings.Join(reorganisationNames(), ", "))
 	onlyRestarts := flag.Bool("only-restarts", false, "the same as --only restarts")
 	onlyOverrides := flag.Bool("only-overrides", false, "the same as --only overrides")
@@ -53,6 +53,9 @@ func parse() settings {
 	}
 	s.conductord, _ = filepath.Abs(s.conductord)
 	s.programs = programsFolder(*programs)
+	if s.only == partKona && !isProgram(s.programs, konaNode) {
+		quit(exitUsage, "--only %s: %s has no executable %s", partKona, s.programs, konaNode)
+	}
 	return s
 }
 
@@ -61,19 +64,20 @@ const (
 	partRestarts        = "restarts"
 	partOverrides       = "overrides"
 	partOutages         = "outages"
+	partKona            = "kona"
 	partReorganisations = "reorganisations"
 )
 
 func (s *settings) selectPart(only string) {
 	part, name, named := strings.Cut(only, ":")
-	if !slices.Contains([]string{"", partRestarts, partOverrides, partOutages, partReorganisations}, part) ||
+	if !slices.Contains([]string{"", partRestarts, partOverrides, partOutages, partKona, partReorganisations}, part) ||
 		named && (part != partReorganisations || !slices.Contains(reorganisationNames(), name)) {
-		quit(exitUsage, "--only wants %s, %s, %s, %s, or %[4]s:NAME with one of %s", partRestarts, partOverrides, partOutages, partReorganisations,
-			strings.Join(reorganisationNames(), ", "))
+		quit(exitUsage, "--only wants %s, %s, %s, %s, %s, or %[5]s:NAME with one of %s", partRestarts, partOverrides, partOutages, partKona,
+			partReorganisations, strings.Join(reorganisationNames(), ", "))
 	}
 	s.only, s.onlyCase = part, name
 	switch part {
-	case partOverrides, partOutages:
+	case partOverrides, partOutages, partKona:
 		exclude("--only "+part, "members", "become", "restarts")
 		s.members = s.become
 	case partReorganisations:
@@ -164,10 +168,13 @@ func onNewChain(s settings, setup Setup, steps func(*Cluster)) string {
 
 func main() {
 	s := parse()
-	if s.only != partReorganisations && s.only != partOutages && onNewChain(s, quickSetup, runSteps) != "" {
+	if slices.Contains([]string{"", partRestarts, partOverrides}, s.only) && onNewChain(s, quickSetup, runSteps) != "" {
 		os.Exit(1)
 	}
 	if (s.only == "" || s.only == partOutages) && !runOutages(s) {
+		os.Exit(1)
+	}
+	if (s.only == "" || s.only == partKona) && !runKona(s) {
 		os.Exit(1)
 	}
 	if (s.only == "" || s.only == partReorganisations) && !runReorganisations(s) {

@@ -19,7 +19,10 @@ func (c *Cluster) connect() {
 			key, _, _ := strings.Cut(enode, "@")
 			mustCall[any](from.engineURL(), "admin_addPeer", key+"@"+address(to.engineP2P))
 			peer := mustCall[struct{ PeerID string }](to.nodeURL(), "opp2p_self").PeerID
-			mustCall[any](from.nodeURL(), "opp2p_connectPeer", fmt.Sprintf("/ip4/127.0.0.1/tcp/%d/p2p/%s", to.nodeP2P, peer))
+			c.testbed.await(from.id+" to connect to "+to.id, time.Minute, func() bool { // kona-node fails while it dials
+				_, err := try[any](30*time.Second, from.nodeURL(), "opp2p_connectPeer", fmt.Sprintf("/ip4/127.0.0.1/tcp/%d/p2p/%s", to.nodeP2P, peer))
+				return err == nil
+			})
 		}
 	}
 	c.testbed.await("the nodes to connect", time.Minute, func() bool {

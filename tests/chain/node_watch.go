@@ -87,7 +87,7 @@ func (w *NodeWatch) first(matches func(Sighting) bool) *Sighting {
 
 // awaitFall waits until the head of this host's node goes back.
 func (w *NodeWatch) awaitFall(h *Host, limit time.Duration) (fall *Sighting) {
-	h.testbed.await("the op-node of "+h.id+" to drop blocks", limit, func() bool {
+	h.testbed.await("the node of "+h.id+" to drop blocks", limit, func() bool {
 		fall = w.first(func(s Sighting) bool { return s.host == h && s.fell > 0 })
 		return fall != nil
 	})

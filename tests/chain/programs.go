@@ -20,6 +20,11 @@ func quit(code int, format string, arguments ...any) {
 	os.Exit(code)
 }
 
+func isProgram(folder, name string) bool {
+	info, err := os.Stat(filepath.Join(folder, name))
+	return err == nil && info.Mode().IsRegular() && info.Mode()&0o111 != 0
+}
+
 // programsFolder returns the absolute path of the folder that the option or else the variable names. It ends the
 // process if neither names one, or if the folder lacks a program.
 func programsFolder(option string) string {
@@ -36,7 +41,7 @@ func programsFolder(option string) string {
 	}
 	var missing []string
 	for _, name := range []string{"op-node", "op-geth", opConductor} {
-		if info, err := os.Stat(filepath.Join(folder, name)); err != nil || !info.Mode().IsRegular() || info.Mode()&0o111 == 0 {
+		if !isProgram(folder, name) {
 			missing = append(missing, name)
 		}
 	}

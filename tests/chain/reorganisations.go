@@ -72,7 +72,7 @@ func (c *Cluster) reorganise(depth uint64) *Reorganisation {
 	sequencer := c.sequencer()
 	r.electionsBefore = c.elections()
 	r.fall = r.watch.awaitFall(sequencer, time.Duration(depth)*c.testbed.l1Period+timeLimit)
-	report("  the op-node of %s, which leads, drops %d blocks and is at block %d", sequencer.id, r.fall.fell, r.fall.Unsafe.Number)
+	report("  the node of %s, which leads, drops %d blocks and is at block %d", sequencer.id, r.fall.fell, r.fall.Unsafe.Number)
 	return r
 }
 
@@ -146,7 +146,7 @@ func (r *Reorganisation) resetStrays() {
 	const settled = 6 * time.Second // op-node asks for missing blocks after two block times
 	time.Sleep(time.Until(r.fall.at.Add(settled)))
 	for _, h := range r.strays() {
-		report("  the op-node of %s is on the dropped branch: admin_resetDerivationPipeline", h.id)
+		report("  the node of %s is on the dropped branch: admin_resetDerivationPipeline", h.id)
 		mustCall[any](h.nodeURL(), "admin_resetDerivationPipeline")
 	}
 }

@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"net"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
@@ -16,8 +17,17 @@ type Setup struct {
 	standbyL1Confs int // verifier.l1-confs of every node but the first
 	unsafeInterval time.Duration
 	blockTimeout   time.Duration
-	persists       bool      // paused.persist, from the first start on
-	builders       *Builders // nil: no conductor checks a builder
+	persists       bool             // paused.persist, from the first start on
+	builders       *Builders        // nil: no conductor checks a builder
+	beacon         *httptest.Server // of L1. With one the hosts run kona-node, which needs it
+}
+
+// node names the program that the hosts run above op-geth.
+func (s Setup) node() string {
+	if s.beacon != nil {
+		return konaNode
+	}
+	return "op-node"
 }
 
 // quickSetup has short limits, so that the many faults of the first chain take little time.

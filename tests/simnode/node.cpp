@@ -94,7 +94,8 @@ asio::awaitable<void> Node::sequence() {
 }
 
 // Seals, commits, and only then inserts and publishes. A block that could not be committed is kept and tried
-// again while its parent is the head, as op-node gets the same payload from its engine again.
+// again while its parent is the head, as op-node gets the same payload from its engine again. kona-node inserts
+// first.
 asio::awaitable<bool> Node::produce() {
     if (!sealed_ || (sealed_->parent != chain_.own_head().hash && !clings_to_block())) {
         if (settings_.salt != 0) ++salt_;
@@ -104,6 +105,7 @@ asio::awaitable<bool> Node::produce() {
     }
     const auto block = *sealed_;
     const auto restarts = restarts_;
+    if (is_kona() && is_valid(block)) chain_.adopt(block);
     auto committing = conductor.commit(block);
     committing_ = true;
     const auto committed = co_await std::move(committing);
@@ -118,7 +120,7 @@ asio::awaitable<bool> Node::produce() {
     if (committed) last_sealed_ = block.hash;
     was_set_back_ = !is_valid(block);
     if (was_set_back_ || chain_.find(block.parent) == nullptr) co_return false;
-    chain_.adopt(block);
+    if (!is_kona()) chain_.adopt(block);
     ++fork_choices_;
     const auto stored = committed && !conductor.overridden() ? Stored::yes : Stored::no;
     if (stored == Stored::yes) batch_up_to(block.number.value());
@@ -179,7 +181,7 @@ asio::awaitable<rpc::Answer> Node::stop() {
     }
     if (committing_) {
         // While it leads, op-node waits for a running commit. It does not wait for a block whose commit has
-        // failed. This call may be cancelled during the wait.
+        // failed. kona-node always waits. This call may be cancelled during the wait.
         struct Waiting {
             explicit Waiting(int& counted) : count{counted} { ++count; }
             ~Waiting() { --count; }
@@ -188,10 +190,14 @@ asio::awaitable<rpc::Answer> Node::stop() {
             int& count;
         };
         const Waiting waiting{stopping_};
-        const auto leads = co_await conductor.leader();
+        bool waits = is_kona();
+        if (!waits) {
+            const auto leads = co_await conductor.leader();
+            waits = leads && *leads;
+        }
         const auto until = now() + longest_stop;
-        while (leads && *leads && committing_ && active_ && now() < until) co_await sleep(5ms);
-        if (leads && *leads && committing_ && now() >= until)
+        while (waits && committing_ && active_ && now() < until) co_await sleep(5ms);
+        if (waits && committing_ && now() >= until)
             co_return rpc::application_error("context deadline exceeded");
     }
     if (settings_.flavour == Flavour::op_node) {
