@@ -47,10 +47,14 @@ add_library(conductor_test_sites STATIC support/network.cpp support/sites.cpp)
 target_link_libraries(conductor_test_sites PUBLIC conductor_test_account)
 conductor_unity(conductor_test_sites 0)
 
-# What the tests with the labels `unit` and `integration` need. `./dev test` builds and runs the second group first.
-add_custom_target(unit_tests)
-add_custom_target(integration_tests)
-add_dependencies(integration_tests shipped simnode ledger demo disk_faults name_server wall_clock memory-frozen)
+# The target LABEL_tests builds what the tests with that label need. `./dev test` runs the labels `unit`, `sim` and
+# `cluster`; `./dev test all` adds `integration`, which has the other real processes, and every remaining test.
+foreach(label IN ITEMS unit sim cluster integration)
+  add_custom_target(${label}_tests)
+endforeach()
+add_dependencies(sim_tests sim sim_hosts ledger conductord)
+add_dependencies(cluster_tests conductord simnode demo)
+add_dependencies(integration_tests cluster_tests shipped ledger disk_faults name_server wall_clock memory-frozen)
 
 # conductor_test(NAME [COMPUTES] SOURCES a.cpp … LINK targets … [LABELS …]): the program test_NAME, one
 # ctest, by default with the label `unit`. Its own sources are not optimised, since that takes longer than they run, unless it COMPUTES for seconds.
@@ -68,9 +72,7 @@ function(conductor_test name)
   if(NOT arg_LABELS)
     set(arg_LABELS unit)
   endif()
-  if(TARGET ${arg_LABELS}_tests)
-    add_dependencies(${arg_LABELS}_tests test_${name})
-  endif()
+  add_dependencies(${arg_LABELS}_tests test_${name})
   # The timeout only ends a hang. It is long because a machine may be slow or busy.
   set_tests_properties(${name} PROPERTIES TIMEOUT 900 LABELS "${arg_LABELS}")
   if(arg_COMPUTES)

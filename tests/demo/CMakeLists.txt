@@ -5,4 +5,4 @@ target_link_libraries(demo PRIVATE conductor_test_sites)
 # The demo is also a test, because newcomers run it first.
 add_test(NAME demo COMMAND demo --daemon $<TARGET_FILE:conductord> --simnode $<TARGET_FILE:simnode>
   --blocks ${PROJECT_SOURCE_DIR}/tests/data/commit)
-set_tests_properties(demo PROPERTIES TIMEOUT 900 LABELS integration)
+set_tests_properties(demo PROPERTIES TIMEOUT 900 LABELS cluster)

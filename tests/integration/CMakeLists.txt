@@ -30,21 +30,21 @@ add_dependencies(test_sequencing conductord simnode disk_faults sample crash-in-
 conductor_test(cluster
   SOURCES conductord.cpp cluster_test.cpp
   LINK conductor_test_sites
-  LABELS integration)
+  LABELS cluster)
 add_dependencies(test_cluster conductord simnode)
 
 # First deployment, restarts, the loss of a majority, new addresses.
 conductor_test(operating
   SOURCES conductord.cpp operating_test.cpp sequencing.cpp
   LINK conductor_test_sites conductor_cluster_view
-  LABELS integration)
+  LABELS cluster)
 add_dependencies(test_operating conductord simnode)
 
 # Killed leaders and lost disks.
 conductor_test(failover
   SOURCES conductord.cpp failover_test.cpp
   LINK conductor_test_sites
-  LABELS integration)
+  LABELS cluster)
 add_dependencies(test_failover conductord simnode)
 
 # Faults of the network, the disks and the clocks of a cluster.
