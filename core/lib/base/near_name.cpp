@@ -29,12 +29,12 @@ std::size_t distance(std::string_view a, std::string_view b) {
 std::optional<std::string> near_name(std::string_view wrong, std::span<const std::string> names) {
     std::optional<std::string> best;
     if (wrong.empty() || wrong.size() > max_name_length) return best;
-    auto limit = std::max<std::size_t>(1, wrong.size() / 3) + 1;
+    auto to_beat = std::max<std::size_t>(1, wrong.size() / 3) + 1;
     for (const auto& name : names) {
         if (name.size() > max_name_length) continue;
         const auto steps = distance(wrong, name);
-        if (steps >= limit) continue;
-        limit = steps;
+        if (steps >= to_beat) continue;
+        to_beat = steps;
         best = name;
     }
     return best;
