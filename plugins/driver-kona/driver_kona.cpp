@@ -19,9 +19,8 @@ public:
         host_.log(
             CONDUCTOR_LOG_WARN,
             "kona-node v1.19 starts sequencing by itself unless KONA_NODE_SEQUENCER_STOPPED=true, never asks "
-            "for the leader, and publishes a block even if its commit failed. It needs commit.on-sibling=go "
-            "and "
-            "control.stop-soft-timeout=10s",
+            "for the leader, and publishes a block even if its commit failed. "
+            "It needs commit.on-sibling=go and control.stop-soft-timeout=10s",
             {{"event", "kona_limitations"}});
     }
 
