@@ -11,7 +11,7 @@ target_compile_options(conductor_flags INTERFACE
   $<$<CXX_COMPILER_ID:GNU>:-Wno-error=maybe-uninitialized -Wno-restrict>)
 # Clang 19 reports a deprecated call inside std::stable_sort of libstdc++ 12. GCC still rejects such calls in our code.
 target_compile_options(conductor_flags INTERFACE $<$<CXX_COMPILER_ID:Clang>:-Wno-error=deprecated-declarations>)
-# GCC collects its garbage only above 1 GiB. That saves a tenth of its time, and the largest units need that much anyway.
+# GCC collects its garbage only above 1 GiB. That saves time, and the largest units need about that much anyway.
 target_compile_options(conductor_flags INTERFACE $<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=1048576>)
 if(CONDUCTOR_SANITIZE)
   target_compile_options(conductor_flags INTERFACE -fsanitize=${CONDUCTOR_SANITIZE} -fno-omit-frame-pointer
