@@ -63,7 +63,8 @@ func runKona(s settings) bool {
 	setup.beacon = startBeacon()
 	defer setup.beacon.Close()
 	return onNewChain(s, setup, func(c *Cluster) {
-		c.rotateLeadership()
+		// No large blocks: without optimisation kona-node needs several block times for one, and then forks in a transfer (docs/nodes.md).
+		c.rotateLeadership(func() {})
 		c.kill(lostNode)
 		c.kill(lostHost)
 		// kona-node notices only a replaced block that its derivation has read, which need not be true for the newest.
@@ -75,16 +76,16 @@ func runKona(s settings) bool {
 	}) == "" && onNewChain(s, setup, (*Cluster).orphanKona) == ""
 }
 
-// orphanKona shows the fork that docs/nodes.md warns of. It fails if kona-node no longer causes it.
+// orphanKona shows the fault that docs/nodes.md warns of. It fails if kona-node no longer causes it.
 func (c *Cluster) orphanKona() {
 	old := c.sequencer()
 	report("SIGKILL: conductor of %s, which leads", old.id)
 	old.conductor.kill()
 	successor := c.leaderOtherThan(old)
-	c.testbed.await(successor.id+" to sequence", timeLimit, successor.sequences)
 	time.Sleep(5 * blockTime * time.Second)
 	if !old.sequences() {
 		fail("%s has stopped without its conductor, which docs/nodes.md denies", konaNode)
 	}
-	report("  TWO NODES SEQUENCE, as docs/nodes.md warns: %s does not stop when its commits fail", konaNode)
+	// The successor does not start its node if a block that the log lacks has reached it first.
+	report("  %s PUBLISHES WITHOUT COMMITS, as docs/nodes.md warns; %s sequences too: %t", old.id, successor.id, successor.sequences())
 }

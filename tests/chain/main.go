@@ -133,7 +133,7 @@ func runSteps(cluster *Cluster) {
 
 // disturb runs the transfers, faults and drills.
 func (c *Cluster) disturb() {
-	c.rotateLeadership()
+	c.rotateLeadership(c.burst)
 	c.loseTheLeader()
 	c.injectFaults()
 	if c.has(opConductor) {

@@ -47,14 +47,14 @@ func (c *Cluster) exchange(h *Host, kind string) {
 	h.callConductor("resume")
 }
 
-// rotateLeadership transfers leadership to each member in turn, and back to the first; each time while large blocks are made.
-func (c *Cluster) rotateLeadership() {
+// rotateLeadership transfers leadership to each member in turn, and back to the first. It calls `load` before each transfer.
+func (c *Cluster) rotateLeadership(load func()) {
 	first := c.sequencer()
 	for i := range c.hosts {
 		from := c.sequencer()
 		to := c.hosts[(slices.Index(c.hosts, first)+1+i)%len(c.hosts)]
 		c.step(fmt.Sprintf("%s transfers leadership to %s", from.id, to.id), func() {
-			c.burst()
+			load()
 			from.callConductor("transferLeaderToServer", to.id, to.raftAddress())
 			c.testbed.await(to.id+" to lead", timeLimit, to.leads)
 		})
