@@ -112,10 +112,11 @@ bool Policy::expects_blocks() const {
            start_failure_->why == StartRefusal::start_failed || rules_out_node(start_failure_->why);
 }
 
+// The wait does not follow the observed block time, which is far too short after a catch-up. A transfer that
+// begins too early meets the seal of the next block, and kona-node publishes that block without a commit.
 std::optional<Duration> Policy::commit_wait() const {
-    const auto block_time = watch_.block_time();
-    if (!s_.leads || !s_.sequencing() || !block_time || settings_.rules.go_table) return std::nullopt;
-    return std::min(2 * *block_time, longest_commit_wait);
+    if (!s_.leads || !s_.sequencing() || !watch_.block_time() || settings_.rules.go_table) return std::nullopt;
+    return longest_commit_wait;
 }
 
 // ---- handing over -------------------------------------------------------------------------------------------

@@ -24,8 +24,8 @@ struct SteadyLoop : LoopFixture {
         sequence();
         while (newest < 16) commit();
     }
-    void commit() {
-        core.pass(200ms);
+    void commit(Duration after = 200ms) {
+        core.pass(after);
         conductor->head_moved(block(++newest));
         core.run();
     }
@@ -34,13 +34,12 @@ struct SteadyLoop : LoopFixture {
 
 }  // namespace
 
-TEST_CASE("a leader gives way to a preferred member after a commit, or after two block times",
-          "[control][planned]") {
+TEST_CASE("a leader gives way to a preferred member after a commit, or after 3 s", "[control][planned]") {
     SteadyLeader leader;
     auto preferred = peer(peer_c);
     preferred.status.priority = 1;
     leader.see({peer(peer_b), preferred});
-    leader.pass(30s + 399ms);
+    leader.pass(30s + 2999ms);
     REQUIRE(leader.pending_names() == "await ");
     if (GENERATE(true, false))
         leader.answer("await", Done{});
@@ -83,7 +82,7 @@ TEST_CASE("an operator's transfer waits for a commit, but not without a limit", 
         loop.commit();
     }
     SECTION("no commit comes") {
-        loop.core.pass(300ms);
+        loop.core.pass(2900ms);
     }
     SECTION("leadership is lost") {
         loop.conductor->stepped_down(Term{3});
@@ -91,6 +90,17 @@ TEST_CASE("an operator's transfer waits for a commit, but not without a limit", 
     }
     CHECK(runs == 1);
     CHECK_FALSE(loop.conductor->leaves_office());
+}
+
+TEST_CASE("the quick blocks of a catch-up do not shorten the wait for a commit", "[control][planned]") {
+    SteadyLoop loop;
+    while (loop.newest < 40) loop.commit(20ms);
+    int runs = 0;
+    loop.conductor->after_next_commit([&] { ++runs; });
+    loop.core.pass(1999ms);
+    CHECK(runs == 0);
+    loop.commit(1ms);
+    CHECK(runs == 1);
 }
 
 TEST_CASE("a shutdown that loses leadership while it waits for a commit still stops the sequencer",
