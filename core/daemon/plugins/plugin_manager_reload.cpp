@@ -20,7 +20,7 @@ std::string left_behind_text(std::size_t count) {
 
 struct PluginManager::Reload {
     void ended() {
-        if (--pending == 0) done(std::move(report));
+        if (--pending == 0) done(report);
     }
     void refuse(Problems problems) const {
         control::ReloadReport refused;
