@@ -62,7 +62,9 @@ rpc::Answer bootstrap_response(const std::string& error) {
 Daemon::Started Daemon::start_rpc() {
     auto& member = control_->member();
     const auto& loop = member.loop();
-    rpc::add_read_methods(methods_, raft_gate_, loop, [&member] { return member.denies_leadership(); });
+    rpc::add_read_methods(
+        methods_, raft_gate_, loop, [&member] { return member.denies_leadership(); },
+        [this] { return !raft_gate_.knows_membership(); });
     rpc::add_commit_method(methods_, commits_);
     rpc::add_control_methods(methods_, member.orders(), loop);
     rpc::add_cluster_methods(methods_, control_->cluster_admin(), settings_.compat_go);

@@ -185,6 +185,7 @@ asio::awaitable<Result<RaftAddress, ErrorText>> Daemon::ask_members_and_open_raf
     const rpc::Pending<bool> responses{core_.get_executor()};
     bool asking = control_->member().asks_before_listening(store.recovered());
     if (asking) {
+        raft_gate_.membership_read();  // only a member with an empty directory asks
         control_->peer_watch().queries().ask_early([responses] { responses.give(true); });
         admit_clients_after(first_start_wait);
         const auto responded = co_await within(membership_query_wait, arrival_of(responses));
@@ -237,6 +238,7 @@ asio::awaitable<void> Daemon::start_raft(std::unique_ptr<storage::LogStore> stor
 
     const rpc::Pending<bool> log_read{core_.get_executor()};
     raft_node_->start([this, address, log_read] {
+        raft_gate_.membership_read();
         // Not after the wait: Raft could grant a vote in between, before the check has held it.
         control_->member().begin({address.configured, address.header},
                                  control_->peer_watch().queries().introduce(address));

@@ -23,7 +23,7 @@ json::Object membership_json(const control::MembershipView& view) {
 }  // namespace
 
 void add_read_methods(MethodTable& table, const control::RaftView& cluster, const control::ControlView& control,
-                      const std::function<bool()>& probing) {
+                      const std::function<bool()>& probing, const std::function<bool()>& membership_unread) {
     const auto watchers = auth::Role::monitor | auth::Role::member;
     const auto add = [&table](const char* name, auth::Roles roles, const auto& value) {
         table.add<>(name, Access::read(roles), [value]() -> Answer { return json::encode(value()); });
@@ -42,7 +42,12 @@ void add_read_methods(MethodTable& table, const control::RaftView& cluster, cons
         const auto leader = cluster.leader();
         return server_json(leader.id.text(), leader.address);
     });
-    add("conductor_clusterMembership", watchers, [&] { return membership_json(cluster.membership()); });
+    // An empty membership tells the other conductors that they may found a cluster, or lead alone.
+    table.add<>("conductor_clusterMembership", Access::read(watchers), [&, membership_unread]() -> Answer {
+        if (membership_unread && membership_unread())
+            return application_error("the conductor is starting and has not read its log yet");
+        return json::encode(membership_json(cluster.membership()));
+    });
 }
 
 void add_commit_method(MethodTable& table, CommitHandler& commits) {

@@ -18,6 +18,9 @@ public:
     }
     /// The probe of op-node has succeeded. Until then not_ready() returns `starting`.
     void node_answered() { node_answered_.store(true); }
+    /// The log has been read, or the directory is empty. Until then membership() is empty for every member.
+    void membership_read() { membership_read_.store(true); }
+    [[nodiscard]] bool knows_membership() const { return membership_read_.load(); }
 
     void commit(payload::Envelope envelope, control::CommitDone done) override;
     [[nodiscard]] bool holds_lease() const override;
@@ -29,6 +32,7 @@ private:
     std::atomic<chain_log::ChainLog*> raft_node_{nullptr};
     std::atomic<control::Committer*> judge_{nullptr};
     std::atomic<bool> node_answered_{false};
+    std::atomic<bool> membership_read_{false};
 };
 
 }  // namespace conductor::daemon

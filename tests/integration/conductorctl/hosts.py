@@ -13,7 +13,6 @@ import re
 import shlex
 import shutil
 import signal
-import socket
 import subprocess
 import tempfile
 import time
@@ -137,20 +136,21 @@ class Host(Machine):
                              "ASAN_OPTIONS": SANITIZERS.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"}
         return control
 
-    def start(self, refused=False):
-        """With `refused` the start must fail, and its log is returned."""
-        earlier = len(self.log())
+    def launch(self):
         with open(self.folder / "log", "a", encoding="utf-8") as log, self.inside():
             self.daemon = subprocess.Popen([self.program], env={**ENVIRONMENT, **self.environment, **self.variables},
                                            stdout=log, stderr=log)
+
+    def start(self, refused=False):
+        """With `refused` the start must fail, and its log is returned."""
+        earlier = len(self.log())
+        self.launch()
         if refused:
             assert self.daemon.wait(30) > 0, self.log()
             return self.log()[earlier:]
-        eventually(lambda: self.daemon.poll() is not None or self.call("health_status"))
+        # As under systemd, the start ends when the log has been read. The RPC port may respond earlier.
+        eventually(lambda: self.daemon.poll() is not None or "OpConductor started" in self.log()[earlier:])
         assert self.daemon.poll() is None, self.log()
-        # As under systemd, the start ends when the Raft port is open.
-        host, port = self.raft.split(":")
-        eventually(lambda: socket.create_connection((host, int(port)), 5).close() is None)
         return None
 
     def stop(self):

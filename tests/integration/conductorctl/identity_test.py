@@ -1,10 +1,12 @@
 #!/usr/bin/env python3
 """Copied and restored directories, reused addresses, members left behind by recover, and several founders."""
+import fcntl
 import re
 import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
+from harness import RpcError
 from hosts import HostsTest, eventually
 
 
@@ -235,6 +237,25 @@ class IdentityTest(HostsTest):
         hosts.heal()
         host.start()
         self.assertEqual(len(members(host)), 3)
+
+    def test_members_that_have_not_read_their_logs_allow_no_second_cluster(self):
+        hosts = self.make_hosts().bootstrap()
+        for host in hosts.all:
+            host.stop()
+        hosts[3].wipe()
+        # A locked directory delays the start as a slow disk does.
+        with open(hosts[1].data / "lock", "a") as first, open(hosts[2].data / "lock", "a") as second:
+            for host, lock in (hosts[1], first), (hosts[2], second):
+                fcntl.lockf(lock, fcntl.LOCK_EX)
+                host.launch()
+                eventually(lambda host=host: host.call("health_status"))
+            hosts[3].start()
+            with self.assertRaisesRegex(RpcError, "does not respond: seq-1 seq-2"):
+                hosts[3].call("conductor_bootstrap")
+            with self.assertRaisesRegex(RpcError, "has not read its log"):
+                members(hosts[1])
+        self.assert_one_growing_chain()
+        eventually(lambda: stored_id(hosts[3]) == stored_id(hosts[1]))
 
     def test_bootstrap_on_all_hosts_at_once_founds_one_cluster(self):
         hosts = self.make_hosts()
