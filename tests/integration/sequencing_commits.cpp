@@ -12,6 +12,9 @@ using namespace std::chrono_literals;
 
 namespace {
 
+// These tests are about sizes, not speed. Under TSan a large commit exceeds op-node's default timeout.
+constexpr const char* patient_node = "--conductor-timeout-ms=20000";
+
 /// A host whose disk can be made to hang or fail, with timeouts long enough for a hang.
 struct FaultyDiskHost {
     explicit FaultyDiskHost(const std::string& name)
@@ -96,7 +99,8 @@ TEST_CASE(
     "the post of a too large block is not repeated, and the sequencer starts once gossip delivers the block",
     "[sequencing][S-75]") {
     // The stop must come between two blocks. A commit that the node gives up would leave the log ahead of it.
-    SequencingHost host{"too-large", with_metrics(), {"--payload-bytes=4194304", "--block-time-ms=3000"}};
+    SequencingHost host{
+        "too-large", with_metrics(), {"--payload-bytes=4194304", "--block-time-ms=3000", patient_node}};
     REQUIRE(host.sequence(1));
     REQUIRE(host.pause_and_stop());
     REQUIRE(host.daemon().stop() == 0);
@@ -128,9 +132,10 @@ TEST_CASE(
 
 TEST_CASE("a block of 10 MiB is committed as JSON and as SSZ within the default limits", "[sequencing][S-51]") {
     const std::string binary = GENERATE("false", "true");
-    SequencingHost host{"ten-mebibytes-" + binary,
-                        {},
-                        {"--payload-bytes=10485760", "--block-time-ms=1000", "--binary-commit=" + binary}};
+    SequencingHost host{
+        "ten-mebibytes-" + binary,
+        {},
+        {"--payload-bytes=10485760", "--block-time-ms=1000", "--binary-commit=" + binary, patient_node}};
     CHECK(host.sequence(1));
     CHECK(host.logged("too large") == 0);
 }

@@ -13,7 +13,6 @@ namespace asio = boost::asio;
 using namespace std::chrono_literals;
 
 namespace {
-constexpr Duration budget = 1s;
 constexpr Duration retry_pause = 50ms;
 constexpr int attempts = 2;
 constexpr std::string_view no_endpoint{"no conductor RPC endpoint available: not configured"};
@@ -30,7 +29,7 @@ asio::awaitable<Result<JsonText, ErrorText>> post_bytes(Endpoint to, std::string
 // Both attempts share one timeout: `attempt_once` gets the remaining time.
 template <class Try>
 asio::awaitable<Result<JsonText, ErrorText>> ConductorClient::within_budget(Try attempt_once) const {
-    const auto until = now() + budget;
+    const auto until = now() + budget_;
     asio::steady_timer timer{co_await asio::this_coro::executor};
     ErrorText last;
     for (int attempt = 0; attempt < attempts; ++attempt) {

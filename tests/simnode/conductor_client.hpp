@@ -11,8 +11,12 @@ namespace conductor::simnode {
 
 class ConductorClient {
 public:
+    static constexpr Duration default_budget = std::chrono::seconds{1};
+
     /// `conductor.binary-commit` of Base's op-node: SSZ to a path of its own instead of a JSON-RPC call.
     void set_binary_commit(bool binary) noexcept { binary_ = binary; }
+    /// op-node's `conductor.rpc-timeout`.
+    void set_budget(Duration budget) noexcept { budget_ = budget; }
     /// Without an endpoint every call fails, as in op-node.
     void set_endpoint(std::optional<Endpoint> endpoint) { endpoint_ = std::move(endpoint); }
     /// op-node's admin_overrideLeader: both calls succeed without asking.
@@ -31,6 +35,7 @@ private:
     boost::asio::awaitable<Result<JsonText, ErrorText>> within_budget(Try attempt_once) const;
 
     std::optional<Endpoint> endpoint_;
+    Duration budget_{default_budget};
     std::uint64_t calls_{0};
     bool overridden_{false};
     bool binary_{false};

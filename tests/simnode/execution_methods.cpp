@@ -1,4 +1,6 @@
 #include <array>
+#include <tuple>
+#include <utility>
 
 #include "core/conductor/payload/scalar.hpp"
 #include "core/lib/base/hex.hpp"
@@ -48,7 +50,13 @@ Answer block_answer(const Node& node, const Found& found, bool full) {
     if (!found) return found.error();
     if (*found == nullptr) return std::string{"null"};
     const auto state_root = node.misbehaviour.false_blocks ? StateRoot::wrong : StateRoot::correct;
-    return block_json(**found, full ? Detail::transactions : Detail::hashes, state_root);
+    // Hashing a large block for every poll of the head would stall this process. A real engine stores the
+    // hashes.
+    const std::tuple asked{(*found)->hash, full, state_root};
+    thread_local std::pair<std::remove_const_t<decltype(asked)>, std::string> last;
+    if (last.second.empty() || last.first != asked)
+        last = {asked, block_json(**found, full ? Detail::transactions : Detail::hashes, state_root)};
+    return last.second;
 }
 
 Answer raw_transaction(const Found& found, const json::RawValue& which) {

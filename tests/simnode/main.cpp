@@ -32,6 +32,7 @@ struct Flags {
     std::optional<Endpoint> conductor;
     std::vector<Endpoint> peers;
     bool binary_commit{false};
+    Duration conductor_timeout{ConductorClient::default_budget};
     NodeSettings node;
     FlashblockSettings flashblocks;
 };
@@ -40,7 +41,7 @@ constexpr const char* usage =
     "simnode [--cl-port N] [--el-port N] [--control-port N] [--conductor URL] [--peer URL]…\n"
     "        [--block-time-ms N] [--genesis-seed N] [--genesis-time UNIX_S] [--payload-bytes N]\n"
     "        [--safe-distance BLOCKS] [--binary-commit true|false] [--like op-node|kona|kona-next|base]\n"
-    "        [--address IP] [--journal FILE] [--name WORD] [--salt N]\n"
+    "        [--address IP] [--journal FILE] [--name WORD] [--salt N] [--conductor-timeout-ms N]\n"
     "        [--flashblocks-port N] [--flashblock-ms N] [--flashblock-bytes N]\n";
 
 [[noreturn]] void refuse(const std::string& why) {
@@ -99,6 +100,8 @@ void take(Flags& flags, const std::string& flag, const std::string& value) {
         flags.node.genesis_time_s = number(flag, value, 0, UINT32_MAX);
     } else if (flag == "--payload-bytes") {
         flags.node.padding = number(flag, value, 0, std::size_t{32} << 20U);
+    } else if (flag == "--conductor-timeout-ms") {
+        flags.conductor_timeout = std::chrono::milliseconds{number(flag, value, 1, 3'600'000)};
     } else if (flag == "--binary-commit") {
         if (value != "true" && value != "false") refuse(flag + ": neither true nor false: " + value);
         flags.binary_commit = value == "true";
@@ -172,6 +175,7 @@ int main(int argc, char** argv) {
 
     node.conductor.set_endpoint(flags.conductor);
     node.conductor.set_binary_commit(flags.binary_commit);
+    node.conductor.set_budget(flags.conductor_timeout);
     node.run(tasks);
     node.gossip.set_peers(flags.peers);
     bool listens = true;
