@@ -112,7 +112,7 @@ struct HoldRelease {
     Term term;
 };
 
-struct Raft::State {
+struct Raft::State {  // NOLINT(clang-analyzer-optin.performance.Padding): one exists, ordered by subject
     State(Settings settings, StoredState stored, Instant now);
 
     // ---- settings and the current step ----
