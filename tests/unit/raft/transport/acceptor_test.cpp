@@ -199,8 +199,10 @@ TEST_CASE("a TimeoutNow whose sender has disconnected is ignored", "[transport][
     const auto timeout_now = reference_vector("A-8");
     const auto request = timeout_now.span().first(48);
     ClientSocket given_up{member.port()};
-    given_up.send({request.begin(), request.end()});
-    given_up.close();
+    member.core().on([&] {  // the member reads nothing between these two calls
+        given_up.send({request.begin(), request.end()});
+        given_up.close();
+    });
     REQUIRE(eventually([&] { return member.stats().accepted == 1 && member.connections() == 0; }));
     ClientSocket waiting{member.port()};
     waiting.send({request.begin(), request.end()});
