@@ -20,16 +20,25 @@ std::optional<ReorganisationFollower::Reset> ReorganisationFollower::due() const
     const auto peers = deps_.peers();
     if (!control::protocol_overrules(peers, *node.stored_head())) return std::nullopt;
     Reset reset{*node.stored_head(), *node.node_head(), departure->replaced};
-    if (reset.replaced) return reset;
-    // The second node confirms only the blocks that it has left itself. If this node has gone back further, it
-    // may be wrong about the rest.
     const auto chain = deps_.raft.applied_chain();
+    const auto own = reset.to.number;
+    // A node that has derived other blocks may have gone back into the log since.
+    if (reset.replaced && chain.hash_at(own) != reset.to.hash) return reset;
+    // The second node confirms only the blocks that it has left itself. If this node has gone back further, it
+    // may be wrong about the rest. A higher head on another branch does not show where that node has left the
+    // log. If all reports are of that kind, one of those members must lead, and reset to its own head.
+    bool reported = false, confirmed = false;
     for (const auto& row : peers.rows) {
+        if (row.status.left != reset.from) continue;
         const auto& head = row.status.head;
-        if (row.status.left == reset.from && head && head->number > reset.to.number &&
-            head->number < reset.from.number && chain.hash_at(head->number) == head->hash)
-            reset.to = *head;
+        const bool higher = head && head->number > own;
+        const bool in_log =
+            higher && head->number < reset.from.number && chain.hash_at(head->number) == head->hash;
+        reported = true;
+        confirmed = confirmed || !higher || in_log;
+        if (in_log && head->number > reset.to.number) reset.to = *head;
     }
+    if (reported && !confirmed) return std::nullopt;
     return reset;
 }
 
