@@ -46,10 +46,14 @@ const Ledger::Block* Ledger::parent_of(const Block& block) const {
     return &blocks_[parent->second];
 }
 
-bool Ledger::on_dropped_branch(const Block& block) const {
-    for (const Block* at = &block; at != nullptr && !dropped_.empty(); at = parent_of(*at))
-        if (dropped_.contains(at->hash) || dropped_.contains(at->parent)) return true;
-    return false;
+// The oldest dropped block in the known ancestry, or nothing.
+std::string Ledger::oldest_dropped(const Block& block) const {
+    std::string oldest;
+    for (const Block* at = &block; at != nullptr && !dropped_.empty(); at = parent_of(*at)) {
+        if (dropped_.contains(at->hash)) oldest = at->hash;
+        if (dropped_.contains(at->parent)) oldest = at->parent;
+    }
+    return oldest;
 }
 
 // Only a failed commit or a dropped block at the point where the two branches part explains them. One that both
@@ -64,7 +68,7 @@ bool Ledger::parted_with_reason(const Block& one, const Block& other) const {
         if (high->number < low->number) std::swap(high, low);
         const auto* const parent = parent_of(*high);
         // The branches part here or further down, where they cannot be followed.
-        if (parent == nullptr) return either_in(failed_) || on_dropped_branch(*high) != on_dropped_branch(*low);
+        if (parent == nullptr) return either_in(failed_) || oldest_dropped(*high) != oldest_dropped(*low);
         high = parent;
     }
     return either_in(failed_) || either_in(dropped_);

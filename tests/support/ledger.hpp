@@ -55,7 +55,7 @@ private:
         bool risked;
     };
     [[nodiscard]] const Block* parent_of(const Block& block) const;
-    [[nodiscard]] bool on_dropped_branch(const Block& block) const;
+    [[nodiscard]] std::string oldest_dropped(const Block& block) const;
     [[nodiscard]] bool parted_with_reason(const Block& one, const Block& other) const;
 
     std::vector<Block> blocks_;
