@@ -135,7 +135,7 @@ class Renewal(LockedTest):
     def test_a_certificate_must_work_in_a_handshake(self):
         host = self.prepare(1)[1]
         self.modes(host, "prefer", "off")
-        for curve in ("secp256k1", "brainpoolP256r1", "P-224"):
+        for curve in ("secp256k1", "brainpoolP224r1", "P-224"):  # TLS 1.3 has no signature scheme for these
             self.install(host, self.authority.member(host.id, kind=("ec", "-pkeyopt", f"ec_paramgen_curve:{curve}")))
             self.assertRegex("{} {}".format(*self.check_config(host)), r"(?s)^1 .*tls.cert .*a handshake with it fails", curve)
         for kind in (("rsa:2048",), ("ed25519",)):
