@@ -167,8 +167,7 @@ constexpr Option conductord_table[]{
            "Skip log entries that cannot be read, and allow this member to lead without them. Set it for one "
            "start, and only if no other member has these entries."),
     Option("storage.lock-wait", Type::duration, "30s",
-           "How long to wait if another process has locked the data directory. 0: fail at once.",
-           {.least = "0s"}),
+           "How long to wait if another process uses the data directory. 0: fail at once.", {.least = "0s"}),
     Option("storage.retain-bytes", Type::size, "1GiB",
            "Largest size of the log that is kept after a snapshot. raft.trailing-logs limits it too."),
     Option("storage.stall-timeout", Type::duration, "2s",

@@ -255,7 +255,7 @@ std::vector<Command> emergency_commands() {
         {"waive-peer-check",
          waive_peer_check,
          "Let the leader start without the reports of other voters",
-         "Holds until the next successful start, and releases the overrides of silent members. Make sure that "
+         "Lasts until the next successful start, and releases the overrides of silent members. Make sure that "
          "no silent member sequences or has newer blocks.",
          {},
          is_change},
