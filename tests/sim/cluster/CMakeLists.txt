@@ -29,14 +29,13 @@ add_test(NAME sim_replay COMMAND sim --first 5000 --seeds 6 --twice)
 # Finding all planted faults takes minutes (./dev check full). Each of these needs only a few seeds.
 add_test(NAME sim_planted COMMAND sim --planted --seeds 500 --hunt
   votes_twice,acknowledges_before_the_disk,held_vote_is_given,hold_waits_for_an_empty_append,replaces_a_leader_within_its_lease,obeys_an_old_leader,commits_an_old_term,stall_ends_only_on_a_fast_disk)
-add_test(NAME sim_planted_places COMMAND sim --places)
 add_test(NAME sim_shrink COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check_shrink.sh $<TARGET_FILE:sim> obeys_an_old_leader 1)
 # The daemon must contain no planted fault. The same check must fail for the simulator.
 set(clean_binary ${CMAKE_CURRENT_SOURCE_DIR}/clean_binary.sh $<TARGET_FILE:sim>)
 add_test(NAME sim_daemon_is_clean COMMAND ${clean_binary} $<TARGET_FILE:conductord>)
 add_test(NAME sim_itself_is_not_clean COMMAND ${clean_binary} $<TARGET_FILE:sim>)
 set_tests_properties(sim_itself_is_not_clean PROPERTIES PASS_REGULAR_EXPRESSION "votes_before_the_disk: in ")
-set_tests_properties(sim sim_slow_majority sim_replay sim_planted sim_planted_places sim_shrink sim_daemon_is_clean sim_itself_is_not_clean
+set_tests_properties(sim sim_slow_majority sim_replay sim_planted sim_shrink sim_daemon_is_clean sim_itself_is_not_clean
   PROPERTIES TIMEOUT 300 LABELS sim)
 set_tests_properties(sim sim_planted PROPERTIES PROCESSORS 3)
 if(CONDUCTOR_SANITIZE)

@@ -27,7 +27,6 @@ struct Arguments {
     bool twice{false};
     bool shrink{false};
     bool planted{false};
-    bool places{false};
     bool names{false};
     std::vector<std::string_view> hunted;  ///< empty: all
     std::optional<std::uint64_t> limit;    ///< from the command line; each mode has its own default
@@ -37,7 +36,7 @@ struct Arguments {
 constexpr const char* usage =
     "usage: sim [--seeds N] [--first S] [--seed S] [--trace] [--shrink] [--twice] [--control] [--fault NAME]\n"
     "           [--span-ms MS] [--without TROUBLE[,TROUBLE]…] [--skip TROUBLE:N[,TROUBLE:N]…] [--voters N]\n"
-    "           [--spares N] [--planted [--hunt NAME[,NAME]…]] [--places] [--names]\n";
+    "           [--spares N] [--planted [--hunt NAME[,NAME]…]] [--names]\n";
 constexpr std::size_t max_runs = 3000;  // while shrinking
 constexpr std::chrono::minutes max_time{2};
 constexpr std::uint64_t max_failures = 20;
@@ -104,8 +103,6 @@ Arguments read(int argc, char** argv) {
         };
         if (option == "--control") {
             with_control = Control::often;
-        } else if (option == "--places") {
-            arguments.places = true;
         } else if (option == "--names") {
             arguments.names = true;
         } else if (option == "--seeds") {
@@ -248,7 +245,6 @@ int main(int argc, char** argv) {
     using namespace conductor::sim;
     const auto arguments = read(argc, argv);
     std::signal(SIGABRT, on_abort);
-    if (arguments.places) return report_misplaced();
     if (arguments.names) {
         for (const auto name : planted_names) std::cout << name << '\n';
         return 0;

@@ -81,7 +81,8 @@ plant(fork_one_node_overrules_the_log conductor/control/ancestry.cpp
     return left >= std::min]])
 
 plant(fork_one_node_deepens_a_reorganisation conductor/member/reorganisation_follower.cpp
-  [[    if (reset.replaced) return reset;]] [[    if (PLANTED || reset.replaced) return reset;]])
+  [[    bool reported = false]] [[    if (PLANTED) return reset;
+    bool reported = false]])
 
 # These three lie in the member's own wiring.
 plant(fork_holds_are_not_saved conductor/member/member.cpp

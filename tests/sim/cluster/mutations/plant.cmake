@@ -1,6 +1,6 @@
 # Builds a second copy of some modules of core for the simulator, with one-line faults that are selected at run
 # time. The sources in core stay unchanged: each fault is a text replacement in the copy. If the original text is
-# no longer found, `sim --planted` names the fault and fails.
+# no longer found, the test TARGET_places of the library names the fault and fails, as `--planted` does.
 #
 # plant(NAME FILE original planted): replaces `original` with `planted` in core/FILE. `original` must occur exactly
 # once. In `planted`, PLANTED is true while the fault NAME is selected.
@@ -60,6 +60,9 @@ function(planted_library target)
     set(misplaced "\"${misplaced}\", ")
   endif()
   put(${planted_root}/planted_misplaced.inc "${misplaced}\"\"\n")
+  list(JOIN planted_misplaced " " gone)
+  add_test(NAME ${target}_places COMMAND sh -c "echo 'faults whose place in core is gone: ${gone}' && test -z '${gone}'")
+  set_tests_properties(${target}_places PROPERTIES LABELS sim)
   set(files "")
   if(NOT arg_MODULES)
     set(files ${planted_files})
