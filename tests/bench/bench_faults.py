@@ -31,10 +31,7 @@ class Scene:
 
     def __enter__(self):
         try:
-            if self.op_conductor:
-                self.start_op_conductors()
-            else:
-                self.hosts.bootstrap()
+            common_faults.bootstrap(self.hosts, self.op_conductor)
             eventually(lambda: len(self.hosts.published()) > 20)
             if self.hosts.active() != [self.leader]:
                 self.leader = self.hosts.leader()
@@ -46,13 +43,6 @@ class Scene:
 
     def __exit__(self, *_):
         self.hosts.close()
-
-    def start_op_conductors(self):
-        for host in self.hosts.all:
-            host.program = self.op_conductor
-            host.set(NETWORK="op-mainnet", PAUSED="true", RAFT_BOOTSTRAP=str(host is self.leader).lower(), METRICS_ENABLED="false")
-            host.start()
-        self.hosts.leader().ctl(f"bootstrap {self.hosts.cluster_file()}")
 
     def drop(self, outward, selector=""):
         pairs = [(self.leader.ip, host.ip) for host in self.others]
@@ -137,14 +127,11 @@ def gap_text(gap):
     return "-" if gap is None else "none" if gap >= 24.5 else f"{gap:.2f}"
 
 
-def table(options):
-    program = Path(options.programs, "op-conductor") if options.programs else None
-    if program and not program.is_file():
-        raise SystemExit(f"--programs: {program} is missing")
+def table(only, program):
     print(f"{'fault':40} {'conductord':>10} {'must':>5} {'aim':>5} {'':7} {'op-conductor':>12}")
     failed = False
     for kind, name, fault in FAULTS:
-        if options.only not in name:
+        if only not in name:
             continue
         gap, (must, aim) = measure(kind, name, fault), LIMITS[kind]
         theirs = measure(kind, name, fault, program) if program else None
@@ -183,7 +170,10 @@ def main():
     parser.add_argument("--block-bytes", type=int, default=500_000, help="in that run")
     parser.add_argument("--load", type=int, default=os.cpu_count(), help="processes that keep the machine busy in that run")
     options = parser.parse_args()
-    missed = table(options) | common_faults.table(options.only)
+    program = Path(options.programs, "op-conductor") if options.programs else None
+    if program and not program.is_file():
+        raise SystemExit(f"--programs: {program} is missing")
+    missed = table(options.only, program) | common_faults.table(options.only, program)
     return int((options.minutes > 0 and soak(options)) or missed)
 
 

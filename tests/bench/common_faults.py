@@ -1,24 +1,29 @@
 """Faults that hit several members at once, stalls, and planned transfers (docs/performance.md#common-faults).
 
 Each row gets a new cluster with the packaged settings, blocks of 200 ms and a block timeout of 1 s. The blocks come from the
-nodes' journal, and the elections from the Raft term.
+nodes' journal, and the elections from the Raft term. Each function of a row takes the path of op-conductor, or None for conductord.
 """
 import contextlib
 import http.server
 import itertools
 import json
+import math
+import re
 import socket
 import statistics
 import threading
 import time
 from collections.abc import Callable, Iterator
+from pathlib import Path
 from typing import Any, NamedTuple
 
 from harness import reserve_port
 from hosts import Host, Hosts, eventually
+from namespaces import leave_the_real_network
 
 BLOCK_S = 0.2
 TRIES = 20
+PATIENCE_S = 60
 
 
 class Figure(NamedTuple):
@@ -28,16 +33,29 @@ class Figure(NamedTuple):
     aim: float
 
 
+def bootstrap(hosts: Hosts, op_conductor: Path | None) -> None:
+    if not op_conductor:
+        hosts.bootstrap()
+        return
+    for host in hosts.all:
+        host.program = op_conductor
+        host.set(NETWORK="op-mainnet", PAUSED="true", RAFT_BOOTSTRAP=str(host is hosts[1]).lower(), METRICS_ENABLED="false")
+        host.start()
+        host.set(PAUSED="false", RAFT_BOOTSTRAP="false")  # for a restart
+    hosts.leader().ctl(f"bootstrap {hosts.cluster_file()}")
+
+
 @contextlib.contextmanager
-def cluster(prepare: Callable[[Host], None] = lambda _: None, block_s: float = BLOCK_S, **more: Any) -> Iterator[Hosts]:
+def cluster(op_conductor: Path | None, prepare: Callable[[Host], None] = lambda _: None, block_s: float = BLOCK_S,
+            **more: Any) -> Iterator[Hosts]:
     settings = {"CONTROL_BLOCK_TIMEOUT": "1s", "STORAGE_RETAIN_BYTES": "128MiB"} | more
     with contextlib.closing(Hosts(block_ms=round(1000 * block_s), **settings)) as hosts:
         for host in hosts.all:
             prepare(host)
-        hosts.bootstrap()
+        bootstrap(hosts, op_conductor)
         eventually(lambda: len(hosts.published()) > 10)
         yield hosts
-        if violations := hosts.ledger.violations():
+        if not op_conductor and (violations := hosts.ledger.violations()):
             raise SystemExit(violations[0])
 
 
@@ -47,14 +65,19 @@ def standbys(hosts: Hosts) -> list[Host]:
 
 
 def term(hosts: Hosts) -> int:
+    if hosts[1].program.name == "op-conductor":  # it tells the term only in its log
+        return max(int(won) for host in hosts.all for won in re.findall(r"election won\W+term=(\d+)", host.log()))
     return max(host.call("conductor_status")["term"] for host in hosts.all)
 
 
 def first_block(hosts: Hosts, event: Callable[[], object]) -> float:
-    """The seconds from the beginning of `event` to the next published block."""
+    """The seconds from the beginning of `event` to the next published block; infinite if none comes in time."""
     count, began = len(hosts.published()), time.monotonic()
     event()
-    eventually(lambda: len(hosts.published()) > count)
+    while len(hosts.published()) == count:
+        if time.monotonic() > began + PATIENCE_S:
+            return math.inf
+        time.sleep(0.01)
     return time.monotonic() - began
 
 
@@ -69,8 +92,8 @@ def for_a_minute(hosts: Hosts, fault: Callable[[], object]) -> list[Figure]:
     return [Figure("slots lost", lost, 0, 0), Figure("elections", term(hosts) - before, 1, 0)]
 
 
-def power_failure() -> list[Figure]:
-    with cluster() as hosts:
+def power_failure(op_conductor: Path | None) -> list[Figure]:
+    with cluster(op_conductor) as hosts:
         eventually(lambda: len(hosts.published()) > 110)
         gone, survivors = hosts.leader(), standbys(hosts)
         gone.node.kill()
@@ -83,15 +106,15 @@ def power_failure() -> list[Figure]:
         return [Figure("s", first_block(hosts, lambda: [host.start() for host in survivors]), 10, 3)]
 
 
-def outage() -> list[Figure]:
-    with cluster() as hosts:
+def outage(op_conductor: Path | None) -> list[Figure]:
+    with cluster(op_conductor) as hosts:
         for host in hosts.all:
             host.sim("stall", True)
         time.sleep(30)
         return [Figure("s", first_block(hosts, lambda: standbys(hosts)[-1].sim("stall", False)), 15, 5)]
 
 
-def builders_down() -> list[Figure]:
+def builders_down(op_conductor: Path | None) -> list[Figure]:
     down = threading.Event()
 
     class RollupBoost(http.server.BaseHTTPRequestHandler):
@@ -109,23 +132,23 @@ def builders_down() -> list[Figure]:
         threading.Thread(target=server.serve_forever, daemon=True).start()
         stack.callback(server.shutdown)
         url = f"http://127.0.0.1:{server.server_port}/healthz"
-        with cluster(ROLLUP_BOOST_NEXT_ENABLED="true", ROLLUP_BOOST_NEXT_HEALTHCHECK_URL=url) as hosts:
+        with cluster(op_conductor, ROLLUP_BOOST_NEXT_ENABLED="true", ROLLUP_BOOST_NEXT_HEALTHCHECK_URL=url) as hosts:
             return for_a_minute(hosts, down.set)
 
 
-def standbys_import_nothing() -> list[Figure]:
+def standbys_import_nothing(op_conductor: Path | None) -> list[Figure]:
     def block_imports() -> None:
         for host in standbys(hosts):
             host.sim("insertDelay", 600_000)
             host.sim("sync", False)
             host.sim("lag", True)
 
-    with cluster() as hosts:
+    with cluster(op_conductor) as hosts:
         return for_a_minute(hosts, block_imports)
 
 
-def stalls(seconds: float, only_leader: bool = False) -> list[Figure]:
-    with cluster() as hosts:
+def stalls(op_conductor: Path | None, seconds: float, only_leader: bool = False) -> list[Figure]:
+    with cluster(op_conductor) as hosts:
         before = term(hosts)
         for attempt in range(TRIES):
             time.sleep(1.5 + attempt * 0.037)  # so that the stalls hit every phase of blocks and heartbeats
@@ -152,17 +175,19 @@ def read_flashblocks(host: Host, port: int, seen: list[tuple[str, int]]) -> None
                 seen.append((host.id, json.loads(body)["metadata"]["block_number"]))
 
 
-def planned_transfers() -> list[Figure]:
+def planned_transfers(op_conductor: Path | None) -> list[Figure]:
     def relay(host: Host) -> None:
-        host.set(ROLLUPBOOST_WS_URL=host.flashblocks_url, WEBSOCKET_ADDR=host.ip, WEBSOCKET_SERVER_PORT=str(port))
+        host.set(ROLLUPBOOST_WS_URL=host.flashblocks_url, WEBSOCKET_ADDR=host.ip, WEBSOCKET_SERVER_PORT=str(ports[host.id]))
 
     seen: list[tuple[str, int]] = []
     with contextlib.ExitStack() as stack:
-        port = reserve_port(stack.enter_context)
+        # op-conductor's relay listens on all addresses. So the network is private, and each host has its own port.
+        leave_the_real_network()
+        ports = {f"seq-{number}": reserve_port(stack.enter_context) for number in (1, 2, 3)}
         flags = ["--flashblocks-port=0", "--flashblock-ms=50"]
-        hosts = stack.enter_context(cluster(relay, 0.5, node_flags=flags, CONTROL_BLOCK_TIMEOUT="2s"))
+        hosts = stack.enter_context(cluster(op_conductor, relay, 0.5, node_flags=flags, CONTROL_BLOCK_TIMEOUT="2s"))
         for host in hosts.all:
-            threading.Thread(target=read_flashblocks, args=(host, port, seen), daemon=True).start()
+            threading.Thread(target=read_flashblocks, args=(host, ports[host.id], seen), daemon=True).start()
         for attempt in range(TRIES):
             time.sleep(attempt * 0.025)
             hosts.leader().ctl("transfer")
@@ -174,7 +199,7 @@ def planned_transfers() -> list[Figure]:
         return [Figure(f"of {len(messages)} lost", sum(message not in chain for message in messages), 0, 0)]
 
 
-def failover_beside_observers() -> list[Figure]:
+def failover_beside_observers(op_conductor: Path | None) -> list[Figure]:
     """Two clusters lose their leaders in turn. One has webhooks whose servers are silent and down, and a program that hangs."""
     def observe(host: Host) -> None:
         tables = "".join(f'[endpoints.{name}]\nurl = "http://127.0.0.1:{port}"\n[[observers]]\nname = "{name}"\n'
@@ -188,35 +213,43 @@ def failover_beside_observers() -> list[Figure]:
         leader = hosts.leader()
         first_block(hosts, lambda: None)  # so that each kill hits the same phase of a block
         took = first_block(hosts, leader.kill)
+        if math.isinf(took):
+            raise SystemExit("no block follows a failover")
         leader.start()
         return took
 
+    if op_conductor:
+        return []  # it has no observers
     with socket.create_server(("127.0.0.1", 0), backlog=1024) as silent, contextlib.ExitStack() as stack:
         ports = {"silent": silent.getsockname()[1], "down": reserve_port(stack.enter_context)}
-        plain, observed = stack.enter_context(cluster()), stack.enter_context(cluster(observe))
+        plain, observed = stack.enter_context(cluster(None)), stack.enter_context(cluster(None, observe))
         without, beside = map(statistics.median, zip(*((failover(plain), failover(observed)) for _ in range(2 * TRIES)), strict=True))
         return [Figure(f"times {without:.3f} s", beside / without, 1.05, 1.05)]
 
 
-ROWS: list[tuple[str, Callable[[], list[Figure]]]] = [
+ROWS: list[tuple[str, Callable[[Path | None], list[Figure]]]] = [
     ("power failure, nodes 100 blocks short", power_failure),
     ("no node builds for 30 s, then a standby", outage),
     ("all builders down", builders_down),
     ("both standbys import nothing", standbys_import_nothing),
-    ("all conductors stall for 0.55 s", lambda: stalls(0.55)),
-    ("all conductors stall for 2 s", lambda: stalls(2)),
-    ("the leader stalls for 0.4 s", lambda: stalls(0.4, only_leader=True)),
+    ("all conductors stall for 0.55 s", lambda program: stalls(program, 0.55)),
+    ("all conductors stall for 2 s", lambda program: stalls(program, 2)),
+    ("the leader stalls for 0.4 s", lambda program: stalls(program, 0.4, only_leader=True)),
     ("flashblocks in planned transfers", planned_transfers),
     ("failover beside failing observers", failover_beside_observers),
 ]
 
 
-def table(only: str) -> bool:
+def table(only: str, op_conductor: Path | None) -> bool:
     """Prints the rows whose name contains `only`. True if one has missed its limit."""
     failed = False
     for name, measure in ROWS:
-        for unit, value, must, aim in measure() if only in name else []:
+        if only not in name:
+            continue
+        for unit, value, must, aim in measure(None):
             verdict = "MISSED" if value > must else "aim met" if value <= aim else "met"
             print(f"{name:40} {value:10.3g} {must:5} {aim:5} {verdict:7} {unit}", flush=True)
             failed |= value > must
+        for theirs in measure(op_conductor) if op_conductor else []:
+            print(f"{name:40} {'':30} {theirs.value:12.3g} {theirs.unit}", flush=True)
     return failed
