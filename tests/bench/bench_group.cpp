@@ -84,7 +84,8 @@ int usage() {
         "  --repetitions N      number of failovers, transfers or commits in a round\n"
         "  --scale F            factor for durations, rounds and warm-up\n"
         "  --against PROGRAM    commit, young, throughput, transfer, overhead: another build; repeatable\n"
-        "  --programs DIR|none  commit, throughput: the folder with op-conductor; default $CONDUCTOR_PROGRAMS\n"
+        "  --programs DIR|none  commit, throughput, growth, frozen, production, transfer: the folder with\n"
+        "                       op-conductor; default $CONDUCTOR_PROGRAMS\n"
         "  --samples            commit, young: print every latency, in the order of the commits\n"
         "  --back-to-back       commit, young: no pause between commits\n\n",
         stderr);

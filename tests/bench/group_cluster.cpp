@@ -51,6 +51,13 @@ void rest_after(const RecordedBlock& block) {
     std::this_thread::sleep_for(15ms + std::chrono::microseconds{block.envelope.ssz.size() / 100});
 }
 
+ClusterPlan of_op_conductor(ClusterPlan plan, const std::string& program) {
+    plan.program = program;
+    plan.op_conductor = true;
+    if (plan.node_flags.empty()) plan.node_flags = {"--block-time-ms=1000"};
+    return plan;
+}
+
 ClusterPlan short_log() {
     ClusterPlan plan;
     plan.environment["OP_CONDUCTOR_STORAGE_RETAIN_BYTES"] = "268435456";
@@ -64,11 +71,12 @@ void Cluster::warm_up(double scale) {
         if (commit(member, filler) < 0) fail("a commit failed");
 }
 
-Cluster::Cluster(const std::string& name, const ClusterPlan& plan) : sites_{setup_of(name, plan)} {
+Cluster::Cluster(const std::string& name, const ClusterPlan& plan)
+    : sites_{setup_of(name, plan)}, op_conductor_{plan.op_conductor} {
     sites_.configure_peers();
     for (std::size_t i = 0; i < size(); ++i) {
         const auto& id = sites_.at(i).id;
-        if (plan.rollup_config) {
+        if (op_conductor_) {  // it does not start without a rollup configuration
             const auto file = sites_.work() / id / "rollup.json";
             std::ofstream{file} << result_of(node(i).cl("optimism_rollupConfig", "[]"));
             daemon(i).set("OP_CONDUCTOR_ROLLUP_CONFIG", file.string());
@@ -136,6 +144,9 @@ void Cluster::sequence() {
 
 bool Cluster::ready(std::size_t member) {
     return eventually(time_limit, [&] {
+        if (op_conductor_)
+            return result_of(call(member, "conductor_sequencerHealthy")) == "true" &&
+                   node(member).flag("active") == is_leader(member);
         const auto answer = clients_[member]->get("/readyz");
         return answer && answer->status == 200;
     });

@@ -20,18 +20,25 @@ namespace conductor::bench {
 /// Above all numbers of generated blocks.
 inline constexpr std::uint64_t first_number = 0x1'0000'0001;
 
+/// In bytes of SSZ. By default op-conductor refuses more than 5 MB of JSON.
+inline constexpr std::size_t largest_json_block_of_op_conductor = 2'000'000;
+
 struct ClusterPlan {
     std::size_t size{3};
     std::vector<std::string> node_flags;  ///< with any, each conductor has a simnode
     std::map<std::string, std::string> environment;
     /// Maps a member's position and Raft address to the address that it advertises.
     std::function<std::string(std::size_t, const std::string&)> advertise{};
-    std::string program{};      ///< empty: the conductord of this build
-    bool rollup_config{false};  ///< passes the node's rollup configuration, which op-conductor requires
-    std::string token{};        ///< for the calls of the benchmark and of the nodes
+    std::string program{};     ///< empty: the conductord of this build
+    bool op_conductor{false};  ///< `program` is op-conductor
+    std::string token{};       ///< for the calls of the benchmark and of the nodes
     /// Gets each member's id and daemon before its first start.
     std::function<void(const std::string&, test::ConductorDaemon&)> prepare{};
 };
+
+/// The same cluster, of the op-conductor `program`. It always has nodes, because op-conductor needs its node to
+/// start.
+[[nodiscard]] ClusterPlan of_op_conductor(ClusterPlan plan, const std::string& program);
 
 /// A log of 256 MiB, which recycles its segments after Cluster::warm_up(), as a long-running log does.
 [[nodiscard]] ClusterPlan short_log();
@@ -70,11 +77,13 @@ public:
     double commit_binary(std::size_t member, const test::RecordedBlock& block);
     /// Starts the first sequencer and resumes all conductors, also for later restarts.
     void sequence();
-    /// Waits until /readyz succeeds, so that the member has the normal election timeout.
+    /// Waits until /readyz succeeds, so that the member has the normal election timeout. op-conductor has no
+    /// such path; it is ready when it is healthy and its node sequences only if it leads.
     [[nodiscard]] bool ready(std::size_t member);
 
 private:
     test::Sites sites_;
+    bool op_conductor_;
     std::vector<std::unique_ptr<test::HttpClient>> clients_;
     std::uint64_t next_number_{first_number};
 };

@@ -57,11 +57,8 @@ struct Contenders {
             plan.program = program;
             others.emplace_back("against", plan);
         }
-        plan.program = options.op_conductor;
-        plan.environment.clear();
-        plan.rollup_config = true;
-        plan.node_flags = {"--block-time-ms=1000"};  // op-conductor does not start without its node
-        if (!plan.program.empty()) go.emplace("op-conductor", plan);
+        if (!options.op_conductor.empty())
+            go.emplace("op-conductor", of_op_conductor({}, options.op_conductor));
     }
     void warm_up(double scale) {
         if (!go) std::puts(without_op_conductor);
@@ -136,7 +133,7 @@ void measure_commits(Contenders& all, const std::string& log, const CaseOptions&
         for (int i = 0; i < 3; ++i)
             for (const auto& route : routes) succeeded(route.commit());
         const int count = options.repetitions > 0 ? options.repetitions : size.commits;
-        const bool with_go = all.go && size.ssz <= 2'000'000;  // its default body limit is 5 MB of JSON
+        const bool with_go = all.go && size.ssz <= largest_json_block_of_op_conductor;
         std::vector<Route> go_routes;
         if (with_go) go_routes.push_back({&go, json_to(*all.go)});
         if (go_takes_binary) go_routes.push_back({&go_binary, binary_to(*all.go)});

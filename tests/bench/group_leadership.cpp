@@ -5,6 +5,7 @@
 #include <chrono>
 #include <cstdio>
 #include <cstdlib>
+#include <functional>
 #include <optional>
 #include <random>
 #include <thread>
@@ -171,36 +172,44 @@ double frozen_ms(Cluster& cluster) {
     return took;
 }
 
-/// Strikes the leader of each build in turn. The row is that of this build.
-Row time_without_blocks(const std::string& name, double (*strike)(Cluster&), int repetitions,
+/// Applies `change` to a cluster of each build and to one of op-conductor, in turn. The row is that of this
+/// build.
+Row time_without_blocks(const std::string& name, std::chrono::milliseconds block_time,
+                        const std::function<double(Cluster&)>& change, int repetitions,
                         const CaseOptions& options, Results& results) {
     ClusterPlan plan;
-    plan.node_flags = {"--block-time-ms=50"};
-    auto clusters = one_per_build(name, plan, options.against);
+    plan.node_flags = {"--block-time-ms=" + std::to_string(block_time.count())};
+    auto clusters = one_per_build("leadership", plan, options.against);
+    const bool with_go = !options.op_conductor.empty();
+    if (with_go) clusters.emplace_back("op-conductor", of_op_conductor(plan, options.op_conductor));
     for (auto& cluster : clusters) cluster.sequence();
     if (options.repetitions > 0) repetitions = options.repetitions;
     std::vector<Series> took(clusters.size());
     for (int i = 0; i < repetitions; ++i) {
-        for (std::size_t build = 0; build < clusters.size(); ++build) {
-            await_production(clusters[build]);
-            took[build].all.push_back(strike(clusters[build]));
+        for (std::size_t which = 0; which < clusters.size(); ++which) {
+            await_production(clusters[which]);
+            took[which].all.push_back(change(clusters[which]));
         }
         show_progress(i + 1, repetitions);
     }
-    results.compare(name + " to next block", "ms", medians(took));
-    return row_of(name + " to next block", took[0].all);
+    if (with_go) {
+        row_of("op-conductor " + name, took.back().all);
+        took.pop_back();
+    }
+    results.compare(name, "ms", medians(took));
+    return row_of(name, took[0].all);
 }
 
 }  // namespace
 
 void production_case(const CaseOptions& options, Results& results) {
-    const auto row = time_without_blocks("killed", killed_ms, 60, options, results);
+    const auto row = time_without_blocks("killed to next block", 50ms, killed_ms, 60, options, results);
     results.add({"leader killed to a block elsewhere, p50", "ms", row.subject.p50(), 730, 570});
     results.add({"leader killed to a block elsewhere, p99", "ms", row.subject.p99(), 1200, 860});
 }
 
 void frozen_case(const CaseOptions& options, Results& results) {
-    const auto row = time_without_blocks("frozen", frozen_ms, 40, options, results);
+    const auto row = time_without_blocks("frozen to next block", 50ms, frozen_ms, 40, options, results);
     results.add({"leader frozen to a block elsewhere, p50", "ms", row.subject.p50(), 1000, 750});
 }
 
@@ -208,7 +217,6 @@ namespace {
 
 /// Milliseconds from the request until the first block of the successor, whose node may be `behind`.
 double transfer_ms(Cluster& cluster, bool behind) {
-    await_production(cluster);
     const auto old = cluster.leader();
     const auto successor = (old + 1) % cluster.size();
     std::this_thread::sleep_for(random_delay(100, 300));
@@ -228,21 +236,14 @@ double transfer_ms(Cluster& cluster, bool behind) {
 }  // namespace
 
 void transfer_case(const CaseOptions& options, Results& results) {
-    const int repetitions = options.repetitions > 0 ? options.repetitions : 100;
-    ClusterPlan plan;
-    plan.node_flags = {"--block-time-ms=20"};
-    auto clusters = one_per_build("transfer", plan, options.against);
-    for (auto& cluster : clusters) cluster.sequence();
     for (const bool behind : {false, true}) {
-        std::vector<Series> took(clusters.size());
-        for (int i = 0; i < repetitions; ++i) {
-            for (std::size_t build = 0; build < clusters.size(); ++build)
-                took[build].all.push_back(transfer_ms(clusters[build], behind));
-            show_progress(i + 1, repetitions);
-        }
         const std::string name{behind ? "transfer, standby behind" : "transfer"};
-        const auto row = row_of(name, took[0].all);
-        results.compare(name, "ms", medians(took));
+        const auto transfer = [behind](Cluster& cluster) { return transfer_ms(cluster, behind); };
+        auto contenders = options;
+        // op-conductor posts only one missing block, so it never starts a node that lacks more and gets no
+        // gossip.
+        if (behind) contenders.op_conductor.clear();
+        const auto row = time_without_blocks(name, 20ms, transfer, 100, contenders, results);
         results.add({name + ", call to first block, p50", "ms", row.subject.p50(), behind ? 100.0 : 40.0,
                      behind ? 50.0 : 18.0});
         results.add({name + ", call to first block, p99", "ms", row.subject.p99(), behind ? 250.0 : 120.0,
