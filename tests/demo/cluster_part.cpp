@@ -260,6 +260,14 @@ void undo(DemoCluster& cluster, std::size_t last) {
 }
 
 void end(DemoCluster& cluster) {
+    // The nodes that lost power may still be syncing. They resume an interrupted sync only when a block
+    // arrives.
+    await("every node to catch up", [&] {
+        const auto head = cluster.node(cluster.leader()).head_number();
+        for (std::size_t i = 0; i < cluster.sites.size(); ++i)
+            if (cluster.node(i).head_number() < head) return false;
+        return true;
+    });
     const auto last = cluster.leader();
     for (std::size_t i = 0; i < cluster.sites.size(); ++i) (void)cluster.ask(i, "conductor_pause");
     if (result_of(cluster.node(last).cl("admin_stopSequencer")).empty()) throw Failed{"the node does not stop"};
