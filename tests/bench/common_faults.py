@@ -211,10 +211,10 @@ def failover_beside_observers(op_conductor: Path | None) -> list[Figure]:
     def failover(hosts: Hosts) -> float:
         eventually(lambda: hosts[1].ctl("status", None).returncode == 0)
         leader = hosts.leader()
-        first_block(hosts, lambda: None)  # so that each kill hits the same phase of a block
+        waited = first_block(hosts, lambda: None)  # so that each kill hits the same phase of a block
         took = first_block(hosts, leader.kill)
-        if math.isinf(took):
-            raise SystemExit("no block follows a failover")
+        if math.isinf(waited + took):
+            raise SystemExit("the chain has stopped before or after a failover")
         leader.start()
         return took
 
