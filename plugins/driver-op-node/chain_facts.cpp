@@ -1,28 +1,14 @@
 // Reads the facts of the chain from the consensus node's rollup config and from the execution client.
-#include <algorithm>
 #include <optional>
 
 #include "plugins/driver-op-node/admin_driver.hpp"
+#include "plugins/driver-op-node/partial_call.hpp"
 
 namespace admin {
 
 using conductor::ChainFacts;
 
 namespace {
-
-/// Half of the time that `whole` has left, so that a part of the node that hangs does not hide the other.
-struct HalfCall : conductor_call {
-    HalfCall(const conductor_call& call, const conductor::Host& host) : conductor_call{call}, whole{&call} {
-        const auto now = std::min(host.monotonic_ns(), deadline_ns);
-        size = sizeof(conductor_call);
-        deadline_ns = now + (deadline_ns - now) / 2;
-        cancelled = [](const conductor_call* half) {
-            const auto* outer = static_cast<const HalfCall*>(half)->whole;
-            return outer->cancelled(outer);
-        };
-    }
-    const conductor_call* whole;
-};
 
 std::optional<std::uint64_t> number_at(const conductor::Json& json, const std::string& pointer) {
     try {
@@ -84,14 +70,15 @@ void add_rollup_config(ChainFacts& facts, const conductor::Json& config) {
 
 ChainFacts Driver::chain_facts(const conductor_call& call) {
     ChainFacts facts;
-    const auto config = ask(HalfCall{call, host_}, "optimism_rollupConfig");
+    // Each request gets half of the time left, so that a part of the node that hangs does not hide the other.
+    const auto config = ask(PartialCall{host_, call, 2}, "optimism_rollupConfig");
     if (config.ok()) {
         add_rollup_config(facts, config);
     } else {
         add_error(facts, "", config);
     }
 
-    const auto chain_id = host_.call(HalfCall{call, host_}, execution_, "eth_chainId");
+    const auto chain_id = host_.call(PartialCall{host_, call, 2}, execution_, "eth_chainId");
     if (!chain_id.ok()) {
         add_error(facts, "execution.", chain_id);
     } else if (chain_id.kind() == CONDUCTOR_JSON_STRING && number_at(chain_id, "")) {
@@ -103,8 +90,8 @@ ChainFacts Driver::chain_facts(const conductor_call& call) {
 
     // Test networks often share a chain id, so the block that the consensus node calls genesis is read too.
     const auto genesis = quantity(number_at(config, "/genesis/l2/number").value_or(0));
-    const auto found =
-        host_.call(HalfCall{call, host_}, execution_, "eth_getBlockByNumber", "[\"" + genesis + "\",false]");
+    const auto found = host_.call(PartialCall{host_, call, 2}, execution_, "eth_getBlockByNumber",
+                                  "[\"" + genesis + "\",false]");
     if (found.ok()) add_hash(facts, "execution.genesis_l2_hash", found, "/hash");
     return facts;
 }

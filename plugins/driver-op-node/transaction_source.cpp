@@ -1,6 +1,7 @@
 #include "plugins/driver-op-node/transaction_source.hpp"
 
 #include "plugins/driver-op-node/admin_driver.hpp"
+#include "plugins/driver-op-node/partial_call.hpp"
 #include "plugins/driver-op-node/transaction_encoding.hpp"
 
 namespace admin {
@@ -13,26 +14,6 @@ using conductor::Json;
 constexpr const char* raw_method = "eth_getRawTransactionByBlockHashAndIndex";
 constexpr const char* block_method = "eth_getBlockByNumber";
 
-/// A call with a third of the time that `whole` has left. Without this limit, thousands of single requests or
-/// an endpoint that hangs would leave no time for the next attempt.
-class PartialCall : public conductor_call {
-public:
-    PartialCall(const Host& host, const conductor_call& whole)
-        : conductor_call{whole}, host_{host}, whole_{whole} {
-        const auto now = host.monotonic_ns();
-        size = sizeof(conductor_call);
-        if (deadline_ns > now) deadline_ns = now + (deadline_ns - now) / 3;
-        cancelled = [](const conductor_call* call) -> std::int32_t {
-            const auto& part = *static_cast<const PartialCall*>(call);
-            return part.host_.monotonic_ns() >= part.deadline_ns ? 1 : part.whole_.cancelled(&part.whole_);
-        };
-    }
-
-private:
-    const Host& host_;
-    const conductor_call& whole_;
-};
-
 // Requested by block hash, so that a reorganisation cannot mix the transactions of two blocks.
 std::vector<std::string> from_raw(const Host& host, const conductor_call& call, const std::string& endpoint,
                                   const Json& block) {
@@ -41,7 +22,8 @@ std::vector<std::string> from_raw(const Host& host, const conductor_call& call, 
     for (std::size_t i = 0; i < params.size(); ++i) params[i] = "[\"" + hash + "\",\"" + quantity(i) + "\"]";
     std::vector<std::string> raw;
     raw.reserve(params.size());
-    for (const auto& answer : host.call_each(PartialCall{host, call}, endpoint, raw_method, params)) {
+    // Thousands of single requests, or an endpoint that hangs, must leave time for the next attempt.
+    for (const auto& answer : host.call_each(PartialCall{host, call, 3}, endpoint, raw_method, params)) {
         if (!answer.ok()) fail(answer, raw_method);
         auto bytes = answer.kind() == CONDUCTOR_JSON_NULL ? "" : answer.string();
         if (bytes.size() < 4)
