@@ -2,6 +2,7 @@
 // admin_startSequencer. If the node rejects the parameter, the driver compares the head itself and starts
 // without it.
 #include "plugins/driver-op-node/admin_driver.hpp"
+#include "plugins/driver-op-node/partial_call.hpp"
 
 using conductor::Failure;
 using conductor::Hash;
@@ -27,7 +28,10 @@ public:
         if (!with_hash_) return compare_and_start(call, head, false, may_switch_);
 
         const auto answer = ask(call, "admin_startSequencer", "[\"" + conductor::hash_to_hex(*head) + "\"]");
-        if (answer.ok()) return Outcome::done;
+        if (answer.ok()) {
+            wake_event_loop(call);
+            return Outcome::done;
+        }
         if (admin::contains(answer.why(), "sequencer already running")) return Outcome::already;
         if (may_switch_ && answer.code() == admin::invalid_params) {
             const auto outcome = compare_and_start(call, head, false, false);
@@ -49,6 +53,15 @@ public:
     }
 
 private:
+    // op-node's event loop notices a start only with its next event, which can be two block times away. A
+    // request for the output of a block that is not finalized is such an event. No chain has this block, so the
+    // engine has nothing to read. The start has succeeded whatever the response is, and a stop must not wait
+    // long behind it.
+    void wake_event_loop(const conductor_call& call) const {
+        (void)ask(admin::PartialCall{host_, call, 2, std::chrono::milliseconds{100}}, "optimism_outputAtBlock",
+                  R"(["0xffffffffffff"])");
+    }
+
     bool with_hash_{true};
     bool may_switch_{false};
 };

@@ -58,11 +58,30 @@ TEST_CASE("a start passes the hash and recognises a running sequencer", "[plugin
     OpNodeDriver driver;
     driver.nodes.responds("admin_startSequencer", recorded(flavour, "start with the head's hash"));
     CHECK_FALSE(driver.start(filled(0x11))->already);
-    CHECK(driver.nodes.asked().back() == "node admin_startSequencer [\"" + hex_of(filled(0x11)) + "\"]");
+    CHECK(driver.nodes.asked().front() == "node admin_startSequencer [\"" + hex_of(filled(0x11)) + "\"]");
 
     OpNodeDriver running;
     running.nodes.responds("admin_startSequencer", recorded(flavour, "start when running"));
     CHECK(running.start(filled(0x11))->already);
+}
+
+TEST_CASE("a start wakes op-node, and succeeds however that request ends", "[plugins][driver-op-node]") {
+    OpNodeDriver driver;
+    driver.nodes.result("admin_startSequencer", "null");
+    driver.nodes.error("optimism_outputAtBlock", -32000, "could not get payload: not found");
+    driver.nodes.error("optimism_outputAtBlock", -32601, "Method not found");
+    driver.nodes.responds("optimism_outputAtBlock", HttpReply{200, "no JSON"});
+    driver.nodes.fails("optimism_outputAtBlock", {HttpError::Kind::timed_out, "context deadline exceeded"});
+    SteadyTime last_deadline;
+    driver.world.http->answer = [&, reply = driver.world.http->answer](const HttpCall& call) {
+        last_deadline = call.deadline;
+        return reply(call);
+    };
+    for (int start = 0; start < 4; ++start) {
+        CHECK(driver.start(filled(0x11)));
+        CHECK(driver.nodes.asked().back() == R"(node optimism_outputAtBlock ["0xffffffffffff"])");
+        CHECK(last_deadline <= SteadyTime::clock::now() + std::chrono::milliseconds{100});
+    }
 }
 
 TEST_CASE("a refused start can be retried and keeps op-node's error text", "[plugins][driver-op-node]") {
