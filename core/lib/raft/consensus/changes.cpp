@@ -132,12 +132,14 @@ std::optional<Position> Raft::State::append_configuration(const PendingChange& c
         refuse_change(change, RejectReason::invalid_configuration, *fault);
         return std::nullopt;
     }
+    const auto contact_before = quorum_contact();
     const auto position =
         append_own(EntryType::configuration, {}, std::make_shared<Configuration>(std::move(next)));
     if (!is_voter(membership.latest(), settings.self.id)) self_removal_term = hard.term;
     sync_peers();
-    // If the change itself cost the quorum, the new voters get L to respond, as in hashicorp/raft.
-    if (lease_end() <= now) leader_state->since = now;
+    // If the change itself sets back the contact with a quorum, the new voters get a whole L to respond, as in
+    // hashicorp/raft. That keeps the leader in office, but gives it no lease.
+    if (quorum_contact() < contact_before) leader_state->since = now;
     if (auto* known = peer(change.id); known != nullptr && !change.request_id) known->change_queued = false;
     return position;
 }

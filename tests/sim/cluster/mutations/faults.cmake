@@ -118,7 +118,7 @@ plant(changes_two_at_once lib/raft/consensus/changes.cpp
 plant(silent_nonvoter_gets_a_vote lib/raft/consensus/changes.cpp
   [[known != nullptr && is_reachable(*known);]] [[known != nullptr && (PLANTED || is_reachable(*known));]])
 plant(second_voter_ends_leadership lib/raft/consensus/changes.cpp
-  [[if (lease_end() <= now) leader_state->since]] [[if (!PLANTED && lease_end() <= now) leader_state->since]])
+  [[if (quorum_contact() < contact_before)]] [[if (!PLANTED && quorum_contact() < contact_before)]])
 
 # ---- snapshots ----
 plant(restores_an_old_snapshot lib/raft/consensus/snapshot.cpp

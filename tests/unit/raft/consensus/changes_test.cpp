@@ -112,7 +112,7 @@ TEST_CASE("compat: the second voter of a cluster has one lease timeout to respon
     node.wake();
     node.persist();
     node.persist();
-    node.now += 10s;
+    node.now += GENERATE(450ms, 10'000ms);  // within and after the first lease timeout of the term
     const bool silent = GENERATE(true, false);
     const auto start = node.now;
     settle(node, node.step(change(1, Change::add_voter, 'b')), silent ? "" : "b");
