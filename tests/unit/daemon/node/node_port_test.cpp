@@ -136,7 +136,8 @@ TEST_CASE("each task calls the driver and returns its own result type", "[daemon
     CHECK(head.number.value() > 0);
     CHECK(fixture.ask(control::AskBlock{head.number}).as<control::HeadIs>().head == head);
     CHECK_FALSE(fixture.ask(control::StartSequencer{filled(0x11)}).as<control::Done>().already);
-    CHECK(fixture.nodes.asked().back() == "node admin_startSequencer [\"" + to_hex(filled(0x11)) + "\"]");
+    CHECK(std::ranges::count(fixture.nodes.asked(),
+                             "node admin_startSequencer [\"" + to_hex(filled(0x11)) + "\"]") == 1);
     CHECK(fixture.ask(control::StopSequencer{}).as<control::Done>().head.has_value());
 }
 
