@@ -169,13 +169,13 @@ class LimitsTest(HostsTest):
         self.assert_unharmed()
 
     def test_proxied_calls_wait_for_a_connection(self):
-        """With 256 descriptors the proxy has 16 connections."""
+        """With 256 descriptors the proxy has 16 connections. Only the proxy calls this method."""
         self.start(descriptors=256)
-        self.host.sim("fault", "cl", {"method": "optimism_outputAtBlock", "kind": "hang", "ms": 60_000, "times": 0})
-        held = self.crowd.hold(self.address, 40, request(call("optimism_outputAtBlock", "0x1")))
+        self.host.sim("fault", "el", {"method": "miner_setMaxDASize", "kind": "hang", "ms": 60_000, "times": 0})
+        held = self.crowd.hold(self.address, 40, request(call("miner_setMaxDASize", "0x1", "0x1")))
 
         def forwarded():
-            return self.host.sim("status")["cl_calls"].get("optimism_outputAtBlock", 0)
+            return self.host.sim("status")["el_calls"].get("miner_setMaxDASize", 0)
         until(lambda: forwarded() >= 16)
         self.assert_unharmed()
         count = forwarded()
