@@ -153,13 +153,14 @@ conductor_reorganisation Driver::reorganisation(const conductor_call& call, cons
     return found;
 }
 
-Driver::Heads Driver::heads(const conductor_call& call) const {
+Driver::Heads Driver::heads(const conductor_call& call) {
     const auto answer = ask(call, "optimism_syncStatus");
     if (!answer.ok() && answer.code() == method_not_found) throw Failure(CONDUCTOR_UNSUPPORTED, answer.why());
     if (!answer.ok()) fail(answer, "optimism_syncStatus");
     const Heads found{to_block(answer.at("/unsafe_l2")), to_block(answer.at("/safe_l2"))};
     if (same(found.unsafe, {}))
         throw Failure(CONDUCTOR_REMOTE_ERROR, "the consensus node has no head while it starts or resets");
+    origin_.observe(answer);
     return found;
 }
 

@@ -7,6 +7,8 @@
 
 #include <string>
 
+#include "plugins/driver-op-node/origin_watch.hpp"
+
 namespace admin {
 
 inline constexpr std::int64_t method_not_found = -32601;
@@ -32,7 +34,7 @@ inline constexpr std::array options{
 
 class Driver : public conductor::SequencerDriver {
 public:
-    static constexpr std::uint32_t driver_flags = CONDUCTOR_CONCURRENT_QUERIES;  // they change no member
+    static constexpr std::uint32_t driver_flags = CONDUCTOR_CONCURRENT_QUERIES;  // they change only origin_
 
     explicit Driver(conductor::Host host)
         : host_{host}, node_{host.string("node")}, execution_{host.string("execution")} {}
@@ -62,13 +64,14 @@ protected:
     [[nodiscard]] static conductor::Hash reported_head(const conductor::Answer& answer);
 
     conductor::Host host_;
+    OriginWatch origin_;
 
 private:
     /// The consensus node's own view, which can differ from the execution client's.
     struct Heads {
         conductor_block unsafe, safe;
     };
-    [[nodiscard]] Heads heads(const conductor_call& call) const;
+    [[nodiscard]] Heads heads(const conductor_call& call);
     /// Whether the consensus node has dropped the engine's `newest` block and builds on `unsafe`.
     [[nodiscard]] bool has_dropped(const conductor_call& call, const conductor_block& newest,
                                    const conductor_block& unsafe);

@@ -29,7 +29,12 @@ public:
 
         const auto answer = ask(call, "admin_startSequencer", "[\"" + conductor::hash_to_hex(*head) + "\"]");
         if (answer.ok()) {
-            wake_event_loop(call);
+            // The start has succeeded however this request ends, and a stop must not wait long behind it.
+            const admin::PartialCall brief{host_, call, 2, std::chrono::milliseconds{100}};
+            if (origin_.is_orphaned(*head))
+                reset_derivation(brief);
+            else
+                wake_event_loop(brief);
             return Outcome::done;
         }
         if (admin::contains(answer.why(), "sequencer already running")) return Outcome::already;
@@ -54,12 +59,17 @@ public:
 
 private:
     // op-node's event loop notices a start only with its next event, which can be two block times away. A
-    // request for the output of a block that is not finalized is such an event. No chain has this block, so the
-    // engine has nothing to read. The start has succeeded whatever the response is, and a stop must not wait
-    // long behind it.
+    // request for the output of a block that is not finalized is such an event. No chain has this block, so
+    // the engine has nothing to read.
     void wake_event_loop(const conductor_call& call) const {
-        (void)ask(admin::PartialCall{host_, call, 2, std::chrono::milliseconds{100}}, "optimism_outputAtBlock",
-                  R"(["0xffffffffffff"])");
+        (void)ask(call, "optimism_outputAtBlock", R"(["0xffffffffffff"])");
+    }
+
+    // op-node resets itself only after it has built a block on a replaced origin. If L1 no longer serves that
+    // origin, it retries for ever, never confirms the reorganisation, and the chain stops. In the reset op-node
+    // alone decides which blocks it drops.
+    void reset_derivation(const conductor_call& call) {
+        if (ask(call, "admin_resetDerivationPipeline").ok()) origin_.forget();
     }
 
     bool with_hash_{true};

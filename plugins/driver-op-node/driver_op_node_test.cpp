@@ -84,6 +84,38 @@ TEST_CASE("a start wakes op-node, and succeeds however that request ends", "[plu
     }
 }
 
+TEST_CASE("a start resets op-node only if its derivation contradicts the origin of its head",
+          "[plugins][driver-op-node]") {
+    // The head's origin is block 3 of L1, with the hash 0xaa…; 0xbb… is another block.
+    struct Reached {
+        int number;
+        std::uint8_t hash, parent;
+    };
+    const auto resets_after = [](const std::vector<Reached>& derivation, std::uint8_t started_on = 0x11) {
+        const auto block = [](Reached at) {
+            return R"({"timestamp":1,"number":)" + std::to_string(at.number) + R"(,"hash":")" +
+                   hex_of(filled(at.hash)) + R"(","parentHash":")" + hex_of(filled(at.parent)) + "\"";
+        };
+        OpNodeDriver driver;
+        for (const auto& at : derivation)
+            driver.nodes.result("optimism_syncStatus", R"({"unsafe_l2":)" + block({14, 0x11, 0x10}) +
+                                                           R"(,"l1origin":)" + block({3, 0xaa, 2}) +
+                                                           R"(}},"safe_l2":)" + block({}) +
+                                                           R"(},"current_l1":)" + block(at) + "}}");
+        for (std::size_t poll = 0; poll < derivation.size(); ++poll) REQUIRE(driver.reorganisation({}));
+        driver.nodes.result("admin_startSequencer", "null");
+        driver.nodes.result("admin_resetDerivationPipeline", "null");
+        for (int start = 0; start < 2; ++start) REQUIRE(driver.start(filled(started_on)));
+        return std::ranges::count(driver.nodes.asked(), "node admin_resetDerivationPipeline -");
+    };
+    CHECK(resets_after({{3, 0xbb, 2}}) == 1);
+    CHECK(resets_after({{4, 4, 0xbb}, {5, 5, 4}}) == 1);
+    CHECK(resets_after({{2, 2, 1}, {3, 0xaa, 2}, {4, 4, 0xaa}, {5, 5, 4}}) == 0);
+    CHECK(resets_after({{3, 0xbb, 2}, {3, 0xaa, 2}}) == 0);
+    CHECK(resets_after({{3, 0, 0}}) == 0);
+    CHECK(resets_after({{3, 0xbb, 2}}, 0x12) == 0);
+}
+
 TEST_CASE("a refused start can be retried and keeps op-node's error text", "[plugins][driver-op-node]") {
     const auto flavour = GENERATE("base", "okx");
     OpNodeDriver mismatch;

@@ -22,7 +22,7 @@ func newChain(testbed *Testbed) *Cluster {
 		h := testbed.host(fmt.Sprintf("seq-%d", i+1), l1)
 		h.kind, h.persists = kind, testbed.persists
 		if i > 0 {
-			h.l1Confs = testbed.standbyL1Confs
+			h.nodeFlags = testbed.standbyFlags
 		}
 		h.mixed = slices.Contains(testbed.members, opConductor) || slices.Contains(testbed.become, opConductor)
 		testbed.createChain("engine-"+h.id, l2Genesis(begin))

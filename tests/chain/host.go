@@ -8,14 +8,14 @@ import (
 
 // Host is one machine: a sequencer, that is op-node above its op-geth, and its conductor.
 type Host struct {
-	id, kind string // of the conductor
-	mixed    bool   // whether op-conductors are in the cluster, or will be
-	persists bool   // whether its conductord keeps a pause across a restart
-	testbed  *Testbed
-	l1       string
-	l1Confs  int    // verifier.l1-confs of its op-node
-	peers    string // where each conductor answers
-	proxyURL string // the URL that its op-node uses for the conductor
+	id, kind  string // of the conductor
+	mixed     bool   // whether op-conductors are in the cluster, or will be
+	persists  bool   // whether its conductord keeps a pause across a restart
+	testbed   *Testbed
+	l1        string
+	nodeFlags []string // further flags of its op-node
+	peers     string   // where each conductor answers
+	proxyURL  string   // the URL that its op-node uses for the conductor
 
 	engine, node, conductor                            *Process
 	engineRPC, engineAuth, engineP2P, nodeRPC, nodeP2P int
@@ -46,7 +46,7 @@ func (h *Host) opNodeArguments(own string) []string {
 	// Without a boot node op-node takes those of OP Mainnet; this one does not exist.
 	const unusedBootNode = "enode://79be667ef9dcbbac55a06295ce870b07029bfcdb2dce28d959f2815b16f81798" +
 		"483ada7726a3c4655da4fbfc0e1108a8fd17b448a68554199c47d08ffb10d4b8@127.0.0.1:1"
-	return []string{
+	return append([]string{
 		"--l1=" + h.l1, "--l1.beacon.ignore", "--l1.trustrpc", "--l1.http-poll-interval=1s", "--l1.epoch-poll-interval=5s",
 		"--rollup.l1-chain-config=" + h.testbed.path("l1.json"), "--rollup.config=" + h.testbed.path("rollup.json"),
 		"--l2=" + url(h.engineAuth), "--l2.jwt-secret=" + h.testbed.path("jwt"), "--l2.enginekind=geth",
@@ -54,10 +54,10 @@ func (h *Host) opNodeArguments(own string) []string {
 		"--p2p.listen.ip=127.0.0.1", fmt.Sprintf("--p2p.listen.tcp=%d", h.nodeP2P), "--p2p.no-discovery",
 		"--p2p.bootnodes=" + unusedBootNode, "--p2p.ban.peers=false", "--p2p.priv.path=" + own + "/p2p-key",
 		"--p2p.discovery.path=" + own + "/discovery", "--p2p.peerstore.path=" + own + "/peers", "--p2p.sequencer.key=" + signerKey,
-		"--sequencer.enabled", "--sequencer.stopped", "--sequencer.l1-confs=0", fmt.Sprintf("--verifier.l1-confs=%d", h.l1Confs),
+		"--sequencer.enabled", "--sequencer.stopped", "--sequencer.l1-confs=0",
 		"--conductor.enabled", "--conductor.rpc=" + h.proxyURL,
 		"--conductor.rpc-timeout=3s", // instead of 1: an op-conductor on a busy machine needs it for large blocks
-		"--metrics.enabled=false", "--log.format=logfmt"}
+		"--metrics.enabled=false", "--log.format=logfmt"}, h.nodeFlags...)
 }
 
 func (h *Host) sequences() bool { return returnsTrue(h.nodeURL(), "admin_sequencerActive") }

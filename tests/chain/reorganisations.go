@@ -19,12 +19,16 @@ type reorganisationCase struct {
 func reorganisationCases() []reorganisationCase {
 	// The limits are those of the packaged conductord.env. With 3 s, an L1 block becomes an origin before the next one comes.
 	packaged := packagedSetup
-	distant, shortWindow := packaged, packaged
-	distant.standbyL1Confs, shortWindow.window = 4, 12
+	distant, forgetful, shortWindow := packaged, packaged, packaged
+	distant.standbyFlags = []string{"--verifier.l1-confs=4"}
+	// This L1 no longer serves a replaced block. With a cache of the usual size, a standby rarely asks for it.
+	forgetful.standbyFlags = []string{"--verifier.l1-confs=4", "--l1.cache-size=1"}
+	shortWindow.window = 12
 	return []reorganisationCase{
 		{"one-block", "L1 replaces one block", packaged, (*Cluster).replaceOneBlock},
 		{"deep", "L1 replaces more than healthcheck.unsafe-interval", packaged, (*Cluster).replaceManyBlocks},
 		{"unnoticed", "L1 replaces one block, and only the sequencing node notices", distant, (*Cluster).replaceUnnoticed},
+		{"forgotten", "the same, and the other nodes cannot read the replaced block", forgetful, (*Cluster).replaceUnnoticed},
 		{"failover", "L1 replaces one block, and the leader dies before the first new block", packaged, (*Cluster).failBeforeNewBranch},
 		{"failover-later", "L1 replaces one block, and the leader dies after the first new block", packaged, (*Cluster).failOnNewBranch},
 		{"window", "the sequencing window expires", shortWindow, (*Cluster).expireWindow},

@@ -13,8 +13,8 @@ import (
 // Setup is what differs between the chains of one run.
 type Setup struct {
 	l1Period       time.Duration
-	window         int // the sequencing window, in L1 blocks
-	standbyL1Confs int // verifier.l1-confs of every node but the first
+	window         int      // the sequencing window, in L1 blocks
+	standbyFlags   []string // further flags of every op-node but the first
 	unsafeInterval time.Duration
 	blockTimeout   time.Duration
 	persists       bool             // paused.persist, from the first start on
