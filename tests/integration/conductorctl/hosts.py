@@ -31,6 +31,9 @@ ENVIRONMENT = {
     "CONDUCTORCTL_ENV_FILE": "/dev/null",
     **SANITIZERS,
 }
+# For tests that rule out an election: with these settings a short stall of the machine or its disk causes none.
+PATIENT = {"RAFT_HEARTBEAT_TIMEOUT": "5s", "RAFT_LEASE_TIMEOUT": "5s", "STORAGE_STALL_TIMEOUT": "60s", "CONTROL_BLOCK_TIMEOUT": "8s",
+           "HEALTHCHECK_FAILURES_TO_UNHEALTHY": "30"}
 
 
 def eventually(condition):

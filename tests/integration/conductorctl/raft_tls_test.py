@@ -8,12 +8,9 @@ import struct
 import unittest
 
 from certificates import Authority, bundle, client_context
-from hosts import HostsTest, eventually
+from hosts import PATIENT, HostsTest, eventually
 
 MIB = 1 << 20
-# A machine that stalls must not cause the election that these tests rule out.
-PATIENT = {"RAFT_HEARTBEAT_TIMEOUT": "5s", "RAFT_LEASE_TIMEOUT": "5s", "STORAGE_STALL_TIMEOUT": "60s",
-           "HEALTHCHECK_FAILURES_TO_UNHEALTHY": "30"}
 
 
 def text(value):

@@ -19,7 +19,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 from certificates import Authority
 from harness import ROOT, reserve_port, rpc
-from hosts import ENVIRONMENT, HostsTest, eventually, run_tool
+from hosts import ENVIRONMENT, PATIENT, HostsTest, eventually, run_tool
 
 PARTS = re.split(r"^#{2,} (.*)\n", (ROOT / "docs/security.md").read_text(), flags=re.M)
 SECTIONS = dict(zip(PARTS[1::2], PARTS[2::2], strict=True))
@@ -100,9 +100,7 @@ def gaps_of(ledger):
 
 class Security(HostsTest):
     def setUp(self):
-        # With these timeouts a stall of the machine causes no election.
-        hosts = self.make_hosts(RAFT_HEARTBEAT_TIMEOUT="5s", RAFT_ELECTION_TIMEOUT="5s", RAFT_LEASE_TIMEOUT="5s",
-                                HEALTHCHECK_UNSAFE_INTERVAL="30", RPC_ENABLE_ADMIN="true")
+        hosts = self.make_hosts(**PATIENT, RAFT_ELECTION_TIMEOUT="5s", HEALTHCHECK_UNSAFE_INTERVAL="30", RPC_ENABLE_ADMIN="true")
         self.laptop = hosts.folder / "laptop"
         self.laptop.mkdir()
         self.metrics_port = reserve_port(self.enterContext)
@@ -248,7 +246,7 @@ class Security(HostsTest):
         self.assert_one_growing_chain()
         count = self.assert_no_block_is_missing()
         print(f"{count} blocks of 0.25 s; the longest wait for one was {max(gaps):.2f} s")
-        self.assertLess(max(gaps), 5)  # a disk that stalls for longer would also cause an election
+        self.assertLess(max(gaps), 5)
         for host in self.hosts.all:
             for role in ("node", "batcher", "monitor", "member", "operator"):
                 self.assertNotIn(self.token(role), host.log())
