@@ -1,6 +1,7 @@
 // Disks of a cluster that are full, slow, or hang all at once.
 #include <algorithm>
 #include <catch2/catch.hpp>
+#include <cstring>
 #include <filesystem>
 #include <fstream>
 #include <thread>
@@ -103,15 +104,18 @@ bool ends_with_seal(const std::filesystem::path& store) {
 /// there is no such copy.
 bool corrupt(const std::filesystem::path& store, const RecordedBlock& block, std::size_t within, int copy = 0) {
     const auto front = block.envelope.ssz.span().first(536);
-    const auto same = [](char a, std::uint8_t b) { return static_cast<std::uint8_t>(a) == b; };
     for (const auto& file : std::filesystem::directory_iterator{store / "segments"}) {
         if (file.path().extension() != ".segment") continue;
         const auto bytes = read_file(file.path());
-        auto at = std::search(bytes.begin(), bytes.end(), front.begin(), front.end(), same);
-        for (int i = 0; i < copy && at != bytes.end(); ++i)
-            at = std::search(at + 1, bytes.end(), front.begin(), front.end(), same);
-        if (at == bytes.end()) continue;
-        const auto offset = (at - bytes.begin()) + static_cast<std::ptrdiff_t>(within);
+        // This file is not optimised, so under TSan std::search would need minutes for one segment.
+        const auto find_from = [&](const char* from) {
+            const std::string_view rest{from, bytes.data() + bytes.size()};
+            return static_cast<const char*>(::memmem(rest.data(), rest.size(), front.data(), front.size()));
+        };
+        const char* at = find_from(bytes.data());
+        for (int i = 0; i < copy && at != nullptr; ++i) at = find_from(at + 1);
+        if (at == nullptr) continue;
+        const auto offset = (at - bytes.data()) + static_cast<std::ptrdiff_t>(within);
         std::fstream open{file.path(), std::ios::in | std::ios::out | std::ios::binary};
         open.seekp(offset);
         open.put(static_cast<char>(bytes[static_cast<std::size_t>(offset)] ^ 4));
