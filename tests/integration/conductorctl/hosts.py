@@ -324,9 +324,24 @@ class Hosts:
 
 
 class HostsTest(unittest.TestCase):
+    def run(self, result):
+        """Prints the daemons' last events after a failure, because their logs are deleted with the hosts."""
+        self.last_events = []
+        earlier = len(result.failures + result.errors)
+        super().run(result)
+        if len(result.failures + result.errors) > earlier:
+            print(*self.last_events, sep="\n", flush=True)
+        return result
+
+    def keep_last_events(self, hosts):
+        for log in sorted(hosts.folder.glob("*/log")):
+            lines = [line for line in log.read_text(errors="replace").splitlines() if re.search("event=|lvl=(warn|error)|Sanitizer", line)]
+            self.last_events += [f"{log.parent.name}: {line[:300]}" for line in lines[-20:]]
+
     def make_hosts(self, *args, **variables):
         self.hosts = Hosts(*args, **variables)
         self.addCleanup(self.hosts.close)
+        self.addCleanup(self.keep_last_events, self.hosts)
         return self.hosts
 
     def await_block_from(self, *producers):
