@@ -41,6 +41,9 @@ DaemonProcess::DaemonProcess(const Launch& launch) : output_{launch.output} {
     arguments.insert(arguments.end(), launch.arguments.begin(), launch.arguments.end());
     std::vector<std::string> environment;
     for (const auto& [name, value] : launch.environment) environment.push_back(name + "=" + value);
+    // These options say where reports go, so that the report of a killed daemon is not lost with its output.
+    if (const char* options = std::getenv("TSAN_OPTIONS"))
+        environment.push_back(std::string{"TSAN_OPTIONS="} + options);
     const auto argv = pointers_to(arguments);
     const auto envp = pointers_to(environment);
     const int out = ::open(output_.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);

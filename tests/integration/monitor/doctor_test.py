@@ -8,14 +8,14 @@ import time
 import unittest
 
 from certificates import Authority
-from harness import BIN, LIMIT, local, response, until
+from harness import BIN, LIMIT, SANITIZERS, local, response, until
 from processes import Case, Conductor, Node, form_cluster, three_members
 from rpc_proxy import UNKNOWN_METHOD, RpcProxy
 
 
 class DoctorTest(Case):
     def run_doctor(self, url, *more):
-        return subprocess.run([BIN / "conductorctl", "doctor", "--rpc", url, *more], env={}, capture_output=True, text=True, timeout=LIMIT)
+        return subprocess.run([BIN / "conductorctl", "doctor", "--rpc", url, *more], env=SANITIZERS, capture_output=True, text=True, timeout=LIMIT)
 
     def doctor(self, url, *more):
         done = self.run_doctor(url, "--output", "json", *more)
