@@ -6,6 +6,7 @@ import threading
 import unittest
 from pathlib import Path
 
+from harness import SANITIZERS
 from hosts import eventually
 from raft_tls_test import MIB, RaftPortTest, announcement, is_answered, is_closed, old_append, request, send_zeros
 
@@ -13,7 +14,9 @@ from raft_tls_test import MIB, RaftPortTest, announcement, is_answered, is_close
 class Limits(RaftPortTest):
     def test_connections_that_claim_a_members_address_cannot_starve_the_leader(self):
         largest = 257 * MIB
-        self.start_cluster("off", "off", "off", RAFT_MAX_MESSAGE_SIZE="257MiB")
+        # The leader itself reopens a connection if a commit takes two block times. Under TSan a flood delays one by over 0.5 s.
+        block_ms = 1000 if "TSAN_OPTIONS" in SANITIZERS else 250
+        self.start_cluster("off", "off", "off", block_ms=block_ms, RAFT_MAX_MESSAGE_SIZE="257MiB")
         target, other = self.followers
         other.stop()  # from here on every commit needs the target
         terms = self.terms()
