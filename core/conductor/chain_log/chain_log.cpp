@@ -75,6 +75,14 @@ void ChainLog::confirm(std::function<void(Result<ConfirmedHead, raft_node::Reque
     });
 }
 
+control::StoredChain ChainLog::logged_chain() const {
+    return started() ? HeadState::logged_chain(applied_index()) : control::StoredChain{};
+}
+
+std::optional<PayloadPosition> ChainLog::former_head(BlockNumber number) const {
+    return started() ? HeadState::former_head(number) : std::nullopt;
+}
+
 void ChainLog::payload_json(BlockNumber number, std::function<void(JsonText)> done) {
     auto place = head_position();
     const bool is_head = place && place->number == number;

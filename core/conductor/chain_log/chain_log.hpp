@@ -42,7 +42,6 @@ public:
     void append(const payload::Envelope& envelope, control::CommitDone done);
     /// Why append() would fail at once.
     [[nodiscard]] std::optional<control::CommitError> refusal(const payload::Envelope& envelope) const;
-    [[nodiscard]] control::StoredChain logged_chain() const { return HeadState::logged_chain(applied_index()); }
     /// Commits the newest block of this member's node. The caller has compared that node with the replicated
     /// head, which the block may supersede (docs/design/control-loop.md#repairing-the-nodes-head).
     void commit_compared(const payload::Envelope& envelope, control::CommitDone done);
@@ -54,8 +53,12 @@ public:
     /// Returns the head or a former head as a JSON envelope. The disk thread reads and converts it.
     void payload_json(BlockNumber number, std::function<void(Result<std::string, ErrorText>)> done);
 
+    // These two are empty until the start has ended, because the disk thread builds their index meanwhile. A
+    // node that outlives its conductor sends commits during that time; refusal() rejects them.
+    [[nodiscard]] control::StoredChain logged_chain() const;
+    [[nodiscard]] std::optional<PayloadPosition> former_head(BlockNumber number) const;
+
     using HeadState::applied_chain;
-    using HeadState::former_head;
     using HeadState::head;
     using HeadState::head_position;
 

@@ -1,6 +1,8 @@
 // The node loop with the conductor's state machine, on real threads and a disk that hangs or fails on command.
 #include "core/conductor/chain_log/chain_log.hpp"
 
+#include <thread>
+
 #include "tests/unit/raft/node/one_node.hpp"
 
 using namespace conductor;
@@ -239,6 +241,20 @@ TEST_CASE("a restart restores the head by reading one payload", "[raft_node][rec
     CHECK(node.raft_node->former_head(BlockNumber{30}).has_value());
     CHECK(node.committed(sibling_of(block(50))) == "conflicting payload at head");
     CHECK(node.committed(block(51)) == "ok");
+}
+
+TEST_CASE("no payload of the log is visible before the load has ended", "[raft_node][recovery]") {
+    MemoryDisk disk;
+    {
+        Node node{disk};
+        node.bootstrap();
+        REQUIRE(node.committed(block(1)) == "ok");
+    }
+    Node node{disk};
+    std::this_thread::sleep_for(200ms);  // the disk thread loads the log, but the core thread does not run
+    REQUIRE_FALSE(node.raft_node->is_running());
+    CHECK_FALSE(node.raft_node->logged_chain().head.has_value());
+    CHECK(node.until([&] { return node.raft_node->logged_chain().head.has_value(); }));
 }
 
 TEST_CASE("a replay skips an entry that does not decode", "[raft_node][recovery]") {
