@@ -133,6 +133,8 @@ TEST_CASE("a plugin that ends the process is named in the last log line and in p
     CAPTURE(fatal.mode);
     PluginHost host{std::string{"fault-"} + fatal.mode, "org.example.sample",
                     std::string{"mode = \""} + fatal.mode + "\""};
+    // These plugins leave threads unjoined and close descriptors in use on purpose, which TSan would report.
+    host->daemon().set("TSAN_OPTIONS", "report_bugs=0");
     const auto logged = host.refusal(fatal.code);
     CHECK(logged.find(std::string{") "} + fatal.message) != std::string::npos);
     CHECK(logged.find("conductord: plugin \"extra\" (org.example.sample, ") != std::string::npos);

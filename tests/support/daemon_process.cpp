@@ -42,7 +42,8 @@ DaemonProcess::DaemonProcess(const Launch& launch) : output_{launch.output} {
     std::vector<std::string> environment;
     for (const auto& [name, value] : launch.environment) environment.push_back(name + "=" + value);
     // These options say where reports go, so that the report of a killed daemon is not lost with its output.
-    if (const char* options = std::getenv("TSAN_OPTIONS"))
+    if (const char* options = std::getenv("TSAN_OPTIONS");
+        options != nullptr && !launch.environment.contains("TSAN_OPTIONS"))
         environment.push_back(std::string{"TSAN_OPTIONS="} + options);
     const auto argv = pointers_to(arguments);
     const auto envp = pointers_to(environment);
