@@ -461,10 +461,16 @@ TEST_CASE("a rolling restart with paused starts needs only transfers, and no ele
     REQUIRE(hosts.all_healthy());
     for (std::size_t i = 0; i < 3; ++i) {
         INFO(hosts.id(i));
+        // A leader hands over only if its last poll has shown a member that can take over.
+        for (std::size_t other = 0; other < 3; ++other) {
+            REQUIRE(hosts.peers_report(other, "\"paused\":false"));
+            REQUIRE(hosts.peers_report(other, "\"continues\":\"ready\""));
+        }
         const bool led = hosts.leader() == i;
         const auto term = hosts.term(hosts.leader());
         CHECK(hosts.sites.stop(i) == 0);
-        if (led) CHECK(has(hosts.sites.at(i).daemon.process().output(), "transferring leadership"));
+        if (led)
+            CHECK_THAT(hosts.sites.at(i).daemon.process().output(), Catch::Contains("transferring leadership"));
         REQUIRE(hosts.sites.start(i));
         const auto leader = hosts.leader();
         REQUIRE(eventually(time_limit,
