@@ -168,8 +168,10 @@ TEST_CASE("validate reports a plugin's faults and survives them", "[ctl]") {
         Case{"leaves-thread", "a thousand instances leak nothing", "threads are still running"},
         Case{"leaves-memory", "a thousand instances leak nothing", "bytes per instance"});
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
-    // The check reads glibc's counters, and a sanitizer replaces that allocator.
-    if (std::string{fault.mode} == "leaves-memory") return;
+    if (std::string{fault.mode} == "leaves-memory") {
+        WARN("skipped: a sanitizer does not update glibc's counters of the heap");
+        return;
+    }
 #endif
     // Only the cases that hang get a short timeout, because the machine may be busy.
     const bool hangs = std::string{fault.problem}.starts_with("hung");

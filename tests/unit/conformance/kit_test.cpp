@@ -211,12 +211,13 @@ TEST_CASE("a function table is validated before it is called", "[sdk][kit][abi]"
         CHECK(testing::table_problem(kind, &too_short) == "the table of its kind is too short");
 }
 
-#if !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)
-// Sanitizers report the leak themselves, and count no bytes.
 TEST_CASE("a memory leak is detected", "[sdk][kit][conformance]") {
+#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
+    WARN("skipped: a sanitizer does not update glibc's counters of the heap");
+#else
     CHECK(problem_of("a thousand instances", "memory").find("the heap grows by ") == 0);
-}
 #endif
+}
 
 TEST_CASE("values are read as the daemon's selector reads them", "[sdk][kit]") {
     testing::Host host;

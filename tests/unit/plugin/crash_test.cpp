@@ -51,12 +51,16 @@ ChildExit in_child(const std::function<void()>& body) {
             WIFSIGNALED(status) ? WTERMSIG(status) : 0, WIFEXITED(status) ? WEXITSTATUS(status) : 0};
 }
 
-// Sanitizers print their own report after the daemon's last line.
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
 constexpr bool sanitized = true;
 #else
 constexpr bool sanitized = false;
 #endif
+
+bool can_observe_segfault() {
+    if (sanitized) WARN("skipped: a sanitizer handles SIGSEGV itself, on its own signal stack");
+    return !sanitized;
+}
 
 void check_in_mode(const std::string& mode, const fs::path& mark) {
     (void)install_crash_handler(mark);
@@ -112,7 +116,7 @@ TEST_CASE("no log line follows the crash report", "[plugin][crash]") {
 }
 
 TEST_CASE("a crash in a thread that a plugin has created names its library", "[plugin][crash]") {
-    if (sanitized) return;  // sanitizers handle SIGSEGV themselves
+    if (!can_observe_segfault()) return;
     const TemporaryDirectory directory;
     const auto mark = directory.path() / "crashes";
     const auto ended = in_child([&] {
@@ -147,7 +151,7 @@ TEST_CASE("exit() on the main thread keeps its exit code", "[plugin][crash]") {
 }
 
 TEST_CASE("a segmentation fault in a call is named as such", "[plugin][crash]") {
-    if (sanitized) return;  // sanitizers handle SIGSEGV themselves
+    if (!can_observe_segfault()) return;
     const TemporaryDirectory directory;
     const auto ended = in_child([&] { check_in_mode("segfault", directory.path() / "crashes"); });
     CHECK(ended.signal == SIGSEGV);
@@ -249,7 +253,7 @@ TEST_CASE("a replaced signal handler is restored, and the plugin is named", "[pl
 }
 
 TEST_CASE("a stack overflow is reported", "[plugin][crash]") {
-    if (sanitized) return;  // sanitizers use larger frames and their own signal stack
+    if (!can_observe_segfault()) return;
     const TemporaryDirectory directory;
     const auto ended = in_child([&] { check_in_mode("overflow", directory.path() / "crashes"); });
     CHECK(ended.signal == SIGSEGV);
