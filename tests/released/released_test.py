@@ -19,6 +19,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 RECORDS = [ROOT / "tests/released" / version for version in ("0.1", "0.2")]
 BIN = Path(os.environ.get("CONDUCTOR_BIN", ROOT / "build/release/bin"))
+SANITIZERS = {name: value for name, value in os.environ.items() if name.endswith("SAN_OPTIONS")}
 EXAMPLES = ["disk_space.cpp", "node_peers.cpp", "load.c", "memory_driver.cpp", "preferred.cpp", "devnet.cpp"]
 
 
@@ -27,7 +28,7 @@ def recorded(name):
 
 
 def run(*command, **variables):
-    return subprocess.run(command, env={"PATH": os.environ["PATH"], **variables}, stdout=subprocess.PIPE,
+    return subprocess.run(command, env={"PATH": os.environ["PATH"], **SANITIZERS, **variables}, stdout=subprocess.PIPE,
                           stderr=subprocess.STDOUT, text=True, timeout=300)
 
 
@@ -75,7 +76,7 @@ class Released(unittest.TestCase):
                                 "-o", f"plugins/{Path(source).stem}.so"], cwd=sdk, check=True)
 
     def start(self, *command):
-        process = subprocess.Popen([str(word) for word in command], env={}, stdout=subprocess.DEVNULL)
+        process = subprocess.Popen([str(word) for word in command], env=SANITIZERS, stdout=subprocess.DEVNULL)
         self.addCleanup(process.wait)
         self.addCleanup(process.kill)
         return process
