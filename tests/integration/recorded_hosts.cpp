@@ -105,6 +105,9 @@ void RecordedHosts::change_to(int phase) {
         follower_->node().start();
         if (!follower_->node().serves()) throw std::runtime_error("the follower's node does not come back");
         follower_->heal();
+        // Otherwise the verdict about the dead node ends the next wait for "unhealthy", and then changes.
+        if (!follower_->returns("conductor_sequencerHealthy", "true"))
+            throw std::runtime_error("the follower does not become healthy again");
         unhealthy_ = false;
         leader_->daemon().process().kill_hard();
     }
