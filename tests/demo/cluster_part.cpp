@@ -287,7 +287,9 @@ void cluster_part(const std::filesystem::path& conductord, const std::filesystem
     title("Part 3: a cluster of three conductord and three nodes. The active node seals a block every 200 ms.");
     SitesSetup setup{conductord, simnode, "conductord-demo"};
     setup.networked = true;
-    setup.node_flags = {"--block-time-ms=200", "--payload-bytes=20000"};
+    // The blocks are small, because a node that has lost power must sync faster than the chain grows, under
+    // TSan too. Part 2 covers large blocks.
+    setup.node_flags = {"--block-time-ms=200", "--payload-bytes=1000"};
     setup.environment = {{"OP_CONDUCTOR_HEALTHCHECK_UNSAFE_INTERVAL", "20"}};
     DemoCluster cluster{setup};
     cluster.history.phase("three voters, no fault");
