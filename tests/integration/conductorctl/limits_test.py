@@ -11,7 +11,7 @@ from pathlib import Path
 
 import overloads
 from certificates import Authority, client_context
-from harness import RpcError, fetch, reserve_port, until
+from harness import SANITIZERS, RpcError, fetch, reserve_port, until
 from hosts import HostsTest, eventually, run_tool
 from overloads import COMMIT, MIB, Crowd, block_call, call, exchange, head, memory, request
 
@@ -24,7 +24,10 @@ def is_closed(connection):
 
 class LimitsTest(HostsTest):
     def start(self, descriptors=None, payload_bytes=30_000, **variables):
-        self.host = self.make_hosts(1, block_ms=100, node_flags=[f"--payload-bytes={payload_bytes}"])[1]
+        node_flags = [f"--payload-bytes={payload_bytes}"]
+        if "TSAN_OPTIONS" in SANITIZERS:  # there a commit beside a flood takes seconds, and the node would give up after one
+            node_flags.append("--conductor-timeout-ms=20000")
+        self.host = self.make_hosts(1, block_ms=100, node_flags=node_flags)[1]
         self.metrics = (self.host.ip, reserve_port(self.hosts.resources.enter_context))
         engine = overloads.serve_blocks(self.host.variables["OP_CONDUCTOR_EXECUTION_RPC"], self.hosts.resources)
         self.address = overloads.start_sole_voter(self.host, descriptors, EXECUTION_RPC=engine,
