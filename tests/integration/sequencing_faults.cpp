@@ -34,8 +34,12 @@ void inject_fault(SequencingHost& host, const NodeCall& call, const std::string&
 }
 
 void stop_one_behind(SequencingHost& host) {
-    (void)host.node().sim("sim_stopSequencing");
+    // A commit that ends after the fork would bring the dropped block back, as the parent of its own block.
+    (void)host.node().sim("sim_stall", "[true]");
+    REQUIRE(eventually(time_limit, [&] { return !host.node().flag("committing"); }));
     (void)host.node().sim("sim_fork", "[1,0]");
+    (void)host.node().sim("sim_stopSequencing");
+    (void)host.node().sim("sim_stall", "[false]");
 }
 
 /// A failed stop is retried until it succeeds.
@@ -141,11 +145,7 @@ TEST_CASE("the daemon keeps working while any call to the node hangs", "[sequenc
         const auto before = host.calls(call.method);
         inject_fault(host, call, how);
         stop_one_behind(host);
-        CHECK(eventually(time_limit, [&] {
-            // If the dropped block was not stored yet, the node is not behind, and starts without a post.
-            if (host.node().flag("active") && host.calls(call.method) == before) stop_one_behind(host);
-            return host.calls(call.method) > before;
-        }));
+        CHECK(eventually(time_limit, [&] { return host.calls(call.method) > before; }));
         CHECK(host.ask("conductor_leader") == "true");
         CHECK(host.status("/livez") == 200);
         host.heal();
