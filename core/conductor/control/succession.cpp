@@ -46,6 +46,13 @@ Successors next_in_turn(const LeaderFacts& facts, Continuation least) {
     });
 }
 
+// If a member reports a running sequencer, the report is probably from its time as leader, and lacks the fault
+// that made it hand over. Such a member would only hand over again, so the others that pass come first.
+using Preference = std::tuple<Continuation, bool, bool, Rank>;
+Preference preference(const PeerEntry& row, const Rank& rank) {
+    return {rank.continuation, rank.passes, row.status.active != Tristate::yes, rank};
+}
+
 // A sequencer that this leader cannot reach may still reach a member that cannot produce, such as a witness.
 // That one passes leadership on.
 Successors relays(const peer_status::View& peers) {
@@ -117,7 +124,7 @@ Verdict Succession::while_producing(Instant now, const LeaderFacts& facts) {
     Verdict verdict;
     bool urgent = false;
     verdict.successors =
-        grouped(facts.peers, [&](const PeerEntry& row, const Rank& rank) -> std::optional<Rank> {
+        grouped(facts.peers, [&](const PeerEntry& row, const Rank& rank) -> std::optional<Preference> {
             if (!may_be_given_leadership(row) || has_failed(facts, row)) return std::nullopt;
             // Such a member passes by its report, even where the same fault fails this leader's gate.
             const bool same_fault = facts.lacks_builder && row.status.health == peer_status::Health::degraded;
@@ -127,12 +134,12 @@ Verdict Succession::while_producing(Instant now, const LeaderFacts& facts) {
                 return std::nullopt;
             if (unknown || own.continuation != Continuation::ready || rank.passes != own.passes) {
                 urgent = true;
-                return rank;
+                return preference(row, rank);
             }
             const auto& id = row.member.id;
             const auto since = better_since_[id] = before.contains(id) ? before.at(id) : now;
             const auto due = since + (rank.complete != own.complete ? rules_.settle : rules_.priority_wait);
-            if (now >= due) return rank;
+            if (now >= due) return preference(row, rank);
             verdict.recheck_at = std::min(due, verdict.recheck_at.value_or(due));
             return std::nullopt;
         });

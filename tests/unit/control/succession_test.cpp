@@ -78,6 +78,20 @@ TEST_CASE("a leader that is behind or fails a gate gives way at once, but only t
     CHECK(leader.after().motive == Motive::none);
 }
 
+TEST_CASE("a member whose report is from its time as leader comes after the other ready ones",
+          "[control][succession]") {
+    Incumbent leader{{peer(peer_b), peer(peer_c)}};
+    leader.own.passes = false;
+    auto& predecessor = leader.view.rows[0].status;
+    predecessor.active = peer_status::Tristate::yes;
+    predecessor.priority = GENERATE(0U, 9U);
+    CHECK(leader.after().successors == one_by_one({peer_c, peer_b}));
+
+    leader.view.rows[1] = silent_peer(peer_c);
+    leader.tries_unknown = true;
+    CHECK(leader.after().successors == one_by_one({peer_b, peer_c}));
+}
+
 TEST_CASE("a builder or a priority counts after its wait, unless that member has given up",
           "[control][succession]") {
     Incumbent leader{{peer(peer_b)}};
