@@ -121,7 +121,7 @@ plant(deep_gap_is_not_repaired conductor/control/sequencer_start.cpp
 plant(deep_gap_is_not_repaired conductor/control/feed.cpp
   [[    if (now < wait_until_) return]] [[    if (now < wait_until_ || (PLANTED && last_seen_.value() + 32 < stored_.value())) return]])
 plant(missing_builders_move_leadership conductor/control/succession.cpp
-  [[        if (now >= due) return rank;]] [[        if (PLANTED || now >= due) return rank;]])
+  [[        if (now >= due) return]] [[        if (PLANTED || now >= due) return]])
 plant(no_member_relays_leadership conductor/control/succession.cpp
   [[    if (successors.empty()) successors = relays]] [[    if (!PLANTED && successors.empty()) successors = relays]])
 plant(turns_end_after_one_round conductor/control/succession.cpp
