@@ -54,7 +54,7 @@ class Profiles(Case):
         node = Node(self, "--genesis-time", int(time.time()) - 3600)
         self.configure("example-devnet", f'profiles = ["{DEVNET}"]')
         self.member.set(node_rpc=local(node.cl), execution_rpc=local(node.el), paused=True).start()
-        ages = until(lambda: [check["detail"] for check in self.member.call("healthReport")["checks"] if " s old" in check["detail"]])
+        ages = until(lambda: [check["detail"] for check in self.member.call("healthReport")["checks"] if " s old" in (check["detail"] or "")])
         self.assertRegex(ages[0], r"is \d+ s old, at most 8 s$")
         self.assertNotIn("devnet.so", Path(f"/proc/{self.member.child.pid}/maps").read_text())
 
