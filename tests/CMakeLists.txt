@@ -54,7 +54,7 @@ foreach(label IN ITEMS unit sim cluster integration)
 endforeach()
 add_dependencies(sim_tests sim sim_hosts ledger conductord)
 add_dependencies(cluster_tests conductord simnode demo)
-add_dependencies(integration_tests cluster_tests shipped ledger disk_faults name_server wall_clock memory-frozen)
+add_dependencies(integration_tests cluster_tests shipped ledger disk_faults name_server wall_clock late_digest memory-frozen)
 
 # conductor_test(NAME [COMPUTES] SOURCES a.cpp … LINK targets … [LABELS …]): the program test_NAME, one
 # ctest, by default with the label `unit`. Its own sources are not optimised, since that takes longer than they run, unless it COMPUTES for seconds.

@@ -1,5 +1,6 @@
 // The entry point of conductord: prepares the process, loads the configuration and runs the daemon.
 #include <malloc.h>
+#include <openssl/crypto.h>
 #include <signal.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -33,6 +34,12 @@ bool processor_suffices() {
     }
 #endif
     return true;
+}
+
+/// By default OpenSSL frees its tables at exit. Threads that may block on a disk are never joined, and could
+/// still use these tables. Only the first call to OpenSSL can turn that off.
+void keep_openssl_at_exit() {
+    ::OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
 }
 
 /// Raises the limit, as Go's runtime does. With the usual 1024, idle clients could use up the descriptors and
@@ -110,6 +117,7 @@ int main(int argc, char** argv) {
     ::signal(SIGHUP, SIG_IGN);   // until the daemon installs its reload handler
     ignore_unused_signals();
 
+    keep_openssl_at_exit();
     allow_more_descriptors();
     return_large_buffers();
 

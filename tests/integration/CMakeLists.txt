@@ -5,6 +5,8 @@ add_library(name_server MODULE ${PROJECT_SOURCE_DIR}/tests/support/name_server.c
 target_link_libraries(name_server PRIVATE ${CMAKE_DL_LIBS})
 add_library(wall_clock MODULE ${PROJECT_SOURCE_DIR}/tests/support/wall_clock.c)
 target_link_libraries(wall_clock PRIVATE ${CMAKE_DL_LIBS})
+add_library(late_digest MODULE ${PROJECT_SOURCE_DIR}/tests/support/late_digest.c)
+target_link_libraries(late_digest PRIVATE OpenSSL::Crypto)
 
 conductor_test(conductord
   SOURCES conductord.cpp durability_test.cpp restart_test.cpp start_test.cpp supervised_test.cpp

@@ -28,7 +28,7 @@ public:
     explicit SharedProbe(Duration interval) : interval_{interval} {}
     SharedProbe(const SharedProbe&) = delete;
     SharedProbe& operator=(const SharedProbe&) = delete;
-    /// A probe must not use OpenSSL while the process exits. One that hangs in the disk is left behind.
+    /// A probe must not use static objects while the process exits. One that hangs in the disk is left behind.
     ~SharedProbe() {
         if (result_.valid()) result_.wait_for(diagnostics_limit);
     }

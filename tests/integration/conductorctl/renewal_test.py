@@ -74,6 +74,15 @@ class Renewal(LockedTest):
             self.assertEqual(host.log().count("event=reloaded"), 1)
             self.assertNotIn("event=renewal_refused", host.log())
 
+    def test_the_thread_that_watches_the_files_can_use_openssl_while_the_daemon_exits(self):
+        (host,) = self.prepare(1).all
+        self.modes(host, "prefer", "warn")
+        computed = host.preload("late_digest", "CONDUCTOR_LATE_DIGEST")
+        host.start()
+        self.assertFalse(computed.exists())
+        host.stop()
+        self.assertTrue(computed.exists())
+
     def test_status_names_an_expiry_first_and_both_ways_out_work(self):
         hosts = self.locked_cluster()
 
