@@ -117,6 +117,7 @@ class DropIn(HostsTest):
             self.reload(host, wallet + CHAT.replace("https://chat.example.org", chat.url), "added=wallet,chat")
             eventually(lambda host=host: self.check(host, "wallet")["verdict"] == "healthy")
         l1.answer = balance(2)
+        eventually(lambda: self.check(hosts[1], "wallet")["verdict"] == "unhealthy")  # another member can notice it first
         self.assertIn("wallet fails on seq-1", self.problem(hosts[1], "advice_failing")["text"])
         eventually(lambda: "2.000000 ether left" in fetch(hosts[2].url, "/status"))
         follower = hosts[3].launch_tool("log --follow --last 1 -o json", stdout=subprocess.PIPE, text=True)
