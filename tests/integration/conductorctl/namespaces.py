@@ -94,7 +94,9 @@ class Router:
     def drop_large(self, source: str, targets: list[str]) -> None:
         """Drops full packets, and the ICMP messages from which the sender could learn of that."""
         ip(*(f"route replace {target}/32 dev v{target} mtu lock 1200 table 100" for target in targets))
-        self.add_rules({f"to {source} ipproto icmp blackhole", *(f"from {source} to {target} lookup 100" for target in targets)})
+        # The ICMP rule comes first. From one message the sender learns to use smaller packets, and the fault has no effect.
+        self.add_rules({f"to {source} ipproto icmp blackhole"})
+        self.add_rules({f"from {source} to {target} lookup 100" for target in targets})
 
     def add_rules(self, rules: set[str]) -> None:
         ip(*(f"rule add {rule}" for rule in sorted(rules - self.rules)))
