@@ -10,37 +10,93 @@ import (
 
 // newChain starts an L1 and, above it, three sequencers that know each other. None produces yet.
 func newChain(testbed *Testbed) *Cluster {
-	begin := time.Now().Unix()
-	l1 := testbed.startL1()
-	testbed.write("l1.json", l1Config())
-	if err := os.WriteFile(testbed.path("jwt"), []byte(strings.Repeat("11", 32)), 0o600); err != nil {
-		fail("%v", err)
+	c := &Cluster{testbed: testbed, l1: L1(testbed.startL1())}
+	c.addMembers()
+	all := slices.Clone(c.hosts)
+	if testbed.light {
+		source := testbed.host("source", len(all)+1) // it has no peers, and only derives
+		all = append(all, source)
+		for _, h := range c.hosts {
+			h.nodeFlags = []string{"--l2.follow.source=" + source.nodeURL()}
+		}
 	}
-	c := &Cluster{testbed: testbed, l1: L1(l1)}
-	peers := []string{}
+
+	testbed.write("l1.json", l1Config())
+	testbed.writeText("jwt", strings.Repeat("11", 32))
+	// awaitMoment relies on timestamps that are multiples of the block time.
+	genesis := testbed.write("genesis.json", l2Genesis(time.Now().Truncate(testbed.blockTime).Unix()))
+	if testbed.engine == opGeth {
+		for _, h := range all {
+			testbed.createChain("engine-"+h.id, genesis)
+		}
+	}
+	startEngines(all...)
+
+	origin := mustCall[Block](string(c.l1), "eth_getBlockByNumber", "0x0", false)
+	testbed.write("rollup.json", testbed.rollupConfig(origin, c.hosts[0].block(0)))
+	for _, h := range all {
+		engine := url(h.engineAuth)
+		if testbed.boosted {
+			engine = h.startBoost()
+		}
+		h.toL1, h.toEngine = testbed.link(string(c.l1), nil), testbed.link(engine, nil)
+	}
+	startNodes(all[len(c.hosts):]...) // a light node needs its source at the start
+	startNodes(c.hosts...)
+	c.connect()
+	report("an L1, and three %s with their %s", testbed.node(), testbed.engine)
+	return c
+}
+
+func (c *Cluster) addMembers() {
+	testbed := c.testbed
+	var peers []string
 	for i, kind := range testbed.members {
-		h := testbed.host(fmt.Sprintf("seq-%d", i+1), l1)
+		h := testbed.host("seq", i+1)
 		h.kind, h.persists = kind, testbed.persists
 		if i > 0 {
 			h.nodeFlags = testbed.standbyFlags
 		}
 		h.mixed = slices.Contains(testbed.members, opConductor) || slices.Contains(testbed.become, opConductor)
-		testbed.createChain("engine-"+h.id, l2Genesis(begin))
-		h.startEngine()
-		peers = append(peers, h.id+"="+url(h.conductorRPC))
+		peers = append(peers, h.id+"="+h.plainConductorURL())
 		c.hosts = append(c.hosts, h)
 	}
 	if testbed.locked {
 		testbed.makeLocks(c.hosts)
 	}
-	origin := mustCall[Block](l1, "eth_getBlockByNumber", "0x0", false)
-	testbed.write("rollup.json", rollupConfig(origin, c.hosts[0].block(0), testbed.window))
 	for _, h := range c.hosts {
 		h.peers = strings.Join(peers, ",")
 		h.proxyURL = testbed.locks.withToken("node", c.proxy.listen(h))
-		h.startNode()
 	}
-	c.connect()
-	report("an L1, and three %s with their op-geth", testbed.node())
-	return c
+}
+
+// onNewChain runs steps on a chain and a cluster of their own, and returns their failure or an empty string.
+func onNewChain(s settings, setup Setup, steps func(*Cluster)) string {
+	testbed := &Testbed{settings: s, Setup: setup}
+	failed := testbed.run(steps)
+	if s.keep || s.record || failed != "" {
+		fmt.Printf("\nlogs and data: %s\n", testbed.dir)
+	} else {
+		_ = os.RemoveAll(testbed.dir)
+	}
+	if failed != "" {
+		testbed.printLogs()
+		fmt.Printf("\nfailed: %s\n", failed)
+	}
+	return failed
+}
+
+// run starts the chain, runs the steps, and ends all processes. It leaves the folder, and returns the failure or an empty string.
+func (s *Testbed) run(steps func(*Cluster)) string {
+	defer s.close()
+	return catch(func() {
+		s.open()
+		cluster := newChain(s)
+		if s.record {
+			cluster.record()
+		}
+		cluster.bootstrap()
+		cluster.load()
+		steps(cluster)
+	})
 }

@@ -2,7 +2,6 @@ package main
 
 import (
 	"slices"
-	"strings"
 	"time"
 )
 
@@ -12,29 +11,16 @@ type Cluster struct {
 	l1      L1
 	hosts   []*Host
 	proxy   CommitProxy
+	batcher *Process
 }
 
 const timeLimit = 40 * time.Second // for any automatic reaction of the cluster, on a busy machine
 
-// bootstrap starts a cluster with the first conductor and adds the others, as in op-conductor's runbook.
-func (c *Cluster) bootstrap() {
-	leader := c.hosts[0]
-	leader.startConductor(true, "OP_CONDUCTOR_RAFT_BOOTSTRAP=true")
-	c.testbed.await("a cluster of one", timeLimit, leader.leads)
-	mustCall[any](leader.nodeURL(), "admin_startSequencer", leader.newest().Hash)
-	for _, h := range c.hosts[1:] {
-		h.startConductor(true)
-		leader.addVoter(h)
-	}
-	for _, h := range c.hosts {
-		h.callConductor("resume")
-	}
-	c.testbed.await("the chain to reach the present", timeLimit, func() bool {
-		return time.Since(leader.newest().time()) < 2*blockTime*time.Second
-	})
-	c.testbed.await("the others to follow", timeLimit, func() bool { return c.follows(leader.height()) })
-	report("a cluster of %s, and a chain without a gap", strings.Join(c.testbed.members, ", "))
+func (c *Cluster) others(than *Host) []*Host {
+	return slices.DeleteFunc(slices.Clone(c.hosts), func(h *Host) bool { return h == than })
 }
+
+func (c *Cluster) standbys() []*Host { return c.others(c.sequencer()) }
 
 func (c *Cluster) has(kind string) bool {
 	return slices.ContainsFunc(c.hosts, func(h *Host) bool { return h.kind == kind })

@@ -3,10 +3,9 @@ package main
 import (
 	"bytes"
 	"encoding/json"
-	"io"
-	"net/http"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -14,13 +13,13 @@ import (
 type CommitProxy struct {
 	mutex   sync.Mutex
 	commits []Commit
+
+	beforePublishing atomic.Pointer[func(*Host)] // runs once, while a node waits for the answer to the next commit
 }
 
 // Commit is a block that a node has offered to its conductor.
 type Commit struct {
-	number       uint64
-	hash, parent string
-	origin       BlockID // on L1
+	Header
 	host         *Host
 	by           string // the kind of its conductor at that time
 	answered     time.Time
@@ -29,41 +28,18 @@ type Commit struct {
 
 // listen returns the url that the host's op-node takes for its conductor's.
 func (w *CommitProxy) listen(h *Host) string {
-	port := h.testbed.port()
-	server := &http.Server{Addr: address(port), Handler: http.HandlerFunc(func(out http.ResponseWriter, in *http.Request) {
-		request, err := io.ReadAll(in.Body)
-		if err != nil {
+	return h.testbed.link(h.plainConductorURL(), func(request, answer []byte) {
+		if !bytes.Contains(request, []byte("conductor_commitUnsafePayload")) {
 			return
 		}
-		onward, _ := http.NewRequestWithContext(in.Context(), in.Method, url(h.conductorRPC), bytes.NewReader(request))
-		onward.Header.Set("Content-Type", "application/json")
-		onward.Header["Authorization"] = in.Header["Authorization"] // only what op-node has sent
-		response, err := http.DefaultClient.Do(onward)
-		if err != nil {
-			panic(http.ErrAbortHandler) // closes the connection, like a killed conductor
-		}
-		defer response.Body.Close()
-		answer, err := io.ReadAll(response.Body)
-		if err != nil {
-			panic(http.ErrAbortHandler)
-		}
 		go w.record(h, request, answer, time.Now()) // parsing a large block is slow
-		out.Header().Set("Content-Type", "application/json")
-		out.WriteHeader(response.StatusCode)
-		_, _ = out.Write(answer)
-	})}
-	go func() { _ = server.ListenAndServe() }()
-	go func() {
-		<-h.testbed.closed
-		_ = server.Close()
-	}()
-	return url(port)
+		if action := w.beforePublishing.Swap(nil); action != nil {
+			(*action)(h)
+		}
+	}).url
 }
 
 func (w *CommitProxy) record(h *Host, request, answer []byte, answered time.Time) {
-	if !bytes.Contains(request, []byte("conductor_commitUnsafePayload")) {
-		return
-	}
 	var asked struct {
 		Params []struct {
 			ExecutionPayload struct {
@@ -80,8 +56,8 @@ func (w *CommitProxy) record(h *Host, request, answer []byte, answered time.Time
 	block := asked.Params[0].ExecutionPayload
 	w.mutex.Lock()
 	defer w.mutex.Unlock()
-	w.commits = append(w.commits, Commit{number: uint64(block.BlockNumber), hash: block.BlockHash, parent: block.ParentHash,
-		origin: originOf(block.Transactions[0]), host: h, by: h.kind, answered: answered,
+	w.commits = append(w.commits, Commit{Header: Header{number: uint64(block.BlockNumber), hash: block.BlockHash, parent: block.ParentHash,
+		origin: originOf(block.Transactions[0])}, host: h, by: h.kind, answered: answered,
 		acknowledged: reply.Error == nil})
 }
 

@@ -14,50 +14,33 @@ const (
 
 // conductorURL is for the operator's calls.
 func (h *Host) conductorURL() string {
-	return h.testbed.locks.withToken("operator", url(h.conductorRPC))
+	return h.testbed.locks.withToken("operator", h.plainConductorURL())
 }
 
-func (h *Host) raftAddress() string { return address(h.raft) }
+func (h *Host) plainConductorURL() string {
+	return fmt.Sprintf("http://%s:%d", h.ip, h.testbed.rpcPort)
+}
 
-// startConductor: both kinds take the same variables.
+func (h *Host) raftAddress() string { return fmt.Sprintf("%s:%d", h.ip, h.testbed.raftPort) }
+
 func (h *Host) startConductor(paused bool, more ...string) {
-	program, environment := h.testbed.program(opConductor), []string{
-		"OP_CONDUCTOR_CONSENSUS_ADDR=127.0.0.1",
-		fmt.Sprintf("OP_CONDUCTOR_CONSENSUS_PORT=%d", h.raft),
-		"OP_CONDUCTOR_RPC_ADDR=127.0.0.1",
-		fmt.Sprintf("OP_CONDUCTOR_RPC_PORT=%d", h.conductorRPC),
-		"OP_CONDUCTOR_RPC_ENABLE_PROXY=true",
-		"OP_CONDUCTOR_RAFT_SERVER_ID=" + h.id,
-		"OP_CONDUCTOR_RAFT_STORAGE_DIR=" + h.raftFolder(),
-		fmt.Sprintf("OP_CONDUCTOR_PAUSED=%t", paused),
-		"OP_CONDUCTOR_NODE_RPC=" + h.nodeURL(),
-		"OP_CONDUCTOR_EXECUTION_RPC=" + h.engineURL(),
-		"OP_CONDUCTOR_ROLLUP_CONFIG=" + h.testbed.path("rollup.json"),
-		"OP_CONDUCTOR_HEALTHCHECK_INTERVAL=1",
-		fmt.Sprintf("OP_CONDUCTOR_HEALTHCHECK_UNSAFE_INTERVAL=%.0f", h.testbed.unsafeInterval.Seconds()),
-		"OP_CONDUCTOR_HEALTHCHECK_MIN_PEER_COUNT=1",
-		"OP_CONDUCTOR_LOG_FORMAT=logfmt",
-	}
+	program := h.testbed.program(opConductor)
 	if h.kind == conductord {
-		program, more = h.testbed.conductord, append(more, "OP_CONDUCTOR_PEERS_RPC="+h.peers,
-			"OP_CONDUCTOR_CONTROL_BLOCK_TIMEOUT="+h.testbed.blockTimeout.String())
-		more = append(more, h.testbed.locks.daemonVariables(h)...)
-		more = append(more, h.testbed.builders.daemonVariables(h)...)
-		if h.testbed.node() == konaNode {
-			more = append(more, "OP_CONDUCTOR_CONFIG="+h.testbed.writeText("kona.toml", konaSettings))
-		}
-		if h.persists {
-			more = append(more, "OP_CONDUCTOR_PAUSED_PERSIST=true")
-		}
-		if h.mixed {
-			more = append(more, "OP_CONDUCTOR_COMPAT=go")
-		}
+		program = h.testbed.conductord
+	}
+	if paused {
+		more = append(more, "OP_CONDUCTOR_PAUSED=true")
 	}
 	if err := os.MkdirAll(h.raftFolder(), 0o755); err != nil {
 		fail("%v", err)
 	}
-	h.conductor = h.testbed.start(h.kind+"-"+h.id, program, append(environment, more...))
+	h.conductor = h.testbed.start(h.kind+"-"+h.id, program, append(h.variables(), more...))
 	h.testbed.await(h.kind+" of "+h.id, time.Minute, func() bool { return answers(h.conductorURL(), "conductor_leader") })
+}
+
+func (h *Host) restartConductor() {
+	h.conductor.stop()
+	h.startConductor(false)
 }
 
 func (h *Host) raftFolder() string { return h.testbed.path("raft-" + h.id) }
@@ -67,14 +50,20 @@ func (h *Host) leads() bool {
 }
 
 // elections counts how often a conductor has become leader. It reads the logs, because a poll misses short terms.
-func (c *Cluster) elections() (count int) {
-	line := map[string]string{conductord: "event=leader_gained", opConductor: "entering leader state"}
+func (c *Cluster) elections() int {
+	return c.countInLogs("event=leader_gained") + c.countInLogs("entering leader state")
+}
+
+// resets counts the lines in which a conductord says that its log has given up blocks.
+func (c *Cluster) resets() int { return c.countInLogs("event=reorganisation ") }
+
+func (c *Cluster) countInLogs(text string) (count int) {
 	for _, h := range c.hosts {
 		log, err := os.ReadFile(c.testbed.path(h.kind + "-" + h.id + ".log"))
 		if err != nil {
 			fail("%v", err)
 		}
-		count += bytes.Count(log, []byte(line[h.kind]))
+		count += bytes.Count(log, []byte(text))
 	}
 	return count
 }
@@ -82,6 +71,12 @@ func (c *Cluster) elections() (count int) {
 // callConductor makes an operator's call to the conductor.
 func (h *Host) callConductor(method string, params ...any) {
 	mustCall[any](h.conductorURL(), "conductor_"+method, params...)
+}
+
+func callConductors(hosts []*Host, method string) {
+	for _, h := range hosts {
+		h.callConductor(method)
+	}
 }
 
 // addVoter gives another host's conductor a vote.

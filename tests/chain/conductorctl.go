@@ -11,7 +11,7 @@ import (
 // tryCtl runs conductorctl with only the address of this host's conductor.
 func (h *Host) tryCtl(line string) (string, error) {
 	command := exec.Command(filepath.Join(filepath.Dir(h.testbed.conductord), "conductorctl"), strings.Fields(line)...)
-	command.Env = append(h.testbed.locks.toolVariables(), "CONDUCTORCTL_RPC="+url(h.conductorRPC))
+	command.Env = append(h.testbed.locks.toolVariables(), "CONDUCTORCTL_RPC="+h.plainConductorURL())
 	output, err := command.CombinedOutput()
 	return string(output), err
 }
@@ -41,11 +41,11 @@ func (c *Cluster) operate() {
 	})
 
 	report("conductorctl: two conductors are killed, override on %s", last.id)
-	lost := slices.DeleteFunc(slices.Clone(c.hosts), func(h *Host) bool { return h == last })
+	lost := c.others(last)
 	for _, h := range lost {
 		h.conductor.kill()
 	}
-	time.Sleep(3 * blockTime * time.Second) // op-node now holds a block that it could not commit
+	time.Sleep(3 * c.testbed.blockTime) // op-node now holds a block that it could not commit
 	last.ctl("override on " + last.id)
 	c.revive(lost...)
 	c.grow(last)

@@ -1,33 +1,23 @@
 package main
 
 import (
-	"slices"
 	"strings"
-	"syscall"
 	"time"
 )
 
 // disaster: two of three hosts are gone, and the third continues alone under an override. Then they come back.
 func (c *Cluster) disaster() {
 	last := c.sequencer()
-	lost := slices.DeleteFunc(slices.Clone(c.hosts), func(h *Host) bool { return h == last })
+	lost := c.others(last)
 	// Just before a block is due: it will be in the log of the last one alone, and another block will take its place.
-	const due = blockTime * time.Second
-	time.Sleep(time.Until(time.Now().Truncate(due).Add(due - 150*time.Millisecond)))
-	for _, h := range lost {
-		h.signal(syscall.SIGKILL)
-	}
-	for _, h := range lost {
-		for _, p := range h.everything() {
-			p.kill()
-		}
-	}
-	report("disaster: %s and %s are gone, conductors, op-node and op-geth", lost[0].id, lost[1].id)
+	c.testbed.awaitMoment(c.testbed.blockTime - 150*time.Millisecond)
+	lostHost.strike(lost...)
+	report("disaster: %s and %s are gone, conductors, op-node and engine", lost[0].id, lost[1].id)
 	begin := time.Now()
 	c.testbed.await(last.id+" to give up", timeLimit, func() bool { return !last.leads() && !last.sequences() })
 	report("  %s has no quorum: after %.1f s it leads no more and has stopped its node", last.id, time.Since(begin).Seconds())
 	last.engine.stop() // it remembers the refused block, and would make the same again
-	last.startEngine()
+	startEngines(last)
 	c.override(last)
 
 	c.revive(lost...)

@@ -17,12 +17,16 @@ func (c *Cluster) expireWindow() {
 
 	report("  admin_setRecoverMode at every op-node")
 	begin, electionsBefore := time.Now(), c.elections()
-	for _, h := range c.hosts {
-		mustCall[any](h.nodeURL(), "admin_setRecoverMode", true)
-	}
+	c.setRecoverMode()
 	if c.producesSince(begin, electionsBefore) {
 		c.step("  the other nodes follow", func() {})
 		c.finalCheck()
+	}
+}
+
+func (c *Cluster) setRecoverMode() {
+	for _, h := range c.hosts {
+		mustCall[any](h.nodeURL(), "admin_setRecoverMode", true)
 	}
 }
 

@@ -13,16 +13,14 @@ func (c *Cluster) injectFaults() {
 		mustCall[string](old.nodeURL(), "admin_stopSequencer")
 	})
 	c.step("all conductors are killed at once, and started again", func() {
-		for _, h := range c.hosts {
-			h.conductor.kill()
-		}
+		lostConductor.strike(c.hosts...)
 		c.revive(c.hosts...)
 	})
 	if !c.has(opConductor) {
 		c.freezeTheNode()
 	}
 	old = c.sequencer()
-	c.step(fmt.Sprintf("SIGSTOP: conductor, op-node and op-geth of %s, which leads", old.id), func() {
+	c.step(fmt.Sprintf("SIGSTOP: conductor, op-node and engine of %s, which leads", old.id), func() {
 		begin := time.Now()
 		old.signal(syscall.SIGSTOP)
 		successor := c.leaderOtherThan(old)
@@ -36,15 +34,15 @@ func (c *Cluster) freezeTheNode() {
 	old := c.sequencer()
 	c.step(fmt.Sprintf("SIGSTOP: op-node of %s, which leads", old.id), func() {
 		begin := time.Now()
-		_ = old.node.cmd.Process.Signal(syscall.SIGSTOP)
+		old.node.signal(syscall.SIGSTOP)
 		successor := c.leaderOtherThan(old)
 		report("  %s leads %.2f s later, and %s wakes up", successor.id, time.Since(begin).Seconds(), old.id)
-		_ = old.node.cmd.Process.Signal(syscall.SIGCONT)
+		old.node.signal(syscall.SIGCONT)
 	})
 }
 
 func (h *Host) signal(what syscall.Signal) {
 	for _, p := range h.everything() {
-		_ = p.cmd.Process.Signal(what)
+		p.signal(what)
 	}
 }

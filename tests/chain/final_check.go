@@ -1,9 +1,15 @@
 package main
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // finalCheck compares every block of every node and stops all conductors cleanly.
 func (c *Cluster) finalCheck() {
+	if !c.testbed.noBatcher && !c.batchesArrive() {
+		fail("the safe head stays at block %d", c.safeHead())
+	}
 	height := c.hosts[0].height()
 	for _, h := range c.hosts[1:] {
 		height = min(height, h.height())
@@ -17,7 +23,7 @@ func (c *Cluster) finalCheck() {
 				fail("block %d is %s at %s and %s at %s", at, block.Hash, c.hosts[0].id, other.Hash, h.id)
 			}
 		}
-		if step := block.time().Sub(before.time()); step != blockTime*time.Second {
+		if step := block.time().Sub(before.time()); step != c.testbed.blockTime {
 			fail("block %d is %v younger than the one before", at, step)
 		}
 		if block.Size > largest.Size {
@@ -41,42 +47,19 @@ func (c *Cluster) finalCheck() {
 		len(largest.Transactions)-1, float64(largest.Size)/1e6)
 }
 
-// checkAcknowledged fails if the chain, given as its hashes, lacks an acknowledged block that the protocol has not dropped. It
-// asks L1 and op-node, and never a conductor. It returns the numbers of blocks that are in the chain, that have lost their
-// origin, and that derivation has replaced.
+// checkAcknowledged fails if the chain, given as its hashes, lacks an acknowledged block that the protocol has not dropped.
 func (c *Cluster) checkAcknowledged(chain []string) (kept, orphaned, replaced int) {
 	commits, _ := c.proxy.since(time.Time{})
-	byHash := map[string]Commit{}
+	blocks := map[string]Header{}
 	for _, commit := range commits {
-		byHash[commit.hash] = commit
+		blocks[commit.hash] = commit.Header
 	}
-	safe := mustCall[SyncStatus](c.hosts[0].nodeURL(), "optimism_syncStatus").Safe.Number
-	// The branch of a block must leave the chain at a safe block that no sequencer made. A safe block that was acknowledged
-	// too is a second block of one number, which is the fork that this check looks for.
-	derivationReplaced := func(first Commit) bool {
-		for chain[first.number-1] != first.parent {
-			parent, known := byHash[first.parent]
-			if !known {
-				return false
-			}
-			first = parent
-		}
-		_, sequenced := byHash[chain[first.number]]
-		return first.number <= safe && !sequenced
-	}
-	for _, commit := range byHash {
-		switch {
-		case commit.number >= uint64(len(chain)):
-		case chain[commit.number] == commit.hash:
-			kept++
-		case !c.l1.has(commit.origin):
-			orphaned++
-		case derivationReplaced(commit):
-			replaced++
-		default:
+	audit := c.audit(blocks, chain)
+	for _, commit := range commits {
+		if slices.Contains(audit.lost, commit.Header) {
 			fail("%s of %s has acknowledged %s as block %d, which is %s now", commit.by, commit.host.id,
 				commit.hash, commit.number, chain[commit.number])
 		}
 	}
-	return kept, orphaned, replaced
+	return audit.kept, audit.orphaned, audit.replaced
 }

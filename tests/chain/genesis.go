@@ -8,13 +8,13 @@ import (
 	"time"
 )
 
-// The least that op-node needs to be a sequencer: every fork from the first block on, no deposits, no batcher, and one
+// The least that op-node needs to be a sequencer: every fork from the first block on, no deposits, and one
 // contract on L1, which holds the signer of the blocks that nodes send to each other.
 
 type object = map[string]any
 
 const (
-	// The first account of the mnemonic "test test … junk", a public test key.
+	// The first account of the mnemonic "test test … junk", a public test key. It signs blocks, batches and the load.
 	signer    = "f39fd6e51aad88f6f4ce6ab8827279cfffb92266"
 	signerKey = "ac0974bec39a17e36ba4a6b4d238ff944bacb478cbed5efcae784d7bf4f2ff80"
 
@@ -23,7 +23,6 @@ const (
 	withdrawals  = "0x4200000000000000000000000000000000000016" // its storage root is in each block
 
 	gasLimit  = 60_000_000 // 14 large transactions: 1.4 MB, twice that as JSON, of which op-conductor takes 5 MB
-	blockTime = 1          // s
 	l2ChainID = 901
 )
 
@@ -67,17 +66,17 @@ func l2Genesis(begin int64) object {
 		withdrawals: object{"balance": "0x1", "code": "0x00", "storage": object{word("0"): word("1")}}})
 }
 
-func rollupConfig(l1, l2 Block, window int) object {
+func (s Setup) rollupConfig(l1, l2 Block) object {
 	config := object{
 		"genesis": object{
 			"l1":      object{"hash": l1.Hash, "number": 0},
 			"l2":      object{"hash": l2.Hash, "number": 0},
 			"l2_time": l2.time().Unix(),
-			"system_config": object{"batcherAddr": "0x0000000000000000000000000000000000000001", "overhead": word("0"),
+			"system_config": object{"batcherAddr": "0x" + signer, "overhead": word("0"),
 				"scalar": "0x010000000000000000000000000000000000000000000000000c5fc500000558", "gasLimit": gasLimit,
 				"eip1559Params": "0x000000fa00000006", "operatorFeeParams": word("0"), "minBaseFee": 0, "daFootprintGasScalar": 0},
 		},
-		"block_time": blockTime, "max_sequencer_drift": 600, "seq_window_size": window, "channel_timeout": 300,
+		"block_time": s.blockTime.Seconds(), "max_sequencer_drift": 600, "seq_window_size": s.window, "channel_timeout": 300,
 		"l1_chain_id": 900, "l2_chain_id": l2ChainID, "chain_op_config": eip1559(),
 		"batch_inbox_address":       "0xff00000000000000000000000000000000000901",
 		"deposit_contract_address":  "0x0000000000000000000000000000000000000902",
@@ -108,7 +107,7 @@ func (s *Testbed) writeText(name, text string) string {
 // Block is a block as an execution engine reports it.
 type Block struct {
 	Number, Timestamp, Size quantity
-	Hash                    string
+	Hash, ParentHash        string
 	Transactions            []string
 }
 

@@ -26,7 +26,7 @@ func (c *Cluster) oldestHead(during func()) time.Duration {
 func (c *Cluster) ageOfHead() time.Duration {
 	newest := time.Time{}
 	for _, h := range c.hosts {
-		block, err := try[Block](time.Second, h.engineURL(), "eth_getBlockByNumber", "latest", false)
+		block, err := h.tryNewest()
 		if err == nil && block.time().After(newest) {
 			newest = block.time()
 		}

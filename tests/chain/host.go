@@ -3,61 +3,76 @@ package main
 import (
 	"fmt"
 	"os"
+	"strings"
 	"time"
 )
 
-// Host is one machine: a sequencer, that is op-node above its op-geth, and its conductor.
+// Host is one machine: a sequencer, that is op-node above its engine, and its conductor.
 type Host struct {
-	id, kind  string // of the conductor
-	mixed     bool   // whether op-conductors are in the cluster, or will be
-	persists  bool   // whether its conductord keeps a pause across a restart
-	testbed   *Testbed
-	l1        string
-	nodeFlags []string // further flags of its op-node
-	peers     string   // where each conductor answers
-	proxyURL  string   // the URL that its op-node uses for the conductor
+	id, kind       string // of the conductor
+	mixed          bool   // whether op-conductors are in the cluster, or will be
+	persists       bool   // whether its conductord keeps a pause across a restart
+	testbed        *Testbed
+	ip             string   // of its conductor
+	nodeFlags      []string // further flags of its op-node
+	peers          string   // where each conductor answers
+	proxyURL       string   // the URL that its op-node uses for the conductor; empty if it has none
+	toL1, toEngine *Link    // of its op-node
 
 	engine, node, conductor                            *Process
 	engineRPC, engineAuth, engineP2P, nodeRPC, nodeP2P int
-	raft, conductorRPC                                 int
 }
 
-func (s *Testbed) host(id, l1 string) *Host {
-	return &Host{id: id, testbed: s, l1: l1, engineRPC: s.port(), engineAuth: s.port(), engineP2P: s.port(),
-		nodeRPC: s.port(), nodeP2P: s.port(), raft: s.port(), conductorRPC: s.port()}
+// host returns the host with that number, from 1 on.
+func (s *Testbed) host(role string, number int) *Host {
+	return &Host{id: fmt.Sprintf("%s-%d", role, number), ip: fmt.Sprintf("127.0.9.%d", number), testbed: s,
+		engineRPC: s.port(), engineAuth: s.port(), engineP2P: s.port(), nodeRPC: s.port(), nodeP2P: s.port()}
 }
 
 func (h *Host) nodeURL() string { return url(h.nodeRPC) }
 
-func (h *Host) startNode() {
-	own := h.testbed.path("node-" + h.id)
-	if err := os.MkdirAll(own, 0o755); err != nil {
-		fail("%v", err)
+// startNodes starts those that do not run, side by side.
+func startNodes(hosts ...*Host) {
+	for _, h := range hosts {
+		if h.node.runs() {
+			continue
+		}
+		own := h.testbed.path("node-" + h.id)
+		if err := os.MkdirAll(own, 0o755); err != nil {
+			fail("%v", err)
+		}
+		node, arguments := h.testbed.node(), h.opNodeArguments
+		if node == konaNode {
+			arguments = h.konaArguments
+		}
+		h.node = h.testbed.start(node+"-"+h.id, h.testbed.program(node), []string{"NO_COLOR=1"}, arguments(own)...)
 	}
-	node, arguments := h.testbed.node(), h.opNodeArguments
-	if node == konaNode {
-		arguments = h.konaArguments
+	for _, h := range hosts {
+		h.testbed.await("the node of "+h.id, time.Minute, func() bool { return answers(h.nodeURL(), "optimism_syncStatus") })
 	}
-	h.node = h.testbed.start(node+"-"+h.id, h.testbed.program(node), []string{"NO_COLOR=1"}, arguments(own)...)
-	h.testbed.await(node+" of "+h.id, time.Minute, func() bool { return answers(h.nodeURL(), "optimism_syncStatus") })
 }
 
 func (h *Host) opNodeArguments(own string) []string {
 	// Without a boot node op-node takes those of OP Mainnet; this one does not exist.
 	const unusedBootNode = "enode://79be667ef9dcbbac55a06295ce870b07029bfcdb2dce28d959f2815b16f81798" +
 		"483ada7726a3c4655da4fbfc0e1108a8fd17b448a68554199c47d08ffb10d4b8@127.0.0.1:1"
-	return append([]string{
-		"--l1=" + h.l1, "--l1.beacon.ignore", "--l1.trustrpc", "--l1.http-poll-interval=1s", "--l1.epoch-poll-interval=5s",
+	arguments := []string{
+		"--l1=" + h.toL1.url, "--l1.beacon.ignore", "--l1.trustrpc", "--l1.http-poll-interval=1s", "--l1.epoch-poll-interval=5s",
 		"--rollup.l1-chain-config=" + h.testbed.path("l1.json"), "--rollup.config=" + h.testbed.path("rollup.json"),
-		"--l2=" + url(h.engineAuth), "--l2.jwt-secret=" + h.testbed.path("jwt"), "--l2.enginekind=geth",
+		"--l2=" + h.toEngine.url, "--l2.jwt-secret=" + h.testbed.path("jwt"),
+		"--l2.enginekind=" + strings.TrimPrefix(h.testbed.engine, "op-"),
 		"--rpc.addr=127.0.0.1", fmt.Sprintf("--rpc.port=%d", h.nodeRPC), "--rpc.enable-admin",
 		"--p2p.listen.ip=127.0.0.1", fmt.Sprintf("--p2p.listen.tcp=%d", h.nodeP2P), "--p2p.no-discovery",
 		"--p2p.bootnodes=" + unusedBootNode, "--p2p.ban.peers=false", "--p2p.priv.path=" + own + "/p2p-key",
 		"--p2p.discovery.path=" + own + "/discovery", "--p2p.peerstore.path=" + own + "/peers", "--p2p.sequencer.key=" + signerKey,
-		"--sequencer.enabled", "--sequencer.stopped", "--sequencer.l1-confs=0",
-		"--conductor.enabled", "--conductor.rpc=" + h.proxyURL,
-		"--conductor.rpc-timeout=3s", // instead of 1: an op-conductor on a busy machine needs it for large blocks
-		"--metrics.enabled=false", "--log.format=logfmt"}, h.nodeFlags...)
+		"--syncmode.req-resp=false", // newer versions have no other way than the engine to fill a gap
+		"--metrics.enabled=false", "--log.format=logfmt"}
+	if h.proxyURL != "" {
+		arguments = append(arguments, "--sequencer.enabled", "--sequencer.stopped", "--sequencer.l1-confs=0",
+			"--conductor.enabled", "--conductor.rpc="+h.proxyURL,
+			"--conductor.rpc-timeout=3s") // instead of 1: an op-conductor on a busy machine needs it for large blocks
+	}
+	return append(arguments, h.nodeFlags...)
 }
 
 func (h *Host) sequences() bool { return returnsTrue(h.nodeURL(), "admin_sequencerActive") }
@@ -66,13 +81,9 @@ func (h *Host) everything() []*Process { return []*Process{h.conductor, h.node, 
 
 // revive starts the stopped processes of these hosts.
 func (c *Cluster) revive(hosts ...*Host) {
+	startEngines(hosts...)
+	startNodes(hosts...)
 	for _, h := range hosts {
-		if !h.engine.runs() {
-			h.startEngine()
-		}
-		if !h.node.runs() {
-			h.startNode()
-		}
 		if !h.conductor.runs() {
 			h.startConductor(false)
 		}

@@ -38,9 +38,9 @@ func startBeacon() *httptest.Server {
 // konaArguments: kona-node always runs discovery, and takes its boot nodes from the registry's entry for --chain. This chain has none.
 func (h *Host) konaArguments(own string) []string {
 	return []string{"--logs.stdout.format=logfmt", "node", fmt.Sprintf("--chain=%d", l2ChainID), "--mode=Sequencer",
-		"--l1=" + h.l1, "--l1.beacon=" + h.testbed.beacon.URL, fmt.Sprintf("--l1-slot-duration-override=%.0f", h.testbed.l1Period.Seconds()),
+		"--l1=" + h.toL1.url, "--l1.beacon=" + h.testbed.beacon.URL, fmt.Sprintf("--l1-slot-duration-override=%.0f", h.testbed.l1Period.Seconds()),
 		"--rollup-l1-cfg=" + h.testbed.path("l1.json"), "--rollup-cfg=" + h.testbed.path("rollup.json"),
-		"--l2=" + url(h.engineAuth), "--l2.jwt-secret=" + h.testbed.path("jwt"),
+		"--l2=" + h.toEngine.url, "--l2.jwt-secret=" + h.testbed.path("jwt"),
 		"--l2-builder-rpc=" + url(h.engineAuth), "--builder.jwt-path=" + h.testbed.path("jwt"), // unused, but by default another port
 		"--rpc.addr=127.0.0.1", fmt.Sprintf("--rpc.port=%d", h.nodeRPC), "--rpc.enable-admin",
 		"--p2p.listen.ip=127.0.0.1", fmt.Sprintf("--p2p.listen.tcp=%d", h.nodeP2P), fmt.Sprintf("--p2p.listen.udp=%d", h.nodeP2P),
@@ -60,6 +60,7 @@ func runKona(s settings) bool {
 	}
 	s.members = s.become
 	setup := packagedSetup
+	s.engine, setup.noBatcher = opGeth, true // the only setting in which kona-node was tried
 	setup.beacon = startBeacon()
 	defer setup.beacon.Close()
 	return onNewChain(s, setup, func(c *Cluster) {
@@ -82,7 +83,7 @@ func (c *Cluster) orphanKona() {
 	report("SIGKILL: conductor of %s, which leads", old.id)
 	old.conductor.kill()
 	successor := c.leaderOtherThan(old)
-	time.Sleep(5 * blockTime * time.Second)
+	time.Sleep(5 * c.testbed.blockTime)
 	if !old.sequences() {
 		fail("%s has stopped without its conductor, which docs/nodes.md denies", konaNode)
 	}

@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"syscall"
 	"time"
 )
 
@@ -12,10 +13,26 @@ type Loss struct {
 }
 
 var (
-	lostNode      = Loss{"node", func(h *Host) []*Process { return []*Process{h.node} }}
-	lostConductor = Loss{"conductor", func(h *Host) []*Process { return []*Process{h.conductor} }}
-	lostHost      = Loss{"conductor, node and op-geth", (*Host).everything}
+	lostNode         = Loss{"node", func(h *Host) []*Process { return []*Process{h.node} }}
+	lostConductor    = Loss{"conductor", func(h *Host) []*Process { return []*Process{h.conductor} }}
+	lostHost         = Loss{"conductor, node and engine", (*Host).everything}
+	lostEngine       = Loss{"engine", func(h *Host) []*Process { return []*Process{h.engine} }}
+	lostAllButEngine = Loss{"conductor and node", func(h *Host) []*Process { return []*Process{h.conductor, h.node} }}
 )
+
+// strike kills that part of all these hosts at the same moment.
+func (l Loss) strike(hosts ...*Host) {
+	var all []*Process
+	for _, h := range hosts {
+		all = append(all, l.of(h)...)
+	}
+	for _, p := range all {
+		p.signal(syscall.SIGKILL)
+	}
+	for _, p := range all {
+		p.kill()
+	}
+}
 
 func (c *Cluster) loseTheLeader() {
 	for _, loss := range []Loss{lostNode, lostConductor, lostHost} {
@@ -28,9 +45,7 @@ func (c *Cluster) kill(loss Loss) {
 	old := c.sequencer()
 	c.step(fmt.Sprintf("SIGKILL: %s of %s, which leads", loss.what, old.id), func() {
 		begin := time.Now()
-		for _, p := range loss.of(old) {
-			p.kill()
-		}
+		loss.strike(old)
 		successor := c.leaderOtherThan(old)
 		report("  %s leads %.2f s later", successor.id, time.Since(begin).Seconds())
 	})

@@ -6,7 +6,7 @@ import "time"
 // the next leader needs those that the last one has not included.
 func (c *Cluster) load() {
 	for _, h := range c.hosts {
-		c.testbed.repeat(500*time.Millisecond, func() { h.fill(5, 100) })
+		c.testbed.repeat(c.testbed.blockTime, func() { h.fill(2, 100) })
 	}
 }
 

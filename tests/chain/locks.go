@@ -21,12 +21,12 @@ func (s *Testbed) makeLocks(hosts []*Host) {
 	locks := &Locks{folder: s.path("locks"), tokens: map[string]string{}}
 	arguments := []string{"secure", "init", locks.folder}
 	for _, h := range hosts {
-		arguments = append(arguments, h.id+"=127.0.0.1")
+		arguments = append(arguments, h.id+"="+h.ip)
 	}
 	if output, err := exec.Command(filepath.Join(filepath.Dir(s.conductord), "conductorctl"), arguments...).CombinedOutput(); err != nil {
 		fail("conductorctl secure init: %v\n%s", err, output)
 	}
-	for _, role := range []string{"node", "operator"} {
+	for _, role := range []string{"node", "batcher", "operator"} {
 		token, err := os.ReadFile(filepath.Join(locks.folder, "tokens", role))
 		if err != nil {
 			fail("%v", err)
@@ -69,7 +69,7 @@ func (c *Cluster) checkLocks() {
 	}
 	client := http.Client{Timeout: 10 * time.Second}
 	for _, h := range c.hosts {
-		response, err := client.Post(url(h.conductorRPC), "application/json",
+		response, err := client.Post(h.plainConductorURL(), "application/json",
 			strings.NewReader(`{"jsonrpc":"2.0","id":1,"method":"conductor_leader"}`))
 		if err != nil {
 			fail("%v", err)
@@ -78,7 +78,7 @@ func (c *Cluster) checkLocks() {
 		if response.StatusCode != http.StatusUnauthorized {
 			fail("%s answers a call without a token with %s", h.id, response.Status)
 		}
-		_, err = try[any](10*time.Second, locks.withToken("node", url(h.conductorRPC)), "conductor_pause")
+		_, err = try[any](10*time.Second, locks.withToken("node", h.plainConductorURL()), "conductor_pause")
 		if !strings.Contains(fmt.Sprint(err), "permission denied") {
 			fail("conductor_pause with op-node's token at %s: %v", h.id, err)
 		}

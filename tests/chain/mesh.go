@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// connect makes op-nodes and engines know each other; blocks travel between the former, and gaps are filled by both.
+// connect makes op-nodes and engines know each other; blocks travel between the former, and gaps are filled by the latter.
 // Existing connections stay.
 func (c *Cluster) connect() {
 	for _, from := range c.hosts {
@@ -15,10 +15,12 @@ func (c *Cluster) connect() {
 			if from == to || !from.node.runs() || !to.node.runs() {
 				continue
 			}
-			enode := mustCall[struct{ Enode string }](to.engineURL(), "admin_nodeInfo").Enode
-			key, _, _ := strings.Cut(enode, "@")
-			mustCall[any](from.engineURL(), "admin_addPeer", key+"@"+address(to.engineP2P))
-			peer := mustCall[struct{ PeerID string }](to.nodeURL(), "opp2p_self").PeerID
+			if !c.testbed.unpeered && from.engine.runs() && to.engine.runs() {
+				enode := mustCall[struct{ Enode string }](to.engineURL(), "admin_nodeInfo").Enode
+				key, _, _ := strings.Cut(enode, "@")
+				mustCall[any](from.engineURL(), "admin_addPeer", key+"@"+address(to.engineP2P))
+			}
+			peer := to.peerID()
 			c.testbed.await(from.id+" to connect to "+to.id, time.Minute, func() bool { // kona-node fails while it dials
 				_, err := try[any](30*time.Second, from.nodeURL(), "opp2p_connectPeer", fmt.Sprintf("/ip4/127.0.0.1/tcp/%d/p2p/%s", to.nodeP2P, peer))
 				return err == nil
@@ -37,11 +39,30 @@ func (c *Cluster) connect() {
 	})
 }
 
-// separateStandbys leaves the two other op-nodes only the sequencing one as their peer. op-node gives up its request for missing
-// blocks whenever one peer lacks a block, so two nodes that are behind can keep each other from catching up.
-func (c *Cluster) separateStandbys() {
-	standbys := c.standbys()
-	peer := mustCall[struct{ PeerID string }](standbys[1].nodeURL(), "opp2p_self").PeerID
-	mustCall[any](standbys[0].nodeURL(), "opp2p_blockPeer", peer)
-	mustCall[any](standbys[0].nodeURL(), "opp2p_disconnectPeer", peer)
+func (h *Host) peerID() string {
+	return mustCall[struct{ PeerID string }](h.nodeURL(), "opp2p_self").PeerID
+}
+
+// loseGossip makes both standbys miss the next block. The sequencing node lacks its peers only for the moment in which it publishes,
+// so a health check rarely notices.
+func (c *Cluster) loseGossip() {
+	peers := map[*Host]string{}
+	for _, h := range c.hosts {
+		peers[h] = h.peerID()
+	}
+	done := make(chan struct{})
+	disconnect := func(sequencer *Host) {
+		for _, h := range c.others(sequencer) {
+			_, _ = try[any](time.Second, sequencer.nodeURL(), "opp2p_disconnectPeer", peers[h])
+		}
+		close(done)
+	}
+	c.proxy.beforePublishing.Store(&disconnect)
+	select {
+	case <-done:
+	case <-time.After(timeLimit):
+		fail("waited %v for a commit", timeLimit)
+	}
+	time.Sleep(30 * time.Millisecond)
+	c.connect()
 }

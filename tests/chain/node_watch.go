@@ -16,6 +16,10 @@ type SyncStatus struct {
 	CurrentL1 BlockID `json:"current_l1"`
 }
 
+func (h *Host) syncStatus() (SyncStatus, error) {
+	return try[SyncStatus](time.Second, h.nodeURL(), "optimism_syncStatus")
+}
+
 // L2Ref is a block in a SyncStatus. All its fields are zero while op-node resets.
 type L2Ref struct {
 	BlockID
@@ -51,8 +55,8 @@ func (c *Cluster) watchNodes() *NodeWatch {
 	for _, h := range c.hosts {
 		var last SyncStatus
 		var height uint64 // the last one that was not zero
-		c.testbed.repeat(40*time.Millisecond, func() {
-			status, err := try[SyncStatus](time.Second, h.nodeURL(), "optimism_syncStatus")
+		c.testbed.repeat(c.testbed.blockTime/20, func() {
+			status, err := h.syncStatus()
 			if err != nil || status == last {
 				return
 			}
@@ -61,7 +65,7 @@ func (c *Cluster) watchNodes() *NodeWatch {
 				seen.fell, height = height-min(height, now), now
 			}
 			last = status
-			engine, _ := try[Block](time.Second, h.engineURL(), "eth_getBlockByNumber", "latest", false)
+			engine, _ := h.tryNewest()
 			w.mutex.Lock()
 			defer w.mutex.Unlock()
 			w.sightings = append(w.sightings, seen)

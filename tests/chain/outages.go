@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// Builders stands in for the health endpoint of each host's rollup-boost. The blocks come from op-geth either way.
+// Builders stands in for the health endpoint of each host's rollup-boost. The blocks come from the engine either way.
 type Builders struct {
 	server *httptest.Server
 	down   sync.Map // by host id
@@ -41,7 +41,7 @@ func runOutages(s settings) bool {
 		return true
 	}
 	s.members = s.become
-	setup := packagedSetup
+	setup := packagedSetup.with(volatileEngines)
 	setup.builders = startBuilders()
 	defer setup.builders.server.Close()
 	return onNewChain(s, setup, func(c *Cluster) {
@@ -49,11 +49,6 @@ func runOutages(s settings) bool {
 		c.losePower()
 		c.finalCheck()
 	}) == ""
-}
-
-func (c *Cluster) standbys() []*Host {
-	sequencer := c.sequencer()
-	return slices.DeleteFunc(slices.Clone(c.hosts), func(h *Host) bool { return h == sequencer })
 }
 
 func (c *Cluster) loseBuilders() {
@@ -64,7 +59,7 @@ func (c *Cluster) loseBuilders() {
 	for _, h := range c.hosts {
 		builders.down.Store(h.id, true)
 	}
-	age := c.oldestHead(func() { c.testbed.within(watched, func() bool { return false }) })
+	age := c.oldestHead(func() { c.testbed.watch(watched) })
 	elections := c.elections() - before
 	report("  %d elections; the newest block was never older than %.2f s", elections, age.Seconds())
 	if elections > 1 || age > c.testbed.blockTimeout {
@@ -78,28 +73,26 @@ func (c *Cluster) loseBuilders() {
 	})
 }
 
+// cutPower kills every process of every member, and starts the standbys again. It returns the leader and its last height.
+func (c *Cluster) cutPower() (gone *Host, height uint64) {
+	c.holdBatches()
+	gone = c.sequencer()
+	height = gone.height()
+	survivors := c.others(gone)
+	lostHost.strike(c.hosts...)
+	startEngines(survivors...)
+	report("SIGKILL: every process, at block %d; %s stays down, and the other engines return with blocks %d and %d", height, gone.id,
+		survivors[0].height(), survivors[1].height())
+	c.revive(survivors...)
+	return gone, height
+}
+
 // losePower leaves the newest blocks only in the conductors' logs: an engine does not flush each block.
 func (c *Cluster) losePower() {
-	const lost = 40 // more than unsafe-repair-depth
-	gone, survivors := c.sequencer(), c.standbys()
-	c.testbed.await("enough blocks", 2*time.Minute, func() bool { return gone.height() > lost+10 })
-	report("SIGKILL: every process; %s stays down, and the engines of the others lose %d blocks", gone.id, lost)
-	height := gone.height()
-	for _, h := range c.hosts {
-		for _, p := range h.everything() {
-			p.kill()
-		}
-	}
-	for _, h := range survivors {
-		h.startEngine()
-		mustCall[any](h.engineURL(), "debug_setHead", fmt.Sprintf("%#x", height-lost))
-		h.startNode()
-	}
-	c.connect()
-	begin := time.Now()
-	for _, h := range survivors {
-		h.startConductor(false)
-	}
+	const blocks = 50 // op-geth loses them all, which is more than unsafe-repair-depth
+	c.testbed.await("enough blocks", 2*time.Minute, func() bool { return c.hosts[0].height() > blocks })
+	gone, height := c.cutPower()
+	survivors, begin := c.others(gone), time.Now()
 	reaches := func(height uint64) time.Duration {
 		c.testbed.await(fmt.Sprint("block ", height), timeLimit, func() bool {
 			return slices.ContainsFunc(survivors, func(h *Host) bool { return h.height() >= height })
@@ -113,6 +106,6 @@ func (c *Cluster) losePower() {
 	if produced-imported > 10*time.Second {
 		fail("the first block came too late")
 	}
-	c.testbed.await("the chain to reach the present", timeLimit, func() bool { return c.ageOfHead() < 2*blockTime*time.Second })
+	c.awaitPresent()
 	c.step(gone.id+" comes back", func() { c.revive(gone) })
 }

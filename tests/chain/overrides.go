@@ -1,9 +1,6 @@
 package main
 
-import (
-	"slices"
-	"time"
-)
+import "time"
 
 // The two moments at which an override could let a second sequencer start. In both, op-node publishes without commits,
 // so only the conductors' knowledge of the override holds the others back.
@@ -11,8 +8,7 @@ func (c *Cluster) overrides() {
 	c.step("all conductors restart with paused.persist, as in the packaged settings", func() {
 		for _, h := range c.hosts {
 			h.persists = true
-			h.conductor.stop()
-			h.startConductor(false)
+			h.restartConductor()
 		}
 	})
 	c.restartUnderOverride()
@@ -69,12 +65,12 @@ func (c *Cluster) expireWhileLeading() {
 // overrideAndReturn kills two conductors, overrides the third, and brings the two back.
 func (c *Cluster) overrideAndReturn(options string) (last *Host, others []*Host) {
 	last = c.sequencer()
-	others = slices.DeleteFunc(slices.Clone(c.hosts), func(h *Host) bool { return h == last })
+	others = c.others(last)
 	report("conductorctl: two conductors are killed and return after override on %s%s", last.id, options)
 	for _, h := range others {
 		h.conductor.kill()
 	}
-	time.Sleep(3 * blockTime * time.Second) // op-node now holds a block that it could not commit
+	time.Sleep(3 * c.testbed.blockTime) // op-node now holds a block that it could not commit
 	last.ctl("override on " + last.id + options)
 	c.revive(others...)
 	c.growAlone(last, others, 5*time.Second)

@@ -23,8 +23,7 @@ func (c *Cluster) migrate(become []string) {
 		if h.mixed {
 			c.step(h.id+" is started again, without compat=go", func() {
 				h.mixed = false
-				h.conductor.stop()
-				h.startConductor(false)
+				h.restartConductor()
 			})
 		}
 	}
@@ -47,6 +46,14 @@ func (c *Cluster) exchange(h *Host, kind string) {
 	h.callConductor("resume")
 }
 
+// lead transfers leadership to a host, unless it leads already.
+func (c *Cluster) lead(to *Host) {
+	if from := c.leaderOtherThan(nil); from != to {
+		from.callConductor("transferLeaderToServer", to.id, to.raftAddress())
+		c.testbed.await(to.id+" to lead", timeLimit, to.leads)
+	}
+}
+
 // rotateLeadership transfers leadership to each member in turn, and back to the first. It calls `load` before each transfer.
 func (c *Cluster) rotateLeadership(load func()) {
 	first := c.sequencer()
@@ -55,8 +62,7 @@ func (c *Cluster) rotateLeadership(load func()) {
 		to := c.hosts[(slices.Index(c.hosts, first)+1+i)%len(c.hosts)]
 		c.step(fmt.Sprintf("%s transfers leadership to %s", from.id, to.id), func() {
 			load()
-			from.callConductor("transferLeaderToServer", to.id, to.raftAddress())
-			c.testbed.await(to.id+" to lead", timeLimit, to.leads)
+			c.lead(to)
 		})
 	}
 }

@@ -42,6 +42,9 @@ func (s *Testbed) start(name, program string, environment []string, arguments ..
 }
 
 func (p *Process) runs() bool {
+	if p == nil {
+		return false
+	}
 	select {
 	case <-p.ended:
 		return false
@@ -49,6 +52,8 @@ func (p *Process) runs() bool {
 		return true
 	}
 }
+
+func (p *Process) signal(what syscall.Signal) { _ = p.cmd.Process.Signal(what) }
 
 func (p *Process) kill() {
 	p.asked = true
@@ -59,7 +64,7 @@ func (p *Process) kill() {
 // stop fails unless the process exits cleanly.
 func (p *Process) stop() {
 	p.asked = true
-	_ = p.cmd.Process.Signal(syscall.SIGTERM)
+	p.signal(syscall.SIGTERM)
 	select {
 	case <-p.ended:
 	case <-time.After(20 * time.Second):

@@ -33,14 +33,14 @@ func programsFolder(option string) string {
 		origin, folder = programsVariable, os.Getenv(programsVariable)
 	}
 	if folder == "" {
-		quit(exitSkipped, "skipped: name a folder with op-node, op-geth and op-conductor, with --programs DIR or %s. "+
+		quit(exitSkipped, "skipped: name a folder with op-node, op-geth, op-batcher and op-conductor, with --programs DIR or %s. "+
 			"tests/chain/README.md lists the versions that were tried", programsVariable)
 	}
 	if info, err := os.Stat(folder); err != nil || !info.IsDir() {
 		quit(exitUsage, "%s: %s is not a folder", origin, folder)
 	}
 	var missing []string
-	for _, name := range []string{"op-node", "op-geth", opConductor} {
+	for _, name := range []string{"op-node", opGeth, opBatcher, opConductor} {
 		if !isProgram(folder, name) {
 			missing = append(missing, name)
 		}
@@ -53,4 +53,19 @@ func programsFolder(option string) string {
 		quit(exitUsage, "%s: %v", origin, err)
 	}
 	return absolute
+}
+
+// chooseEngine prefers op-reth, because op-geth is out of support.
+func chooseEngine(option, folder string) string {
+	switch {
+	case option == "" && isProgram(folder, opReth):
+		return opReth
+	case option == "":
+		return opGeth
+	case option != opGeth && option != opReth:
+		quit(exitUsage, "--engine wants %s or %s", opGeth, opReth)
+	case !isProgram(folder, option):
+		quit(exitUsage, "--engine: %s has no executable %s", folder, option)
+	}
+	return option
 }

@@ -17,13 +17,8 @@ type reorganisationCase struct {
 }
 
 func reorganisationCases() []reorganisationCase {
-	// The limits are those of the packaged conductord.env. With 3 s, an L1 block becomes an origin before the next one comes.
 	packaged := packagedSetup
-	distant, forgetful, shortWindow := packaged, packaged, packaged
-	distant.standbyFlags = []string{"--verifier.l1-confs=4"}
-	// This L1 no longer serves a replaced block. With a cache of the usual size, a standby rarely asks for it.
-	forgetful.standbyFlags = []string{"--verifier.l1-confs=4", "--l1.cache-size=1"}
-	shortWindow.window = 12
+	distant, forgetful, shortWindow := packaged.with(distantStandbys), packaged.with(forgetfulStandbys), packaged.with(expiringWindow(12))
 	return []reorganisationCase{
 		{"one-block", "L1 replaces one block", packaged, (*Cluster).replaceOneBlock},
 		{"deep", "L1 replaces more than healthcheck.unsafe-interval", packaged, (*Cluster).replaceManyBlocks},
@@ -91,7 +86,7 @@ func (r *Reorganisation) recovers() bool {
 	var inStep *Sighting
 	r.testbed.within(timeLimit, func() bool {
 		inStep = r.watch.first(func(s Sighting) bool {
-			return s.at.After(r.fall.at) && s.age() < blockTime*time.Second && !slices.Contains(r.removed, s.Unsafe.L1Origin.Hash)
+			return s.at.After(r.fall.at) && s.age() < r.testbed.blockTime && !slices.Contains(r.removed, s.Unsafe.L1Origin.Hash)
 		})
 		return inStep != nil
 	})
@@ -130,7 +125,6 @@ func (c *Cluster) status() string {
 func (r *Reorganisation) finish(what string, do func()) {
 	r.step("  "+what, func() {
 		do()
-		r.separateStandbys()
 		r.resetStrays()
 	})
 	report("  %d elections in all", r.elections()-r.electionsBefore)
@@ -172,20 +166,18 @@ func (c *Cluster) replaceManyBlocks() {
 }
 
 // replaceUnnoticed: the derivation of the other nodes has not reached the replaced block, so they see no reorganisation. They
-// stay on the dropped branch until they sequence, reset or derive a batch, and this chain has no batches.
+// stay on the dropped branch until they sequence, reset or derive a batch.
 func (c *Cluster) replaceUnnoticed() {
-	if first, leader := c.hosts[0], c.sequencer(); leader != first {
-		c.step("  "+first.id+" takes the lead", func() {
-			leader.callConductor("transferLeaderToServer", first.id, first.raftAddress())
-			c.testbed.await(first.id+" to lead", timeLimit, first.leads)
-		})
+	c.holdBatches()
+	if first := c.hosts[0]; c.sequencer() != first {
+		c.step("  "+first.id+" takes the lead", func() { c.lead(first) })
 	}
 	r := c.reorganise(1)
 	if !r.recovers() {
 		return
 	}
 	watched := c.testbed.unsafeInterval + 2*c.testbed.blockTimeout // the other members become unhealthy meanwhile
-	age := c.oldestHead(func() { c.testbed.within(watched, func() bool { return false }) })
+	age := c.oldestHead(func() { c.testbed.watch(watched) })
 	report("  %v later, %d nodes are still on the dropped branch; the newest block was never older than %.2f s", watched,
 		len(r.strays()), age.Seconds())
 	if age > c.testbed.unsafeInterval {
@@ -201,24 +193,35 @@ func (c *Cluster) failBeforeNewBranch() { c.reorganise(1).loseLeader() }
 // failOnNewBranch leaves a new branch that is shorter than the dropped one.
 func (c *Cluster) failOnNewBranch() {
 	r := c.reorganise(1)
-	for end := time.Now().Add(timeLimit); len(r.newBranch()) == 0; time.Sleep(time.Millisecond) { // op-node rebuilds quickly
-		if time.Now().After(end) {
-			c.stands()
-			return
-		}
+	if r.awaitNewBranch(1) {
+		r.loseLeader()
+	} else {
+		c.stands()
 	}
-	r.loseLeader()
 }
 
-func (r *Reorganisation) loseLeader() {
+// awaitNewBranch returns whether the new branch gets that many blocks. It looks often, because op-node rebuilds quickly.
+func (r *Reorganisation) awaitNewBranch(blocks int) bool {
+	for end := time.Now().Add(timeLimit); len(r.newBranch()) < blocks; time.Sleep(time.Millisecond) {
+		if time.Now().After(end) {
+			return false
+		}
+	}
+	return true
+}
+
+func (r *Reorganisation) killLeader() *Host {
 	old := r.fall.host
 	if blocks := r.newBranch(); len(blocks) > 0 {
 		old = blocks[0].host
 	}
-	old.node.kill()
-	old.conductor.kill()
+	lostAllButEngine.strike(old)
 	report("  SIGKILL: op-node and conductor of %s, after %d blocks of the new branch", old.id, len(r.newBranch()))
-	if r.recovers() {
+	return old
+}
+
+func (r *Reorganisation) loseLeader() {
+	if old := r.killLeader(); r.recovers() {
 		r.finish(old.id+" comes back", func() { r.revive(old) })
 	}
 }

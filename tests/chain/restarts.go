@@ -12,18 +12,13 @@ type HeadAges map[string][]time.Duration
 
 // restartLeaders restarts the leader's conductor with SIGTERM and no other step, as a service manager does in an upgrade.
 func (c *Cluster) restartLeaders(ages HeadAges) {
-	const period = blockTime * time.Second
 	count := c.testbed.restarts
 	for i := range count {
 		h := c.sequencer()
 		// The gap depends on the moment within a block's time, and each step ends just after a block. Without this wait
 		// all restarts would begin at the same moment.
-		moment := period * time.Duration(i) / time.Duration(count)
-		time.Sleep((moment - time.Duration(time.Now().UnixNano())%period + period) % period)
-		age := c.step(fmt.Sprintf("restart %d of %d: %s of the leader %s", i+1, count, h.kind, h.id), func() {
-			h.conductor.stop()
-			h.startConductor(false)
-		})
+		c.testbed.awaitMoment(c.testbed.blockTime * time.Duration(i) / time.Duration(count))
+		age := c.step(fmt.Sprintf("restart %d of %d: %s of the leader %s", i+1, count, h.kind, h.id), h.restartConductor)
 		ages[h.kind] = append(ages[h.kind], age)
 	}
 }

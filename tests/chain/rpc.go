@@ -8,6 +8,9 @@ import (
 	"time"
 )
 
+// transport asks for no compression, which is slow in an unoptimised engine.
+var transport = &http.Transport{DisableCompression: true, MaxIdleConnsPerHost: 8, IdleConnTimeout: 20 * time.Second}
+
 // try is one JSON-RPC call.
 func try[T any](limit time.Duration, url, method string, params ...any) (T, error) {
 	var answer struct {
@@ -21,7 +24,7 @@ func try[T any](limit time.Duration, url, method string, params ...any) (T, erro
 	if err != nil {
 		return answer.Result, err
 	}
-	client := http.Client{Timeout: limit}
+	client := http.Client{Timeout: limit, Transport: transport}
 	response, err := client.Post(url, "application/json", bytes.NewReader(request))
 	if err != nil {
 		return answer.Result, err

@@ -2,49 +2,24 @@ package main
 
 import (
 	"fmt"
-	"net"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
 	"time"
 )
 
-// Setup is what differs between the chains of one run.
-type Setup struct {
-	l1Period       time.Duration
-	window         int      // the sequencing window, in L1 blocks
-	standbyFlags   []string // further flags of every op-node but the first
-	unsafeInterval time.Duration
-	blockTimeout   time.Duration
-	persists       bool             // paused.persist, from the first start on
-	builders       *Builders        // nil: no conductor checks a builder
-	beacon         *httptest.Server // of L1. With one the hosts run kona-node, which needs it
-}
-
-// node names the program that the hosts run above op-geth.
-func (s Setup) node() string {
-	if s.beacon != nil {
-		return konaNode
-	}
-	return "op-node"
-}
-
-// quickSetup has short limits, so that the many faults of the first chain take little time.
-var quickSetup = Setup{l1Period: 2 * time.Second, window: 3600, unsafeInterval: 5 * time.Second, blockTimeout: 3 * time.Second}
-
-// packagedSetup has the limits of the packaged conductord.env.
-var packagedSetup = Setup{l1Period: 3 * time.Second, window: 3600, unsafeInterval: 12 * time.Second, blockTimeout: 4 * time.Second, persists: true}
-
 // Testbed owns the folder, the ports and the processes of one chain.
 type Testbed struct {
 	settings
 	Setup
+	Ports
 	closed    chan struct{} // ends the goroutines that call the processes
 	dir       string
 	processes []*Process
-	lastPort  int
 	locks     *Locks // nil without --locked
+	guard     func() // if not nil, it runs during every wait and may fail
+
+	rpcPort, raftPort, metricsPort int // of every conductor, each on its own address
 }
 
 func (s *Testbed) open() {
@@ -57,17 +32,28 @@ func (s *Testbed) open() {
 	if s.dir, err = os.MkdirTemp(filepath.Dir(self), "run-"); err != nil {
 		fail("%v", err)
 	}
-	s.lastPort = 10000 + os.Getpid()*31%20000 // concurrent runs search different ranges
+	s.Ports = claimPorts()
+	s.rpcPort, s.raftPort, s.metricsPort = s.port(), s.port(), s.port()
 }
 
 // close ends everything; later output is discarded.
-func (s *Testbed) close(keep bool) {
+func (s *Testbed) close() {
 	close(s.closed)
 	for _, p := range s.processes {
 		p.kill()
 	}
-	if !keep {
-		_ = os.RemoveAll(s.dir)
+	if s.claim != nil {
+		s.claim.Close()
+	}
+}
+
+// removeData leaves only logs, recordings and settings in the folder.
+func (s *Testbed) removeData() {
+	entries, _ := os.ReadDir(s.dir)
+	for _, entry := range entries {
+		if entry.IsDir() {
+			_ = os.RemoveAll(s.path(entry.Name()))
+		}
 	}
 }
 
@@ -85,21 +71,6 @@ func (s *Testbed) repeat(pause time.Duration, action func()) {
 	}()
 }
 
-// port returns a free port below the range of outgoing connections, so that a killed process can bind it again.
-func (s *Testbed) port() int {
-	for s.lastPort++; s.lastPort < 32000; s.lastPort++ {
-		if listener, err := net.Listen("tcp", address(s.lastPort)); err == nil {
-			listener.Close()
-			return s.lastPort
-		}
-	}
-	fail("no free port")
-	return 0
-}
-
-func address(port int) string { return fmt.Sprintf("127.0.0.1:%d", port) }
-func url(port int) string     { return "http://" + address(port) }
-
 func (s *Testbed) path(name string) string    { return filepath.Join(s.dir, name) }
 func (s *Testbed) program(name string) string { return filepath.Join(s.programs, name) }
 
@@ -112,11 +83,14 @@ func (s *Testbed) await(what string, limit time.Duration, done func() bool) {
 
 // within returns whether `done` comes true in time. It fails when a process ends unexpectedly.
 func (s *Testbed) within(limit time.Duration, done func() bool) bool {
-	for end := time.Now().Add(limit); !done(); time.Sleep(50 * time.Millisecond) {
+	for end := time.Now().Add(limit); !done(); time.Sleep(100 * time.Millisecond) {
 		for _, p := range s.processes {
 			if !p.asked && !p.runs() {
 				fail("%s has ended: %v", p.name, p.cmd.ProcessState)
 			}
+		}
+		if s.guard != nil {
+			s.guard()
 		}
 		if time.Now().After(end) {
 			return false
@@ -125,12 +99,20 @@ func (s *Testbed) within(limit time.Duration, done func() bool) bool {
 	return true
 }
 
+// watch lets time pass. It fails when a process ends unexpectedly.
+func (s *Testbed) watch(span time.Duration) { s.within(span, func() bool { return false }) }
+
+// awaitMoment sleeps until that long after the next or the current block is due.
+func (s *Testbed) awaitMoment(moment time.Duration) {
+	time.Sleep((moment - time.Duration(time.Now().UnixNano())%s.blockTime + s.blockTime) % s.blockTime)
+}
+
 // printLogs prints the last log lines of the conductors and op-nodes.
 func (s *Testbed) printLogs() {
 	const lines, columns = 6, 240
 	logs, _ := filepath.Glob(s.path("*-seq-?.log"))
 	for _, log := range logs {
-		if strings.HasPrefix(filepath.Base(log), "op-geth") {
+		if strings.HasPrefix(filepath.Base(log), s.engine) {
 			continue
 		}
 		text, _ := os.ReadFile(log)

@@ -1,0 +1,91 @@
+package main
+
+import (
+	"slices"
+	"syscall"
+	"time"
+)
+
+// The events in which processes die, freeze or reset.
+
+func leaderLoses(loss Loss) func(*Trial) {
+	return func(t *Trial) {
+		leader := t.sequencer()
+		t.lose(loss, leader)
+		t.recovers()
+		t.revive(leader)
+		t.settles()
+	}
+}
+
+func leaderFreezes(loss Loss) func(*Trial) {
+	return func(t *Trial) {
+		freeze(loss.of(t.sequencer()), t.recovers)
+		t.settles()
+	}
+}
+
+func freeze(processes []*Process, meanwhile func()) {
+	for _, p := range processes {
+		report("SIGSTOP: %s", p.name)
+		p.signal(syscall.SIGSTOP)
+		defer p.signal(syscall.SIGCONT)
+	}
+	meanwhile()
+}
+
+func allLose(loss Loss) func(*Trial) {
+	return func(t *Trial) {
+		t.holdBatches()
+		t.crash(loss, t.hosts...)
+		t.settles()
+	}
+}
+
+// crash kills a part of these hosts, and starts it again at once.
+func (t *Trial) crash(loss Loss, hosts ...*Host) {
+	height := t.audience.head().number
+	t.lose(loss, hosts...)
+	startEngines(hosts...)
+	report("  the engine of %s has %d of %d blocks", hosts[0].id, hosts[0].height(), height)
+	t.revive(hosts...)
+	t.repaired = time.Now()
+}
+
+func (t *Trial) killLeadersEngine() {
+	leader := t.sequencer()
+	t.lose(lostEngine, leader)
+	t.demandHandover(leader)
+	t.recovers()
+}
+
+// resetLeadersNode leaves the node without a head, because it cannot finish the reset without L1.
+func (t *Trial) resetLeadersNode() {
+	leader := t.sequencer()
+	leader.toL1.cut()
+	mustCall[any](leader.nodeURL(), "admin_resetDerivationPipeline")
+	t.testbed.await("the reset", timeLimit, func() bool {
+		status, err := leader.syncStatus()
+		return err == nil && status.Unsafe.Number == 0
+	})
+	t.demandHandover(leader)
+	t.recovers()
+}
+
+func (t *Trial) demandHandover(leader *Host) {
+	const limit = 4 * time.Second // three check intervals, and one more for the transfer on a busy machine
+	t.demand(t.testbed.within(limit, func() bool { return slices.ContainsFunc(t.others(leader), (*Host).leads) }),
+		"no handover within %v", limit)
+}
+
+func (t *Trial) killStandbysEngine() {
+	t.holdBatches()
+	t.crash(lostEngine, t.standbys()[0])
+	t.settles()
+}
+
+func (t *Trial) powerFailure() {
+	t.cutPower()
+	t.repaired = time.Now()
+	t.settles()
+}

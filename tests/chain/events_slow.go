@@ -1,0 +1,54 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+	"time"
+)
+
+// The events in which engines are slow but alive.
+
+// allEnginesNeed that long to begin and to seal each block.
+func allEnginesNeed(begin, seal time.Duration) func(*Trial) {
+	return func(t *Trial) {
+		usual := max(begin, t.testbed.blockTime) + seal + gapTolerance
+		t.patience = usual + slownessDiscovery
+		for _, h := range t.hosts {
+			h.toEngine.slow(begin, beginBlock)
+		}
+		t.awaitBlocks(1) // it was begun before the fault
+		for _, h := range t.hosts {
+			h.toEngine.slow(seal, sealBlock)
+		}
+		t.awaitBlocks(1)
+		first := time.Now()
+		for time.Since(first) < t.testbed.unsafeInterval+t.testbed.blockTimeout { // by then every member is unhealthy
+			t.awaitBlocks(1)
+		}
+		longest := slices.Max(t.audience.gaps(first))
+		t.demand(longest <= usual, "a gap of %.1f s after the first slow block", longest.Seconds())
+		t.restoreLinks()
+		t.recovers()
+	}
+}
+
+// slowBlock makes one block slow on every node and at each attempt.
+func (t *Trial) slowBlock() {
+	const needed = 6 * time.Second
+	t.patience = needed + gapTolerance + slownessDiscovery
+	due := time.Now().Truncate(t.testbed.blockTime).Add(2 * t.testbed.blockTime)
+	for _, h := range t.hosts {
+		h.toEngine.slow(needed, beginBlock, fmt.Sprintf(`"timestamp":"%#x"`, due.Unix()))
+	}
+	t.awaitBlocks(2)
+	t.recovers()
+}
+
+// slowLeader stays within the block timeout, so only the growing age of its head shows the fault.
+func (t *Trial) slowLeader() {
+	leader := t.sequencer()
+	leader.toEngine.slow(3400*time.Millisecond, beginBlock)
+	replaced := func() bool { return t.lag() == 0 && !leader.sequences() }
+	t.demand(t.testbed.within(time.Minute, replaced) && !t.testbed.within(4*t.testbed.blockTime, leader.sequences),
+		"the slow leader keeps or regains leadership")
+}

@@ -1,0 +1,45 @@
+package main
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"time"
+)
+
+// op-geth, as the one node of L1 and as the engine below each op-node.
+
+const smallCache = "--cache=64" // MB; its share for writes is reserved on the disk as well
+
+func (s *Testbed) createChain(folder, genesis string) {
+	output, err := exec.Command(s.program(opGeth), "init", "--state.scheme=hash", "--datadir="+s.path(folder), genesis).CombinedOutput()
+	if err != nil {
+		fail("op-geth init: %v\n%s", err, output)
+	}
+}
+
+// startL1 returns the url of a chain with a block every l1Period.
+func (s *Testbed) startL1() string {
+	s.createChain("l1", s.write("l1-genesis.json", l1Genesis(time.Now().Unix()-4)))
+	rpc := s.port()
+	s.start("l1", s.program(opGeth), nil, "--dev", fmt.Sprintf("--dev.period=%.0f", s.l1Period.Seconds()),
+		"--datadir="+s.path("l1"), "--http", fmt.Sprintf("--http.port=%d", rpc), "--http.api=eth,net,web3,debug",
+		fmt.Sprintf("--authrpc.port=%d", s.port()), "--port=0", "--nat=none", "--txpool.nolocals",
+		"--nodiscover", "--ipcdisable", smallCache)
+	s.await("L1", time.Minute, func() bool { return answers(url(rpc), "eth_chainId") })
+	return url(rpc)
+}
+
+// peerPortOption returns the option that opens the engine's peer port on loopback. The flag --port opens it on all addresses.
+func (h *Host) peerPortOption() string {
+	path := h.testbed.path("engine-" + h.id + ".toml")
+	if err := os.WriteFile(path, fmt.Appendf(nil, "[Node.P2P]\nListenAddr = %q\n", address(h.engineP2P)), 0o644); err != nil {
+		fail("%v", err)
+	}
+	return "--config=" + path
+}
+
+func (h *Host) gethArguments() []string {
+	return []string{h.peerPortOption(), "--networkid=901", "--nodiscover", smallCache, "--syncmode=full", "--gcmode=archive",
+		"--rollup.disabletxpoolgossip=true"}
+}

@@ -1,0 +1,116 @@
+package main
+
+import (
+	"bytes"
+	"io"
+	"net"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+)
+
+// Link is an HTTP proxy between op-node and another program. The test can delay its responses, or cut it.
+type Link struct {
+	url, target string
+	inspect     func(request, response []byte) // if not nil, it runs before the caller gets the response
+
+	mutex   sync.Mutex
+	severed bool
+	delays  []Delay
+}
+
+// Delay holds back the response to each request that contains all the words. The target gets the request at once.
+type Delay struct {
+	span  time.Duration
+	words []string
+}
+
+// These words select op-node's calls to its engine.
+const (
+	forkChoice = "engine_forkchoiceUpdated"
+	beginBlock = "suggestedFeeRecipient" // only a fork choice with attributes has it
+	sealBlock  = "engine_getPayload"
+)
+
+func (s *Testbed) link(target string, inspect func(request, response []byte)) *Link {
+	port := s.port()
+	listener, err := net.Listen("tcp", address(port))
+	if err != nil {
+		fail("%v", err)
+	}
+	link := &Link{url: url(port), target: target, inspect: inspect}
+	server := &http.Server{Handler: link}
+	go func() { _ = server.Serve(listener) }()
+	go func() {
+		<-s.closed
+		_ = server.Close()
+	}()
+	return link
+}
+
+func (l *Link) slow(span time.Duration, words ...string) {
+	l.mutex.Lock()
+	defer l.mutex.Unlock()
+	l.delays = append(l.delays, Delay{span, words})
+}
+
+func (l *Link) cut() {
+	l.mutex.Lock()
+	defer l.mutex.Unlock()
+	l.severed = true
+}
+
+// restore ends the faults for further requests.
+func (l *Link) restore() {
+	l.mutex.Lock()
+	defer l.mutex.Unlock()
+	l.severed, l.delays = false, nil
+}
+
+func (c *Cluster) restoreLinks() {
+	for _, h := range c.hosts {
+		h.toL1.restore()
+		h.toEngine.restore()
+	}
+}
+
+func (l *Link) faultOf(request []byte) (span time.Duration, severed bool) {
+	l.mutex.Lock()
+	defer l.mutex.Unlock()
+	for _, delay := range l.delays {
+		if !slices.ContainsFunc(delay.words, func(word string) bool { return !bytes.Contains(request, []byte(word)) }) {
+			span = max(span, delay.span)
+		}
+	}
+	return span, l.severed
+}
+
+// ServeHTTP closes the connection after any error, as a killed target would.
+func (l *Link) ServeHTTP(out http.ResponseWriter, in *http.Request) {
+	request, err := io.ReadAll(in.Body)
+	delay, severed := l.faultOf(request)
+	if err != nil || severed {
+		panic(http.ErrAbortHandler)
+	}
+	due := time.After(delay)
+	onward, _ := http.NewRequestWithContext(in.Context(), in.Method, l.target, bytes.NewReader(request))
+	onward.Header.Set("Content-Type", "application/json")
+	onward.Header["Authorization"] = in.Header["Authorization"] // only what op-node has sent
+	response, err := transport.RoundTrip(onward)
+	if err != nil {
+		panic(http.ErrAbortHandler)
+	}
+	defer response.Body.Close()
+	body, err := io.ReadAll(response.Body)
+	if err != nil {
+		panic(http.ErrAbortHandler)
+	}
+	if l.inspect != nil {
+		l.inspect(request, body)
+	}
+	<-due
+	out.Header().Set("Content-Type", "application/json")
+	out.WriteHeader(response.StatusCode)
+	_, _ = out.Write(body)
+}

@@ -1,0 +1,80 @@
+package main
+
+import (
+	"net/http/httptest"
+	"time"
+)
+
+// Setup is what differs between the chains of one run.
+type Setup struct {
+	blockTime    time.Duration
+	l1Period     time.Duration
+	window       int                 // the sequencing window, in L1 blocks
+	standbyFlags []string            // further flags of every op-node but the first
+	engineFlags  map[string][]string // further flags, by engine
+	unpeered     bool                // the engines do not know each other
+	noBatcher    bool
+	light        bool             // the op-nodes take their safe head from a fourth one
+	boosted      bool             // rollup-boost stands between each op-node and its engine
+	beacon       *httptest.Server // of L1. With one the hosts run kona-node, which needs it
+
+	column         string         // of the comparison, which decides the conductors' variables; empty in the story
+	founding       func(*Cluster) // nil: as the manual of the column's program says
+	unsafeInterval time.Duration
+	blockTimeout   time.Duration
+	persists       bool      // paused.persist, from the first start on
+	builders       *Builders // nil: no conductor checks a builder
+}
+
+// node names the program that the hosts run above their engines.
+func (s Setup) node() string {
+	if s.beacon != nil {
+		return konaNode
+	}
+	return "op-node"
+}
+
+// quickSetup has short limits, so that the many faults of the first chain take little time.
+var quickSetup = Setup{blockTime: time.Second, l1Period: 2 * time.Second, window: 3600, unsafeInterval: 5 * time.Second,
+	blockTimeout: 3 * time.Second}
+
+// packagedSetup has the limits of the packaged conductord.env. With 3 s, an L1 block becomes an origin before the next one comes.
+var packagedSetup = Setup{blockTime: time.Second, l1Period: 3 * time.Second, window: 3600, unsafeInterval: 12 * time.Second,
+	blockTimeout: 4 * time.Second, persists: true}
+
+// Trait changes a Setup for one case.
+type Trait func(*Setup)
+
+func (s Setup) with(traits ...Trait) Setup {
+	for _, trait := range traits {
+		trait(&s)
+	}
+	return s
+}
+
+func unpeeredEngines(s *Setup) { s.unpeered = true }
+func lightNodes(s *Setup)      { s.light = true }
+func withRollupBoost(s *Setup) { s.boosted = true }
+
+// distantStandbys do not notice that L1 replaces its newest block.
+func distantStandbys(s *Setup) { s.standbyFlags = []string{"--verifier.l1-confs=4"} }
+
+// forgetfulStandbys also ask L1 for the replaced block, which it no longer serves. With a cache of the usual size they rarely do.
+func forgetfulStandbys(s *Setup) {
+	s.standbyFlags = []string{"--verifier.l1-confs=4", "--l1.cache-size=1"}
+}
+
+func expiringWindow(blocks int) Trait {
+	return func(s *Setup) { s.window, s.noBatcher = blocks, true }
+}
+
+// lazyEngines makes a killed op-reth lose 3 to 5 blocks. By default version 1.11 loses 0 to 2, so a kill could test nothing.
+func lazyEngines(s *Setup) {
+	s.engineFlags = map[string][]string{opReth: {"--engine.persistence-threshold=5", "--engine.memory-block-buffer-target=3"}}
+}
+
+// volatileEngines also makes a killed op-geth lose the state of all blocks, while it keeps most of the blocks themselves.
+func volatileEngines(s *Setup) {
+	lazyEngines(s)
+	s.engineFlags[opGeth] = []string{"--gcmode=full"}
+}

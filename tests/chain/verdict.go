@@ -1,0 +1,74 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+	"time"
+)
+
+const (
+	comparedBlockTime = 2 * time.Second // the packaged limits are meant for it
+	gapTolerance      = 2 * comparedBlockTime
+	slownessDiscovery = 30 * time.Second
+)
+
+// Exception allows conductord a longer gap than op-conductor's. docs/divergence.md must give the same reason.
+type Exception struct {
+	events []string
+	longer time.Duration // in place of gapTolerance
+	reason string
+}
+
+var exceptions = []Exception{
+	{[]string{"slow-engines", "slowest-engines", "slow-block"}, slownessDiscovery,
+		"A slow node looks like a dead one, so each member gets a short turn before the turns grow. That happens once."},
+}
+
+func toleranceFor(event string) time.Duration {
+	for _, exception := range exceptions {
+		if slices.Contains(exception.events, event) {
+			return exception.longer
+		}
+	}
+	return gapTolerance
+}
+
+// Verdict is the state of a cell. It is never stored, because op-conductor's result may come later or change.
+type Verdict struct {
+	faults     []string
+	repeat     bool // the only fault is a longer gap, which a busy machine can cause once
+	uncompared bool // op-conductor's result is missing
+}
+
+func (c Cell) verdict() (v Verdict) {
+	results := c.results()
+	if len(results) == 0 {
+		return Verdict{faults: []string{"not played"}}
+	}
+	result := results[len(results)-1]
+	faultIf := func(is bool, format string, arguments ...any) {
+		if is {
+			v.faults = append(v.faults, fmt.Sprintf(format, arguments...))
+		}
+	}
+	faultIf(result.Error != "", "%s", result.Error)
+	if c.column == columnBaseline {
+		return v
+	}
+	faultIf(result.Lost > 0, "%d published blocks lost", result.Lost)
+	faultIf(result.FalseResets > 0, "%d resets of the log without a cause", result.FalseResets)
+	faultIf(result.Stopped, "the chain has stopped") // also if op-conductor stops: every event leaves a way to continue
+	v.faults = append(v.faults, result.Missed...)
+
+	baseline := Cell{c.folder, columnBaseline, c.event}
+	theirs := baseline.results()
+	v.uncompared = baseline.playable() && len(baseline.verdict().faults) > 0
+	if len(v.faults) > 0 || len(theirs) == 0 || !theirs[0].goesOn() {
+		return v
+	}
+	faultIf(result.Remedied, "the chain needs the operator, but not with op-conductor")
+	longer := result.goesOn() && result.Gap > theirs[0].Gap+toleranceFor(c.event.name).Seconds()
+	faultIf(longer, "a gap of %.1f s in run %d, against op-conductor's %.1f s", result.Gap, len(results), theirs[0].Gap)
+	v.repeat = longer && len(results) == 1
+	return v
+}
