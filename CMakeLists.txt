@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(conductord VERSION 0.3.0 LANGUAGES C CXX)
+project(conductord VERSION 0.4.0 LANGUAGES C CXX)
 
 # As a dependency of a plugin's project (FetchContent, add_subdirectory), this tree provides only the SDK.
 if(NOT PROJECT_IS_TOP_LEVEL)

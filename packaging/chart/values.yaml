@@ -5,7 +5,7 @@
 network: ""
 
 # Build it from packaging/container/Containerfile.
-image: conductord:0.3.0
+image: conductord:0.4.0
 imagePullPolicy: IfNotPresent
 imagePullSecrets: []
 replicas: 3

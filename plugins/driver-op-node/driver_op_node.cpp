@@ -10,7 +10,7 @@ using conductor::Outcome;
 
 class OpNode final : public admin::Driver {
 public:
-    static constexpr conductor::About about{"io.conductord.op-node", "op-node driver", "0.3.0",
+    static constexpr conductor::About about{"io.conductord.op-node", "op-node driver", "0.4.0",
                                             "Controls a sequencer of op-node and an execution engine"};
     static constexpr auto options = conductor::together(
         admin::options, std::array{conductor::live(conductor::option_choice(

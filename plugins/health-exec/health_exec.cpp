@@ -9,7 +9,7 @@ using conductor::Finding;
 
 class Exec final : public conductor::HealthCheck {
 public:
-    static constexpr conductor::About about{"io.conductord.exec", "Program", "0.3.0",
+    static constexpr conductor::About about{"io.conductord.exec", "Program", "0.4.0",
                                             "Runs a program and checks its exit code"};
     static constexpr auto options = Program::options;
     static constexpr std::array<const char*, 4> reasons{"exec.degraded", "exec.unhealthy", "exec.unknown",
