@@ -62,7 +62,7 @@ TEST_CASE("after a reorganisation kona is started on its own head, not on the en
     kona.nodes.result("admin_sequencerActive", "false");
     kona.nodes.result("admin_startSequencer", "null");
     kona.status_is(numbered(7));
-    for (const auto& block : {numbered(9), numbered(9), numbered(7)}) kona.engine_gives(block);
+    for (const auto& block : {numbered(9), numbered(7)}) kona.engine_gives(block);
     CHECK(kona.start(filled(requested)).has_value() == (requested == 7));
     CHECK(kona.was_called(start_call) == (requested == 7));
 }

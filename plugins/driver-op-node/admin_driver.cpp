@@ -1,11 +1,9 @@
 #include "plugins/driver-op-node/admin_driver.hpp"
 
-#include <poll.h>
-
-#include <cerrno>
 #include <charconv>
 
 #include "plugins/driver-op-node/envelope.hpp"
+#include "plugins/driver-op-node/partial_call.hpp"
 #include "plugins/driver-op-node/transaction_source.hpp"
 
 namespace admin {
@@ -18,27 +16,8 @@ using conductor::Outcome;
 namespace {
 
 constexpr std::int64_t http_too_large = 413;
-constexpr int insertion_ms = 50;  // from the engine's insertion of a block until op-node's status shows it
-
-conductor_block to_block(const conductor::Json& json) {
-    conductor_block block{};
-    if (!parse_hash(json.string("/hash"), block.hash) || !parse_hash(json.string("/parentHash"), block.parent))
-        throw Failure(CONDUCTOR_REMOTE_ERROR, "the block's hash or parentHash is not a hash");
-    block.number = json.natural("/number");
-    block.timestamp_s = json.natural("/timestamp");
-    return block;
-}
-
-bool same(const conductor_block& one, const conductor_block& other) {
-    return std::memcmp(one.hash, other.hash, sizeof one.hash) == 0;
-}
-
-void await_insertion(const conductor_call& call) {
-    pollfd cancelled{call.cancel_fd, POLLIN, 0};
-    int ready = ::poll(&cancelled, 1, insertion_ms);
-    while (ready < 0 && errno == EINTR) ready = ::poll(&cancelled, 1, insertion_ms);
-    if (ready != 0) throw Failure(CONDUCTOR_CANCELLED, "cancelled before the node's head was confirmed");
-}
+// op-node answers from memory, so one that takes longer hangs.
+constexpr std::chrono::milliseconds longest_status_wait{500};
 
 bool says_method_not_found(const Answer& answer) {
     auto why = answer.why();
@@ -101,15 +80,35 @@ bool Driver::conductor_enabled(const conductor_call& call) {
     fail(answer, "admin_conductorEnabled");
 }
 
-conductor_block Driver::unsafe_head(const conductor_call& call) {
+conductor_block Driver::engine_head(const conductor_call& call) try {
     const auto answer = block(call, "latest");
     if (answer.kind() == CONDUCTOR_JSON_NULL)
         throw Failure(CONDUCTOR_REMOTE_ERROR, "the execution engine knows no latest block");
-    return to_block(answer);
+    const auto newest = read_block(answer);
+    evidence_.engine_seen(now(), newest.number);
+    return newest;
+} catch (const Failure& failure) {
+    if (failure.status != CONDUCTOR_TIMED_OUT && failure.status != CONDUCTOR_CANCELLED)
+        evidence_.engine_seen(now(), {});
+    throw;
+}
+
+// Blocks that only the engine has are of no use to a sequencer. They are left out, so that the host posts them
+// as to any node that is behind. Blocks that L1 has dropped must not be posted; reorganisation() reports those.
+conductor_block Driver::unsafe_head(const conductor_call& call) {
+    const auto newest = engine_head(call);
+    try {
+        const PartialCall brief{host_, call, 2, longest_status_wait};
+        const auto status = status_with_head(brief);
+        return status.unsafe.number < newest.number && !has_dropped(brief, newest, status) ? status.unsafe
+                                                                                           : newest;
+    } catch (const Failure&) {
+        return newest;  // the other members must still learn which blocks this engine has published
+    }
 }
 
 conductor_block Driver::block_at(const conductor_call& call, std::uint64_t number) {
-    return to_block(existing_block(call, number));
+    return read_block(existing_block(call, number));
 }
 
 Outcome Driver::post_payload(const conductor_call& call, std::string_view envelope) {
@@ -146,43 +145,57 @@ std::string Driver::node_status(const conductor_call& call) {
 }
 
 conductor_reorganisation Driver::reorganisation(const conductor_call& call, const conductor_block& newest) {
-    const auto [unsafe, safe] = heads(call);
+    const auto status = status_with_head(call);
     conductor_reorganisation found{};
-    if (has_dropped(call, newest, unsafe)) found.head = unsafe;
-    if (safe.number <= newest.number) found.settled = safe;
+    if (has_dropped(call, newest, status)) found.head = status.unsafe;
+    if (status.safe.number <= newest.number) found.settled = status.safe;
     return found;
 }
 
-Driver::Heads Driver::heads(const conductor_call& call) {
+SyncStatus Driver::sync_status(const conductor_call& call) {
+    const auto asked = now();
     const auto answer = ask(call, "optimism_syncStatus");
     if (!answer.ok() && answer.code() == method_not_found) throw Failure(CONDUCTOR_UNSUPPORTED, answer.why());
     if (!answer.ok()) fail(answer, "optimism_syncStatus");
-    const Heads found{to_block(answer.at("/unsafe_l2")), to_block(answer.at("/safe_l2"))};
-    if (same(found.unsafe, {}))
+    auto status = read_sync_status(answer);
+    evidence_.status_seen(asked, now(), status);
+    return status;
+}
+
+SyncStatus Driver::status_with_head(const conductor_call& call) {
+    auto status = sync_status(call);
+    if (!status.has_head())
         throw Failure(CONDUCTOR_REMOTE_ERROR, "the consensus node has no head while it starts or resets");
-    origin_.observe(answer);
-    return found;
+    return status;
 }
 
 // After a reorganisation of L1 the consensus node goes back to an ancestor, and the engine keeps its head until
-// it gets a block of the new branch. A node that has lost blocks shows the same head in both. Each insertion
-// also puts the engine ahead for a moment, so only a difference that lasts counts.
-bool Driver::has_dropped(const conductor_call& call, const conductor_block& newest,
-                         const conductor_block& unsafe) {
-    if (unsafe.number >= newest.number) return false;
-    await_insertion(call);
-    if (!same(heads(call).unsafe, unsafe) || !same(unsafe_head(call), newest)) return false;
-    if (!same(block_at(call, unsafe.number), unsafe))
-        throw Failure(CONDUCTOR_REMOTE_ERROR, "the consensus node's head " + std::to_string(unsafe.number) +
+// it gets a block of the new branch.
+bool Driver::has_dropped(const conductor_call& call, const conductor_block& newest, const SyncStatus& status) {
+    const auto own = status.unsafe.number;
+    if (own >= newest.number) return false;
+    const auto next = own + 1 == newest.number ? newest : block_at(call, own + 1);
+    if (parent_of(next) != hash_of(status.unsafe))
+        throw Failure(CONDUCTOR_REMOTE_ERROR, "the consensus node's head " + std::to_string(own) +
                                                   " is not on the chain of the execution engine");
-    return true;
+    return evidence_.overrules(status, next, origin_of(call, next));
+}
+
+// An engine port refuses this method. A silence is no refusal, and must not hide an origin that L1 still has.
+std::optional<L1Id> Driver::origin_of(const conductor_call& call, const conductor_block& block) const {
+    constexpr const char* method = "eth_getRawTransactionByBlockHashAndIndex";
+    const auto answer =
+        host_.call(call, execution_, method, "[\"" + conductor::hash_to_hex(hash_of(block)) + R"(","0x0"])");
+    if (!answer.ok() && answer.status != CONDUCTOR_REMOTE_ERROR) fail(answer, method);
+    return answer.ok() && answer.kind() == CONDUCTOR_JSON_STRING ? read_origin(answer.string()) : std::nullopt;
 }
 
 conductor_block Driver::own_head(const conductor_call& call) {
-    const auto newest = unsafe_head(call);
+    const auto newest = engine_head(call);
     try {
-        const auto unsafe = heads(call).unsafe;
-        if (same(unsafe, newest) || has_dropped(call, newest, unsafe)) return unsafe;
+        const auto own = status_with_head(call).unsafe;
+        if (hash_of(own) == hash_of(own.number < newest.number ? block_at(call, own.number) : newest))
+            return own;
     } catch (const Failure& failure) {
         if (failure.status != CONDUCTOR_UNSUPPORTED) throw;
         return newest;
@@ -194,8 +207,7 @@ Outcome Driver::compare_and_start(const conductor_call& call, const std::optiona
                                   bool may_switch) {
     if (active(call)) return Outcome::already;
     const auto own = own_head(call);
-    Hash actual{};
-    std::memcpy(actual.data(), own.hash, actual.size());
+    const auto actual = hash_of(own);
     if (head && *head != actual)
         throw Failure(CONDUCTOR_REMOTE_ERROR,
                       "block hash does not match: head " + conductor::hash_to_hex(actual) + ":" +

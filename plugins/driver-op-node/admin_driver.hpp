@@ -7,7 +7,7 @@
 
 #include <string>
 
-#include "plugins/driver-op-node/origin_watch.hpp"
+#include "plugins/driver-op-node/l1_evidence.hpp"
 
 namespace admin {
 
@@ -34,7 +34,7 @@ inline constexpr std::array options{
 
 class Driver : public conductor::SequencerDriver {
 public:
-    static constexpr std::uint32_t driver_flags = CONDUCTOR_CONCURRENT_QUERIES;  // they change only origin_
+    static constexpr std::uint32_t driver_flags = CONDUCTOR_CONCURRENT_QUERIES;
 
     explicit Driver(conductor::Host host)
         : host_{host}, node_{host.string("node")}, execution_{host.string("execution")} {}
@@ -63,18 +63,20 @@ protected:
     /// The hash in the response to a successful stop, or zeros if there is none.
     [[nodiscard]] static conductor::Hash reported_head(const conductor::Answer& answer);
 
+    [[nodiscard]] SyncStatus sync_status(const conductor_call& call);
+    [[nodiscard]] conductor_block engine_head(const conductor_call& call);
+    [[nodiscard]] L1Evidence::Time now() const { return L1Evidence::Time{host_.monotonic_ns()}; }
+
     conductor::Host host_;
-    OriginWatch origin_;
+    L1Evidence evidence_;
 
 private:
-    /// The consensus node's own view, which can differ from the execution client's.
-    struct Heads {
-        conductor_block unsafe, safe;
-    };
-    [[nodiscard]] Heads heads(const conductor_call& call);
-    /// Whether the consensus node has dropped the engine's `newest` block and builds on `unsafe`.
+    /// Throws unless the node has a head.
+    [[nodiscard]] SyncStatus status_with_head(const conductor_call& call);
+    /// Whether L1 has made the consensus node drop the blocks between its head and the engine's `newest`.
     [[nodiscard]] bool has_dropped(const conductor_call& call, const conductor_block& newest,
-                                   const conductor_block& unsafe);
+                                   const SyncStatus& status);
+    [[nodiscard]] std::optional<L1Id> origin_of(const conductor_call& call, const conductor_block& block) const;
     /// The block on which a start would build.
     [[nodiscard]] conductor_block own_head(const conductor_call& call);
     [[nodiscard]] conductor::Answer block(const conductor_call& call, const std::string& which) const;

@@ -31,7 +31,7 @@ public:
         if (answer.ok()) {
             // The start has succeeded however this request ends, and a stop must not wait long behind it.
             const admin::PartialCall brief{host_, call, 2, std::chrono::milliseconds{100}};
-            if (origin_.is_orphaned(*head))
+            if (evidence_.is_orphaned(*head))
                 reset_derivation(brief);
             else
                 wake_event_loop(brief);
@@ -68,9 +68,7 @@ private:
     // op-node resets itself only after it has built a block on a replaced origin. If L1 no longer serves that
     // origin, it retries for ever, never confirms the reorganisation, and the chain stops. In the reset op-node
     // alone decides which blocks it drops.
-    void reset_derivation(const conductor_call& call) {
-        if (ask(call, "admin_resetDerivationPipeline").ok()) origin_.forget();
-    }
+    void reset_derivation(const conductor_call& call) { (void)ask(call, "admin_resetDerivationPipeline"); }
 
     bool with_hash_{true};
     bool may_switch_{false};

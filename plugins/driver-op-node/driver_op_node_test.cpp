@@ -105,7 +105,7 @@ TEST_CASE("a start resets op-node only if its derivation contradicts the origin 
         for (std::size_t poll = 0; poll < derivation.size(); ++poll) REQUIRE(driver.reorganisation({}));
         driver.nodes.result("admin_startSequencer", "null");
         driver.nodes.result("admin_resetDerivationPipeline", "null");
-        for (int start = 0; start < 2; ++start) REQUIRE(driver.start(filled(started_on)));
+        REQUIRE(driver.start(filled(started_on)));
         return std::ranges::count(driver.nodes.asked(), "node admin_resetDerivationPipeline -");
     };
     CHECK(resets_after({{3, 0xbb, 2}}) == 1);

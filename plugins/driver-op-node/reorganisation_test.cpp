@@ -1,7 +1,4 @@
 // The evidence of a reorganisation that the bundled drivers give, and the states that only look like one.
-#include <future>
-#include <thread>
-
 #include "tests/unit/plugins/driver_fixture.hpp"
 
 using namespace conductor::plugin;
@@ -9,12 +6,22 @@ using namespace conductor::plugin::test;
 
 namespace {
 
+constexpr const char* first_transaction = "eth_getRawTransactionByBlockHashAndIndex";
+/// Seven empty fields, and call data that names the L1 block 3 with the hash 0xaa…aa.
+const std::string deposit_of_origin_3 = "\"0x7ef88d80808080808080b884" + std::string(71, '0') + "3" +
+                                        std::string(128, '0') + std::string(64, 'a') + '"';
+
 struct BundledDriver : DriverFixture {
     explicit BundledDriver(const std::string& node = "op-node")
         : DriverFixture{"driver-" + node, "io.conductord." + node, {}} {}
     Reorganisation evidence(const Block& newest) {
         const auto found = reorganisation(newest);
         if (!found) FAIL(found.error().text);
+        return *found;
+    }
+    Block head() {
+        const auto found = unsafe_head();
+        REQUIRE(found);
         return *found;
     }
     conductor_status failure(const Block& newest) {
@@ -26,18 +33,19 @@ struct BundledDriver : DriverFixture {
 
 }  // namespace
 
-TEST_CASE("a node that stays below its engine has dropped blocks", "[plugins][reorganisation]") {
+TEST_CASE("a node below its engine has dropped blocks only if L1 has replaced their origin",
+          "[plugins][reorganisation]") {
     BundledDriver driver{GENERATE("op-node", "kona")};
-    driver.status_is(numbered(6), numbered(2));
+    const bool replaced = GENERATE(false, true);
+    const Block l1_head{conductor::BlockNumber{4}, filled(0x44), filled(replaced ? 0xbb : 0xaa), 0};
+    driver.status_is(numbered(6), numbered(2), R"(,"head_l1":)" + BundledDriver::json_of(l1_head));
+    driver.nodes.result(first_transaction, deposit_of_origin_3);
     driver.engine_gives(numbered(9));
-    driver.engine_gives(numbered(6));
+    driver.engine_gives(numbered(7));
+    CHECK(driver.head() == numbered(replaced ? 9 : 6));
     const auto found = driver.evidence(numbered(9));
-    CHECK(found.head == numbered(6));
+    CHECK(found.head == (replaced ? std::optional{numbered(6)} : std::nullopt));
     CHECK(found.settled == numbered(2));
-    CHECK(driver.nodes.asked() == std::vector<std::string>{"node optimism_syncStatus -",
-                                                           "node optimism_syncStatus -",
-                                                           R"(execution eth_getBlockByNumber ["latest",false])",
-                                                           R"(execution eth_getBlockByNumber ["0x6",false])"});
 }
 
 TEST_CASE("a node at or above its engine's head has dropped nothing", "[plugins][reorganisation]") {
@@ -49,28 +57,26 @@ TEST_CASE("a node at or above its engine's head has dropped nothing", "[plugins]
     CHECK(driver.nodes.asked().size() == 1);
 }
 
-TEST_CASE("the moment of an insertion is no reorganisation", "[plugins][reorganisation]") {
+TEST_CASE("a lasting lead of the engine is no reorganisation", "[plugins][reorganisation]") {
     BundledDriver driver;
     driver.status_is(numbered(8));
-    SECTION("the status follows") {
-        driver.status_is(numbered(9));
-        driver.engine_gives(numbered(9));
+    driver.engine_gives(numbered(9));
+    driver.nodes.result(first_transaction, GENERATE(std::string{"null"}, deposit_of_origin_3));
+    for (int look = 0; look < 5; ++look) {
+        CHECK(driver.head() == numbered(8));
+        CHECK_FALSE(driver.evidence(numbered(9)).head);
     }
-    SECTION("the engine goes on") {
-        driver.engine_gives(numbered(10));
-    }
-    driver.engine_gives(numbered(8));
-    CHECK_FALSE(driver.evidence(numbered(9)).head);
+}
+
+TEST_CASE("a block is settled before the other chains have confirmed it", "[plugins][reorganisation]") {
+    BundledDriver driver;
+    driver.status_is(numbered(9), numbered(2), R"(,"local_safe_l2":)" + BundledDriver::json_of(numbered(8)));
+    CHECK(driver.evidence(numbered(9)).settled == numbered(8));
 }
 
 TEST_CASE("a node that resets or is off its engine's chain gives no evidence", "[plugins][reorganisation]") {
     BundledDriver driver;
-    driver.engine_gives(numbered(9));
     SECTION("the head is zero") {
-        driver.status_is({});
-    }
-    SECTION("the head becomes zero") {
-        driver.status_is(numbered(6));
         driver.status_is({});
     }
     SECTION("the engine has another block of that number") {
@@ -79,7 +85,7 @@ TEST_CASE("a node that resets or is off its engine's chain gives no evidence", "
     SECTION("the status has no head") {
         driver.nodes.result("optimism_syncStatus", "{}");
     }
-    driver.engine_gives(numbered(6));
+    driver.engine_gives(numbered(7));
     CHECK(driver.failure(numbered(9)) == CONDUCTOR_REMOTE_ERROR);
 }
 
@@ -105,27 +111,4 @@ TEST_CASE("the safe head is read from the status of op-node", "[plugins][reorgan
     CHECK_FALSE(found.head);
     REQUIRE(found.settled);
     CHECK(hex_of(found.settled->hash) == string_at(status.reply.body, "/result/safe_l2/hash"));
-}
-
-TEST_CASE("a cancelled call does not read the status again", "[plugins][reorganisation]") {
-    BundledDriver driver;
-    driver.status_is(numbered(6));
-    std::promise<void> asked;
-    std::promise<void> cancelled;
-    driver.world.http->answer = [&, reply = driver.world.http->answer](const HttpCall& call) {
-        if (driver.nodes.asked().empty()) {
-            asked.set_value();
-            cancelled.get_future().wait();
-        }
-        return reply(call);
-    };
-    const auto found = driver.wait<Reorganisation>([&](SequencerDriver& wrapper, auto done) {
-        wrapper.reorganisation(numbered(9), 5s, std::move(done));
-        asked.get_future().wait();
-        driver.instance->cancel();
-        cancelled.set_value();
-    });
-    CHECK_FALSE(found);
-    while (driver.instance->busy()) std::this_thread::sleep_for(1ms);
-    CHECK(driver.nodes.asked().size() == 1);
 }

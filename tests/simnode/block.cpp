@@ -24,6 +24,8 @@ constexpr std::uint64_t chain_id = 901;
 constexpr std::uint64_t gas_limit = 200'000'000;
 constexpr std::uint64_t base_fee = 1'000'000'000;
 constexpr std::size_t padding_piece = 100'000;  ///< bytes of data in one transaction
+// The call data of the L1 attributes deposit, and the places of the origin in it.
+constexpr std::size_t attributes_size = 164, origin_number_at = 28, origin_hash_at = 100;
 // As in Jovian: version 1, denominator 250, elasticity 6, no minimum base fee.
 constexpr std::array<std::uint8_t, 17> extra_data{1, 0, 0, 0, 250, 0, 0, 0, 6, 0, 0, 0, 0, 0, 0, 0, 0};
 
@@ -48,10 +50,12 @@ ByteVector address(std::uint8_t first, std::uint8_t last) {
 }
 
 // The L1 attributes deposit that opens every block of an OP chain.
-ByteVector deposit(const Digest& entropy, std::uint64_t number) {
-    ByteVector data(164, 0);
+ByteVector deposit(const Digest& entropy, std::uint64_t number, const BlockHash& origin) {
+    ByteVector data(attributes_size, 0);
     std::copy_n(entropy.begin(), 8, data.begin());
-    layout::put_u64(data.data() + 8, number);
+    layout::put_u64(data.data() + origin_number_at, number);
+    std::ranges::reverse(std::span{data}.subspan(origin_number_at, 8));
+    std::ranges::copy(origin.bytes, data.begin() + origin_hash_at);
     ByteVector items;
     rlp::append_string(items, digest("source", entropy));
     rlp::append_string(items, address(0xde, 0x01));  // from: the depositor
@@ -161,7 +165,7 @@ Envelope make(const BlockHash& parent, std::uint64_t number, const BlockRequest&
 
     std::vector<ByteVector> transactions;
     if (number > 0) {
-        transactions.push_back(deposit(entropy, number));
+        transactions.push_back(deposit(entropy, number, l1_hash(request.seed, number, request.l1_branch)));
         for (std::size_t done = 0; done < request.padding; done += padding_piece)
             transactions.push_back(
                 padding(entropy, done / padding_piece, std::min(padding_piece, request.padding - done)));
@@ -187,12 +191,17 @@ bool is_valid(const Envelope& block) {
     return fields.gas_used != 0 || fields.transactions.size() == 0;
 }
 
-L1Origin origin_of(std::uint64_t number) noexcept {
-    return {number / 12, number % 12};
+BlockHash origin_of(const Envelope& block, std::uint64_t seed) {
+    auto origin = l1_hash(seed, block.number.value());
+    const auto fields = payload::fields_of(block);
+    if (fields.transactions.size() > 0 && fields.transactions[0].size() > attributes_size)
+        std::ranges::copy(fields.transactions[0].last(attributes_size).subspan(origin_hash_at, 32),
+                          origin.bytes.begin());
+    return origin;
 }
 
-BlockHash l1_hash(std::uint64_t seed, std::uint64_t l1_number) {
-    return {digest("l1", {}, seed, l1_number)};
+BlockHash l1_hash(std::uint64_t seed, std::uint64_t l1_number, std::uint64_t branch) {
+    return {digest("l1", {}, seed ^ branch, l1_number)};
 }
 
 }  // namespace conductor::simnode

@@ -18,6 +18,7 @@ struct BlockRequest {
     std::uint64_t timestamp_s{0};  ///< unix seconds
     std::size_t padding{0};        ///< bytes of transaction data beside the deposit
     bool invalid{false};           ///< the block has a correct hash, but no engine accepts it
+    std::uint64_t l1_branch{0};    ///< on which its origin lies
 };
 
 [[nodiscard]] Envelope make_genesis(std::uint64_t seed, std::uint64_t timestamp_s);
@@ -25,13 +26,9 @@ struct BlockRequest {
 /// Whether an engine accepts the block. One that has transactions and has used no gas is invalid.
 [[nodiscard]] bool is_valid(const Envelope& block);
 
-/// The L1 origin of an L2 block. It advances every twelve L2 blocks.
-struct L1Origin {
-    std::uint64_t number{0};
-    std::uint64_t sequence_number{0};
-};
-[[nodiscard]] L1Origin origin_of(std::uint64_t number) noexcept;
-[[nodiscard]] BlockHash l1_hash(std::uint64_t seed, std::uint64_t l1_number);
+/// The hash of the block's L1 origin, which has the block's own number. So L1 can drop any block.
+[[nodiscard]] BlockHash origin_of(const Envelope& block, std::uint64_t seed);
+[[nodiscard]] BlockHash l1_hash(std::uint64_t seed, std::uint64_t l1_number, std::uint64_t branch = 0);
 
 /// The block in op-geth's JSON format.
 enum class Detail : std::uint8_t { hashes, transactions };

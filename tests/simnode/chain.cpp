@@ -52,6 +52,12 @@ Imported Chain::import(const Envelope& block) {
     return Imported::new_head;
 }
 
+void Chain::sync_engine(const Envelope& block) {
+    if (block.parent != head().hash) return;
+    own_ = own_head().number.value();
+    append(block);
+}
+
 // A block that the engine's chain has already moves only the own head.
 void Chain::extend(const Envelope& block) {
     const auto* const kept = at(block.number.value());

@@ -37,7 +37,7 @@ public:
 
     /// The engine's `latest`.
     [[nodiscard]] const Envelope& head() const { return canonical_.rbegin()->second; }
-    /// The block on which the consensus node builds and imports. It differs from head() only after fall_back().
+    /// The block on which the consensus node builds and imports. It may be below head().
     [[nodiscard]] const Envelope& own_head() const { return own_ ? at_or_genesis(*own_) : head(); }
     [[nodiscard]] const Envelope& safe_head() const { return at_or_genesis(safe_); }
     [[nodiscard]] const Envelope& genesis() const { return canonical_.begin()->second; }
@@ -51,6 +51,8 @@ public:
 
     /// The hash was checked by the caller.
     Imported import(const Envelope& block);
+    /// Only the engine gets the block, as when it syncs from its peers.
+    void sync_engine(const Envelope& block);
     /// A fork choice: makes `block` the head. Its parent must be stored.
     void adopt(const Envelope& block);
     /// Steps back `depth` blocks, at most to genesis; the queue is forgotten.

@@ -17,25 +17,26 @@ namespace {
 std::string l1_json(const Node& node, std::uint64_t number) {
     const auto& settings = node.settings();
     JsonObject out;
-    out.text("hash", to_hex(l1_hash(settings.seed, number)));
+    out.text("hash", to_hex(l1_hash(settings.seed, number, node.l1_branch(number))));
     out.number("number", number);
-    out.text("parentHash", to_hex(number == 0 ? BlockHash{} : l1_hash(settings.seed, number - 1)));
+    out.text(
+        "parentHash",
+        to_hex(number == 0 ? BlockHash{} : l1_hash(settings.seed, number - 1, node.l1_branch(number - 1))));
     out.number("timestamp", settings.genesis_time_s + 12 * number);
     return out.done();
 }
 
 std::string l2_json(const Node& node, const Envelope& block, std::uint64_t skew_s) {
-    const auto origin = origin_of(block.number.value());
     JsonObject l1;
-    l1.text("hash", to_hex(l1_hash(node.settings().seed, origin.number)));
-    l1.number("number", origin.number);
+    l1.text("hash", to_hex(origin_of(block, node.settings().seed)));
+    l1.number("number", block.number.value());
     JsonObject out;
     out.text("hash", to_hex(block.hash));
     out.number("number", block.number.value());
     out.text("parentHash", to_hex(block.parent));
     out.number("timestamp", block.timestamp_s - std::min(skew_s, block.timestamp_s));
     out.raw("l1origin", l1.done());
-    out.number("sequenceNumber", origin.sequence_number);
+    out.number("sequenceNumber", 0);
     return out.done();
 }
 
@@ -47,7 +48,7 @@ std::string zero_l2_json() {
 
 std::string sync_status(const Node& node) {
     const auto& chain = node.chain();
-    const auto l1 = l1_json(node, origin_of(chain.head().number.value()).number);
+    const auto l1 = l1_json(node, node.misbehaviour.hides_l1 ? 0 : chain.own_head().number.value() + 1);
     const auto unsafe = l2_json(node, chain.own_head(), node.misbehaviour.unsafe_skew_s);
     const auto safe = l2_json(node, chain.safe_head(), node.misbehaviour.safe_skew_s);
     const auto unless_reset = [&](const std::string& block) {
@@ -198,6 +199,7 @@ void add_consensus_methods(RpcPort& rpc_port, Node& node) {
         table.add_raw("admin_startSequencer", write, [&node](const std::optional<json::RawValue>& params) {
             return start_as_rust_node(node, params);
         });
+    table.add<>("admin_resetDerivationPipeline", write, [&node] { return node.reset(); });
     table.add<>("admin_stopSequencer", write, [&node] { return node.stop(); });
     table.add_raw("admin_postUnsafePayload", write,
                   [&node](const std::optional<json::RawValue>& params) { return post_payload(node, params); });

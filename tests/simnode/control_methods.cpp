@@ -233,6 +233,8 @@ void add_node_commands(rpc::MethodTable& table, Node& node, Access write) {
         });
     };
     add_flag("sim_lag", ill.lagging);
+    add_flag("sim_engineAhead", ill.engine_ahead);
+    add_flag("sim_hideL1", ill.hides_l1);
     add_flag("sim_stall", ill.stalled);
     add_flag("sim_sync", ill.syncs);
     add_flag("sim_falseBlocks", ill.false_blocks);

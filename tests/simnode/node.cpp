@@ -5,6 +5,7 @@
 #include <boost/asio/use_awaitable.hpp>
 
 #include "core/conductor/payload/block_hash.hpp"
+#include "core/conductor/payload/layout.hpp"
 #include "core/conductor/payload/transcode.hpp"
 #include "core/lib/runtime/clock.hpp"
 
@@ -61,7 +62,16 @@ Envelope Node::next_block(std::uint64_t salt) const {
     request.timestamp_s = std::max(head.timestamp_s, next_slot_ms() / 1000);
     request.padding = settings_.padding;
     request.invalid = misbehaviour.builds_invalid;
+    request.l1_branch = l1_branch(head.number.value() + 1);
     return make_block(head, request);
+}
+
+std::uint64_t Node::l1_branch(std::uint64_t height) const {
+    std::uint64_t branch = 0;
+    for (const auto& hash : dropped_)
+        if (const auto* const block = chain_.find(hash); block != nullptr && block->number.value() <= height)
+            branch ^= payload::layout::u64_at(hash.bytes.data());
+    return branch;
 }
 
 std::uint64_t Node::next_slot_ms() const {
@@ -306,6 +316,14 @@ asio::awaitable<rpc::Answer> Node::drop_by_l1(BlockHash block, Notice notice) {
     co_return done();
 }
 
+asio::awaitable<rpc::Answer> Node::reset() {
+    while (committing_) co_await sleep(1ms);
+    chain_.take_engine_head();
+    (void)leave_dropped_blocks();
+    reset_ends_ = now() + reset_time;
+    co_return done();
+}
+
 asio::awaitable<rpc::Answer> Node::derive(std::uint64_t parent, std::uint64_t count) {
     if (count == 0 || count > 256) co_return rpc::invalid_argument(1, "not from 1 to 256 blocks");
     while (committing_) co_await sleep(1ms);
@@ -350,7 +368,8 @@ asio::awaitable<void> Node::insert_later(Envelope block) {
 }
 
 Result<Imported, ErrorText> Node::receive(const Envelope& block, Stored stored) {
-    if (misbehaviour.lagging) {
+    if (misbehaviour.engine_ahead) chain_.sync_engine(block);
+    if (misbehaviour.lagging || misbehaviour.engine_ahead) {
         ++counts.ignored;
         return Imported::ignored;
     }

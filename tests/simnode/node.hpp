@@ -75,6 +75,8 @@ public:
         std::optional<bool> conductor_enabled;
         bool false_blocks{false};    ///< the execution layer's blocks do not hash to the hash they claim
         bool builds_invalid{false};  ///< the next block that is built is one that every engine refuses
+        bool engine_ahead{false};    ///< gossiped blocks reach only the engine
+        bool hides_l1{false};        ///< its status names no recent block of L1
     } misbehaviour;
     struct Counts {
         std::uint64_t sealed{0}, commits_failed{0}, imported{0}, refused{0}, ignored{0}, flashblocks{0};
@@ -91,6 +93,8 @@ public:
     [[nodiscard]] bool active() const noexcept { return active_; }
     /// op-node reports zeros for its heads meanwhile.
     [[nodiscard]] bool resetting() const;
+    /// Tells the versions of this node's L1 at that height apart; 0 until a block is dropped.
+    [[nodiscard]] std::uint64_t l1_branch(std::uint64_t height) const;
     [[nodiscard]] bool committing() const { return committing_; }
     [[nodiscard]] std::uint64_t peer_count() const { return misbehaviour.peers.value_or(gossip.peer_count()); }
     [[nodiscard]] const std::deque<Produced>& produced() const noexcept { return produced_; }
@@ -100,6 +104,7 @@ public:
     boost::asio::awaitable<rpc::Answer> stop();
     boost::asio::awaitable<rpc::Answer> override_leader();
     boost::asio::awaitable<rpc::Answer> post(Envelope block);
+    boost::asio::awaitable<rpc::Answer> reset();
     /// Imports a gossiped block.
     [[nodiscard]] Result<Imported, ErrorText> receive(const Envelope& block, Stored stored);
 

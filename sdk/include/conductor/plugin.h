@@ -171,7 +171,7 @@ enum {
 typedef struct conductor_reorganisation {
     uint32_t size, reserved;
     /* Set only if the chain's protocol has made the node drop its newest block: the ancestor of that block on
-     * which the node would build. A node that has merely lost blocks sets nothing. */
+     * which the node would build. A node that has lost blocks, or has not reached them, sets nothing. */
     conductor_block head;
     /* The newest block that the protocol itself has derived, if it is known and not above the newest block. */
     conductor_block settled;
@@ -197,7 +197,8 @@ typedef struct conductor_sequencer_driver {
     conductor_status (*conductor_enabled)(void* self, const conductor_call*,
                                           int32_t* out); /* UNSUPPORTED: cannot tell */
     /* The newest block of the execution layer, safe or not; the core keeps the sequencer stopped while it
-     * fails. */
+     * fails. If the node has not reached that block yet, return the ancestor on which it would build: the host
+     * then posts the rest. */
     conductor_status (*unsafe_head)(void* self, const conductor_call*, conductor_block* out);
     /* The canonical block of that height; NOT_FOUND if it is above the head or pruned. The host uses it to
      * check whether a block is an ancestor of the head. */

@@ -102,6 +102,12 @@ class ByItself(ReorganisationTest):
         self.await_new_branch(*self.reorganise_l1(4, unaware=followers))
         self.assert_followed("dropped")
 
+    def test_nodes_that_drop_the_posted_blocks_again_need_not_show_l1(self):
+        for host in self.running():
+            host.sim("hideL1", True)
+        self.await_new_branch(*self.reorganise_l1(6))
+        self.assert_followed("dropped")
+
     def test_two_members_follow_while_the_third_is_down(self):
         _, _, down = self.running()
         down.crash()
@@ -143,6 +149,18 @@ class NoEvidence(ReorganisationTest):
     def test_one_confused_node_causes_no_reset(self):
         leader, *followers = self.running()
         leader.sim("dropByL1", self.recent_block(4)[1], "now")
+        self.await_block_from(*followers)
+        self.assert_followed()
+
+    def test_nodes_below_their_engines_get_the_blocks_posted(self):
+        leader, *followers = self.running()
+        for host in followers:
+            host.call("conductor_pause")
+            host.sim("engineAhead", True)
+        eventually(lambda: all(head(host)["number"] + 8 < host.sim("status")["head"]["number"] for host in followers))
+        leader.crash()
+        for host in followers:
+            host.call("conductor_resume")
         self.await_block_from(*followers)
         self.assert_followed()
 

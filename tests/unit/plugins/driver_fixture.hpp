@@ -63,15 +63,14 @@ public:
         return wait<Reorganisation>(
             [&](auto& driver, auto done) { driver.reorganisation(newest, 5s, std::move(done)); });
     }
-    /// Queues a response of optimism_syncStatus.
-    void status_is(const Block& unsafe, const Block& safe = {}) {
+    /// Queues a response of optimism_syncStatus. `more` has further members, each after a comma.
+    void status_is(const Block& unsafe, const Block& safe = {}, const std::string& more = {}) {
         nodes.result("optimism_syncStatus",
-                     R"({"unsafe_l2":)" + json_of(unsafe) + R"(,"safe_l2":)" + json_of(safe) + "}");
+                     R"({"unsafe_l2":)" + json_of(unsafe) + R"(,"safe_l2":)" + json_of(safe) + more + "}");
     }
     /// Queues a response of eth_getBlockByNumber.
     void engine_gives(const Block& block) { nodes.result("eth_getBlockByNumber", json_of(block)); }
 
-private:
     static std::string json_of(const Block& block) {
         return R"({"hash":")" + to_hex(block.hash) + R"(","parentHash":")" + to_hex(block.parent) +
                R"(","number":)" + std::to_string(block.number.value()) + R"(,"timestamp":)" +

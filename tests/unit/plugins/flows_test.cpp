@@ -126,8 +126,9 @@ private:
         const auto found = std::ranges::find_if(recording_, [&](const RecordedCall& asked) {
             return !asked.matched && asked.text == asked_.back();
         });
-        // conductord sends this request more often, so the recorded response is used only in its turn.
-        if (found != recording_.end() && (method != "admin_sequencerActive" || &*found == next_)) {
+        // conductord sends these requests more often, so the recorded response is used only in its turn.
+        const bool frequent = method == "admin_sequencerActive" || method == "optimism_syncStatus";
+        if (found != recording_.end() && (!frequent || &*found == next_)) {
             found->matched = true;
             return found->reply;
         }

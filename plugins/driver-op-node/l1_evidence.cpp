@@ -1,0 +1,105 @@
+#include "plugins/driver-op-node/l1_evidence.hpp"
+
+#include <algorithm>
+
+namespace admin {
+
+namespace {
+
+constexpr std::size_t most_l1_blocks = 1024;
+// The engine is read about once a second. In a longer pause it may have crashed and fetched its blocks again.
+constexpr std::chrono::seconds longest_engine_pause{3};
+
+}  // namespace
+
+// A node that resets beside a crashed engine falls too, so a fall counts only if the engine has kept the
+// blocks.
+void L1Evidence::engine_seen(Time now, std::optional<std::uint64_t> newest) {
+    const std::scoped_lock lock{mutex_};
+    engine_ = newest.value_or(0);
+    const auto kept = now - engine_at_ <= longest_engine_pause ? engine_ : 0;
+    engine_at_ = now;
+    reached_ = std::min(reached_, kept);
+    if (kept <= fell_to_.number) falls_ = 0;
+}
+
+void L1Evidence::status_seen(Time asked, Time now, const SyncStatus& status) {
+    const std::scoped_lock lock{mutex_};
+    // Another thread's status has overtaken this one, which would look like a fall.
+    if (asked < status_at_) return;
+    status_at_ = now;
+    remember_l1(status);
+    if (!status.has_head()) return;
+    if (status.unsafe.number < reached_) {
+        falls_ = hash_of(status.unsafe) == hash_of(fell_to_) ? falls_ + 1 : 1;
+        fell_to_ = status.unsafe;
+    }
+    reached_ = std::min(status.unsafe.number, engine_);
+
+    // The contradiction may show only while derivation passes the origin's height, so it is remembered.
+    if (const auto canonical = status.origin ? is_canonical(*status.origin) : std::nullopt)
+        replaced_origin_ = *canonical ? std::nullopt : status.origin;
+    orphaned_head_.reset();
+    if (replaced_origin_ && replaced_origin_ == status.origin) orphaned_head_ = hash_of(status.unsafe);
+}
+
+// The cluster gives up published blocks on this answer. That the node is below its engine proves nothing,
+// however long it lasts: op-node fills a gap by letting its engine sync, and follows only when something
+// prompts it.
+bool L1Evidence::overrules(const SyncStatus& status, const conductor_block& next,
+                           const std::optional<L1Id>& origin) {
+    const std::scoped_lock lock{mutex_};
+    // A replaced origin drops whole epochs, so a node that stands inside one is behind.
+    if (origin && status.origin && origin->number != status.origin->number + 1) return false;
+    const auto falls = hash_of(status.unsafe) == hash_of(fell_to_) ? falls_ : 0;
+    if (const auto canonical = origin ? is_canonical(*origin) : std::nullopt) {
+        overruled_ = *canonical ? std::nullopt : std::optional{hash_of(next)};
+    } else if (falls >= (origin && forks_from(origin->number) ? 1U : 2U)) {
+        // No status has shown the new branch at the origin's height. But op-node leaves a block that its engine
+        // has only after it has read another hash there. If no change of L1 was seen either, the node must take
+        // the block once more and drop it again.
+        overruled_ = hash_of(next);
+    }
+    return overruled_ == hash_of(next);
+}
+
+bool L1Evidence::is_orphaned(const conductor::Hash& head) const {
+    const std::scoped_lock lock{mutex_};
+    return orphaned_head_ == head;
+}
+
+void L1Evidence::remember_l1(const SyncStatus& status) {
+    tips_ = status.l1;
+    for (const auto& block : tips_) {
+        if (block.id.number == 0 || block.parent == conductor::Hash{}) continue;
+        parents_[block.id] = block.parent;
+        parents_.try_emplace({block.id.number - 1, block.parent});
+    }
+    while (parents_.size() > most_l1_blocks) parents_.erase(parents_.begin());
+}
+
+// A remembered block counts only as an ancestor of one that the node names now, because L1 may have replaced it
+// unseen. The highest tip decides, because derivation can lag on an old branch.
+std::optional<bool> L1Evidence::is_canonical(const L1Id& block) const {
+    for (const auto& tip : tips_) {
+        auto at = tip.id;
+        while (at.number > block.number) {
+            const auto found = parents_.find(at);
+            const auto parent = found == parents_.end() ? std::nullopt : found->second;
+            if (!parent) break;
+            at = {at.number - 1, *parent};
+        }
+        if (at.number == block.number) return at == block;
+    }
+    return std::nullopt;
+}
+
+bool L1Evidence::forks_from(std::uint64_t height) const {
+    const auto same_height = [](const auto& one, const auto& other) {
+        return one.first.number == other.first.number;
+    };
+    return std::adjacent_find(parents_.lower_bound({height, {}}), parents_.end(), same_height) !=
+           parents_.end();
+}
+
+}  // namespace admin

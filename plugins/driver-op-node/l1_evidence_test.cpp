@@ -1,0 +1,101 @@
+// Sequences of statuses that prove a reorganisation, and sequences that only look like one.
+#include "plugins/driver-op-node/l1_evidence.hpp"
+
+#include <catch2/catch.hpp>
+
+namespace {
+
+/// Block `number` of L1's branch `branch`, whose parent is on `parent_branch`.
+admin::L1Block l1_block(std::uint8_t number, std::uint8_t branch, std::uint8_t parent_branch) {
+    return {{number, {number, branch}}, {static_cast<std::uint8_t>(number - 1), parent_branch}};
+}
+
+/// An epoch has ten blocks, and all origins are on branch 'a'.
+struct ObservedNode {
+    static conductor_block l2_block(std::uint8_t number) {
+        conductor_block block{};
+        block.number = block.hash[0] = number;
+        return block;
+    }
+    static admin::L1Id origin(std::uint8_t number) { return l1_block(number / 10, 'a', 'a').id; }
+
+    /// Returns whether L1 has overruled the block after `own`.
+    bool look(std::uint8_t own, std::uint8_t engine, std::vector<admin::L1Block> l1 = {}) {
+        now += std::chrono::seconds{1};
+        const admin::SyncStatus status{l2_block(own), {}, origin(own), std::move(l1)};
+        evidence.engine_seen(now, engine);
+        evidence.status_seen(now, now, status);
+        const auto next = static_cast<std::uint8_t>(own + 1);
+        return own < engine && evidence.overrules(status, l2_block(next), origin(next));
+    }
+
+    admin::L1Evidence evidence;
+    admin::L1Evidence::Time now{};
+};
+
+}  // namespace
+
+TEST_CASE("a replaced origin counts until L1 has it again", "[plugins][reorganisation]") {
+    ObservedNode node;
+    CHECK(node.look(29, 35, {l1_block(4, 'b', 'b')}));
+    CHECK(node.look(29, 35, {l1_block(9, 'b', 'b')}));
+    CHECK_FALSE(node.look(29, 35, {l1_block(4, 'a', 'a')}));
+}
+
+TEST_CASE("a node inside an epoch is behind, whatever L1 has done", "[plugins][reorganisation]") {
+    ObservedNode node;
+    CHECK_FALSE(node.look(31, 35, {l1_block(4, 'b', 'b')}));
+}
+
+TEST_CASE("an L1 block of an abandoned branch proves nothing", "[plugins][reorganisation]") {
+    ObservedNode node;
+    node.look(25, 25, {l1_block(3, 'b', 'a')});
+    CHECK_FALSE(node.look(29, 35, {l1_block(7, 'a', 'a')}));
+    CHECK_FALSE(node.look(29, 35, {l1_block(4, 'a', 'a'), l1_block(3, 'b', 'a')}));
+}
+
+TEST_CASE("a fall counts beside a fork of L1 that may reach the origin", "[plugins][reorganisation]") {
+    ObservedNode node;
+    for (std::uint8_t height = 3; height <= 7; ++height) node.look(35, 35, {l1_block(height, 'a', 'a')});
+    const auto deep = l1_block(8, 'b', 'b');
+    SECTION("the new branch is not seen down to the origin") {
+        CHECK(node.look(29, 35, {deep}));
+    }
+    SECTION("the fork is above the origin") {
+        CHECK_FALSE(node.look(29, 35, {l1_block(7, 'b', 'a')}));
+    }
+    SECTION("the engine was short meanwhile") {
+        node.look(35, 29);
+        CHECK_FALSE(node.look(29, 35, {deep}));
+    }
+    SECTION("the engine was down meanwhile") {
+        node.evidence.engine_seen(node.now, {});
+        CHECK_FALSE(node.look(29, 35, {deep}));
+    }
+    SECTION("the engine was not seen for a while") {
+        node.now += std::chrono::seconds{3};
+        CHECK_FALSE(node.look(29, 35, {deep}));
+    }
+}
+
+TEST_CASE("without a sign from L1 a node must drop the same block twice", "[plugins][reorganisation]") {
+    ObservedNode node;
+    node.look(35, 35);
+    CHECK_FALSE(node.look(29, 35));
+    CHECK_FALSE(node.look(29, 35));
+    node.look(35, 35);
+    SECTION("the same block") {
+        CHECK(node.look(29, 35));
+    }
+    SECTION("another block") {
+        CHECK_FALSE(node.look(19, 35));
+    }
+    SECTION("L1 has the origin") {
+        CHECK_FALSE(node.look(29, 35, {l1_block(3, 'a', 'a')}));
+    }
+}
+
+TEST_CASE("a damaged deposit names no origin", "[plugins][reorganisation]") {
+    CHECK_FALSE(admin::read_origin(
+        GENERATE("", "0x", "0x7e", "0x7eff", "0x7effffffffffffffffffbf", "0x02c0", "0x7ezz")));
+}
