@@ -6,6 +6,21 @@ namespace conductor::control {
 
 using peer_status::Tristate;
 
+namespace {
+
+// A node that went back for another reason confirms nothing. Neither does version 0.3, which names no first
+// block and takes a node that is behind for one that has left.
+bool confirms(const peer_status::Status& status, const Head& first, const Head& replicated) {
+    if (!status.left || !status.first_left) return false;
+    if (status.left != replicated && status.left->number >= replicated.number) return false;  // before a reset
+    const auto covers = [](const Head& bound, const Head& block) {
+        return bound.hash == BlockHash{} && block.number <= bound.number;
+    };
+    return status.first_left == first || covers(first, *status.first_left) || covers(*status.first_left, first);
+}
+
+}  // namespace
+
 // A node publishes every block that is acknowledged. So whatever is not on the stored chain would be a second
 // block of its number, or the child of one.
 Descent judge_commit(const Link& offered, const StoredChain& chain) {
@@ -53,13 +68,18 @@ bool any_node_has(const peer_status::View& peers, const Head& replicated, bool h
 // takes a second node, if the cluster has one, and more that have left than keep the head. Silence is no
 // evidence. A node that merely lacks blocks counts for neither side. A member that cannot report evidence may
 // also misread the reset, so the operator decides then.
-bool protocol_overrules(const peer_status::View& peers, const Head& replicated) {
-    std::size_t nodes = 1, left = 1, keep = 0;
+bool protocol_overrules(const peer_status::View& peers, const Head& first, const Head& replicated,
+                        OwnNode own) {
+    std::size_t nodes = own == OwnNode::none ? 0 : 1;
+    std::size_t left = own == OwnNode::left ? 1 : 0;
+    std::size_t keep = own == OwnNode::keeps ? 1 : 0;
     for (const auto& row : peers.rows) {
         if (row.blind_to_reorganisations) return false;
         if (!row.witness) ++nodes;
-        if (row.status.left == replicated) ++left;
-        if (has_block(row.status, replicated)) ++keep;
+        if (confirms(row.status, first, replicated)) ++left;
+        // On a running chain a report names an earlier replicated head.
+        const auto& held = row.status.contains;
+        if (has_block(row.status, replicated) || (held && held->number >= first.number)) ++keep;
     }
     return left >= std::min<std::size_t>(nodes, 2) && left > keep;
 }

@@ -49,6 +49,7 @@ struct Standing {
     std::optional<Rewind> rewind{};
     std::optional<Instant> left_since{};  ///< it has dropped stored blocks, so it counts as forked
     std::optional<Sighting> seen{};       ///< empty if nobody watches the node
+    std::optional<Head> first_left{};     ///< as in peer_status::Status
     /// The block on which the node would build, if `newest` is that of its execution client.
     [[nodiscard]] Head own_head(const Head& newest) const {
         return rewind && rewind->newest == newest ? rewind->own : newest;
@@ -78,8 +79,11 @@ enum class Descent : std::uint8_t {
 [[nodiscard]] bool may_lead(const peer_status::Status& status);
 /// Whether a node is known to have `replicated`, so that block was published. `held_here`: the own node has it.
 [[nodiscard]] bool any_node_has(const peer_status::View& peers, const Head& replicated, bool held_here);
-/// Whether the log must give up `replicated`, which the leader's own node has left on its driver's evidence.
-[[nodiscard]] bool protocol_overrules(const peer_status::View& peers, const Head& replicated);
+/// What the own node adds to the reports of the others.
+enum class OwnNode : std::uint8_t { none, undecided, keeps, left };
+/// Whether enough nodes have left the blocks from `first` to `replicated` that the log must give them up.
+[[nodiscard]] bool protocol_overrules(const peer_status::View& peers, const Head& first, const Head& replicated,
+                                      OwnNode own);
 /// The member with the highest node among those that may have published blocks which the log lacks; null if
 /// there is none. `held_here`: this member's own node has the replicated head.
 [[nodiscard]] const peer_status::PeerEntry* member_ahead(const peer_status::View& peers, const Head& replicated,

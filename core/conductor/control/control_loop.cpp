@@ -286,7 +286,7 @@ Eligibility ControlLoop::eligibility() const {
     now.other_eligible = std::ranges::any_of(situation.peers.rows, peer_status::eligible);
     if (!now.eligible) now.why = situation.paused ? "paused" : "not ready";
     if (policy_.witness()) now.why = "a witness";
-    if (now.eligible && !situation.node.may_lead()) {
+    if (now.eligible && !situation.node.may_lead() && !policy_.overrules_log()) {
         now.eligible = false;
         now.why = situation.node.forked_at ? "its node is on another branch" : "its node offers a rival block";
     }

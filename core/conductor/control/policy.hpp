@@ -169,6 +169,8 @@ public:
     /// Whether the node may have `offered` acknowledged although this policy has not started it. It may not if
     /// another member holds back a start. `newest` is the newest block in the log.
     [[nodiscard]] bool uncontested(const Head& offered, const std::optional<Head>& newest) const;
+    /// As leader, this member would make the log follow L1.
+    [[nodiscard]] bool overrules_log() const;
     /// A stop is in flight. Never under `compat=go`.
     [[nodiscard]] bool stops_node() const {
         return goes_by_ancestry() && node_ && std::holds_alternative<StopSequencer>(node_->task);
@@ -233,6 +235,7 @@ private:
     void judge_succession();
     [[nodiscard]] peer_status::Rank own_rank() const;
     [[nodiscard]] bool tries_unknown(const peer_status::Rank& own) const;
+    [[nodiscard]] Successors members_that_follow_l1() const;
     void step_aside();
     void explain_hand_over();
     void begin_hand_over(Plan plan, HandOverRequest request, Duration stop_wait);

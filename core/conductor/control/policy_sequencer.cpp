@@ -56,8 +56,9 @@ void Policy::follow() {
     action_succeeded();
     refresh_if_due();
     // op-node would take the blocks of a dropped branch again, and then stay on it.
-    const bool doomed =
-        std::ranges::any_of(s_.peers.rows, [](const auto& row) { return row.status.left.has_value(); });
+    const bool doomed = std::ranges::any_of(s_.peers.rows, [this](const auto& row) {
+        return row.status.first_left && feed_.node_head() < row.status.first_left->number;
+    });
     const bool feeds = goes_by_ancestry() && settings_.depth > 1 && !s_.overridden && !s_.node_silent &&
                        s_.node.may_lead() && !doomed && !drops_posted(now_);
     if (!feeds) return feed_.abandon();
@@ -122,11 +123,14 @@ void Policy::begin_start() {
 }
 
 StartInputs Policy::start_inputs() const {
+    // A member that was elected to reset the log needs time for that, however long ago its node has left.
+    auto node = s_.node;
+    if (node.left_since && overrules_log()) node.left_since = std::max(*node.left_since, elected_at_);
     return {s_.term,
             s_.peers,
             waived_,
             newest_,
-            s_.node,
+            node,
             now_ >= held_until(),
             drops_posted(now_),
             now_ < s_.grace_from + quiet_span};

@@ -49,7 +49,7 @@ void Policy::judge_succession() {
     if (compares || overdue != Overdue::nothing)
         verdict_ = succession_.decide(
             now_, {s_.peers, own, overdue, watch_.gave_up_in(now_) != Term{}, tries_unknown(own),
-                   failed_targets(), !own.passes && s_.health.only_partial});
+                   failed_targets(), !own.passes && s_.health.only_partial, members_that_follow_l1()});
     s_.has_successor = verdict_.motive != Motive::none;
     s_.may_hand_over = now_ >= held_until();
     recheck_at_ = s_.may_hand_over ? verdict_.recheck_at : held_until();
@@ -80,6 +80,17 @@ peer_status::Rank Policy::own_rank() const {
     if (s_.node.offers_rival || (start_failure_ && rules_out_node(start_failure_->why)))
         rank.continuation = cannot;
     return rank;
+}
+
+bool Policy::overrules_log() const {
+    const auto& first = s_.node.first_left;
+    return first && newest_ && protocol_overrules(s_.peers, *first, *newest_, OwnNode::left);
+}
+
+Successors Policy::members_that_follow_l1() const {
+    if (!newest_ || !goes_by_ancestry() || (overrules_log() && !start_failure_)) return {};
+    const auto own = feed_.node_head() && !s_.node.forked_at ? OwnNode::keeps : OwnNode::undecided;
+    return followers_of_l1(s_.peers, *newest_, settings_.witness ? OwnNode::none : own);
 }
 
 // Nothing shows that such a member is better. If this one was elected in its present state, the last leader has
@@ -150,6 +161,11 @@ void Policy::explain_hand_over() {
             gossip ? "gossip_lost" : "block_overdue", {{"timeout", limit}, {"head", newest_->number.value()}});
         mark(Milestone::start_given_up,
              (gossip ? "no other node has received a block for " : "no block has come for ") + limit);
+    } else if (motive == Motive::overruled) {
+        const std::string why = "other nodes have followed a reorganisation of L1, and this one has not";
+        log(Level::warn, "another voter should lead", "lead_handed_on",
+            {{"why", std::string{"overruled"}}, {"err", why}});
+        mark(Milestone::start_given_up, why);
     } else if (start_failure_ && motive == Motive::unable) {
         log(Level::warn, "another voter should lead", "lead_handed_on",
             {{"why", std::string{name_of(start_failure_->why)}}, {"err", start_failure_->text}});
@@ -226,7 +242,8 @@ void Policy::consider_yield() {
     if (!s_.leads || plan_ != Plan::none || retry_at_ > now_) return;
     const bool idle = s_.active == Active::no || (!s_.ready && s_.active != Active::yes);
     if (!settings_.witness && !(settings_.yield_when_idle && elected_idle_ && idle && !yielded_)) return;
-    const auto successors = best_members(s_.peers, settings_.witness ? behind : ready);
+    auto successors = members_that_follow_l1();
+    if (successors.empty()) successors = best_members(s_.peers, settings_.witness ? behind : ready);
     if (successors.empty()) {
         if (!settings_.witness && !std::exchange(warned_no_successor_, true))
             log(Level::warn, "leading while paused, and no other member is known to be able to take over",

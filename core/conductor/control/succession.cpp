@@ -13,6 +13,9 @@ using peer_status::PeerEntry;
 using peer_status::Rank;
 using peer_status::Tristate;
 
+// It is longer than a report counts, so the reports from before a reset cause no transfer.
+constexpr Duration time_to_notice_l1 = std::chrono::seconds{3};
+
 // A report is up to two seconds old, so a member that has just died still looks fine. Raft knows better.
 bool may_be_given_leadership(const PeerEntry& row) {
     return row.member.voter && row.in_raft != Tristate::no && row.status.paused != Tristate::yes &&
@@ -88,6 +91,13 @@ Successors best_members(const peer_status::View& peers, Continuation least) {
     });
 }
 
+Successors followers_of_l1(const peer_status::View& peers, const Head& replicated, OwnNode own) {
+    return grouped(peers, [&](const PeerEntry& row, const Rank& rank) {
+        const auto& first = row.status.first_left;
+        return first && protocol_overrules(peers, *first, replicated, own) ? std::optional{rank} : std::nullopt;
+    });
+}
+
 std::vector<ServerId> known_successors(const peer_status::View& peers) {
     std::vector<ServerId> ids;
     for (auto row : peers.rows) {
@@ -100,6 +110,12 @@ std::vector<ServerId> known_successors(const peer_status::View& peers) {
 }
 
 Verdict Succession::decide(Instant now, const LeaderFacts& facts) {
+    // Only a leader whose own node has left can reset the log. A node that works gets time to notice L1 itself.
+    overruled_since_ =
+        facts.followers_of_l1.empty() ? std::nullopt : std::optional{overruled_since_.value_or(now)};
+    const bool works = facts.own.continuation == Continuation::ready && facts.overdue != Overdue::commit;
+    if (overruled_since_ && (!works || now >= *overruled_since_ + time_to_notice_l1))
+        return {Motive::overruled, facts.followers_of_l1};
     if (facts.own.continuation == Continuation::cannot || facts.overdue == Overdue::commit)
         return while_stuck(facts);
     if (facts.overdue != Overdue::nothing) {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/conductor/control/action.hpp"
+#include "core/conductor/control/ancestry.hpp"
 #include "core/conductor/control/block_watch.hpp"
 #include "core/conductor/peer_status/ranking.hpp"
 
@@ -22,6 +23,7 @@ enum class Motive : std::uint8_t {
     overdue,    ///< its turn has ended without a block
     gossip,     ///< its blocks reach no other node
     outranked,  ///< a ready member passes the checks that it fails, or has the blocks that it lacks
+    overruled,  ///< enough other nodes have followed L1, and its own has not
     planned,    ///< it produces, and another member has been better for a while
 };
 
@@ -45,11 +47,15 @@ struct LeaderFacts {
     bool tries_unknown{false};  ///< a member of unknown state may be better than this one
     std::vector<FailedTarget> failed{};
     bool lacks_builder{false};  ///< and has no other fault
+    Successors followers_of_l1{};
 };
 
 /// The members that could take over from a leader that produces nothing. `least` is what their nodes must
 /// offer.
 [[nodiscard]] Successors best_members(const peer_status::View& peers, peer_status::Continuation least);
+
+/// The members that, as leader, would make the log follow L1.
+[[nodiscard]] Successors followers_of_l1(const peer_status::View& peers, const Head& replicated, OwnNode own);
 
 /// For peer_status::Status::successors.
 [[nodiscard]] std::vector<ServerId> known_successors(const peer_status::View& peers);
@@ -61,7 +67,7 @@ public:
     /// Call it after every event while this member leads.
     [[nodiscard]] Verdict decide(Instant now, const LeaderFacts& facts);
     /// Call it when a term begins.
-    void reset() { better_since_.clear(); }
+    void reset() { *this = Succession{rules_}; }
     /// See Policy::fingerprint().
     [[nodiscard]] std::string fingerprint(Instant now) const;
 
@@ -70,6 +76,7 @@ private:
 
     SuccessionRules rules_;
     std::map<ServerId, Instant> better_since_;
+    std::optional<Instant> overruled_since_;
 };
 
 }  // namespace conductor::control

@@ -1,6 +1,7 @@
 #include "core/conductor/member/node_standing.hpp"
 
 #include <chrono>
+#include <numeric>
 #include <utility>
 
 #include "core/lib/base/hex.hpp"
@@ -37,7 +38,8 @@ void NodeStanding::stored_moved(Instant now, const control::Head& head) {
     // A reset, or the commit of the node's own head, ends a fork at once.
     if (node_ == head) judge(true, head);
     if (own_ && own_->block == head) own_->branch = Branch::on_chain;
-    if (node_head() == head || (departure_ && head.number < departure_->block.number)) departure_.reset();
+    if (node_head() == head || (before && *before != head && head.number != before->number.next()))
+        departure_.reset();
 }
 
 std::optional<control::Head> NodeStanding::node_seen(Instant now, const std::optional<control::Link>& node,
@@ -97,13 +99,44 @@ void NodeStanding::judge(bool on_chain, const std::optional<control::Head>& agai
 
 void NodeStanding::evidence_read(Instant now, const control::Head& newest, const Evidence& evidence,
                                  const control::StoredChain& chain) {
+    testifies_ = true;
     if (node_ != newest) return;
     own_.reset();
     if (evidence.own_head) own_ = OwnHead{*evidence.own_head};
     if (evidence.settled && evidence.settled->number >= newest.number) arrived_.reset();
     review_departure(chain);
-    if (!departure_ && chain.head) departure_ = find_departure(now, evidence, chain);
+    const auto found = chain.head ? find_departure(now, evidence, chain) : std::nullopt;
+    if (found && (!departure_ || found->block.number < departure_->block.number)) {
+        departure_ = found;
+        departure_->stored = *chain.head;
+    }
     evidence_ = {newest, evidence};
+}
+
+// A binary search, because a derived block shows only that the branches part somewhere below it.
+std::optional<control::Head> NodeStanding::next_to_compare(const control::StoredChain& chain) {
+    if (!departure_ || !chain.head) return std::nullopt;
+    auto& left = *departure_;
+    while (left.common.next() < left.block.number) {
+        const BlockNumber middle{std::midpoint(left.common.value(), left.block.number.value())};
+        const auto hash = chain.hash_at(middle);
+        if (hash && left.replaced && middle <= node_->number) return control::Head{middle, *hash};
+        if (hash)
+            left.block = {middle, *hash};
+        else
+            left.common = middle;
+    }
+    return std::nullopt;
+}
+
+void NodeStanding::compared(const control::Head& stored, bool same) {
+    if (!departure_) return;
+    if (same) {
+        departure_->common = stored.number;
+        departure_->exact = true;
+    } else {
+        departure_->block = stored;
+    }
 }
 
 // The evidence may vanish with the first block of the new branch, so a departure is remembered. It ends when
@@ -117,7 +150,8 @@ void NodeStanding::review_departure(const control::StoredChain& chain) {
     }
     if (!departure_) return;
     const auto& block = departure_->block;
-    const bool given_up = chain.hash_at(block.number).value_or(block.hash) != block.hash;
+    const auto stored = std::exchange(departure_->stored, *chain.head);
+    const bool given_up = chain.hash_at(stored.number) != stored.hash;
     const bool over = own_branch() == Branch::on_chain && (!own_ || own_->block.number >= block.number);
     if (given_up || over) departure_.reset();
 }
@@ -132,8 +166,10 @@ std::optional<Departure> NodeStanding::find_departure(Instant now, const Evidenc
     const bool placed =
         node_->number <= head.number ? chain.hash_at(node_->number).has_value() : against_ == head;
     // The execution client still has stored blocks on which the node refuses to build.
-    if (own_ && own_->block.number < head.number && placed && branch_ == Branch::on_chain)
-        return Departure{stored_at(own_->block.number.next()), now};
+    if (own_ && own_->block.number < head.number && (departure_ || (placed && branch_ == Branch::on_chain))) {
+        const auto own = own_->block.number;
+        return Departure{stored_at(own.next()), now, false, own, chain.hash_at(own.next()).has_value()};
+    }
     const auto& settled = evidence.settled;
     if (!settled) return std::nullopt;
     // A genesis block is not derived from anything. If it differs, the node was set up for another chain.
@@ -191,7 +227,10 @@ std::optional<control::Head> NodeStanding::node_head() const {
 }
 
 std::optional<Departure> NodeStanding::proven_departure() const {
-    return answers_ && evidence_ && evidence_->second.of_protocol ? departure_ : std::nullopt;
+    // A node that has stopped answering may have been wrong, and cannot take its report back.
+    const bool answers = answers_ && testifies_ && evidence_ && evidence_->second.of_protocol;
+    return answers && departure_ && departure_->common.next() >= departure_->block.number ? departure_
+                                                                                          : std::nullopt;
 }
 
 Branch NodeStanding::own_branch() const {
@@ -220,6 +259,7 @@ control::Standing NodeStanding::standing(Instant now) const {
                           unstored_};
     if (own_) out.rewind = {*node_, own_->block};
     if (answers_ && departure_) out.left_since = departure_->since;
+    if (const auto departure = proven_departure()) out.first_left = departure->first();
     out.seen = {own_ ? own_->block : node_.value_or(control::Head{}), arrived_, !node_moved_at_};
     return out;
 }
@@ -230,7 +270,10 @@ void NodeStanding::fill(Instant now, peer_status::Status& status) const {
     status.contains = contained();
     status.offers_rival = peer_status::tristate(offers_rival(now));
     status.unstored = peer_status::tristate(unstored_);
-    if (proven_departure()) status.left = stored_;
+    if (const auto departure = proven_departure()) {
+        status.left = stored_;
+        status.first_left = departure->first();
+    }
     status.follows_reorganisations = !evidence_ || evidence_->second.of_protocol;
     status.receives_blocks = receives_blocks(now);
 }

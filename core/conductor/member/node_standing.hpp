@@ -16,9 +16,15 @@ namespace conductor::member {
 
 /// The node had a stored block, and has dropped it. A node that has lost blocks shows no such thing.
 struct Departure {
-    control::Head block;
+    control::Head block;  ///< the lowest one that is known
     Instant since;
-    bool replaced{false};  ///< by a block that the protocol has derived
+    bool replaced{false};    ///< by a block that the protocol has derived
+    BlockNumber common{};    ///< the search for the first such block has found none up to here
+    bool exact{false};       ///< the node is known to keep `common`; otherwise the log ends there
+    control::Head stored{};  ///< the replicated head at the last look
+
+    /// As peer_status::Status::first_left.
+    [[nodiscard]] control::Head first() const { return {block.number, exact ? block.hash : BlockHash{}}; }
 };
 
 class NodeStanding {
@@ -36,6 +42,11 @@ public:
     /// Call it after the two above. `newest` is the block about which the driver was asked.
     void evidence_read(Instant now, const control::Head& newest, const Evidence& evidence,
                        const control::StoredChain& chain);
+    void evidence_failed() { testifies_ = false; }
+    /// Call it after evidence_read(). While it returns a block, ask the node for its block of that number and
+    /// call compared().
+    [[nodiscard]] std::optional<control::Head> next_to_compare(const control::StoredChain& chain);
+    void compared(const control::Head& stored, bool same);
     /// The node has offered a block, to a leader or not. Returns true if the control loop must hear of a rival.
     [[nodiscard]] bool offered(Instant now, bool rival);
     /// Call it about once a second, and before standing() is passed on. Save standing().unstored if it changes.
@@ -47,7 +58,8 @@ public:
     /// The block on which the node would build. Empty if the last query failed.
     [[nodiscard]] std::optional<control::Head> node_head() const;
     [[nodiscard]] const std::optional<control::Head>& stored_head() const { return stored_; }
-    /// Empty unless the chain's protocol is the reason.
+    /// Empty unless the chain's protocol is the reason, the node has just answered, and the first block is
+    /// known.
     [[nodiscard]] std::optional<Departure> proven_departure() const;
     /// The node is known to be at the replicated head, or at a descendant.
     [[nodiscard]] bool has_stored_head() const { return stored_ && contained() == stored_; }
@@ -95,6 +107,7 @@ private:
     std::optional<OwnHead> own_;
     /// The last evidence, and the newest block that it was about.
     std::optional<std::pair<control::Head, Evidence>> evidence_;
+    bool testifies_{true};  ///< the last query for evidence has not failed
     std::optional<Departure> departure_;
     std::optional<Rivals> rivals_;
     bool unstored_{false};

@@ -64,11 +64,29 @@ void NodeWatch::head_read(const std::optional<control::Link>& head, Instant unti
 void NodeWatch::ask_for_evidence(const control::Link& newest) {
     if (!deps_.loop.policy().goes_by_ancestry() || std::exchange(reading_evidence_, true)) return end_look();
     deps_.node.read_evidence(newest, [this, newest](const std::optional<Evidence>& evidence) {
-        reading_evidence_ = false;
         if (evidence)
             standing_.evidence_read(deps_.clock.now(), newest.block, *evidence, deps_.applied_chain());
+        else
+            standing_.evidence_failed();
         deps_.loop.node_seen(standing_.node_head());
-        end_look();
+        find_first_left();
+    });
+}
+
+// If the node does not answer, the next look goes on with the search. A block that it has pruned counts as
+// common.
+void NodeWatch::find_first_left() {
+    const auto stored = standing_.next_to_compare(deps_.applied_chain());
+    reading_evidence_ = stored.has_value();
+    if (!stored) return end_look();
+    deps_.node.read_block(stored->number, [this, stored](const control::Answer& answer) {
+        const auto* failed = std::get_if<control::Failed>(&answer);
+        if (failed != nullptr && failed->kind != control::FailureKind::not_found) {
+            reading_evidence_ = false;
+            return end_look();
+        }
+        standing_.compared(*stored, failed != nullptr || std::get<control::HeadIs>(answer).head == *stored);
+        find_first_left();
     });
 }
 

@@ -40,6 +40,7 @@ public:
 private:
     void head_read(const std::optional<control::Link>& head, Instant until);
     void ask_for_evidence(const control::Link& newest);
+    void find_first_left();
     void end_look();
     void pass_on();
 

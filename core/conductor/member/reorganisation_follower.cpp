@@ -18,28 +18,21 @@ std::optional<ReorganisationFollower::Reset> ReorganisationFollower::due() const
     const auto departure = node.proven_departure();
     if (!departure || !node.stored_head() || !deps_.raft.holds_lease()) return std::nullopt;
     const auto peers = deps_.peers();
-    if (!control::protocol_overrules(peers, *node.stored_head())) return std::nullopt;
-    Reset reset{*node.stored_head(), *node.node_head(), departure->replaced};
-    const auto chain = deps_.raft.applied_chain();
-    const auto own = reset.to.number;
-    // A node that has derived other blocks may have gone back into the log since.
-    if (reset.replaced && chain.hash_at(own) != reset.to.hash) return reset;
-    // The second node confirms only the blocks that it has left itself. If this node has gone back further, it
-    // may be wrong about the rest. A higher head on another branch does not show where that node has left the
-    // log. If all reports are of that kind, one of those members must lead, and reset to its own head.
-    bool reported = false, confirmed = false;
-    for (const auto& row : peers.rows) {
-        if (row.status.left != reset.from) continue;
-        const auto& head = row.status.head;
-        const bool higher = head && head->number > own;
-        const bool in_log =
-            higher && head->number < reset.from.number && chain.hash_at(head->number) == head->hash;
-        reported = true;
-        confirmed = confirmed || !higher || in_log;
-        if (in_log && head->number > reset.to.number) reset.to = *head;
-    }
-    if (reported && !confirmed) return std::nullopt;
-    return reset;
+    const auto& stored = *node.stored_head();
+    if (!control::protocol_overrules(peers, departure->first(), stored, control::OwnNode::left))
+        return std::nullopt;
+    const auto own = *node.node_head();
+    // The second node has confirmed nothing below the first dropped block.
+    if (departure->exact && own.number < departure->common) return std::nullopt;
+    // Nodes that have already derived the next blocks would overrule those of this node again. If they are
+    // enough, one of them gets leadership, and resets to its own head.
+    const bool others_are_further = std::ranges::all_of(peers.rows, [&](const peer_status::PeerEntry& row) {
+        return !row.status.first_left || (row.status.head && row.status.head->number > own.number);
+    });
+    if (!departure->replaced && others_are_further &&
+        !control::followers_of_l1(peers, stored, control::OwnNode::undecided).empty())
+        return std::nullopt;
+    return Reset{stored, own, departure->replaced, std::min(departure->common, own.number)};
 }
 
 void ReorganisationFollower::consider() {
@@ -50,7 +43,7 @@ void ReorganisationFollower::consider() {
     deps_.watch.look([this] {
         const auto reset = due();
         if (!reset) return void(resetting_ = false);
-        find_common_block(*reset, std::min(reset->from.number, reset->to.number).next());
+        fetch(*reset);
     });
 }
 
@@ -62,20 +55,6 @@ void ReorganisationFollower::poll_again_soon() {
     deps_.clock.after(eager_poll_period, [this] {
         poll_due_ = false;
         consider();
-    });
-}
-
-// A binary search, only for the depth that is reported. A block that either side cannot show counts as common.
-void ReorganisationFollower::find_common_block(Reset reset, BlockNumber differs) {
-    if (deps_.raft.applied_chain().hash_at(reset.to.number) == reset.to.hash) reset.common = reset.to.number;
-    if (reset.common.next() >= differs) return fetch(reset);
-    const BlockNumber middle{reset.common.value() + (differs.value() - reset.common.value()) / 2};
-    deps_.node.read_block(middle, [this, reset, middle, differs](const control::Answer& answer) mutable {
-        const auto* block = std::get_if<control::HeadIs>(&answer);
-        const auto stored = deps_.raft.applied_chain().hash_at(middle);
-        const bool same = block == nullptr || !stored || *stored == block->head.hash;
-        if (same) reset.common = middle;
-        find_common_block(reset, same ? differs : middle);
     });
 }
 

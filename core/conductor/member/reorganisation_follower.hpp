@@ -40,7 +40,6 @@ private:
     /// Empty unless the head must be reset now.
     [[nodiscard]] std::optional<Reset> due() const;
     void poll_again_soon();
-    void find_common_block(Reset reset, BlockNumber differs);
     void fetch(const Reset& reset);
     void commit(const Reset& reset, const payload::Envelope& head);
     void announce(const Reset& reset);

@@ -64,6 +64,7 @@ json::Object status_object(const ServerId& id, const Status& status) {
     if (status.witness) object.add("witness", true);
     if (status.builder != Tristate::unknown) object.add("builder", nullable(status.builder));
     if (status.left) object.add("left", nullable(status.left));
+    if (status.first_left) object.add("firstLeft", nullable(status.first_left));
     if (status.follows_reorganisations) object.add("followsReorganisations", true);
     if (status.receives_blocks) object.add("receivesBlocks", true);
     if (status.drops_head) object.add("dropsHead", true);
@@ -175,6 +176,7 @@ std::optional<Status> read_status(std::string_view text) {
     status.offers_rival = flag("offersRival");
     status.unstored = flag("unstored");
     status.left = field("left", read_head);
+    status.first_left = field("firstLeft", read_head);
     status.follows_reorganisations = flag("followsReorganisations") == Tristate::yes;
     status.receives_blocks = flag("receivesBlocks") == Tristate::yes;
     status.drops_head = flag("dropsHead") == Tristate::yes;

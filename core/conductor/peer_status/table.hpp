@@ -98,6 +98,9 @@ struct Status {
     /// For how long its node has had new blocks only from its log. Empty while gossip delivers them.
     std::optional<Duration> gossip_missing{};
     std::vector<ServerId> successors{};  ///< the other members that could take over from it, as far as it knows
+    /// With `left`: the first stored block that the node has dropped. The hash is zero if the log ends there,
+    /// so that the first one may be lower. Version 0.3 does not send it.
+    std::optional<Head> first_left{};
     friend bool operator==(const Status&, const Status&) = default;
 };
 

@@ -66,8 +66,9 @@ DriverQueries::Task DriverQueries::block(BlockNumber number, std::function<void(
 
 void DriverQueries::read_evidence(const control::Link& newest,
                                   std::function<void(std::optional<member::Evidence>)> done) {
-    if (newest.block.hash != newest_.hash) return done(std::nullopt);
-    tasks_.spawn(node_.executor(), evidence(newest_, std::move(done)));
+    // A later look may have read another head. A failure would count against the node, so it is asked anyway.
+    const plugin::Block asked{newest.block.number, newest.block.hash, newest.parent, newest_.timestamp_s};
+    tasks_.spawn(node_.executor(), evidence(asked, std::move(done)));
 }
 
 // Without the driver's evidence the node's own head is still worth knowing: the operator can reset to it.

@@ -114,6 +114,15 @@ class ByItself(ReorganisationTest):
         self.await_new_branch(*self.reorganise_l1(4))
         self.assert_followed("dropped")
 
+    def test_a_standby_leads_if_the_node_of_the_leader_cannot_follow(self):
+        leader, *_ = self.running()
+        self.stall(leader)
+        dropped = self.reorganise_l1(4, unaware=[leader])
+        leader.sim("stopSequencing")
+        leader.sim("listener", "cl", False)
+        self.await_new_branch(*dropped)
+        self.assert_followed("dropped")
+
     def test_the_leader_fails_before_the_reset(self):
         leader, *_ = self.running()
         self.stall(leader)
@@ -150,6 +159,17 @@ class NoEvidence(ReorganisationTest):
         leader, *followers = self.running()
         leader.sim("dropByL1", self.recent_block(4)[1], "now")
         self.await_block_from(*followers)
+        self.assert_followed()
+
+    def test_an_earlier_departure_confirms_no_later_one(self):
+        leader, sound, early = self.running()
+        early.call("conductor_pause")
+        early.sim("lag", True)
+        early.sim("dropByL1", self.recent_block(4)[1], "now")
+        eventually(lambda: early.call("conductor_status")["left"])
+        eventually(lambda: head(sound)["number"] > head(early)["number"] + 15)
+        leader.sim("dropByL1", hash_at(sound, head(sound)["number"] - 2), "now")
+        self.await_block_from(sound)
         self.assert_followed()
 
     def test_nodes_below_their_engines_get_the_blocks_posted(self):

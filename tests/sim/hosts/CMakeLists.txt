@@ -29,6 +29,7 @@ foreach(case IN ITEMS
     "follower 1: left overridden + leader: long branch"
     "leader: left overridden, last gossip lost"
     "window expired + leader: wrong L1 endpoint"
+    "window expired + leader: node back active and short"
     "follower 1: left overridden, last gossip lost"
     "follower 1: node back active and short + follower 1: left overridden, last gossip lost")
   string(REGEX REPLACE "[^a-z0-9]+" "_" name "sim_hosts_${case}")

@@ -56,10 +56,12 @@ void Driver::read_head(Duration /*limit*/, std::function<void(std::optional<cont
 void Driver::read_evidence(const control::Link& newest,
                            std::function<void(std::optional<member::Evidence>)> done) {
     process_.later(node_latency, [this, newest, done = std::move(done)] {
-        if (!node_.up() || node_.newest().head() != newest.block) return done(std::nullopt);
+        if (!node_.up()) return done(std::nullopt);
         member::Evidence evidence{.of_protocol = node_.gives_evidence};
-        if (&node_.head() != &node_.newest()) evidence.own_head = node_.head().head();
-        if (node_.gives_evidence) evidence.settled = node_.safe_head().head();
+        if (&node_.head() != &node_.newest() && node_.newest().head() == newest.block)
+            evidence.own_head = node_.head().head();
+        if (node_.gives_evidence && node_.safe_head().number <= newest.block.number)
+            evidence.settled = node_.safe_head().head();
         done(evidence);
     });
 }

@@ -80,9 +80,10 @@ plant(fork_one_node_overrules_the_log conductor/control/ancestry.cpp
   [[    return left >= std::min]] [[    if (PLANTED) return true;
     return left >= std::min]])
 
-plant(fork_one_node_deepens_a_reorganisation conductor/member/reorganisation_follower.cpp
-  [[    bool reported = false]] [[    if (PLANTED) return reset;
-    bool reported = false]])
+plant(fork_one_node_deepens_a_reorganisation conductor/control/ancestry.cpp
+  [[    return status.first_left == first ||]] [[    return PLANTED || status.first_left == first ||]])
+plant(followers_of_l1_never_lead conductor/control/succession.cpp
+  [[        return first && protocol_overrules]] [[        return !PLANTED && first && protocol_overrules]])
 
 # These three lie in the member's own wiring.
 plant(fork_holds_are_not_saved conductor/member/member.cpp

@@ -33,6 +33,7 @@ namespace conductor::sim::hosts {
         {"fork_override_is_not_restored", "override"},
         {"fork_commits_pass_unjudged", "power_cut"},
         {"reorganisation_stops_the_chain", "l1_reorganised"},
+        {"followers_of_l1_never_lead", "l1_reorganised"},
         {"derived_blocks_stop_the_chain", "window_expired"},
         {"deep_reorganisation_moves_leadership", "l1_reorganised"},
         {"stop_hangs_after_a_rewind", "l1_reorganised"},

@@ -90,6 +90,15 @@ void l1_reorganised(World& world, Twists& twists) {
         leader.start();
         world.actors.sleep(20s);
     };
+    const auto node_of_the_leader_cannot_follow = [&] {
+        auto& node = sequencer_of(hosts).node;
+        reorganise_l1(hosts, depth());
+        for (auto* host : hosts) host->node.notice_l1();
+        node.kill();
+        require_new_branch(hosts, 8s, "although both standbys have followed L1");
+        node.restart();
+        world.actors.sleep(20s);
+    };
     // The ledger excuses only the blocks that L1 has dropped.
     const auto leader_goes_back_too_far = [&] {
         auto& confused = sequencer_of(hosts).node;
@@ -101,9 +110,9 @@ void l1_reorganised(World& world, Twists& twists) {
         confused.restart();
         world.actors.sleep(20s);
     };
-    twists.draw(
-        1, 2,
-        {all_notice, all_notice, only_the_sequencer_notices, leader_fails_meanwhile, leader_goes_back_too_far});
+    twists.draw(1, 2,
+                {all_notice, all_notice, only_the_sequencer_notices, leader_fails_meanwhile,
+                 leader_goes_back_too_far, node_of_the_leader_cannot_follow});
     mend(hosts);
 }
 

@@ -60,7 +60,7 @@ TEST_CASE("a standby posts nothing that could harm its node", "[control][feed]")
     }
     SECTION("another node has left the replicated head") {
         auto row = peer(peer_c);
-        row.status.left = block(12);
+        row.status.left = row.status.first_left = block(12);
         member.see({ahead(peer_b, 12), row});
     }
     SECTION("the member is paused") {

@@ -10,12 +10,13 @@ namespace {
 peer_status::PeerEntry leaver(const ServerId& id) {
     auto row = ahead(id, 7);
     row.status.left = block(10);
+    row.status.first_left = block(8);
     row.status.forked = peer_status::Tristate::yes;
     return row;
 }
 
 bool overrules(std::vector<peer_status::PeerEntry> rows) {
-    return protocol_overrules({std::move(rows)}, block(10));
+    return protocol_overrules({std::move(rows)}, block(8), block(10), OwnNode::left);
 }
 
 }  // namespace
@@ -33,6 +34,19 @@ TEST_CASE("the log follows two nodes, and never one beside another", "[control][
     CHECK(overrules({other}));
     other.blind_to_reorganisations = true;
     CHECK_FALSE(overrules({leaver(peer_b), other}));
+}
+
+TEST_CASE("a second opinion concerns the same first block", "[control][reorganisation]") {
+    const auto confirmed_by = [](const std::optional<Head>& first) {
+        auto other = leaver(peer_b);
+        other.status.first_left = first;
+        return overrules({other, silent_peer(peer_c)});
+    };
+    CHECK_FALSE(confirmed_by(block(3)));
+    CHECK_FALSE(confirmed_by(block(9)));
+    CHECK_FALSE(confirmed_by(std::nullopt));  // version 0.3
+    CHECK(confirmed_by(Head{BlockNumber{9}, {}}));
+    CHECK_FALSE(confirmed_by(Head{BlockNumber{7}, {}}));
 }
 
 TEST_CASE("a leader posts nothing to a node that has left, and asks another node",
@@ -54,6 +68,18 @@ TEST_CASE("a leader posts nothing to a node that has left, and asks another node
         attempt.compare(block(10), block(10));
         CHECK(attempt.refusal().why == StartRefusal::left);
     }
+}
+
+TEST_CASE("a member that is elected to follow L1 waits for its reset", "[control][reorganisation]") {
+    PolicyDriver driver{settings(), {}};
+    driver.send(HeadMoved{block(10)});
+    driver.send(NodeJudged{{.forked_at = block(7), .left_since = driver.now - 5s, .first_left = block(8)}});
+    driver.see({leaver(peer_b), peer(peer_c)});
+    driver.lead();
+    driver.confirm(block(10));
+    driver.answer("head", HeadIs{block(10)});
+    CHECK(driver.pending_names().empty());
+    CHECK_FALSE(driver.policy.start_refusal());
 }
 
 TEST_CASE("a start that has read the head from before a reset begins anew", "[control][reorganisation]") {

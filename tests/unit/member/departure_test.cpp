@@ -32,6 +32,8 @@ struct WatchedMember {
                 *asked,
                 control::HeadIs{newest.hash == hash(150) ? derived_block(asked->number.value()) : *asked});
         node.evidence_read(now, newest, evidence, chain);
+        while (const auto asked = node.next_to_compare(chain))
+            node.compared(*asked, asked->number < BlockNumber{8});
     }
     /// As another member reads it.
     [[nodiscard]] peer_status::Status status() const {
@@ -58,6 +60,11 @@ TEST_CASE("a node has left the blocks that its execution client still has", "[me
     CHECK(member.status().head == block(7));
     CHECK_FALSE(control::has_block(member.status(), block(10)));
 
+    SECTION("a node that no longer answers confirms nothing") {
+        REQUIRE(member.status().first_left == block(8));
+        member.node.evidence_failed();
+        CHECK_FALSE(member.status().left);
+    }
     SECTION("the reset ends that, and the engine's head does not count as ahead") {
         member.store(7);
         member.look(block(10), {.own_head = block(7)});
@@ -93,6 +100,7 @@ TEST_CASE("a settled block that contradicts the log is evidence at any height", 
     member.look(derived_block(number), {.settled = derived_block(number)});
     CHECK(member.status().left == block(10));
     CHECK(member.node.proven_departure().value().replaced);
+    CHECK(member.status().first_left == (number == 3 ? Head{member.lowest, {}} : block(8)));
 }
 
 TEST_CASE("a node with another genesis block has left nothing", "[member][reorganisation]") {
