@@ -111,7 +111,7 @@ def outage(op_conductor: Path | None) -> list[Figure]:
         for host in hosts.all:
             host.sim("stall", True)
         time.sleep(30)
-        return [Figure("s", first_block(hosts, lambda: standbys(hosts)[-1].sim("stall", False)), 15, 5)]
+        return [Figure("s", first_block(hosts, lambda: standbys(hosts)[-1].sim("stall", False)), 30, 5)]
 
 
 def builders_down(op_conductor: Path | None) -> list[Figure]:

@@ -20,6 +20,7 @@ PolicySettings settings(const InitialState& initial) {
     made.rules.startup_grace_span = 2s;
     made.succession = {.settle = 1s, .priority_wait = 1s};
     made.recovery_grace = made.catchup_timeout = made.turn = 2s;
+    made.long_turn = 3s;
     made.fault_cooldown = 4s;
     made.start.insert_limit = 2s;
     made.start.poll_period = 1s;

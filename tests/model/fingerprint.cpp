@@ -76,6 +76,7 @@ std::string Policy::fingerprint(Instant now) const {
         until((*pending)->deadline);
     }
     until(start_wait_);
+    until(headless_deadline());
     until(retry_at_);
     until(recheck_at_);
     until(settle_until_);
@@ -134,11 +135,12 @@ std::string Succession::fingerprint(Instant now) const {
     return text;
 }
 
-// The rest of the 5 minutes of distrust and the single gaps are left out. They would multiply the states, and
-// act only after more time and more blocks than a search has.
+// The rest of the 5 minutes of distrust, the count of turns and the single gaps are left out. They would
+// multiply the states, and act only after more time and more blocks than a search has.
 std::string BlockWatch::fingerprint(Instant now) const {
     std::string text = now < distrusted_until_ ? "Wd" : "W";
     if (begun_anew_) text += "s";
+    if (expected_since_ && limit() > turn_) text += "l";
     if (expected_since_) text += capped(now - *expected_since_, timeout_) + capped(now - worked_at_, limit());
     if (block_time_) text += std::to_string(block_time_->count());
     return text;

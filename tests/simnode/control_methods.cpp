@@ -235,6 +235,7 @@ void add_node_commands(rpc::MethodTable& table, Node& node, Access write) {
     add_flag("sim_lag", ill.lagging);
     add_flag("sim_engineAhead", ill.engine_ahead);
     add_flag("sim_hideL1", ill.hides_l1);
+    add_flag("sim_headless", ill.headless);
     add_flag("sim_stall", ill.stalled);
     add_flag("sim_sync", ill.syncs);
     add_flag("sim_falseBlocks", ill.false_blocks);
@@ -254,11 +255,15 @@ void add_node_commands(rpc::MethodTable& table, Node& node, Access write) {
                                                 ill.safe_skew_s = safe;
                                                 return done();
                                             });
-    table.add<std::uint64_t>("sim_insertDelay", write, [&ill](std::uint64_t ms) {
-        if (ms > 3'600'000) return Answer{bad("longer than an hour")};
-        ill.insert_delay = std::chrono::milliseconds{ms};
-        return done();
-    });
+    const auto add_span = [&](const char* name, std::chrono::milliseconds& span) {
+        table.add<std::uint64_t>(name, write, [&span](std::uint64_t ms) {
+            if (ms > 3'600'000) return Answer{bad("longer than an hour")};
+            span = std::chrono::milliseconds{ms};
+            return done();
+        });
+    };
+    add_span("sim_insertDelay", ill.insert_delay);
+    add_span("sim_buildTime", ill.build_time);
     table.add<>("sim_stopSequencing", write, [&node] {
         node.stop_sequencing();
         return done();

@@ -90,11 +90,17 @@ Duration Node::pace() {
 
 asio::awaitable<void> Node::sequence() {
     const auto works = [this] {
-        return clings_to_block() || (active_ && !misbehaviour.stalled && stopping_ == 0);
+        return clings_to_block() ||
+               (active_ && !misbehaviour.stalled && !misbehaviour.headless && stopping_ == 0);
     };
     while (true) {
         wake_.expires_after(works() ? std::max<Duration>(due_ - now(), 0ms) : idle_look);
         (void)co_await wake_.async_wait(asio::as_tuple(asio::use_awaitable));
+        if (misbehaviour.build_time > 0ms) {
+            const auto& head = chain_.own_head();
+            due_ = std::max(due_, std::max(started_at_, head_since_) + misbehaviour.build_time);
+            if (!rebuilds_from_) rebuilds_from_ = {head.number.value(), head.timestamp_s * 1000};
+        }
         if (!works() || now() < due_) continue;
         if (leave_dropped_blocks()) continue;
         const bool made = co_await produce();
@@ -153,6 +159,9 @@ asio::awaitable<rpc::Answer> Node::start(BlockHash head) {
     if (!leads) co_return rpc::application_error("sequencer leader check failed: " + leads.error().text);
     if (!*leads) co_return rpc::application_error("sequencer is not the leader, aborting");
     if (active_) co_return rpc::application_error("sequencer already running");
+    if (misbehaviour.headless)
+        co_return rpc::application_error("no prestate, cannot determine if sequencer start at " + to_hex(head) +
+                                         " is safe");
     const auto& own = chain_.own_head();
     if (head != own.hash)
         co_return rpc::application_error("block hash does not match: head " + to_hex(own.hash) + ":" +
@@ -163,6 +172,7 @@ asio::awaitable<rpc::Answer> Node::start(BlockHash head) {
 
 void Node::start_unasked() {
     active_ = true;
+    started_at_ = now();
     due_ = std::max(now(), head_since_ + settings_.block_time);  // a late block is built at once
     wake_.cancel();
 }
@@ -271,7 +281,7 @@ void Node::batch_up_to(std::uint64_t stored) {
 }
 
 bool Node::resetting() const {
-    return now() < reset_ends_;
+    return misbehaviour.headless || now() < reset_ends_;
 }
 
 const Envelope* Node::first_dropped() const {

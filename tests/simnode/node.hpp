@@ -77,6 +77,8 @@ public:
         bool builds_invalid{false};  ///< the next block that is built is one that every engine refuses
         bool engine_ahead{false};    ///< gossiped blocks reach only the engine
         bool hides_l1{false};        ///< its status names no recent block of L1
+        bool headless{false};        ///< a reset does not end: the node has no head, and builds nothing
+        std::chrono::milliseconds build_time{0};  ///< of each block; a stop discards the work
     } misbehaviour;
     struct Counts {
         std::uint64_t sealed{0}, commits_failed{0}, imported{0}, refused{0}, ignored{0}, flashblocks{0};
@@ -153,6 +155,7 @@ private:
     boost::asio::steady_timer wake_;
     Instant head_since_;  ///< the head's arrival here: the next block is due one block time later
     Instant due_;
+    Instant started_at_;
     std::optional<Envelope> sealed_;  ///< built, and not head yet
     bool committing_{false};          ///< the commit of sealed_ is running
     BlockHash last_sealed_;           ///< the last block whose commit was acknowledged

@@ -50,6 +50,7 @@ struct Standing {
     std::optional<Instant> left_since{};  ///< it has dropped stored blocks, so it counts as forked
     std::optional<Sighting> seen{};       ///< empty if nobody watches the node
     std::optional<Head> first_left{};     ///< as in peer_status::Status
+    bool headless{false};                 ///< the consensus node has not told its own head at the last look
     /// The block on which the node would build, if `newest` is that of its execution client.
     [[nodiscard]] Head own_head(const Head& newest) const {
         return rewind && rewind->newest == newest ? rewind->own : newest;

@@ -1,5 +1,6 @@
 #include "core/conductor/control/block_watch.hpp"
 
+#include <utility>
 #include <vector>
 
 namespace conductor::control {
@@ -10,6 +11,7 @@ constexpr std::size_t fewest_gaps = 5;
 constexpr std::size_t most_gaps = 15;
 // A member whose sequencer fails unnoticed by its checks would otherwise outrank its successor again at once.
 constexpr Duration distrust_span = std::chrono::minutes{5};
+constexpr unsigned blocks_that_end_slowness = 5;
 
 }  // namespace
 
@@ -18,10 +20,19 @@ void BlockWatch::expect(Instant now, bool blocks) {
     expected_since_ = blocks ? std::optional{now} : std::nullopt;
     worked_at_ = now;
     begun_anew_ = false;
+    if (blocks) block_begun_at_ = now;
+}
+
+// Each member times the reigns itself, so the turns need no report. One that ends at once was no turn.
+void BlockWatch::leader_changed(Instant now, bool was_led) {
+    const auto reign = now - std::exchange(block_begun_at_, now);
+    if (was_led && reign >= shortest_turn() * 3 / 4)
+        vain_turns_ = reign >= long_turn_ * 3 / 4 ? 1 : vain_turns_ + 1;
+    if (stored_at_ && now - *stored_at_ >= long_turn_) slow_for_ = 0;
 }
 
 void BlockWatch::begin_anew(Instant now) {
-    if (!begun_anew_) worked_at_ = now;
+    if (!begun_anew_) worked_at_ = block_begun_at_ = now;
     begun_anew_ = true;
 }
 
@@ -33,6 +44,12 @@ void BlockWatch::block_stored(Instant now, BlockNumber number, bool own) {
         std::ranges::sort(sorted);
         block_time_ = sorted[sorted.size() / 2];
     }
+    const auto took = now - std::exchange(block_begun_at_, now);
+    if (stored_at_ && took > shortest_turn() && took <= long_turn_)
+        slow_for_ = blocks_that_end_slowness;
+    else if (slow_for_ > 0)
+        --slow_for_;
+    vain_turns_ = 0;
     stored_ = number;
     begun_anew_ = false;
     stored_at_ = worked_at_ = now;
@@ -40,6 +57,7 @@ void BlockWatch::block_stored(Instant now, BlockNumber number, bool own) {
 }
 
 void BlockWatch::give_up(Instant now, Term term) {
+    slow_for_ = 0;
     gave_up_in_ = term;
     distrusted_until_ = now + distrust_span;
     worked_at_ = now;
@@ -49,6 +67,11 @@ void BlockWatch::give_up(Instant now, Term term) {
 // The timeout fits a sequencer that is running. If all have had that, the cause is common, and the first block
 // after it may be slow.
 Duration BlockWatch::limit() const {
+    // The end of a turn discards the block in progress, so short turns alone would stop a chain whose nodes are
+    // all slow. As many turns are long as is possible if no member is to wait for two of them. The first goes
+    // to a node that has not been tried, because op-node stays busy with a discarded block.
+    const bool tries_long = vain_turns_ >= std::max<std::size_t>(others_, 1);
+    if (tries_long || slow_for_ > 0) return long_turn_;
     return timeout_ > Duration::zero() && worked_at_ >= distrusted_until_ ? timeout_ : turn_;
 }
 

@@ -18,15 +18,22 @@ enum class Overdue : std::uint8_t {
     commit,
     gossip,        ///< no block of this leader has reached another node
     gossip_ended,  ///< its earlier blocks have
+    slow,          ///< its blocks come, but fall ever further behind the clock
+    slowed,        ///< the same, and another member may well be faster
 };
 
 class BlockWatch {
 public:
-    /// `timeout` is `control.block-timeout`, or zero. `turn` is the length of every other turn.
-    BlockWatch(Duration timeout, Duration turn) : timeout_{timeout}, turn_{std::max(timeout, turn)} {}
+    /// `timeout` is `control.block-timeout`, or zero. `turn` is the length of every other short turn.
+    BlockWatch(Duration timeout, Duration turn, Duration long_turn)
+        : timeout_{timeout}, turn_{std::max(timeout, turn)}, long_turn_{std::max(turn_, long_turn)} {}
 
     /// Whether this member should be producing blocks. Its turn runs from the moment that this turns true.
     void expect(Instant now, bool blocks);
+    /// A reign has ended or begun. `was_led`: a leader was known until now.
+    void leader_changed(Instant now, bool was_led);
+    /// So many other members would take a turn.
+    void set_others(std::size_t count) { others_ = count; }
     /// The node has taken a posted block or offered a new one.
     void node_worked(Instant now) { worked_at_ = now; }
     /// The node has started, or this process did not run. That counts once for each block and each turn, or a
@@ -46,6 +53,10 @@ public:
     /// The time that the present turn may last without a sign of work.
     [[nodiscard]] Duration limit() const;
     [[nodiscard]] Duration turn() const { return turn_; }
+    /// Since when a block has been expected without a sign of work.
+    [[nodiscard]] std::optional<Instant> idle_since() const {
+        return expected_since_ ? std::optional{worked_at_} : std::nullopt;
+    }
     /// The median of the latest times between two blocks; empty until there are five.
     [[nodiscard]] std::optional<Duration> block_time() const { return block_time_; }
     /// See Policy::fingerprint().
@@ -54,8 +65,11 @@ public:
 private:
     [[nodiscard]] Overdue gossip_lost(Instant now, const peer_status::View& peers) const;
 
+    [[nodiscard]] Duration shortest_turn() const { return timeout_ > Duration::zero() ? timeout_ : turn_; }
+
     Duration timeout_;
     Duration turn_;
+    Duration long_turn_;
     std::optional<Instant> expected_since_;
     Instant worked_at_{};
     bool begun_anew_{false};
@@ -65,6 +79,10 @@ private:
     std::optional<Duration> block_time_;
     Term gave_up_in_;
     Instant distrusted_until_{};
+    Instant block_begun_at_{};
+    unsigned slow_for_{0};  ///< all turns are long until so many blocks have come in time
+    std::size_t others_{0};
+    std::size_t vain_turns_{0};  ///< of any leader, since the last block or from the last long turn on
 };
 
 }  // namespace conductor::control

@@ -52,10 +52,10 @@ void ControlLoop::leader_changed(bool known) {
     enqueue(role_);
 }
 
-void ControlLoop::head_moved(Head head) {
+void ControlLoop::head_moved(Head head, std::uint64_t timestamp_s) {
     // Only the newest head matters, and the replay at startup reports many.
     if (!inbox_.empty() && std::holds_alternative<HeadMoved>(inbox_.back())) inbox_.pop_back();
-    enqueue(HeadMoved{head});
+    enqueue(HeadMoved{head, timestamp_s});
     end_commit_wait(!after_commit_.empty());
 }
 

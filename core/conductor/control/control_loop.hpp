@@ -48,7 +48,7 @@ public:
     void elected(Term term);
     void stepped_down(Term term);
     void leader_changed(bool known);
-    void head_moved(Head head);
+    void head_moved(Head head, std::uint64_t timestamp_s = 0);
     /// A conflicting payload at the head was refused. Not reported with `commit.on-sibling=go`.
     void sibling_refused() { enqueue(SiblingRefused{}); }
     /// Whether this member, as leader in `term`, may acknowledge a block that fits its log. Once the loop has

@@ -67,6 +67,7 @@ void Policy::mark_contacts() {
 // ---- events ------------------------------------------------------------------------------------------------
 
 void Policy::on(const RoleChanged& event) {
+    watch_.leader_changed(now_, s_.hears_leader);
     s_.hears_leader = event.leader_known || event.leads;
     s_.leader_known = s_.leader_known || s_.hears_leader;
     // A new term means that leadership was lost and regained between two events.
@@ -123,6 +124,7 @@ void Policy::leadership_gained() {
     elected_at_ = now_;
     passed_checks_ = false;
     succession_.reset();
+    lag_ = {};
     if (plan_ == Plan::feed) abort_plan();
     // Leadership has returned without a block, so that target counts as failed.
     if (!last_target_.empty()) failed_targets_[std::exchange(last_target_, {})] = now_;
@@ -186,6 +188,7 @@ void Policy::on(const HeadMoved& event) {
     offered_ = event.head.number;
     const bool goes_on = s_.leads && s_.active == Active::yes && plan_ == Plan::none && !settle_until_;
     watch_.block_stored(now_, event.head.number, goes_on);
+    if (goes_on) lag_.block_stored(now_, event.timestamp_s);
     feed_.block_stored(now_, event.head.number);
 }
 
@@ -194,6 +197,7 @@ void Policy::block_offered(Instant at, BlockNumber number) {
 }
 
 void Policy::on(const NodeSeen& event) {
+    engine_silent_ = !event.head;
     feed_.node_seen(now_, event.head);
 }
 
@@ -355,6 +359,7 @@ std::optional<Instant> Policy::next_deadline() const {
     consider(settle_until_ ? settle_until_ : retry_at_);  // no retry begins while a transfer settles
     consider(recheck_at_);
     if (const auto due = watch_.deadline(s_.health.healthy); due > now_) consider(due);
+    if (const auto due = headless_deadline(); due > now_) consider(due);
     if (const auto due = feed_.deadline(); due > now_) consider(due);
     return next;
 }
@@ -364,6 +369,8 @@ std::optional<Instant> Policy::next_deadline() const {
 void Policy::advance() {
     if (finished_) return;
     watch_.expect(now_, expects_blocks());
+    headless_since_ =
+        engine_silent_ || s_.node.headless ? std::optional{headless_since_.value_or(now_)} : std::nullopt;
     if (s_.stopping) {
         // During shutdown only a failed stop is retried.
         if (plan_ == Plan::none && (!retry_at_ || now_ >= *retry_at_)) begin_stop(LoopAction::stop);

@@ -17,6 +17,7 @@
 #include "core/conductor/control/describe.hpp"
 #include "core/conductor/control/feed.hpp"
 #include "core/conductor/control/handover.hpp"
+#include "core/conductor/control/lag_watch.hpp"
 #include "core/conductor/control/sequencer_start.hpp"
 #include "core/conductor/control/state_table.hpp"
 #include "core/lib/base/clock.hpp"
@@ -47,6 +48,8 @@ struct PolicySettings {
     bool depth_by_block_time{false};         ///< `depth` is for blocks of 2 s, and grows with faster ones
     Duration block_timeout{};                ///< `control.block-timeout`; zero: off
     Duration turn{std::chrono::seconds{5}};  ///< of a leader without a block; see BlockWatch
+    /// Of a leader whose node may be slow. op-node allows itself 10 s to begin a block, and 10 s to seal it.
+    Duration long_turn{std::chrono::seconds{23}};
     Duration catchup_timeout{std::chrono::seconds{9}};    ///< `control.catchup-timeout`
     Duration recovery_grace{std::chrono::seconds{30}};    ///< `control.recovery-grace`
     Duration fault_cooldown{std::chrono::seconds{60}};    ///< if the health status has none
@@ -83,6 +86,7 @@ struct PeersSeen {
 };
 struct HeadMoved {
     Head head;
+    std::uint64_t timestamp_s{0};
 };  ///< the replicated head, as applied here
 /// op-node has confirmed that it uses a conductor, and the store is open. The policy may act from now on.
 struct NodeReady {};
@@ -234,6 +238,8 @@ private:
     void refused(const StartFailure& refusal);
     void judge_succession();
     [[nodiscard]] peer_status::Rank own_rank() const;
+    /// From when on a node that shows no head counts as failed; empty if it shows one.
+    [[nodiscard]] std::optional<Instant> headless_deadline() const;
     [[nodiscard]] bool tries_unknown(const peer_status::Rank& own) const;
     [[nodiscard]] Successors members_that_follow_l1() const;
     void step_aside();
@@ -285,13 +291,16 @@ private:
     std::optional<HandOverRun> run_;
 
     Backoff backoff_;
-    BlockWatch watch_{settings_.block_timeout, settings_.turn};
+    BlockWatch watch_{settings_.block_timeout, settings_.turn, settings_.long_turn};
+    LagWatch lag_;
     Feed feed_;
     Succession succession_{settings_.succession};
     Verdict verdict_;
     std::optional<std::vector<ServerId>> contacts_;  ///< empty until set_contacts()
     BlockNumber offered_;
     std::optional<Instant> node_asked_since_;
+    bool engine_silent_{false};  ///< at the last look
+    std::optional<Instant> headless_since_;
     std::optional<Instant> retry_at_;
     std::optional<Instant> recheck_at_;
     std::optional<Instant> settle_until_;

@@ -112,6 +112,8 @@ void Policy::fill(Instant now, peer_status::Status& status) const {
                           (!s_.health.healthy && s_.health.fault == FaultClass::node_down);
     status.continuation =
         unusable ? peer_status::Continuation::cannot : feed_.continuation(now, head_is_published());
+    if (s_.node.headless)
+        status.continuation = std::min(status.continuation, peer_status::Continuation::behind);
     if (!s_.leads) status.gossip_missing = feed_.gossip_missing(now);
 }
 

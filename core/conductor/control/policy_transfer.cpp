@@ -35,9 +35,14 @@ void Policy::judge_succession() {
     recheck_at_.reset();
     s_.has_successor = false;
     if (!s_.leads) return;
+    watch_.set_others(members_with_turns(s_.peers));
     const auto own = own_rank();
     passed_checks_ = passed_checks_ || own.passes;
-    const auto overdue = watch_.overdue(now_, s_.health.healthy, s_.peers);
+    auto overdue = watch_.overdue(now_, s_.health.healthy, s_.peers);
+    // The standbys have the same old head, so no rank shows that they are better than a slow leader.
+    const bool too_old = !s_.health.healthy && s_.health.fault == FaultClass::stale;
+    if (overdue == Overdue::nothing && too_old && expects_blocks() && !settings_.rules.go_table)
+        overdue = lag_.verdict();
     // The blocks of a node above the log are lost unless this member stores them. And op-conductor's table
     // leaves only one question open: how long an unhealthy sequencer may run.
     const bool keeps_blocks = s_.node.unstored || (newest_ && feed_.node_head() > newest_->number);
@@ -48,8 +53,9 @@ void Policy::judge_succession() {
                               : !keeps_blocks || own.continuation != peer_status::Continuation::ready;
     if (compares || overdue != Overdue::nothing)
         verdict_ = succession_.decide(
-            now_, {s_.peers, own, overdue, watch_.gave_up_in(now_) != Term{}, tries_unknown(own),
-                   failed_targets(), !own.passes && s_.health.only_partial, members_that_follow_l1()});
+            now_,
+            {s_.peers, own, overdue, watch_.gave_up_in(now_) != Term{}, tries_unknown(own), failed_targets(),
+             !own.passes && s_.health.only_partial, members_that_follow_l1(), lag_.has_seen_a_block()});
     s_.has_successor = verdict_.motive != Motive::none;
     s_.may_hand_over = now_ >= held_until();
     recheck_at_ = s_.may_hand_over ? verdict_.recheck_at : held_until();
@@ -76,10 +82,21 @@ peer_status::Rank Policy::own_rank() const {
     // A node that does not answer its conductor may still build, so it is not ruled out before a block is
     // overdue.
     if (far_behind || (!health.healthy && health.fault == FaultClass::node_down)) rank.continuation = behind;
+    if (const auto due = headless_deadline(); due && now_ >= *due) rank.continuation = behind;
     // A stop does not make a node that offers rivals drop its block.
     if (s_.node.offers_rival || (start_failure_ && rules_out_node(start_failure_->why)))
         rank.continuation = cannot;
     return rank;
+}
+
+// The health checks ask only op-node, and excuse an empty head for a while. A busy engine misses a look too,
+// and a reset takes a moment, so the node must also have offered no block for longer than the usual block time.
+std::optional<Instant> Policy::headless_deadline() const {
+    constexpr Duration without_head = std::chrono::milliseconds{1200};  // two looks
+    constexpr Duration without_block = std::chrono::milliseconds{2250};
+    const auto idle_since = watch_.idle_since();
+    if (!headless_since_ || !idle_since) return std::nullopt;
+    return std::max(*headless_since_ + without_head, *idle_since + without_block);
 }
 
 bool Policy::overrules_log() const {
@@ -135,7 +152,7 @@ std::optional<Duration> Policy::commit_wait() const {
 void Policy::step_aside() {
     explain_hand_over();
     const auto motive = verdict_.motive;
-    const bool gives_up = motive == Motive::overdue || motive == Motive::gossip;
+    const bool gives_up = motive == Motive::overdue || motive == Motive::gossip || motive == Motive::slow;
     if (gives_up) watch_.give_up(now_, s_.term);
     if (s_.health.only_faults) fault_transfer_at_ = now_;
     HandOverRequest request{s_.health.healthy ? Cause::policy : Cause::unhealthy, s_.active != Active::no,
@@ -161,6 +178,16 @@ void Policy::explain_hand_over() {
             gossip ? "gossip_lost" : "block_overdue", {{"timeout", limit}, {"head", newest_->number.value()}});
         mark(Milestone::start_given_up,
              (gossip ? "no other node has received a block for " : "no block has come for ") + limit);
+    } else if (motive == Motive::slow) {
+        log(Level::error, "the blocks fall ever further behind the clock, handing over", "falls_behind",
+            {{"head", newest_->number.value()}});
+        mark(Milestone::start_given_up, "its blocks fall ever further behind the clock");
+    } else if (motive == Motive::outranked && headless_since_ && s_.health.healthy) {
+        const std::string why =
+            engine_silent_ ? "its execution client does not respond" : "its node has no head";
+        log(Level::warn, "another voter should lead", "lead_handed_on",
+            {{"why", std::string{name_of(StartRefusal::head_unreadable)}}, {"err", why}});
+        mark(Milestone::start_given_up, why);
     } else if (motive == Motive::overruled) {
         const std::string why = "other nodes have followed a reorganisation of L1, and this one has not";
         log(Level::warn, "another voter should lead", "lead_handed_on",

@@ -83,6 +83,21 @@ Verdict while_stuck(const LeaderFacts& facts) {
     return {unable ? Motive::unable : Motive::overdue, std::move(successors)};
 }
 
+// If every node is slow or lacks gossip, each member tries once, and the last one keeps producing. If this
+// leader has worked well before, the fault is new, and earlier turns tell nothing about it.
+Verdict while_impaired(const LeaderFacts& facts) {
+    const bool slow = facts.overdue == Overdue::slow || facts.overdue == Overdue::slowed;
+    const bool is_new = facts.overdue == Overdue::gossip_ended || facts.overdue == Overdue::slowed;
+    auto successors = grouped(facts.peers, [&](const PeerEntry& row, const Rank& rank) {
+        const bool fit = rank.continuation == Continuation::ready && rank.passes && (rank.trusted || is_new);
+        // Beside an old head, op-conductor's report says nothing about its node.
+        const bool worth_a_try = facts.overdue == Overdue::slowed && rank.continuation == Continuation::unknown;
+        const std::tuple key{fit, UINT64_MAX - row.status.gave_up_in.value(), rank};
+        return (fit || worth_a_try) && !has_failed(facts, row) ? std::optional{key} : std::nullopt;
+    });
+    return {slow ? Motive::slow : Motive::gossip, std::move(successors)};
+}
+
 }  // namespace
 
 Successors best_members(const peer_status::View& peers, Continuation least) {
@@ -96,6 +111,12 @@ Successors followers_of_l1(const peer_status::View& peers, const Head& replicate
         const auto& first = row.status.first_left;
         return first && protocol_overrules(peers, *first, replicated, own) ? std::optional{rank} : std::nullopt;
     });
+}
+
+std::size_t members_with_turns(const peer_status::View& peers) {
+    return static_cast<std::size_t>(std::ranges::count_if(peers.rows, [](const PeerEntry& row) {
+        return may_be_given_leadership(row) && rank_of(row.status).continuation != Continuation::cannot;
+    }));
 }
 
 std::vector<ServerId> known_successors(const peer_status::View& peers) {
@@ -119,15 +140,8 @@ Verdict Succession::decide(Instant now, const LeaderFacts& facts) {
     if (facts.own.continuation == Continuation::cannot || facts.overdue == Overdue::commit)
         return while_stuck(facts);
     if (facts.overdue != Overdue::nothing) {
-        // If no node's gossip works, each member tries once, and the last one keeps producing. If this
-        // leader's has worked, the fault is new, and earlier turns tell nothing about it.
-        const bool is_new = facts.overdue == Overdue::gossip_ended;
-        auto successors = grouped(facts.peers, [&](const PeerEntry& row, const Rank& rank) {
-            const bool fit =
-                rank.continuation == Continuation::ready && rank.passes && (rank.trusted || is_new);
-            return fit && !has_failed(facts, row) ? std::optional{rank} : std::nullopt;
-        });
-        if (!successors.empty()) return {Motive::gossip, std::move(successors)};
+        auto verdict = while_impaired(facts);
+        if (!verdict.successors.empty()) return verdict;
     }
     return while_producing(now, facts);
 }
@@ -145,6 +159,9 @@ Verdict Succession::while_producing(Instant now, const LeaderFacts& facts) {
             // Such a member passes by its report, even where the same fault fails this leader's gate.
             const bool same_fault = facts.lacks_builder && row.status.health == peer_status::Health::degraded;
             if (same_fault && own.continuation == Continuation::ready) return std::nullopt;
+            // A member that has led in vain must not take away the turn of the only node that may build.
+            if (!rank.trusted && !facts.has_produced && own.continuation == Continuation::ready)
+                return std::nullopt;
             const bool unknown = rank.continuation == Continuation::unknown;
             if (unknown ? !facts.tries_unknown : rank.continuation != Continuation::ready || rank <= own)
                 return std::nullopt;

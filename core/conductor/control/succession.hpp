@@ -22,6 +22,7 @@ enum class Motive : std::uint8_t {
     unable,     ///< its node cannot continue the chain
     overdue,    ///< its turn has ended without a block
     gossip,     ///< its blocks reach no other node
+    slow,       ///< its blocks fall ever further behind the clock
     outranked,  ///< a ready member passes the checks that it fails, or has the blocks that it lacks
     overruled,  ///< enough other nodes have followed L1, and its own has not
     planned,    ///< it produces, and another member has been better for a while
@@ -48,6 +49,7 @@ struct LeaderFacts {
     std::vector<FailedTarget> failed{};
     bool lacks_builder{false};  ///< and has no other fault
     Successors followers_of_l1{};
+    bool has_produced{true};  ///< in this term
 };
 
 /// The members that could take over from a leader that produces nothing. `least` is what their nodes must
@@ -56,6 +58,9 @@ struct LeaderFacts {
 
 /// The members that, as leader, would make the log follow L1.
 [[nodiscard]] Successors followers_of_l1(const peer_status::View& peers, const Head& replicated, OwnNode own);
+
+/// The number of other members that would get a turn if no block came.
+[[nodiscard]] std::size_t members_with_turns(const peer_status::View& peers);
 
 /// For peer_status::Status::successors.
 [[nodiscard]] std::vector<ServerId> known_successors(const peer_status::View& peers);

@@ -178,8 +178,9 @@ void Member::leader_changed(const ServerId& leader) {
     loop_.leader_changed(known);
 }
 
-void Member::head_moved(const control::Head& head) {
-    loop_.head_moved(head);
+void Member::head_moved(const payload::Envelope& block) {
+    const control::Head head{block.number, block.hash};
+    loop_.head_moved(head, block.timestamp_s);
     watch_.stored_moved(head);
 }
 

@@ -77,7 +77,7 @@ public:
     void elected(Term term);
     void stepped_down(const consensus::SteppedDown& down);
     void leader_changed(const ServerId& leader);
-    void head_moved(const control::Head& head);
+    void head_moved(const payload::Envelope& block);
     void members_changed();
     void vote_requested(const consensus::Sender& candidate);
     void vote_hold_changed(consensus::VoteHold hold) { rejoin_.vote_hold_changed(hold); }

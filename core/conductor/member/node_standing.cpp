@@ -260,6 +260,7 @@ control::Standing NodeStanding::standing(Instant now) const {
     if (own_) out.rewind = {*node_, own_->block};
     if (answers_ && departure_) out.left_since = departure_->since;
     if (const auto departure = proven_departure()) out.first_left = departure->first();
+    out.headless = !testifies_;
     out.seen = {own_ ? own_->block : node_.value_or(control::Head{}), arrived_, !node_moved_at_};
     return out;
 }

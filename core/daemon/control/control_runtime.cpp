@@ -74,7 +74,7 @@ void ControlRuntime::listen_to(chain_log::Events& events) {
         if (const auto newest = raft_node_ == nullptr ? std::nullopt : raft_node_->head_position())
             if (const auto took = outage_.head_moved(now(), newest->index))
                 deps_.metrics.failover_time.observe(*took);
-        member_.head_moved({head.number, head.hash});
+        member_.head_moved(head);
     };
     events.members_changed = [this] {
         member_.members_changed();

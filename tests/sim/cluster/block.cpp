@@ -36,12 +36,13 @@ std::uint64_t digest(const Bytes& bytes) {
     return known.digest;
 }
 
-Bytes make_block(BlockNumber number, const BlockHash& parent, std::uint64_t salt) {
+Bytes make_block(BlockNumber number, const BlockHash& parent, std::uint64_t salt,
+                 std::optional<std::uint64_t> timestamp_s) {
     const std::uint32_t fixed = layout::fixed_part[3];
     std::vector<std::uint8_t> ssz(layout::root_size + fixed);
     std::ranges::copy(parent.bytes, ssz.begin() + layout::parent_hash);
     layout::put_u64(&ssz[layout::block_number], number.value());
-    layout::put_u64(&ssz[layout::timestamp], number.value());
+    layout::put_u64(&ssz[layout::timestamp], timestamp_s.value_or(number.value()));
     layout::put_u64(&ssz[layout::gas_used], salt);
     layout::put_u32(&ssz[layout::extra_data_offset], fixed);
     layout::put_u32(&ssz[layout::transactions_offset], fixed);

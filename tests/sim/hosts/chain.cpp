@@ -9,24 +9,27 @@
 namespace conductor::sim::hosts {
 
 Chain::Chain(const Schedule& schedule, std::uint64_t chain_id)
-    : schedule_{schedule}, salt_{chain_id << 32U}, genesis_{&add(BlockNumber{}, BlockHash{})} {}
+    : schedule_{schedule}, salt_{chain_id << 32U}, genesis_{&add(BlockNumber{}, BlockHash{}, schedule.now())} {}
 
-Block& Chain::add(BlockNumber number, const BlockHash& parent) {
-    const Block block{*payload::envelope_from_ssz(make_block(number, parent, ++salt_)), schedule_.now()};
+Block& Chain::add(BlockNumber number, const BlockHash& parent, Instant slot) {
+    const auto timestamp_s = static_cast<std::uint64_t>(slot.time_since_epoch() / std::chrono::seconds{1});
+    const Block block{*payload::envelope_from_ssz(make_block(number, parent, ++salt_, timestamp_s)), slot};
     return blocks_.emplace(block.hash, block).first->second;
 }
 
-const Block& Chain::build_on(const Block& parent) {
-    auto& block = add(parent.number.next(), parent.hash);
+const Block& Chain::add_child(const Block& parent, Instant slot) {
+    auto& block = add(parent.number.next(), parent.hash, slot);
     block.orphaned = parent.orphaned;
     block.invalid = std::exchange(spoils_next_block, false);
     return block;
 }
 
+const Block& Chain::build_on(const Block& parent) {
+    return add_child(parent, schedule_.now());
+}
+
 const Block& Chain::rebuild_on(const Block& parent) {
-    auto& block = blocks_.at(build_on(parent).hash);
-    block.built = std::min(block.built, parent.built + block_time);
-    return block;
+    return add_child(parent, std::min(schedule_.now(), parent.built + block_time));
 }
 
 void Chain::orphan(const Block& block) {

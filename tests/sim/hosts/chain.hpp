@@ -55,7 +55,8 @@ public:
     bool spoils_next_block{false};  ///< the next block that is built is invalid
 
 private:
-    Block& add(BlockNumber number, const BlockHash& parent);
+    Block& add(BlockNumber number, const BlockHash& parent, Instant slot);
+    const Block& add_child(const Block& parent, Instant slot);
 
     const Schedule& schedule_;
     std::uint64_t salt_;

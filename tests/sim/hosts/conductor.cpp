@@ -44,7 +44,7 @@ RaftLoop::Events Conductor::raft_events() {
         world.elected(host);
         member_.elected(out.elected->term);
     };
-    return {stepped, [this](const payload::Envelope& head) { member_.head_moved({head.number, head.hash}); },
+    return {stepped, [this](const payload::Envelope& head) { member_.head_moved(head); },
             [this] { member_.members_changed(); }, [this] { return member_.peers(); },
             [this](const ServerId& target) {
                 post([this, target] { transfer(target, [](const std::string&) {}); });

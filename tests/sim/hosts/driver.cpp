@@ -27,6 +27,8 @@ control::Answer Driver::answer(const control::Task& task) {
     if (host.witness && std::holds_alternative<control::AskActive>(task)) return control::ActiveIs{false};
     if (!node_.up()) return control::Failed{FailureKind::unreachable, "connection refused"};
     if (std::holds_alternative<control::AskActive>(task)) return control::ActiveIs{node_.active()};
+    if (node_.engine_down && std::holds_alternative<control::AskHead>(task))
+        return control::Failed{FailureKind::unreachable, "connection refused"};
     if (std::holds_alternative<control::AskHead>(task)) return control::HeadIs{node_.newest().head()};
     if (std::holds_alternative<control::StopSequencer>(task)) return node_.stop();
     if (const auto* start = std::get_if<control::StartSequencer>(&task)) return node_.start(start->head);
@@ -48,7 +50,7 @@ control::Answer Driver::answer(const control::Task& task) {
 
 void Driver::read_head(Duration /*limit*/, std::function<void(std::optional<control::Link>)> done) {
     process_.later(node_latency, [this, done = std::move(done)] {
-        if (!node_.up()) return done(std::nullopt);
+        if (!node_.up() || node_.engine_down) return done(std::nullopt);
         done(control::Link{node_.newest().head(), node_.newest().parent});
     });
 }
@@ -56,7 +58,7 @@ void Driver::read_head(Duration /*limit*/, std::function<void(std::optional<cont
 void Driver::read_evidence(const control::Link& newest,
                            std::function<void(std::optional<member::Evidence>)> done) {
     process_.later(node_latency, [this, newest, done = std::move(done)] {
-        if (!node_.up()) return done(std::nullopt);
+        if (!node_.up() || node_.headless) return done(std::nullopt);
         member::Evidence evidence{.of_protocol = node_.gives_evidence};
         if (&node_.head() != &node_.newest() && node_.newest().head() == newest.block)
             evidence.own_head = node_.head().head();

@@ -139,3 +139,11 @@ plant(priority_is_ignored conductor/peer_status/ranking.cpp
   [[status.priority};]] [[PLANTED ? 0 : status.priority};]])
 plant(stall_causes_an_election lib/raft/consensus/raft.cpp
   [[    if (!shows_stall(now, due)) return;]] [[    if (PLANTED || !shows_stall(now, due)) return;]])
+plant(turns_never_grow conductor/control/block_watch.cpp
+  [[    const bool tries_long = ]] [[    const bool tries_long = !PLANTED && ]])
+plant(slow_blocks_are_forgotten conductor/control/block_watch.cpp
+  [[    if (tries_long || slow_for_ > 0)]] [[    if (tries_long || (!PLANTED && slow_for_ > 0))]])
+plant(slow_leader_stays conductor/control/policy_transfer.cpp
+  [[    const bool too_old = ]] [[    const bool too_old = !PLANTED && ]])
+plant(leader_without_a_head_stays conductor/control/policy_transfer.cpp
+  [[    if (!headless_since_ ||]] [[    if (PLANTED || !headless_since_ ||]])

@@ -127,7 +127,8 @@ const Host* LivenessJudge::member_that_could_produce() const {
 }
 
 bool LivenessJudge::deserves_to_lead(const Host& leader) const {
-    if (!leader.node.builds() || world_.has_cuts() || world_.schedule.now() < world_.disturbed_at + aftermath)
+    if (!leader.node.builds() || leader.node.build_time > block_time || world_.has_cuts() ||
+        world_.schedule.now() < world_.disturbed_at + aftermath)
         return false;
     return std::ranges::none_of(hosts(), [&](const Host* other) {
         const auto& node = other->node;
@@ -146,7 +147,7 @@ void LivenessJudge::sample() {
     }
     const auto* able = chain_.runs() ? nullptr : member_that_could_produce();
     able_since_ = able == nullptr ? std::nullopt : std::optional{able_since_.value_or(now)};
-    if (able != nullptr && now - *able_since_ > progress_limit)
+    if (able != nullptr && now - *able_since_ > progress_limit + able->node.build_time)
         accuse("progress: the chain stands although " + able->id + " could produce");
 
     const Host* leader = nullptr;

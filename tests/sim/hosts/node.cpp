@@ -18,6 +18,7 @@ void Node::kill() {
     ++run_;
     up_ = active_ = overridden_ = committing_ = stalled = unhealthy = withholds_ = imports_nothing = false;
     failing_stops = 0;
+    engine_down = headless = false;
     sealed_ = rewound_to_ = nullptr;
     stop_waits_ = false;
 }
@@ -81,7 +82,7 @@ void Node::resync(const Block& last) {
 // Base's node clings to a block whose commit has failed.
 bool Node::builds() const {
     const bool clings = kind == NodeKind::base && sealed_ != nullptr && !committing_;
-    return up_ && !stalled && !clings && allows(newest());
+    return up_ && !stalled && !engine_down && !headless && !clings && allows(newest());
 }
 
 const Block* Node::at(BlockNumber number) const {
@@ -100,6 +101,7 @@ control::Answer Node::start(const BlockHash& on) {
     active_ = true;
     withholds_ = false;
     ++starts;
+    building_since_ = std::max(host_.world.schedule.now(), busy_until_);
     works();
     host_.say("its node starts on block " + std::to_string(head().number.value()));
     return control::Done{};
@@ -128,6 +130,7 @@ control::Answer Node::stop() {
         return control::Failed{FailureKind::timed_out, "context deadline exceeded"};
     const bool was_active = std::exchange(active_, false);
     if (was_active) host_.say("its node stops");
+    if (was_active && building_since_ <= host_.world.schedule.now()) busy_until_ = building_since_ + build_time;
     if (was_active && overridden_ && std::exchange(loses_last_gossip, false)) {
         withholds_ = true;
         publish(host_.chain.build_on(head()));
@@ -171,7 +174,9 @@ void Node::tick() {
             if (hears(other)) catch_up(other.node);
         return;
     }
-    if (stalled) return;
+    if (stalled || engine_down || headless) return;
+    if (build_time > Duration::zero() && host_.world.schedule.now() < building_since_ + build_time) return;
+    rebuilds_ = rebuilds_ || build_time > block_time;
     if (!allows(head())) return notice_l1();
     // After a failed commit op-node seals again, which may give another block.
     if (sealed_ == nullptr || sealed_->parent != head().hash || host_.world.one_in(4))
@@ -204,6 +209,7 @@ void Node::publish(const Block& block) {
     host_.say("publishes block " + std::to_string(block.number.value()) + " " +
               to_hex(block.hash).substr(0, 8));
     host_.chain.publish(host_.id, block);
+    building_since_ = host_.world.schedule.now();
     stop_waits_ = block.invalid || block.parent != head().hash;
     insert(block);
     // A sequencer is building its own block of that number already.

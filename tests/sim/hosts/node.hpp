@@ -70,6 +70,9 @@ public:
     bool imports_nothing{false};       ///< its engine takes no block of another node
     bool stalled{false};               ///< it responds, but builds nothing
     bool unhealthy{false};             ///< its health check fails
+    bool engine_down{false};           ///< op-node responds, and its engine does not
+    bool headless{false};              ///< op-node is in a reset that does not end
+    Duration build_time{};             ///< of each block; a stop discards the work
     unsigned failing_stops{0};         ///< so many calls to stop it get an error
     unsigned starts{0};                ///< counts the starts of its sequencer
 
@@ -89,6 +92,8 @@ private:
     const Block* rewound_to_{nullptr};
     std::uint64_t safe_{0};
     Instant overridden_at_{};
+    Instant building_since_{};
+    Instant busy_until_{};    ///< with the block that a stop has discarded
     bool rebuilds_{false};    ///< its head has fallen, and it has not caught up with the clock
     bool stop_waits_{false};  ///< its head has fallen since it last sealed a block
     std::uint64_t run_{0};    // counts its ends

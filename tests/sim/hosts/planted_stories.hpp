@@ -45,6 +45,10 @@ namespace conductor::sim::hosts {
         {"no_member_relays_leadership", "single_link_cut"},
         {"turns_end_after_one_round", "long_outage"},
         {"stuck_standbys_look_like_lost_gossip", "standbys_import_nothing"},
+        {"turns_never_grow", "slow_nodes"},
+        {"slow_blocks_are_forgotten", "slow_nodes"},
+        {"slow_leader_stays", "slow_nodes"},
+        {"leader_without_a_head_stays", "slow_nodes"},
         {"priority_is_ignored", "preferred_member"},
         {"stall_causes_an_election", "conductors_stall"}};
     return stories.at(fault);

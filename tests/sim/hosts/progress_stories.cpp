@@ -108,7 +108,40 @@ void long_outage(World& world, Twists& /*twists*/) {
     auto& node = any_of(hosts).node;
     node.stalled = false;
     node.unhealthy = world.one_in(4);
-    require_first_block(world, 15s, "although one node has recovered");
+    require_first_block(world, 30s, "although one node has recovered");
+    mend(hosts);
+}
+
+void slow_nodes(World& world, Twists& twists) {
+    const auto hosts = found_cluster(world, NodeKind::op_node);
+    world.actors.sleep(8s);
+    const auto all_are_slow = [&] {
+        if (world.one_in(3)) standbys_of(hosts).front()->power_off();
+        const auto build_time = world.random.between(5s, 20s);
+        for (auto* host : hosts) host->node.build_time = build_time;
+        world.actors.sleep(block_time);
+        require_first_block(world, build_time + 20s, "although the nodes are only slow");
+        for (int block = 0; block < 6; ++block)
+            require_first_block(world, build_time + 4s, "although the last one was as slow");
+    };
+    const auto leader_is_slow = [&] {
+        auto& slow = sequencer_of(hosts).node;
+        slow.build_time = world.random.between(1600ms, 3s);
+        const auto starts = slow.starts;
+        world.actors.sleep(45s);
+        require_every_slot(world, 15s, "beside a slow node");
+        require(slow.starts == starts, "calm: the slow member has got leadership back");
+    };
+    const auto leader_has_no_head = [&] {
+        auto& node = sequencer_of(hosts).node;
+        (world.one_in(2) ? node.engine_down : node.headless) = true;
+        world.actors.sleep(3s);
+        require(&sequencer_of(hosts).node != &node, "progress: a node without a head keeps leadership");
+        node.restart();
+    };
+    twists.draw(1, 1, {all_are_slow, leader_is_slow, leader_has_no_head});
+    for (auto* host : hosts) host->node.build_time = {};
+    world.disturb();
     mend(hosts);
 }
 

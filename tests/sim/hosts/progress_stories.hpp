@@ -10,6 +10,7 @@ void far_behind_after_power_cut(World& world, Twists& twists);
 void single_link_cut(World& world, Twists& twists);
 void builders_down(World& world, Twists& twists);
 void standbys_import_nothing(World& world, Twists& twists);
+void slow_nodes(World& world, Twists& twists);
 void long_outage(World& world, Twists& twists);
 void conductors_stall(World& world, Twists& twists);
 void preferred_member(World& world, Twists& twists);

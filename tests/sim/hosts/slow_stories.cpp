@@ -72,7 +72,7 @@ void common_stall(World& world, Twists&) {
             "bounded work: leadership circles although blocks come");
     if (!only_gossip && world.one_in(2)) {
         any_of(hosts).node.stalled = false;
-        require_blocks(hosts, 15s, "although one node has recovered");
+        require_blocks(hosts, 30s + block_time, "although one node has recovered");
     } else {
         for (auto* host : hosts) host->node.stalled = false;
         require_blocks(hosts, 3 * block_time, "at once when the common cause has gone");

@@ -54,7 +54,7 @@ TEST_CASE("after two transfers without a block the leader retries its start for 
 }
 
 TEST_CASE("a node that starts again and again without a block does not keep its turn", "[control][pace]") {
-    BlockWatch watch{2s, 5s};
+    BlockWatch watch{2s, 5s, 23s};
     watch.expect(start_of_time, true);
     watch.begin_anew(start_of_time + 1s);
     watch.begin_anew(start_of_time + 2s);
