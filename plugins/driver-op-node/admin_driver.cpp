@@ -16,8 +16,12 @@ using conductor::Outcome;
 namespace {
 
 constexpr std::int64_t http_too_large = 413;
-// op-node answers from memory, so one that takes longer hangs.
-constexpr std::chrono::milliseconds longest_status_wait{500};
+
+SyncStatus with_head(SyncStatus status) {
+    if (!status.has_head())
+        throw Failure(CONDUCTOR_REMOTE_ERROR, "the consensus node has no head while it starts or resets");
+    return status;
+}
 
 bool says_method_not_found(const Answer& answer) {
     auto why = answer.why();
@@ -99,7 +103,7 @@ conductor_block Driver::unsafe_head(const conductor_call& call) {
     const auto newest = engine_head(call);
     try {
         const PartialCall brief{host_, call, 2, longest_status_wait};
-        const auto status = status_with_head(brief);
+        const auto status = with_head(sync_status(brief));
         return status.unsafe.number < newest.number && !has_dropped(brief, newest, status) ? status.unsafe
                                                                                            : newest;
     } catch (const Failure&) {
@@ -145,9 +149,13 @@ std::string Driver::node_status(const conductor_call& call) {
 }
 
 conductor_reorganisation Driver::reorganisation(const conductor_call& call, const conductor_block& newest) {
-    const auto status = status_with_head(call);
+    return evidence_in(call, newest, sync_status(call));
+}
+
+conductor_reorganisation Driver::evidence_in(const conductor_call& call, const conductor_block& newest,
+                                             const SyncStatus& status) {
     conductor_reorganisation found{};
-    if (has_dropped(call, newest, status)) found.head = status.unsafe;
+    if (has_dropped(call, newest, with_head(status))) found.head = status.unsafe;
     if (status.safe.number <= newest.number) found.settled = status.safe;
     return found;
 }
@@ -159,13 +167,6 @@ SyncStatus Driver::sync_status(const conductor_call& call) {
     if (!answer.ok()) fail(answer, "optimism_syncStatus");
     auto status = read_sync_status(answer);
     evidence_.status_seen(asked, now(), status);
-    return status;
-}
-
-SyncStatus Driver::status_with_head(const conductor_call& call) {
-    auto status = sync_status(call);
-    if (!status.has_head())
-        throw Failure(CONDUCTOR_REMOTE_ERROR, "the consensus node has no head while it starts or resets");
     return status;
 }
 
@@ -185,7 +186,7 @@ bool Driver::has_dropped(const conductor_call& call, const conductor_block& newe
 std::optional<L1Id> Driver::origin_of(const conductor_call& call, const conductor_block& block) const {
     constexpr const char* method = "eth_getRawTransactionByBlockHashAndIndex";
     const auto answer =
-        host_.call(call, execution_, method, "[\"" + conductor::hash_to_hex(hash_of(block)) + R"(","0x0"])");
+        ask_engine(call, method, "[\"" + conductor::hash_to_hex(hash_of(block)) + R"(","0x0"])");
     if (!answer.ok() && answer.status != CONDUCTOR_REMOTE_ERROR) fail(answer, method);
     return answer.ok() && answer.kind() == CONDUCTOR_JSON_STRING ? read_origin(answer.string()) : std::nullopt;
 }
@@ -193,7 +194,7 @@ std::optional<L1Id> Driver::origin_of(const conductor_call& call, const conducto
 conductor_block Driver::own_head(const conductor_call& call) {
     const auto newest = engine_head(call);
     try {
-        const auto own = status_with_head(call).unsafe;
+        const auto own = with_head(sync_status(call)).unsafe;
         if (hash_of(own) == hash_of(own.number < newest.number ? block_at(call, own.number) : newest))
             return own;
     } catch (const Failure& failure) {
@@ -230,7 +231,7 @@ Hash Driver::reported_head(const Answer& answer) {
 }
 
 Answer Driver::block(const conductor_call& call, const std::string& which) const try {
-    auto answer = host_.call(call, execution_, "eth_getBlockByNumber", "[\"" + which + "\",false]");
+    auto answer = ask_engine(call, "eth_getBlockByNumber", "[\"" + which + "\",false]");
     if (!answer.ok()) fail(answer, "eth_getBlockByNumber");
     return answer;
 } catch (const Failure& failure) {

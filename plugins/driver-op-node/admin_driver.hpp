@@ -13,6 +13,8 @@ namespace admin {
 
 inline constexpr std::int64_t method_not_found = -32601;
 inline constexpr std::int64_t invalid_params = -32602;
+/// op-node answers from memory, so one that takes longer hangs.
+inline constexpr std::chrono::milliseconds longest_status_wait{500};
 
 [[nodiscard]] bool contains(const std::string& text, std::string_view part);
 /// An Ethereum quantity such as `0x1f`.
@@ -55,6 +57,10 @@ protected:
                                         std::string_view params = "[]") const {
         return host_.call(call, node_, method, params);
     }
+    [[nodiscard]] conductor::Answer ask_engine(const conductor_call& call, const char* method,
+                                               std::string_view params) const {
+        return host_.call(call, execution_, method, params);
+    }
     /// Compares the head and then starts the sequencer, for a node that would build on any head.
     /// Without `head` any block will do. With `may_switch` a node that rejects the parameters gets the other
     /// form.
@@ -64,6 +70,9 @@ protected:
     [[nodiscard]] static conductor::Hash reported_head(const conductor::Answer& answer);
 
     [[nodiscard]] SyncStatus sync_status(const conductor_call& call);
+    /// Throws unless the node has a head.
+    [[nodiscard]] conductor_reorganisation evidence_in(const conductor_call& call,
+                                                       const conductor_block& newest, const SyncStatus& status);
     [[nodiscard]] conductor_block engine_head(const conductor_call& call);
     [[nodiscard]] L1Evidence::Time now() const { return L1Evidence::Time{host_.monotonic_ns()}; }
 
@@ -71,8 +80,6 @@ protected:
     L1Evidence evidence_;
 
 private:
-    /// Throws unless the node has a head.
-    [[nodiscard]] SyncStatus status_with_head(const conductor_call& call);
     /// Whether L1 has made the consensus node drop the blocks between its head and the engine's `newest`.
     [[nodiscard]] bool has_dropped(const conductor_call& call, const conductor_block& newest,
                                    const SyncStatus& status);

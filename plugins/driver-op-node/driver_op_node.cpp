@@ -1,8 +1,9 @@
 // The driver for op-node and compatible nodes. It passes the hash of the block to build on to
 // admin_startSequencer. If the node rejects the parameter, the driver compares the head itself and starts
-// without it.
+// without it. It resets an op-node that can neither build nor take a posted block.
 #include "plugins/driver-op-node/admin_driver.hpp"
 #include "plugins/driver-op-node/partial_call.hpp"
+#include "plugins/driver-op-node/reset_watch.hpp"
 
 using conductor::Failure;
 using conductor::Hash;
@@ -31,10 +32,10 @@ public:
         if (answer.ok()) {
             // The start has succeeded however this request ends, and a stop must not wait long behind it.
             const admin::PartialCall brief{host_, call, 2, std::chrono::milliseconds{100}};
-            if (evidence_.is_orphaned(*head))
-                reset_derivation(brief);
-            else
-                wake_event_loop(brief);
+            // op-node resets itself only after it has built a block on a replaced origin. If L1 no longer
+            // serves that origin, it retries for ever, never confirms the reorganisation, and the chain stops.
+            if (evidence_.is_orphaned(*head)) reset_derivation(brief, "L1 has replaced the origin of the head");
+            wake_event_loop(brief);
             return Outcome::done;
         }
         if (admin::contains(answer.why(), "sequencer already running")) return Outcome::already;
@@ -57,7 +58,90 @@ public:
         return Outcome::done;
     }
 
+    Outcome post_payload(const conductor_call& call, std::string_view envelope) override {
+        if (const auto lead = lead_over_engine(call)) {
+            const std::string why = "the execution client has lost blocks that op-node has";
+            if (resets_.may_ask(now())) discard_blocks_without_state(call, *lead);
+            reset_derivation(call, why);
+            throw Failure(CONDUCTOR_REMOTE_ERROR, why + ", so op-node must reset first");
+        }
+        // With --syncmode=execution-layer the first block would become final, and L1 could no longer overrule
+        // it.
+        if (resets_.node_is_headless())
+            throw Failure(CONDUCTOR_REMOTE_ERROR, "op-node gets no block until it has found its head");
+        return Driver::post_payload(call, envelope);
+    }
+
+    conductor_reorganisation reorganisation(const conductor_call& call,
+                                            const conductor_block& newest) override {
+        const auto status = status_or_cause_of_exit(call, newest.number);
+        check_reset(status, newest);
+        if (const auto obstacle = resets_.obstacle(now()); !obstacle.empty())
+            throw Failure(CONDUCTOR_BAD_CONFIG, obstacle);
+        return evidence_in(call, newest, status);
+    }
+
 private:
+    struct Lead {
+        conductor_block node, engine;
+    };
+
+    // A killed engine loses its newest blocks. op-node keeps its head, and skips them when they are posted. The
+    // status is read first, because a block reaches the engine before it shows there.
+    std::optional<Lead> lead_over_engine(const conductor_call& call) try {
+        const auto status = sync_status(admin::PartialCall{host_, call, 2, admin::longest_status_wait});
+        const auto engine = engine_head(admin::PartialCall{host_, call, 2});
+        check_reset(status, engine);
+        return status.unsafe.number > engine.number ? std::optional{Lead{status.unsafe, engine}} : std::nullopt;
+    } catch (const Failure&) {
+        return std::nullopt;  // the post may work all the same
+    }
+
+    // After a power failure op-geth has blocks above its head without their state. It calls them known, and
+    // never executes them again. They can go, because the host posts only if its log has all blocks from here
+    // on.
+    // An engine that is syncing has such blocks too, but not op-node's head.
+    void discard_blocks_without_state(const conductor_call& call, const Lead& lead) {
+        const auto head = lead.engine.number;
+        if (!has_block_above_head(call, lead.node.number, head)) return;
+        const auto answer = ask_engine(call, "debug_setHead", "[\"" + admin::quantity(head) + "\"]");
+        host_.log(CONDUCTOR_LOG_WARN, "asked the execution client to discard its blocks without state",
+                  {{"head", std::to_string(head)},
+                   {"err", answer.ok() ? "" : answer.why()},
+                   {"event", "engine_rewind"}});
+        if (answer.status == CONDUCTOR_REMOTE_ERROR)
+            resets_.engine_stuck(head, lost_state(head) +
+                                           ", and refuses debug_setHead; restart that client with debug in "
+                                           "--http.api. The log has the blocks");
+        // An op-geth that starts at genesis switches to snap sync, and then takes no block from op-node.
+        else if (head == 0)
+            resets_.engine_stuck(
+                head, lost_state(head) +
+                          ", and waits for a snap sync; restart that client once more. The log has the blocks");
+    }
+
+    bool has_block_above_head(const conductor_call& call, std::uint64_t number, std::uint64_t head) try {
+        (void)block_at(call, number);
+        return engine_head(call).number == head;
+    } catch (const Failure&) {
+        return false;
+    }
+
+    static std::string lost_state(std::uint64_t head) {
+        return "the execution client has lost the state of its blocks above " + std::to_string(head);
+    }
+
+    // op-node exits if its derivation meets a block without state before the first post does.
+    admin::SyncStatus status_or_cause_of_exit(const conductor_call& call, std::uint64_t head) try {
+        return sync_status(call);
+    } catch (const Failure& failure) {
+        if (failure.status != CONDUCTOR_UNREACHABLE || !has_block_above_head(call, head + 1, head)) throw;
+        throw Failure(CONDUCTOR_BAD_CONFIG,
+                      lost_state(head) + ", which makes op-node exit; call debug_setHead with " +
+                          admin::quantity(head) +
+                          " on that client, then restart it and op-node. The log has the blocks");
+    }
+
     // op-node's event loop notices a start only with its next event, which can be two block times away. A
     // request for the output of a block that is not finalized is such an event. No chain has this block, so
     // the engine has nothing to read.
@@ -65,11 +149,32 @@ private:
         (void)ask(call, "optimism_outputAtBlock", R"(["0xffffffffffff"])");
     }
 
-    // op-node resets itself only after it has built a block on a replaced origin. If L1 no longer serves that
-    // origin, it retries for ever, never confirms the reorganisation, and the chain stops. In the reset op-node
-    // alone decides which blocks it drops.
-    void reset_derivation(const conductor_call& call) { (void)ask(call, "admin_resetDerivationPipeline"); }
+    // In the reset op-node alone decides which blocks it drops.
+    void reset_derivation(const conductor_call& call, const std::string& why) {
+        if (!resets_.may_ask(now())) return;
+        const auto answer = ask(call, "admin_resetDerivationPipeline");
+        // A request that got no response is repeated at the next occasion.
+        if (answer.ok() || answer.status == CONDUCTOR_REMOTE_ERROR) resets_.asked(now(), why);
+        host_.log(CONDUCTOR_LOG_WARN, "asked op-node to reset",
+                  {{"why", why}, {"err", answer.ok() ? "" : answer.why()}, {"event", "node_reset"}});
+    }
 
+    void check_reset(const admin::SyncStatus& status, const conductor_block& engine) {
+        using enum admin::ResetWatch::Outcome;
+        const bool needed =
+            status.unsafe.number > engine.number || evidence_.is_orphaned(admin::hash_of(status.unsafe));
+        resets_.engine_seen(engine.number);
+        const auto outcome = resets_.status_seen(now(), status, needed);
+        const auto head = std::to_string(status.unsafe.number);
+        if (outcome == done)
+            host_.log(CONDUCTOR_LOG_INFO, "op-node has a usable head again",
+                      {{"head", head}, {"event", "node_reset_done"}});
+        if (outcome == ignored)
+            host_.log(CONDUCTOR_LOG_ERROR, "op-node has not reset, restart it",
+                      {{"head", head}, {"event", "node_reset_ignored"}});
+    }
+
+    admin::ResetWatch resets_;
     bool with_hash_{true};
     bool may_switch_{false};
 };

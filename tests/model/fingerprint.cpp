@@ -148,7 +148,8 @@ std::string BlockWatch::fingerprint(Instant now) const {
 
 // Times that only change the member's report are left out. The others count only while the node lags.
 std::string Feed::fingerprint(Instant now) const {
-    std::string text = "F" + std::to_string(last_seen_.value()) + (node_ ? "n" : "") + (fell_ ? "f" : "");
+    std::string text = "F" + std::to_string(last_seen_.value()) + (node_ ? "n" : "") + (fell_ ? "f" : "") +
+                       (was_away_ ? "a" : "");
     if (last_seen_ == BlockNumber{} || last_seen_ >= stored_) return text;
     text += capped(now - moved_at_, grace_) + (seen_at_ < moved_at_ + grace_ ? "m" : "") +
             std::to_string(due(grace_, true).value()) + "," + capped(wait_until_ - now, Duration::max());

@@ -49,7 +49,7 @@ std::string zero_l2_json() {
 std::string sync_status(const Node& node) {
     const auto& chain = node.chain();
     const auto l1 = l1_json(node, node.misbehaviour.hides_l1 ? 0 : chain.own_head().number.value() + 1);
-    const auto unsafe = l2_json(node, chain.own_head(), node.misbehaviour.unsafe_skew_s);
+    const auto unsafe = l2_json(node, node.own_head(), node.misbehaviour.unsafe_skew_s);
     const auto safe = l2_json(node, chain.safe_head(), node.misbehaviour.safe_skew_s);
     const auto unless_reset = [&](const std::string& block) {
         return node.resetting() ? zero_l2_json() : block;

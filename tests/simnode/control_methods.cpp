@@ -41,7 +41,7 @@ std::string status(const ControlTargets& all) {
     const auto& node = all.node;
     JsonObject out;
     out.raw("head", block_ref(node.chain().head()));
-    out.raw("own_head", block_ref(node.chain().own_head()));
+    out.raw("own_head", block_ref(node.own_head()));
     out.raw("safe_head", block_ref(node.chain().safe_head()));
     out.flag("active", node.active());
     out.flag("committing", node.committing());
@@ -236,6 +236,7 @@ void add_node_commands(rpc::MethodTable& table, Node& node, Access write) {
     add_flag("sim_engineAhead", ill.engine_ahead);
     add_flag("sim_hideL1", ill.hides_l1);
     add_flag("sim_headless", ill.headless);
+    add_flag("sim_light", ill.light);
     add_flag("sim_stall", ill.stalled);
     add_flag("sim_sync", ill.syncs);
     add_flag("sim_falseBlocks", ill.false_blocks);
@@ -264,6 +265,13 @@ void add_node_commands(rpc::MethodTable& table, Node& node, Access write) {
     };
     add_span("sim_insertDelay", ill.insert_delay);
     add_span("sim_buildTime", ill.build_time);
+    table.add<std::uint64_t, std::optional<bool>>(
+        "sim_restartEngine", write, [&node](std::uint64_t lost, std::optional<bool> keeps_blocks) {
+            if (lost == 0 || lost > node.chain().head().number.value())
+                return Answer{bad("not from 1 to all blocks")};
+            node.engine_restarted(lost, keeps_blocks.value_or(false));
+            return done();
+        });
     table.add<>("sim_stopSequencing", write, [&node] {
         node.stop_sequencing();
         return done();

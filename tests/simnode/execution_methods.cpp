@@ -36,7 +36,7 @@ Found block_of(const Node& node, const json::RawValue& which) {
     std::uint64_t number = 0;
     std::from_chars(digits.data(), digits.data() + digits.size(), number, 16);
     if (number >> 63U != 0) return refuse("block number larger than int64");
-    return chain.at(number);
+    return node.engine_block(number);
 }
 
 Found block_by_hash(const Node& node, const json::RawValue& which) {
@@ -104,6 +104,13 @@ void add_execution_methods(RpcPort& rpc_port, Node& node) {
         });
     table.add<>("eth_blockNumber", read,
                 [&node]() -> Answer { return '"' + quantity(node.chain().head().number.value()) + '"'; });
+    table.add<json::RawValue>("debug_setHead", read, [&node](const json::RawValue& which) -> Answer {
+        const auto found = block_of(node, which);
+        if (!found || *found != &node.chain().head())
+            return rpc::application_error("simnode rewinds only to its head");
+        node.discard_blocks_without_state();
+        return done();
+    });
     table.add<>("eth_chainId", read, []() -> Answer { return std::string{"\"0x385\""}; });
     table.add<>("eth_syncing", read, []() -> Answer { return std::string{"false"}; });
     table.add<>("net_peerCount", read, [&node]() -> Answer { return '"' + quantity(node.peer_count()) + '"'; });

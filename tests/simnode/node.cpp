@@ -91,7 +91,7 @@ Duration Node::pace() {
 asio::awaitable<void> Node::sequence() {
     const auto works = [this] {
         return clings_to_block() ||
-               (active_ && !misbehaviour.stalled && !misbehaviour.headless && stopping_ == 0);
+               (active_ && !misbehaviour.stalled && !misbehaviour.headless && !above_engine_ && stopping_ == 0);
     };
     while (true) {
         wake_.expires_after(works() ? std::max<Duration>(due_ - now(), 0ms) : idle_look);
@@ -162,7 +162,7 @@ asio::awaitable<rpc::Answer> Node::start(BlockHash head) {
     if (misbehaviour.headless)
         co_return rpc::application_error("no prestate, cannot determine if sequencer start at " + to_hex(head) +
                                          " is safe");
-    const auto& own = chain_.own_head();
+    const auto& own = own_head();
     if (head != own.hash)
         co_return rpc::application_error("block hash does not match: head " + to_hex(own.hash) + ":" +
                                          std::to_string(own.number.value()) + ", received " + to_hex(head));
@@ -249,6 +249,7 @@ void Node::stop_sequencing() {
 
 void Node::restarted(std::uint64_t lost_blocks) {
     ++restarts_;
+    above_engine_.reset();
     if (lost_blocks > 0) lose(lost_blocks);
     chain_.take_engine_head();
     (void)leave_dropped_blocks();
@@ -256,6 +257,19 @@ void Node::restarted(std::uint64_t lost_blocks) {
     sealed_.reset();
     conductor.set_overridden(false);
     stop_sequencing();
+}
+
+void Node::engine_restarted(std::uint64_t lost_blocks, bool keeps_blocks) {
+    above_engine_ = own_head();
+    for (; lost_blocks > 0; --lost_blocks) {
+        if (keeps_blocks) without_state_.emplace(chain_.head().number.value(), chain_.head());
+        lose(1);
+    }
+}
+
+const Envelope* Node::engine_block(std::uint64_t number) const {
+    const auto found = without_state_.find(number);
+    return found == without_state_.end() ? chain_.at(number) : &found->second;
 }
 
 void Node::fork(std::uint64_t depth, std::uint64_t count) {
@@ -328,6 +342,8 @@ asio::awaitable<rpc::Answer> Node::drop_by_l1(BlockHash block, Notice notice) {
 
 asio::awaitable<rpc::Answer> Node::reset() {
     while (committing_) co_await sleep(1ms);
+    if (misbehaviour.light) co_return done();
+    above_engine_.reset();
     chain_.take_engine_head();
     (void)leave_dropped_blocks();
     reset_ends_ = now() + reset_time;
@@ -356,6 +372,8 @@ asio::awaitable<rpc::Answer> Node::derive(std::uint64_t parent, std::uint64_t co
 // As in op-node, the block's origin is not checked: a block that L1 has dropped is taken again.
 Imported Node::import(const Envelope& block) {
     ++fork_choices_;
+    if (block.parent == own_head().hash && without_state_.contains(block.number.value())) above_engine_ = block;
+    if (above_engine_) return Imported::old;
     const auto outcome = chain_.import(block);
     if (outcome == Imported::new_head) head_since_ = now();
     return outcome;

@@ -79,6 +79,7 @@ public:
         bool hides_l1{false};        ///< its status names no recent block of L1
         bool headless{false};        ///< a reset does not end: the node has no head, and builds nothing
         std::chrono::milliseconds build_time{0};  ///< of each block; a stop discards the work
+        bool light{false};                        ///< accepts a request to reset, and does nothing
     } misbehaviour;
     struct Counts {
         std::uint64_t sealed{0}, commits_failed{0}, imported{0}, refused{0}, ignored{0}, flashblocks{0};
@@ -97,6 +98,12 @@ public:
     [[nodiscard]] bool resetting() const;
     /// Tells the versions of this node's L1 at that height apart; 0 until a block is dropped.
     [[nodiscard]] std::uint64_t l1_branch(std::uint64_t height) const;
+    /// As op-node reports it. The engine may have lost that block.
+    [[nodiscard]] const Envelope& own_head() const {
+        return above_engine_ ? *above_engine_ : chain_.own_head();
+    }
+    /// Null if the engine has no block of that number, with or without its state.
+    [[nodiscard]] const Envelope* engine_block(std::uint64_t number) const;
     [[nodiscard]] bool committing() const { return committing_; }
     [[nodiscard]] std::uint64_t peer_count() const { return misbehaviour.peers.value_or(gossip.peer_count()); }
     [[nodiscard]] const std::deque<Produced>& produced() const noexcept { return produced_; }
@@ -113,7 +120,10 @@ public:
     // Actions of the control port.
     void stop_sequencing();
     void restarted(std::uint64_t lost_blocks);  ///< stops sequencing and clears the override
-    void start_unasked();                       ///< sequences without asking the conductor
+    /// op-node runs on. With `keeps_blocks` the engine loses only their state, and calls them known.
+    void engine_restarted(std::uint64_t lost_blocks, bool keeps_blocks);
+    void discard_blocks_without_state() { without_state_.clear(); }
+    void start_unasked();  ///< sequences without asking the conductor
     /// Replaces the last `depth` blocks by `count` others, which are neither committed nor gossiped.
     void fork(std::uint64_t depth, std::uint64_t count);
     /// On this node's L1 the origin of `block` is gone. The node need not have the block yet.
@@ -162,6 +172,8 @@ private:
     bool was_set_back_{false};        ///< since it last inserted a block of its own
     std::uint64_t fork_choices_{0};   ///< counts the events that wake a waiting stop
     std::set<BlockHash> dropped_;     ///< by this node's L1
+    std::optional<Envelope> above_engine_;
+    std::map<std::uint64_t, Envelope> without_state_;
     bool engine_goes_back_{false};
     Instant reset_ends_;
     std::optional<Slot> rebuilds_from_;

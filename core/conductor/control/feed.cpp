@@ -25,12 +25,13 @@ void Feed::block_stored(Instant now, BlockNumber number) {
     while (!recent_.empty() && recent_.front().second < seen_at_ - grace_ - tolerated_lag) recent_.pop_front();
     recent_.emplace_back(number, now);
     stored_ = number;
-    fell_ = false;
+    fell_ = was_away_ = false;
 }
 
 void Feed::node_seen(Instant now, const std::optional<BlockNumber>& head) {
     node_ = head;
     seen_at_ = now;
+    was_away_ = !head || (was_away_ && *head < stored_);
     if (!head) return;
     const auto before = std::exchange(last_seen_, *head);
     if (*head == before) return;
@@ -81,6 +82,11 @@ peer_status::Continuation Feed::continuation(Instant now, bool published) const 
     using enum peer_status::Continuation;
     if (!node_ || (*node_ < stored_ && now < refuses_until_)) return cannot;
     return *node_ < due(grace_ + tolerated_lag, published) ? behind : ready;
+}
+
+bool Feed::node_has_lost_blocks() const {
+    return (fell_ || was_away_) && node_ && *node_ < due(grace_ + tolerated_lag, true) &&
+           seen_at_ >= moved_at_ + grace_;
 }
 
 std::optional<Duration> Feed::gossip_missing(Instant now) const {

@@ -34,6 +34,9 @@ public:
 
     [[nodiscard]] const std::optional<BlockNumber>& node_head() const { return node_; }
     [[nodiscard]] peer_status::Continuation continuation(Instant now, bool published) const;
+    /// The node has fallen or was away, and has stood below the replicated head since. One that only imports
+    /// slowly has not.
+    [[nodiscard]] bool node_has_lost_blocks() const;
     /// As in peer_status::Status.
     [[nodiscard]] std::optional<Duration> gossip_missing(Instant now) const;
     /// See Policy::fingerprint().
@@ -53,8 +56,9 @@ private:
     std::optional<BlockNumber> node_;
     BlockNumber last_seen_;  ///< the same, but it outlasts a silence
     Instant seen_at_{};
-    Instant moved_at_{};  ///< last, by a block that was not posted
-    bool fell_{false};    ///< the head has fallen, and no block was stored since
+    Instant moved_at_{};    ///< last, by a block that was not posted
+    bool fell_{false};      ///< the head has fallen, and no block was stored since
+    bool was_away_{false};  ///< since it last had the replicated head, or a block was stored
     std::optional<Posted> posted_;
     Instant wait_until_{};
     Instant refuses_until_{};

@@ -199,6 +199,11 @@ void Policy::block_offered(Instant at, BlockNumber number) {
 void Policy::on(const NodeSeen& event) {
     engine_silent_ = !event.head;
     feed_.node_seen(now_, event.head);
+    // An op-node whose engine has come back short stays active, and builds nothing. It is repaired as after a
+    // rival.
+    const bool controls =
+        s_.leads && s_.sequencing() && !paused_or_not_ready() && !s_.overridden && goes_by_ancestry();
+    if (controls && s_.node.may_lead() && feed_.node_has_lost_blocks()) s_.sibling = true;
 }
 
 void Policy::on(const NodeReady&) {

@@ -284,6 +284,7 @@ void NodeStanding::fill(Instant now, cluster_view::Report& report) const {
     report.stored_head = reported_block(stored_);
     report.branch = branch();
     report.offers_rival = offers_rival(now);
+    if (answers_ && !testifies_) report.node_obstacle = obstacle_;
     report.left = answers_ && departure_;
     report.follows_reorganisations = !evidence_ || evidence_->second.of_protocol;
     report.receives_blocks = receives_blocks(now);

@@ -42,7 +42,10 @@ public:
     /// Call it after the two above. `newest` is the block about which the driver was asked.
     void evidence_read(Instant now, const control::Head& newest, const Evidence& evidence,
                        const control::StoredChain& chain);
-    void evidence_failed() { testifies_ = false; }
+    void evidence_failed(std::string obstacle = {}) {
+        testifies_ = false;
+        obstacle_ = std::move(obstacle);
+    }
     /// Call it after evidence_read(). While it returns a block, ask the node for its block of that number and
     /// call compared().
     [[nodiscard]] std::optional<control::Head> next_to_compare(const control::StoredChain& chain);
@@ -108,6 +111,7 @@ private:
     /// The last evidence, and the newest block that it was about.
     std::optional<std::pair<control::Head, Evidence>> evidence_;
     bool testifies_{true};  ///< the last query for evidence has not failed
+    std::string obstacle_;  ///< of the last query that has failed
     std::optional<Departure> departure_;
     std::optional<Rivals> rivals_;
     bool unstored_{false};

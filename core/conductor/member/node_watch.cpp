@@ -64,10 +64,10 @@ void NodeWatch::head_read(const std::optional<control::Link>& head, Instant unti
 void NodeWatch::ask_for_evidence(const control::Link& newest) {
     if (!deps_.loop.policy().goes_by_ancestry() || std::exchange(reading_evidence_, true)) return end_look();
     deps_.node.read_evidence(newest, [this, newest](const std::optional<Evidence>& evidence) {
-        if (evidence)
+        if (evidence && evidence->obstacle.empty())
             standing_.evidence_read(deps_.clock.now(), newest.block, *evidence, deps_.applied_chain());
         else
-            standing_.evidence_failed();
+            standing_.evidence_failed(evidence ? evidence->obstacle : "");
         deps_.loop.node_seen(standing_.node_head());
         find_first_left();
     });

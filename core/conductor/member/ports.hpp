@@ -66,6 +66,7 @@ struct Evidence {
         own_head{};                          ///< set if the node has dropped its newest block for this ancestor
     std::optional<control::Head> settled{};  ///< the newest block that the protocol itself has derived
     bool of_protocol{true};                  ///< false: the driver cannot tell why the node is at `own_head`
+    std::string obstacle{};                  ///< if set, there is no evidence: why the node needs an operator
 };
 
 class NodeQueries {

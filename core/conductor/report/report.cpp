@@ -184,6 +184,7 @@ std::string to_json(const Report& report) {
         .raw("storedHead", block_json(report.stored_head))
         .raw("branch", branch_json(report.branch))
         .add("offersRival", report.offers_rival)
+        .add("nodeObstacle", report.node_obstacle)
         .add("left", report.left)
         .add("followsReorganisations", report.follows_reorganisations)
         .add("receivesBlocks", report.receives_blocks)
@@ -262,6 +263,7 @@ std::optional<Report> read_report(std::string_view text) {
     report.stored_head = read_block(in["storedHead"]);
     report.branch = read_branch(string_at(in, "branch"));
     report.offers_rival = in["offersRival"].boolean().value_or(false);
+    report.node_obstacle = string_at(in, "nodeObstacle");
     report.left = in["left"].boolean().value_or(false);
     report.follows_reorganisations = in["followsReorganisations"].boolean().value_or(false);
     report.receives_blocks = in["receivesBlocks"].boolean().value_or(false);

@@ -116,6 +116,7 @@ struct Report {
     bool publishes_unstored{false};      ///< this leader's node makes blocks and does not commit them
     std::optional<Block> head{};         ///< newest block of its node
     std::optional<Block> stored_head{};  ///< the replicated head, as far as it has applied the log
+    std::string node_obstacle{};         ///< why its node needs an operator, as `CAUSE; REMEDY`
     Branch branch{Branch::unknown};
     bool offers_rival{false};  ///< its node keeps committing a rival of a stored block
     /// Its node has left the replicated head, because the chain's protocol has dropped that block. `branch` is

@@ -76,6 +76,8 @@ DriverQueries::Task DriverQueries::evidence(plugin::Block newest,
                                             std::function<void(std::optional<member::Evidence>)> done) {
     const auto found = co_await node_.reorganisation(newest, evidence_limit);
     if (found) co_return done(member::Evidence{head_if_any(found->head), head_if_any(found->settled)});
+    if (found.error().status == CONDUCTOR_BAD_CONFIG && !found.error().text.empty())
+        co_return done(member::Evidence{.obstacle = found.error().text});
     if (found.error().status != CONDUCTOR_UNSUPPORTED) co_return done(std::nullopt);
     member::Evidence unproven{.of_protocol = false};
     if (now() - newest_since_ >= own_head_settles_after) {

@@ -391,6 +391,10 @@ Advice advice_for_override(const Diagnosis& d, const Member& member) {
 }
 
 void check_chain(Diagnosis& d) {
+    // Such a node also lacks the head or refuses its start, and the advice for those would not help.
+    if (d.leader != nullptr && !d.leader->report->paused && stands_still(*d.leader->report) &&
+        d.cluster.override_producer() == nullptr && check_node_obstacle(d, *d.leader, Severity::stopped))
+        return check_sequencers(d);
     const bool head_is_lost = check_lost_head(d);
     check_sequencers(d);
     if (head_is_lost) return;

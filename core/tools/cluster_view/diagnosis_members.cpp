@@ -121,6 +121,7 @@ bool node_hangs(const Member& member) {
 
 void check_node(Diagnosis& d, const Member& member, const Report& report) {
     const auto& id = member.id;
+    if (check_node_obstacle(d, member, Severity::warning)) return;
     if (d.has("forked", id) || d.has("offers_rival", id)) return;
     // The nodes are not at fault, and each of them looks forked, behind or unhealthy.
     if (d.leader != nullptr && d.has("head_lost", d.leader->id) && !node_is_silent(member)) return;
@@ -161,7 +162,11 @@ void check_node(Diagnosis& d, const Member& member, const Report& report) {
     if (const auto lag = d.cluster.lag(member).value_or(0); is_behind(d.cluster, member))
         d.add(Severity::warning, "behind", &member,
               "The node of " + id + " is " + std::to_string(lag) + " blocks behind.",
-              {Action::inspect, {id}, {}, "Check its peer-to-peer connections: " + command_for("health", id)});
+              {Action::inspect,
+               {id},
+               {},
+               "Check the peer-to-peer connections of op-node and of its execution client: " +
+                   command_for("health", id)});
 }
 
 void check_pause(Diagnosis& d, const Member& member, const Report& report) {
@@ -183,6 +188,19 @@ void check_pause(Diagnosis& d, const Member& member, const Report& report) {
 }
 
 }  // namespace
+
+bool check_node_obstacle(Diagnosis& d, const Member& member, Severity severity) {
+    const auto& obstacle = member.report->node_obstacle;
+    if (obstacle.empty()) return false;
+    if (d.has("node_stuck", member.id)) return true;
+    const auto end_of_cause = obstacle.rfind("; ");
+    const auto remedy =
+        end_of_cause == std::string::npos ? "read the log of the node" : obstacle.substr(end_of_cause + 2);
+    d.add(severity, "node_stuck", &member,
+          "The node of " + member.id + " cannot go on: " + obstacle.substr(0, end_of_cause) + ".",
+          {Action::configure, {member.id}, {}, "On " + member.id + ", " + remedy + "."});
+    return true;
+}
 
 void check_strangers(Diagnosis& d) {
     for (const auto& member : d.cluster.members) {

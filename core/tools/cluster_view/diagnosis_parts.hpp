@@ -45,6 +45,8 @@ void check_strangers(Diagnosis& diagnosis);
 void check_leadership(Diagnosis& diagnosis);
 /// Whether exactly one sequencer produces blocks, and whether they are stored.
 void check_chain(Diagnosis& diagnosis);
+/// Returns false if the driver of this member names no obstacle.
+bool check_node_obstacle(Diagnosis& diagnosis, const Member& member, Severity severity);
 /// What keeps a single member from taking over.
 void check_members(Diagnosis& diagnosis);
 /// What works now, but would not survive the loss of one member; and the leader's builder.

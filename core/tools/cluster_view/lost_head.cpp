@@ -14,6 +14,8 @@ namespace {
 constexpr std::int64_t reaction_ms = 3000;
 // A leader of version 0.2 gives gossip `control.catchup-timeout`, which is 36 s, before it posts a long gap.
 constexpr std::int64_t long_repair_ms = 45'000;
+// Posts fail while op-node resets. By this time it has done so, or its driver names the obstacle.
+constexpr std::int64_t node_reset_ms = 25'000;
 
 StartReason reason_of(const Report& report) {
     return report.start_obstacle ? report.start_obstacle->reason : StartReason::unknown;
@@ -129,7 +131,9 @@ std::optional<LostHead> lost_head(const Cluster& cluster) {
         if (&member != leader && (keeps_head(cluster, member) || may_be_repaired(cluster, member)))
             return std::nullopt;
     const auto stands_ms = report.stored_head_age_ms.value_or(report.watched_ms.value_or(0));
-    return LostHead{*loss, stands_ms >= patience_ms(report, *loss)};
+    const bool may_reset = reason_of(report) == StartReason::post_failed &&
+                           report.head_age_ms.value_or(report.watched_ms.value_or(0)) < node_reset_ms;
+    return LostHead{*loss, !may_reset && stands_ms >= patience_ms(report, *loss)};
 }
 
 Advice advice_for_lost_head(const Cluster& cluster, HeadLoss loss) {

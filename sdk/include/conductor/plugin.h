@@ -228,7 +228,7 @@ typedef struct conductor_sequencer_driver {
     /* Since 0.3, and optional (NULL or UNSUPPORTED). Reports what the chain's protocol has decided about the
      * node's blocks; `newest` is what `unsafe_head` has just returned. The cluster gives up replicated blocks
      * on this evidence, so a driver that is in doubt sets nothing. A node that does not know its head yet gives
-     * REMOTE_ERROR. */
+     * REMOTE_ERROR. If only an operator can help, return BAD_CONFIG with the text `CAUSE; REMEDY`. */
     conductor_status (*reorganisation)(void* self, const conductor_call*, const conductor_block* newest,
                                        conductor_reorganisation* out);
 } conductor_sequencer_driver;

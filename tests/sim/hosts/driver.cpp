@@ -38,6 +38,8 @@ control::Answer Driver::answer(const control::Task& task) {
         log_.fetched = node_.at(fetch->block.number);
         if (log_.fetched != nullptr && log_.fetched->hash == fetch->block.hash) return control::Done{};
     } else {
+        if (std::exchange(node_.above_engine, false))
+            return control::Failed{FailureKind::remote_error, "op-node must reset first"};
         const auto number = std::get<control::PostPayload>(task).number;
         auto stored = log_.state().head_position();
         if (!stored || stored->number != number) stored = log_.state().former_head(number);

@@ -18,7 +18,7 @@ void Node::kill() {
     ++run_;
     up_ = active_ = overridden_ = committing_ = stalled = unhealthy = withholds_ = imports_nothing = false;
     failing_stops = 0;
-    engine_down = headless = false;
+    engine_down = headless = above_engine = false;
     sealed_ = rewound_to_ = nullptr;
     stop_waits_ = false;
 }
@@ -30,6 +30,12 @@ void Node::restart(bool sequencing, std::size_t lost) {
     active_ = sequencing && up_;
     safe_ = std::min(safe_, newest().number.value());
     notice_l1();
+}
+
+void Node::restart_engine(std::size_t lost) {
+    host_.world.disturb();
+    blocks_.resize(blocks_.size() - std::min(lost, blocks_.size() - 1));
+    above_engine = true;
 }
 
 bool Node::allows(const Block& block) const {
@@ -153,7 +159,7 @@ control::Answer Node::override_conductor() {
 }
 
 void Node::insert(const Block& block) {
-    if (block.parent != head().hash || block.invalid || (imports_nothing && !active_)) return;
+    if (block.parent != head().hash || block.invalid || above_engine || (imports_nothing && !active_)) return;
     // op-node does not check the origin, so it also takes a block that it has dropped.
     if (at(block.number) != &block) {
         blocks_.resize(block.number.value());
@@ -174,7 +180,7 @@ void Node::tick() {
             if (hears(other)) catch_up(other.node);
         return;
     }
-    if (stalled || engine_down || headless) return;
+    if (stalled || above_engine || engine_down || headless) return;
     if (build_time > Duration::zero() && host_.world.schedule.now() < building_since_ + build_time) return;
     rebuilds_ = rebuilds_ || build_time > block_time;
     if (!allows(head())) return notice_l1();
@@ -227,7 +233,7 @@ bool Node::hears(const Host& other) const {
 
 // A node fetches what it has missed, but never leaves its own branch.
 void Node::catch_up(const Node& other) {
-    if (imports_nothing || other.at(head().number) != &head()) return;
+    if (imports_nothing || above_engine || other.at(head().number) != &head()) return;
     const auto last = std::ranges::find_if(
         other.blocks_.rbegin(), other.blocks_.rend(),
         [&](const Block* block) { return block->published && block->number <= other.head().number; });

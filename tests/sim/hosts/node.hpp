@@ -26,6 +26,8 @@ public:
     void kill();
     /// `lost`: its execution client comes back without that many blocks.
     void restart(bool sequencing = false, std::size_t lost = 0);
+    /// Only its engine restarts, and loses that many blocks.
+    void restart_engine(std::size_t lost);
     /// Replaces its newest `back` blocks by `length` others, which nobody has published.
     void branch_off(std::size_t back, std::size_t length);
     /// Replaces its chain by that which ends in `last`.
@@ -73,6 +75,7 @@ public:
     bool engine_down{false};           ///< op-node responds, and its engine does not
     bool headless{false};              ///< op-node is in a reset that does not end
     Duration build_time{};             ///< of each block; a stop discards the work
+    bool above_engine{false};          ///< op-node neither builds nor imports until it is reset
     unsigned failing_stops{0};         ///< so many calls to stop it get an error
     unsigned starts{0};                ///< counts the starts of its sequencer
 

@@ -52,6 +52,19 @@ void far_behind_after_power_cut(World& world, Twists& /*twists*/) {
     mend(hosts);
 }
 
+void engines_come_back_short(World& world, Twists& /*twists*/) {
+    const auto hosts = found_cluster(world, NodeKind::op_node);
+    world.actors.sleep(world.random.between(8s, 9s));
+    for (auto* host : hosts) host->node.engine_down = true;
+    world.actors.sleep(world.random.between(200ms, 10s));
+    for (auto* host : hosts) {
+        host->node.restart_engine(1 + world.below(6));
+        host->node.engine_down = false;
+    }
+    require_first_block(world, 10s, "after the engines have come back");
+    mend(hosts);
+}
+
 // The third member is a witness, or has no working node. Only it reaches both sequencers.
 void single_link_cut(World& world, Twists& /*twists*/) {
     const auto hosts = world.add_cluster({"seq-1", "seq-2", "seq-3"}, NodeKind::op_node);

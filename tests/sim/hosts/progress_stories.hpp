@@ -11,6 +11,7 @@ void single_link_cut(World& world, Twists& twists);
 void builders_down(World& world, Twists& twists);
 void standbys_import_nothing(World& world, Twists& twists);
 void slow_nodes(World& world, Twists& twists);
+void engines_come_back_short(World& world, Twists& twists);
 void long_outage(World& world, Twists& twists);
 void conductors_stall(World& world, Twists& twists);
 void preferred_member(World& world, Twists& twists);

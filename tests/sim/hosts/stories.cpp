@@ -460,7 +460,7 @@ void two_operators(World& world, Twists& /*twists*/) {
     mend(hosts);
 }
 
-constexpr std::array<Story, 31> all_stories{{{"storm", 5, storm},
+constexpr std::array<Story, 32> all_stories{{{"storm", 5, storm},
                                              {"override", 6, overridden},
                                              {"override_ended", 2, override_ended},
                                              {"override_outgrown", 1, override_outgrown},
@@ -488,6 +488,7 @@ constexpr std::array<Story, 31> all_stories{{{"storm", 5, storm},
                                              {"builders_down", 1, builders_down},
                                              {"standbys_import_nothing", 1, standbys_import_nothing},
                                              {"long_outage", 1, long_outage},
+                                             {"short_engines", 1, engines_come_back_short},
                                              {"slow_nodes", 2, slow_nodes},
                                              {"conductors_stall", 1, conductors_stall},
                                              {"preferred_member", 1, preferred_member}}};

@@ -118,6 +118,11 @@ TEST_CASE_METHOD(Standstill, "nodes below the replicated head", "[lost_head]") {
         CHECK_THAT(first().fix,
                    Catch::Contains("block 100") && Catch::Contains("Only if the block is invalid"));
     }
+    SECTION("wait for the reset of op-node") {
+        leader().start_obstacle = StartObstacle{StartReason::post_failed};
+        leader().head_age_ms = 12'000;
+        CHECK(first().advice.action == Action::wait);
+    }
     SECTION("are being repaired from the log") {
         leader().start_obstacle = StartObstacle{StartReason::behind};
         leader().stranded = true;
