@@ -163,7 +163,7 @@ private:
     RpcLog rpc_log_;
     rpc::MetricsObserver rpc_observer_;
     rpc::CommitHandler commits_;
-    std::optional<rpc::NodeUpstream> upstream_;
+    std::unique_ptr<rpc::Upstream> upstream_;
     std::optional<cluster_view::LivePage> page_;
     rpc::MethodTable methods_;
     std::optional<rpc::Routes> routes_;

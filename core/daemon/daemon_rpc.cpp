@@ -179,16 +179,17 @@ void Daemon::admit_clients() {
 
 Daemon::Started Daemon::add_proxy(const boost::asio::any_io_executor& thread,
                                   std::shared_ptr<http::MemoryBudget> answers) {
-    if (settings_.witness) return {};
     const auto nodes = opstack::proxied_nodes(settings_);
-    if (nodes)
-        upstream_.emplace(thread, *nodes, std::move(answers), descriptor_plan(settings_).proxy,
-                          answer_limit(settings_));
+    if (settings_.witness)
+        upstream_ = std::make_unique<rpc::NoUpstream>();
+    else if (nodes)
+        upstream_ = std::make_unique<rpc::NodeUpstream>(
+            thread, *nodes, std::move(answers), descriptor_plan(settings_).proxy, answer_limit(settings_));
     if (!settings_.values.flag("rpc.enable-proxy")) return {};
-    const auto leads = [this] { return acts_as_leader(); };
-    const auto added =
-        nodes ? rpc::add_proxied_methods(methods_, settings_.values.list("proxy.methods"), {leads, *upstream_})
-              : Result<void, ErrorText>{nodes.error()};
+    const auto leads = [this] { return !settings_.witness && acts_as_leader(); };
+    const auto added = upstream_ ? rpc::add_proxied_methods(methods_, settings_.values.list("proxy.methods"),
+                                                            {leads, *upstream_})
+                                 : Result<void, ErrorText>{nodes.error()};
     if (!added) return ErrorText{"failed to setup: failed to initialize rpc server: " + added.error().text};
     return {};
 }

@@ -22,6 +22,15 @@ public:
     virtual boost::asio::awaitable<Answer> ask(Backend backend, std::string method, std::string params) = 0;
 };
 
+/// For a witness. op-batcher throttles every conductor in its list, and exits if one does not know the method.
+/// That is the only call that a member forwards without leading, and a witness has nothing to throttle.
+class NoUpstream final : public Upstream {
+public:
+    boost::asio::awaitable<Answer> ask(Backend, std::string, std::string) override {
+        co_return std::string{"true"};
+    }
+};
+
 struct ProxyDependencies {
     std::function<bool()> serves;  ///< true if this member leads now or is overridden; any thread
     Upstream& upstream;            ///< outlives the table

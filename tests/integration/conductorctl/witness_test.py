@@ -18,6 +18,8 @@ class Witness(HostsTest):
         findings = json.loads(hosts[2].ctl("doctor --output json", None).stdout)["findings"]
         self.assertEqual([found["text"] for found in findings if found["result"] == "error" and found["check"] != "disk"], [])
         hosts[1].ctl("health")
+        self.assertIs(hosts[1].call("miner_setMaxDASize", "0x1", "0x2"), True)
+        self.assertRaisesRegex(RpcError, "non-leader", hosts[1].call, "admin_sequencerActive")
         for host in (hosts[2], hosts[3], hosts[1]):
             host.kill()
             self.await_block_from(*(other for other in hosts.with_nodes() if other is not host))
