@@ -63,6 +63,7 @@ public:
         enqueue(NodeSeen{head ? std::optional{head->number} : std::nullopt});
     }
     void membership_changed(bool in_cluster) { enqueue(MembershipChanged{in_cluster}); }
+    void founded() { enqueue(Founded{}); }
     void started_by_hand() { enqueue(StartedByHand{}); }
     /// op-node has confirmed that it uses a conductor, and the store is open.
     void node_ready() { enqueue(NodeReady{}); }

@@ -184,6 +184,7 @@ void Policy::on(const HeadMoved& event) {
     futile_starts_ = hand_overs_ = 0;
     head_refusal_.reset();
     if (!s_.leads) last_target_ = {};
+    founder_ = founder_ && s_.leads;
     newest_ = event.head;
     offered_ = event.head.number;
     const bool goes_on = s_.leads && s_.active == Active::yes && plan_ == Plan::none && !settle_until_;

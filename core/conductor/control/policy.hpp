@@ -101,6 +101,7 @@ struct MembershipChanged {
     bool in_cluster{true};
 };
 struct StartedByHand {};  ///< the previous process left a sequencer running that it had not started
+struct Founded {};        ///< this member has founded the cluster, and has been paused since
 struct OverrideSet {
     bool on{false};
 };
@@ -119,8 +120,8 @@ struct Answered {
     Answer answer;
 };
 using Event = std::variant<Tick, RoleChanged, HealthReported, PeersSeen, HeadMoved, NodeReady, SiblingRefused,
-                           NodeJudged, NodeSeen, MembershipChanged, StartedByHand, OverrideSet, PauseRequest,
-                           ResumeRequest, WaivePeerCheckRequest, StopRequest, Answered>;
+                           NodeJudged, NodeSeen, MembershipChanged, StartedByHand, Founded, OverrideSet,
+                           PauseRequest, ResumeRequest, WaivePeerCheckRequest, StopRequest, Answered>;
 
 // ---- decisions ---------------------------------------------------------------------------------------------
 
@@ -205,6 +206,7 @@ private:
     void on(const NodeSeen& event);
     void on(const MembershipChanged& event);
     void on(const StartedByHand&) { s_.started_by = StartedBy::other; }
+    void on(const Founded&) { founder_ = true; }
     void on(const OverrideSet& event) { s_.overridden = event.on; }
     void on(const PauseRequest& event);
     void on(const ResumeRequest& event);
@@ -319,6 +321,7 @@ private:
 
     bool prev_presumed_{false};  ///< `prev.active` is a guess until the node responds
     bool elected_idle_{false};   ///< paused or not ready ever since the election
+    bool founder_{false};        ///< until its first resume, or until the chain runs without it
     bool yielded_{false};        ///< has tried to yield in this term
     bool warned_no_successor_{false};
     Instant elected_at_{};

@@ -226,7 +226,7 @@ void Policy::active_reported(const Answer& answer) {
     stop_denied_ = denies || (stop_denied_ && reported->active);
     if (resumes_.empty()) return;
     answer_resumes({});
-    s_.paused = false;
+    s_.paused = founder_ = false;
     reset_backoff();
     log(Level::info, "OpConductor has been resumed", "resumed", {});
 }

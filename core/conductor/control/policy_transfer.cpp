@@ -267,6 +267,8 @@ void Policy::conclude_hand_over() {
 void Policy::consider_yield() {
     using enum peer_status::Continuation;
     if (!s_.leads || plan_ != Plan::none || retry_at_ > now_) return;
+    // Scripts for op-conductor add all voters at the founder, and start its sequencer, before they resume it.
+    if (founder_ && !settings_.witness) return;
     const bool idle = s_.active == Active::no || (!s_.ready && s_.active != Active::yes);
     if (!settings_.witness && !(settings_.yield_when_idle && elected_idle_ && idle && !yielded_)) return;
     auto successors = members_that_follow_l1();

@@ -106,6 +106,8 @@ control::StoredChain Member::applied_chain() const {
 void Member::restore() {
     auto& saved = ports_.saved;
     orders_.restore(read_orders(saved));
+    if (const auto& pause = orders_.orders().state().paused; pause && pause->reason == founding_pause)
+        loop_.founded();
     history_.restore(saved.read(saved_name::history).value_or(""));
     saved_by_hand_ = saved.read(saved_name::started_by_hand).has_value();
     if (saved_by_hand_) loop_.started_by_hand();
@@ -276,6 +278,7 @@ void Member::create_cluster(const control::OperatorDone& done) {
     ports_.raft.bootstrap(address, [this, done](std::optional<consensus::RejectReason> refusal) {
         const auto error = refusal ? consensus::client_text(*refusal, {}) : std::string{};
         if (!refusal) {
+            loop_.founded();
             orders_.pause_for({.reason = founding_pause}, [](const std::string&) {});
             write_log({Level::warn, "Raft cluster bootstrapped, pausing conductor.", "", {}});
         } else if (refusal == consensus::RejectReason::already_bootstrapped) {
