@@ -121,7 +121,8 @@ Daemon::Started Daemon::create_control() {
     const auto worker = [this](std::function<void()> work) { asio::post(workers_.next(), std::move(work)); };
     control_.emplace(settings_, ControlRuntime::Dependencies{core_, *plugins_, *metrics_, raft_gate_, files_,
                                                              node_probes_, std::move(*peers), chain, version_,
-                                                             worker, [this] { stop(exit_ok); }});
+                                                             worker, [this] { stop(exit_ok); },
+                                                             [this] { return relay_ && relay_->relays(); }});
     return {};
 }
 

@@ -1,4 +1,4 @@
-// The driver for kona-node (docs/nodes.md). Up to v1.19.6 kona-node checks neither the head nor its
+// The driver for kona-node (docs/nodes.md). Older versions of kona-node check neither the head nor their
 // own state at a start, and a successful stop may return an error. This driver makes the missing checks.
 #include "plugins/driver-op-node/admin_driver.hpp"
 
@@ -16,15 +16,15 @@ public:
     explicit Kona(conductor::Host host) : Driver{host} {}
 
     void start(const conductor_call&) override {
-        host_.log(
-            CONDUCTOR_LOG_WARN,
-            "kona-node v1.19 starts sequencing by itself unless KONA_NODE_SEQUENCER_STOPPED=true, never asks "
-            "for the leader, and publishes a block even if its commit failed. "
-            "It needs commit.on-sibling=go and control.stop-soft-timeout=10s",
-            {{"event", "kona_limitations"}});
+        host_.log(CONDUCTOR_LOG_WARN,
+                  "kona-node starts sequencing by itself unless KONA_NODE_SEQUENCER_STOPPED=true, and needs "
+                  "control.stop-soft-timeout=10s. A version that publishes a block although its commit failed "
+                  "can fork "
+                  "the chain, and needs commit.on-sibling=go",
+                  {{"event", "kona_limitations"}});
     }
 
-    // Up to v1.19.6 kona-node ignores the hash. Later versions and Base's node need it.
+    // Older versions ignore the hash. Later ones and Base's node need it.
     Outcome start_sequencer(const conductor_call& call, const std::optional<Hash>& head) override {
         return compare_and_start(call, head, true, true);
     }

@@ -59,6 +59,9 @@ public:
     }
     /// The median of the latest times between two blocks; empty until there are five.
     [[nodiscard]] std::optional<Duration> block_time() const { return block_time_; }
+    [[nodiscard]] std::optional<Instant> next_block_at() const {
+        return stored_at_ && block_time_ ? std::optional{*stored_at_ + *block_time_} : std::nullopt;
+    }
     /// See Policy::fingerprint().
     [[nodiscard]] std::string fingerprint(Instant now) const;
 

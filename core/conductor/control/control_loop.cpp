@@ -66,8 +66,7 @@ void ControlLoop::replace_checks(const std::vector<CheckPlan>& plans, std::vecto
     request_turn();
 }
 
-void ControlLoop::after_next_commit(std::function<void()> then) {
-    const auto wait = policy_.commit_wait();
+void ControlLoop::after_next_commit(std::optional<Duration> wait, std::function<void()> then) {
     if (!wait) return then();
     if (after_commit_.empty()) commit_awaited_until_ = deps_.core.now() + *wait;
     after_commit_.push_back(std::move(then));
@@ -124,6 +123,13 @@ void ControlLoop::resume(OperatorDone done) {
 
 void ControlLoop::waive_peer_check(OperatorDone done) {
     submit<WaivePeerCheckRequest>(std::move(done));
+}
+
+void ControlLoop::prepare_transfer(bool relays, std::function<void()> then) {
+    const auto wait = relays ? policy_.commit_wait() : policy_.seal_wait(deps_.core.now());
+    after_next_commit(wait, [this, then = std::move(then)] {
+        submit<TransferRequest>([then](const std::string&) { then(); });
+    });
 }
 
 void ControlLoop::override_leader(LeaderOverride request, OperatorDone done) {
@@ -242,7 +248,7 @@ void ControlLoop::perform(const Action& action) {
         if (in_flight_.contains(call)) enqueue(Answered{call, std::move(answer)});  // unless abandoned
     };
     if (std::holds_alternative<AwaitCommit>(action.task))
-        return after_next_commit([answered] { answered(Done{}); });
+        return after_next_commit(policy_.commit_wait(), [answered] { answered(Done{}); });
     port(where).make(action, while_alive(answered));
 }
 

@@ -74,9 +74,9 @@ public:
     /// As HealthScheduler::replace(). The loop calls no other checks from now on.
     void replace_checks(const std::vector<CheckPlan>& plans, std::vector<HealthCheck*> checks);
 
-    /// Runs `then` right after the next commit, so that a transfer discards no block in progress. It runs at
-    /// once if no commit is to be expected, and after at most two block times.
-    void after_next_commit(std::function<void()> then);
+    /// Runs `then` when an operator's transfer may begin (docs/design/control-loop.md#transfer-of-leadership).
+    /// `relays`: clients are getting flashblocks of the block in progress.
+    void prepare_transfer(bool relays, std::function<void()> then);
 
     void pause(std::string by, OperatorDone done) override;
     void resume(OperatorDone done) override;
@@ -108,6 +108,8 @@ private:
     template <class OperatorRequest>
     void submit(OperatorDone done);
     void enqueue(Event event);
+    /// Without a `wait` it runs `then` at once.
+    void after_next_commit(std::optional<Duration> wait, std::function<void()> then);
     void end_commit_wait(bool leaves);
     void later(std::function<void()> work);
     void request_turn();

@@ -52,6 +52,7 @@ Decision Policy::step(Instant now, const Event& event) {
     mark_contacts();
     std::visit([this](const auto& alternative) { on(alternative); }, event);
     expire();
+    release_transfers();
     advance();
     health_is_new_ = false;
     out_.finished = finished_;

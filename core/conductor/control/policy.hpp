@@ -41,6 +41,7 @@ struct PolicySettings {
     bool builder{false};               ///< a gate checks its builder
     bool yield_when_idle{true};        ///< `paused.yield-leadership`
     bool transfer_at_shutdown{true};   ///< `shutdown.transfer-leadership`
+    bool stop_before_transfer{false};  ///< the node would publish a block whose commit has failed
     bool warn_active_sequencer{true};  ///< warn about another active sequencer
     /// `unsafe-repair-depth`: a leader that lacks more blocks gives way to a ready member. 1: no standby is
     /// fed.
@@ -114,14 +115,19 @@ struct ResumeRequest {
 struct WaivePeerCheckRequest {
     OperatorRequestId request_id;
 };
+/// An operator is about to transfer leadership. The reply says that the sequencer is ready for that.
+struct TransferRequest {
+    OperatorRequestId request_id;
+};
 struct StopRequest {};  ///< shut down; answered by Decision::finished
 struct Answered {
     Call call;
     Answer answer;
 };
-using Event = std::variant<Tick, RoleChanged, HealthReported, PeersSeen, HeadMoved, NodeReady, SiblingRefused,
-                           NodeJudged, NodeSeen, MembershipChanged, StartedByHand, Founded, OverrideSet,
-                           PauseRequest, ResumeRequest, WaivePeerCheckRequest, StopRequest, Answered>;
+using Event =
+    std::variant<Tick, RoleChanged, HealthReported, PeersSeen, HeadMoved, NodeReady, SiblingRefused, NodeJudged,
+                 NodeSeen, MembershipChanged, StartedByHand, Founded, OverrideSet, PauseRequest, ResumeRequest,
+                 WaivePeerCheckRequest, TransferRequest, StopRequest, Answered>;
 
 // ---- decisions ---------------------------------------------------------------------------------------------
 
@@ -161,6 +167,8 @@ public:
     void fill(Instant now, peer_status::Status& status) const;
     /// How long a planned transfer waits for the next commit; empty if none is to be expected.
     [[nodiscard]] std::optional<Duration> commit_wait() const;
+    /// The same for an operator's transfer while no flashblocks are relayed; empty unless a seal is near.
+    [[nodiscard]] std::optional<Duration> seal_wait(Instant now) const;
     [[nodiscard]] bool witness() const { return settings_.witness; }
     /// The time of the first call to the node that no success has followed.
     [[nodiscard]] std::optional<Instant> node_asked_since() const { return node_asked_since_; }
@@ -211,6 +219,8 @@ private:
     void on(const PauseRequest& event);
     void on(const ResumeRequest& event);
     void on(const WaivePeerCheckRequest& event);
+    void on(const TransferRequest& event);
+    void release_transfers();
     void on(const StopRequest&);
     void on(const Answered& event);
     void mark_contacts();
@@ -313,6 +323,7 @@ private:
     bool stop_denied_{false};    ///< the node confirmed a stop but kept sequencing
     bool health_is_new_{false};
     std::vector<OperatorRequestId> resumes_;
+    std::vector<OperatorRequestId> transfers_;  ///< they wait for the stop
     std::optional<Head> newest_;
     bool waived_{false};
     bool started_on_newest_{false};  ///< and the node has offered no rival since

@@ -147,6 +147,31 @@ std::optional<Duration> Policy::commit_wait() const {
     return longest_commit_wait;
 }
 
+// A transfer that meets a seal costs that block, and Base's node would offer it for ever. But Base's tool
+// allows the whole call only 500 ms.
+std::optional<Duration> Policy::seal_wait(Instant now) const {
+    constexpr Duration near = std::chrono::milliseconds{150};
+    constexpr Duration longest = std::chrono::milliseconds{250};
+    return commit_wait() && watch_.next_block_at() <= now + near ? std::optional{longest} : std::nullopt;
+}
+
+// A block that kona-node seals during the transfer is refused and published all the same. It can then displace
+// the next leader's block on every node.
+void Policy::on(const TransferRequest& event) {
+    const bool stops = settings_.stop_before_transfer && s_.leads && s_.sequencing() &&
+                       !paused_or_not_ready() && !s_.overridden && !s_.stopping;
+    if (!stops) return out_.replies.push_back({event.request_id, {}});
+    transfers_.push_back(event.request_id);
+    if (plan_ == Plan::none) begin_stop(LoopAction::stop);
+}
+
+// If the transfer fails, the sequencer is started again after `settle_limit`.
+void Policy::release_transfers() {
+    if (transfers_.empty() || (node_ && std::holds_alternative<StopSequencer>(node_->task))) return;
+    if (s_.leads) settle_until_ = now_ + settings_.settle_limit;
+    for (const auto request : std::exchange(transfers_, {})) out_.replies.push_back({request, {}});
+}
+
 // ---- handing over -------------------------------------------------------------------------------------------
 
 void Policy::step_aside() {

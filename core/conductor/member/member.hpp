@@ -93,8 +93,10 @@ public:
 
     // ---- calls of operators ----
     [[nodiscard]] OrderKeeper& orders() { return orders_; }
-    /// As in control::ControlLoop. A planned transfer begins with it.
-    void after_next_commit(std::function<void()> then) { loop_.after_next_commit(std::move(then)); }
+    /// As in control::ControlLoop. An operator's transfer begins with it.
+    void prepare_transfer(bool relays, std::function<void()> then) {
+        loop_.prepare_transfer(relays, std::move(then));
+    }
     void replace_checks(const std::vector<control::CheckPlan>& plans,
                         std::vector<control::HealthCheck*> checks) {
         loop_.replace_checks(plans, std::move(checks));

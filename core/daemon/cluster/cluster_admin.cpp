@@ -231,10 +231,10 @@ asio::awaitable<void> ClusterAdmin::transfer_leadership(std::optional<ServerId> 
     auto error = co_await wrong_address_error(target, address);
     // An empty id would let consensus choose the target. An unset variable in a script must not do that.
     if (requested_target && target.empty()) error = "cannot find replication state for \"\"";
-    if (error.empty() && deps_.after_next_commit) {
-        const rpc::Pending<bool> committed{core_.get_executor()};
-        deps_.after_next_commit([committed] { committed.give(true); });
-        const auto arrived = co_await committed.wait();
+    if (error.empty() && deps_.prepare_transfer) {
+        const rpc::Pending<bool> prepared{core_.get_executor()};
+        deps_.prepare_transfer([prepared] { prepared.give(true); });
+        const auto arrived = co_await prepared.wait();
         if (!arrived) error = shut_down;
     }
     if (error.empty()) error = co_await transfer_to(target);

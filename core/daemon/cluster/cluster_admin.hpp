@@ -27,7 +27,7 @@ public:
         std::function<void(BlockHash, PayloadDone)> newest_payload;
         std::function<bool()> stranded{};  ///< optional: no node has the replicated head
         /// Optional. Runs its argument at the moment for a planned transfer.
-        std::function<void(std::function<void()>)> after_next_commit{};
+        std::function<void(std::function<void()>)> prepare_transfer{};
     };
     /// `transfer_limit` is `raft.transfer-timeout`.
     ClusterAdmin(boost::asio::io_context& core, ServerId self, Duration transfer_limit, Dependencies deps)

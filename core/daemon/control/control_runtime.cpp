@@ -32,7 +32,7 @@ void ControlRuntime::tell_observers() {
 ClusterAdmin::Dependencies ControlRuntime::admin_dependencies() {
     return {[this] { return member_.peers(); }, std::bind_front(&ControlRuntime::read_own_head, this),
             [this] { return member_.stranded(); },
-            [this](std::function<void()> then) { member_.after_next_commit(std::move(then)); }};
+            [this](std::function<void()> then) { member_.prepare_transfer(deps_.relays(), std::move(then)); }};
 }
 
 std::unique_ptr<NodePort> ControlRuntime::make_node_port() {

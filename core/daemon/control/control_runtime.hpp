@@ -41,6 +41,7 @@ public:
         std::string version;
         std::function<void(std::function<void()>)> worker;  ///< as NodePort::Dependencies::worker
         std::function<void()> request_exit;                 ///< an operator asks the process to stop
+        std::function<bool()> relays;                       ///< flashblocks are being relayed
     };
     /// `settings` and all references in `deps` outlive this object.
     ControlRuntime(const config::Settings& settings, Dependencies deps);

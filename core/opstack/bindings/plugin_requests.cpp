@@ -160,6 +160,10 @@ bool checks_builder(const config::Settings& settings) {
            });
 }
 
+bool drives_kona(const config::Settings& settings) {
+    return settings.plugins.driver && settings.plugins.driver->plugin == kona_id;
+}
+
 bool is_live_plugin_flag(std::string_view name) {
     return std::ranges::any_of(flag_bindings,
                                [name](const auto& binding) { return binding.live && binding.flag == name; });

@@ -42,5 +42,6 @@ struct PluginRequest {
 
 /// A gate checks this member's rollup-boost and its builder.
 [[nodiscard]] bool checks_builder(const config::Settings& settings);
+[[nodiscard]] bool drives_kona(const config::Settings& settings);
 
 }  // namespace conductor::opstack

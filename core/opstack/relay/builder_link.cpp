@@ -132,6 +132,7 @@ asio::awaitable<bool> BuilderLink::relay_message() {
     const bool too_large = size > options_.max_message_size;
     if (leads && !too_large) {
         metrics_.relay_messages.add({{"result", "forwarded"}});
+        forwarded_at_ = now();
         server_.publish(payload, socket_->message_type(), now());
         co_return true;
     }
@@ -142,6 +143,10 @@ asio::awaitable<bool> BuilderLink::relay_message() {
             "discarding a message larger than rollupboost.ws-max-message-size",
             {{"bytes", size}, {"limit", options_.max_message_size}, {"event", "flashblock_too_large"}});
     co_return true;
+}
+
+bool BuilderLink::forwards() const {
+    return forwarded_at_.load() > now() - std::chrono::seconds{1};
 }
 
 asio::awaitable<void> BuilderLink::stop() {

@@ -24,6 +24,8 @@ public:
     boost::asio::awaitable<void> stop();
     /// Any thread.
     [[nodiscard]] bool connected() const { return connected_.load(); }
+    /// It has forwarded a message within the last second. Any thread.
+    [[nodiscard]] bool forwards() const;
 
 private:
     boost::asio::awaitable<void> run();
@@ -41,6 +43,7 @@ private:
     LogRateLimiter size_log_;
     bool stopping_{false};
     std::atomic<bool> connected_{false};
+    std::atomic<Instant> forwarded_at_{Instant::min()};
     TaskGroup tasks_;
 };
 

@@ -25,6 +25,7 @@ public:
     void stop();
     /// Any thread.
     [[nodiscard]] bool builder_connected() const { return builder_.connected(); }
+    [[nodiscard]] bool relays() const { return builder_.forwards(); }
 
 private:
     boost::asio::awaitable<void> close_all();

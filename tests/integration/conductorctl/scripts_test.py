@@ -2,7 +2,7 @@
 import time
 import unittest
 
-from harness import rpc
+from harness import RpcError, rpc
 from hosts import HostsTest, eventually
 
 
@@ -20,6 +20,30 @@ class Scripts(HostsTest):
         founder.call("conductor_resume")
         self.await_block_from(founder)
         self.assert_one_growing_chain()
+
+    def test_a_transfer_does_not_wait_for_the_next_block(self):
+        hosts = self.make_hosts(block_ms=2000).bootstrap()
+        eventually(lambda: len(hosts.published()) > 6)
+        leader = hosts.leader()
+        self.await_block_from(leader)
+        sealed = leader.sim("status")["sealed"]
+        leader.call("conductor_transferLeader")
+        self.assert_one_growing_chain()
+        self.assertEqual(leader.sim("status")["sealed"], sealed)
+
+    def test_kona_is_stopped_before_a_transfer_and_started_again_if_that_fails(self):
+        hosts = self.make_hosts(node="kona")
+        config = hosts.folder / "conductord.toml"
+        config.write_text('[driver]\nplugin = "io.conductord.kona"\n[control]\nstop-soft-timeout = "10s"\n')
+        for host in hosts.all:
+            host.set(CONFIG=str(config))
+        leader = hosts.bootstrap().leader()
+        self.assertRaises(RpcError, leader.call, "conductor_transferLeaderToServer", "nobody", "")
+        self.await_block_from(leader)
+        leader.sim("fault", "cl", {"method": "admin_stopSequencer", "kind": "hang", "ms": 700})
+        leader.call("conductor_transferLeader")
+        self.assert_one_growing_chain()
+        self.assertEqual(leader.sim("status")["commits_failed"], 0)
 
 
 if __name__ == "__main__":

@@ -74,8 +74,8 @@ void Conductor::serve(const RpcRequest& request, const Respond<RpcAnswer>& respo
     if (const auto change = changes.find(method); change != changes.end())
         return change_members(change->second, params, done);
     if (method == "conductor_transferLeaderToServer")
-        return member_.after_next_commit(
-            [this, target = ServerId{param(0).string().value_or("")}, done] { transfer(target, done); });
+        return member_.prepare_transfer(
+            false, [this, target = ServerId{param(0).string().value_or("")}, done] { transfer(target, done); });
     if (method == "conductor_resetUnsafeHead") return reset_head(param(0).string().value_or(""), respond);
     if (method == "conductor_callNode")
         return call_node(param(0).string().value_or(""), param(1).string().value_or(""), respond);

@@ -70,10 +70,11 @@ TEST_CASE("a shutdown stops the sequencer after the next commit, and silences th
     CHECK(loop.node.count("stop") == 1);
 }
 
-TEST_CASE("an operator's transfer waits for a commit, but not without a limit", "[control][planned]") {
+TEST_CASE("beside a relay an operator's transfer waits for a commit, but not without a limit",
+          "[control][planned]") {
     SteadyLoop loop;
     int runs = 0;
-    loop.conductor->after_next_commit([&] { ++runs; });
+    loop.conductor->prepare_transfer(true, [&] { ++runs; });
     loop.core.pass(100ms);
     CHECK(runs == 0);
     SECTION("a commit comes, and the transfer fails") {
@@ -92,11 +93,24 @@ TEST_CASE("an operator's transfer waits for a commit, but not without a limit", 
     CHECK_FALSE(loop.conductor->leaves_office());
 }
 
+TEST_CASE("without a relay an operator's transfer waits only for a near seal", "[control][planned]") {
+    SteadyLoop loop;
+    while (loop.newest < 23) loop.commit(400ms);
+    const bool near = GENERATE(false, true);
+    loop.core.pass(near ? 300ms : 200ms);
+    int runs = 0;
+    loop.conductor->prepare_transfer(false, [&] { ++runs; });
+    loop.core.run();
+    CHECK(runs == (near ? 0 : 1));
+    loop.core.pass(250ms);
+    CHECK(runs == 1);
+}
+
 TEST_CASE("the quick blocks of a catch-up do not shorten the wait for a commit", "[control][planned]") {
     SteadyLoop loop;
     while (loop.newest < 40) loop.commit(20ms);
     int runs = 0;
-    loop.conductor->after_next_commit([&] { ++runs; });
+    loop.conductor->prepare_transfer(true, [&] { ++runs; });
     loop.core.pass(1999ms);
     CHECK(runs == 0);
     loop.commit(1ms);
