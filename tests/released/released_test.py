@@ -1,9 +1,9 @@
 #!/usr/bin/python3
-"""Everything that versions 0.1 (commits 93d3dcc and 9762cf5) and 0.2 (fe538b8f) offered and stored must keep working.
+"""Everything that versions 0.1 (commits 93d3dcc and 9762cf5), 0.2 (fe538b8f) and 0.3 (34510548) offered and stored must keep working.
 
 Each folder is a record of its version and never changes: the flags, TOML keys, RPC methods, metrics and log events, and
 the commands and JSON keys of conductorctl, that the version has added; the sources of its SDK; and a data directory of each
-commit (sole voter seq-1, paused; data-1 has head 15, data-2 and data-3 have head 11 and an override)."""
+commit (sole voter seq-1, paused; data-1 has head 15, the others have head 11 and an override)."""
 import itertools
 import json
 import os
@@ -17,7 +17,7 @@ import urllib.request
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-RECORDS = [ROOT / "tests/released" / version for version in ("0.1", "0.2")]
+RECORDS = [ROOT / "tests/released" / version for version in ("0.1", "0.2", "0.3")]
 BIN = Path(os.environ.get("CONDUCTOR_BIN", ROOT / "build/release/bin"))
 SANITIZERS = {name: value for name, value in os.environ.items() if name.endswith("SAN_OPTIONS")}
 EXAMPLES = ["disk_space.cpp", "node_peers.cpp", "load.c", "memory_driver.cpp", "preferred.cpp", "devnet.cpp"]
@@ -142,6 +142,9 @@ class Released(unittest.TestCase):
 
     def test_data_with_an_identity_opens_and_everything_is_served(self):
         self.check_daemon(RECORDS[1] / "data-3.tar.gz", head=11, overridden=True)
+
+    def test_data_with_a_history_opens_and_everything_is_served(self):
+        self.check_daemon(RECORDS[2] / "data-4.tar.gz", head=11, overridden=True)
 
     def check_json_keys(self, rpc):
         """The keys below a null or an empty list cannot be checked."""
