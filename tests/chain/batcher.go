@@ -24,7 +24,11 @@ func (c *Cluster) startBatcher(members []*Host) {
 }
 
 // holdBatches puts what follows between two batches. On a public chain they are minutes apart; here the next one would hide a fault.
-func (c *Cluster) holdBatches() { c.batcher.signal(syscall.SIGSTOP) }
+func (c *Cluster) holdBatches() {
+	if c.batcher.runs() {
+		c.batcher.signal(syscall.SIGSTOP)
+	}
+}
 
 // batchesArrive ends holdBatches, and returns whether the safe head then moves.
 func (c *Cluster) batchesArrive() bool {

@@ -15,7 +15,7 @@ func (c *Cluster) bootstrap() {
 	default:
 		c.foundByRunbook()
 	}
-	if !c.testbed.noBatcher {
+	if c.testbed.batched() {
 		c.startBatcher(c.hosts)
 	}
 	c.awaitPresent()

@@ -1,9 +1,9 @@
 package main
 
 import (
-	"bytes"
 	"fmt"
 	"os"
+	"regexp"
 	"time"
 )
 
@@ -51,19 +51,19 @@ func (h *Host) leads() bool {
 
 // elections counts how often a conductor has become leader. It reads the logs, because a poll misses short terms.
 func (c *Cluster) elections() int {
-	return c.countInLogs("event=leader_gained") + c.countInLogs("entering leader state")
+	return c.countInLogs("event=leader_gained|entering leader state")
 }
 
 // resets counts the lines in which a conductord says that its log has given up blocks.
-func (c *Cluster) resets() int { return c.countInLogs("event=reorganisation ") }
+func (c *Cluster) resets() int { return c.countInLogs(`event=reorganisation\b`) }
 
-func (c *Cluster) countInLogs(text string) (count int) {
+func (c *Cluster) countInLogs(pattern string) (count int) {
 	for _, h := range c.hosts {
 		log, err := os.ReadFile(c.testbed.path(h.kind + "-" + h.id + ".log"))
 		if err != nil {
 			fail("%v", err)
 		}
-		count += bytes.Count(log, []byte(text))
+		count += len(regexp.MustCompile(pattern).FindAllIndex(log, -1))
 	}
 	return count
 }

@@ -7,11 +7,26 @@ import (
 
 // The events in which engines are ahead of their op-nodes, as after a reorganisation, although L1 has not changed.
 
+// behindByLostGossip makes several attempts. op-node looks for a gap two block times after its last import, and sees one only if the
+// block after the lost one has come by then. A slightly late import makes that likely.
 func (t *Trial) behindByLostGossip() {
 	t.holdBatches()
-	t.loseGossip()
-	report("the standbys miss a block")
-	t.failWhileBehind(t.sequencer(), 4*t.testbed.blockTime)
+	var leader *Host
+	for range 4 {
+		leader = t.sequencer()
+		for _, h := range t.others(leader) {
+			h.toEngine.slow(40*time.Millisecond, forkChoice)
+		}
+		t.awaitBlocks(1)
+		t.afterBlock()
+		t.restoreLinks()
+		t.loseGossip()
+		report("the standbys miss a block")
+		if t.enginesGetAhead(leader, 3*t.testbed.blockTime/2) {
+			break
+		}
+	}
+	t.lose(lostAllButEngine, leader)
 	t.recovers()
 }
 
@@ -40,6 +55,11 @@ func (t *Trial) behindByCrashedEngines() {
 // failWhileBehind kills the leader when both other engines are ahead of their nodes, or else after the limit, since a conductor may
 // close the gap first. The leader's engine stays, and serves the missing blocks.
 func (t *Trial) failWhileBehind(leader *Host, limit time.Duration) {
+	t.enginesGetAhead(leader, limit)
+	t.lose(lostAllButEngine, leader)
+}
+
+func (t *Trial) enginesGetAhead(leader *Host, limit time.Duration) bool {
 	inStep := func(h *Host) bool {
 		block, _ := h.tryNewest()
 		status, _ := h.syncStatus()
@@ -52,8 +72,8 @@ func (t *Trial) failWhileBehind(leader *Host, limit time.Duration) {
 		}
 		return time.Since(lastInStep) > 200*time.Millisecond // every import puts the engine ahead for a moment
 	})
-	t.lose(lostAllButEngine, leader)
-	report("  both other engines were ahead of their nodes: %t", hit)
+	report("  both other engines are ahead of their nodes: %t", hit)
+	return hit
 }
 
 func (t *Trial) behindByForkChoice() {

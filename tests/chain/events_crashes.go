@@ -59,10 +59,11 @@ func (t *Trial) killLeadersEngine() {
 	t.recovers()
 }
 
-// resetLeadersNode leaves the node without a head, because it cannot finish the reset without L1.
+// resetLeadersNode leaves the node without a head, because it cannot finish the reset while L1 serves only its newest block.
+// With no L1 at all the reset would not begin: op-node waits for the next L1 block.
 func (t *Trial) resetLeadersNode() {
 	leader := t.sequencer()
-	leader.toL1.cut()
+	leader.toL1.cut(blockByNumber)
 	mustCall[any](leader.nodeURL(), "admin_resetDerivationPipeline")
 	t.testbed.await("the reset", timeLimit, func() bool {
 		status, err := leader.syncStatus()

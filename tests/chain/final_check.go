@@ -7,7 +7,7 @@ import (
 
 // finalCheck compares every block of every node and stops all conductors cleanly.
 func (c *Cluster) finalCheck() {
-	if !c.testbed.noBatcher && !c.batchesArrive() {
+	if c.testbed.batched() && !c.batchesArrive() {
 		fail("the safe head stays at block %d", c.safeHead())
 	}
 	height := c.hosts[0].height()

@@ -15,22 +15,23 @@ type Link struct {
 	url, target string
 	inspect     func(request, response []byte) // if not nil, it runs before the caller gets the response
 
-	mutex   sync.Mutex
+	mutex  sync.Mutex
+	faults []LinkFault
+}
+
+// LinkFault applies to each request that contains all the words.
+type LinkFault struct {
+	words   []string
+	delay   time.Duration // of the response; the target gets the request at once
 	severed bool
-	delays  []Delay
 }
 
-// Delay holds back the response to each request that contains all the words. The target gets the request at once.
-type Delay struct {
-	span  time.Duration
-	words []string
-}
-
-// These words select op-node's calls to its engine.
+// These words select op-node's calls.
 const (
-	forkChoice = "engine_forkchoiceUpdated"
-	beginBlock = "suggestedFeeRecipient" // only a fork choice with attributes has it
-	sealBlock  = "engine_getPayload"
+	forkChoice    = "engine_forkchoiceUpdated"
+	beginBlock    = "suggestedFeeRecipient" // only a fork choice with attributes has it
+	sealBlock     = "engine_getPayload"
+	blockByNumber = `"eth_getBlockByNumber","params":["0x`
 )
 
 func (s *Testbed) link(target string, inspect func(request, response []byte)) *Link {
@@ -49,23 +50,23 @@ func (s *Testbed) link(target string, inspect func(request, response []byte)) *L
 	return link
 }
 
-func (l *Link) slow(span time.Duration, words ...string) {
-	l.mutex.Lock()
-	defer l.mutex.Unlock()
-	l.delays = append(l.delays, Delay{span, words})
+func (l *Link) slow(delay time.Duration, words ...string) {
+	l.add(LinkFault{words: words, delay: delay})
 }
 
-func (l *Link) cut() {
+func (l *Link) cut(words ...string) { l.add(LinkFault{words: words, severed: true}) }
+
+func (l *Link) add(fault LinkFault) {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
-	l.severed = true
+	l.faults = append(l.faults, fault)
 }
 
 // restore ends the faults for further requests.
 func (l *Link) restore() {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
-	l.severed, l.delays = false, nil
+	l.faults = nil
 }
 
 func (c *Cluster) restoreLinks() {
@@ -75,15 +76,15 @@ func (c *Cluster) restoreLinks() {
 	}
 }
 
-func (l *Link) faultOf(request []byte) (span time.Duration, severed bool) {
+func (l *Link) faultOf(request []byte) (delay time.Duration, severed bool) {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
-	for _, delay := range l.delays {
-		if !slices.ContainsFunc(delay.words, func(word string) bool { return !bytes.Contains(request, []byte(word)) }) {
-			span = max(span, delay.span)
+	for _, fault := range l.faults {
+		if !slices.ContainsFunc(fault.words, func(word string) bool { return !bytes.Contains(request, []byte(word)) }) {
+			delay, severed = max(delay, fault.delay), severed || fault.severed
 		}
 	}
-	return span, l.severed
+	return delay, severed
 }
 
 // ServeHTTP closes the connection after any error, as a killed target would.

@@ -2,6 +2,7 @@ package main
 
 import (
 	"net/http/httptest"
+	"slices"
 	"time"
 )
 
@@ -33,6 +34,14 @@ func (s Setup) node() string {
 	}
 	return "op-node"
 }
+
+// batched returns whether the chain has a batcher. op-node exits if it derives blocks that op-geth has kept without their state, and
+// no conductor can prevent that.
+func (s *Testbed) batched() bool {
+	return !s.noBatcher && !slices.Contains(s.engineFlags[s.engine], gethFullMode)
+}
+
+const gethFullMode = "--gcmode=full"
 
 // quickSetup has short limits, so that the many faults of the first chain take little time.
 var quickSetup = Setup{blockTime: time.Second, l1Period: 2 * time.Second, window: 3600, unsafeInterval: 5 * time.Second,
@@ -76,5 +85,5 @@ func lazyEngines(s *Setup) {
 // volatileEngines also makes a killed op-geth lose the state of all blocks, while it keeps most of the blocks themselves.
 func volatileEngines(s *Setup) {
 	lazyEngines(s)
-	s.engineFlags[opGeth] = []string{"--gcmode=full"}
+	s.engineFlags[opGeth] = []string{gethFullMode}
 }

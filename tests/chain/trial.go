@@ -31,7 +31,7 @@ func play(s settings, cell Cell) (result Result) {
 	testbed := &Testbed{settings: s, Setup: setup}
 	result.Error = testbed.run(func(c *Cluster) {
 		t := &Trial{Cluster: c, Result: &result, audience: c.watchEngines(), seed: cell.event.seed, patience: 30 * time.Second}
-		if !setup.noBatcher && c.safeHead() == 0 && !c.batchesArrive() {
+		if testbed.batched() && c.safeHead() == 0 && !c.batchesArrive() {
 			fail("no first batch has arrived")
 		}
 		t.measure(cell.event.play)
