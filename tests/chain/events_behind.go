@@ -11,11 +11,10 @@ import (
 // block after the lost one has come by then. A slightly late import makes that likely.
 func (t *Trial) behindByLostGossip() {
 	t.holdBatches()
-	var leader *Host
-	for range 4 {
-		leader = t.sequencer()
+	for range 3 {
+		leader := t.sequencer()
 		for _, h := range t.others(leader) {
-			h.toEngine.slow(40*time.Millisecond, forkChoice)
+			h.toEngine.slow(60*time.Millisecond, forkChoice)
 		}
 		t.awaitBlocks(1)
 		t.afterBlock()
@@ -25,8 +24,9 @@ func (t *Trial) behindByLostGossip() {
 		if t.enginesGetAhead(leader, 3*t.testbed.blockTime/2) {
 			break
 		}
+		t.settles()
 	}
-	t.lose(lostAllButEngine, leader)
+	t.lose(lostAllButEngine, t.sequencer())
 	t.recovers()
 }
 

@@ -59,11 +59,10 @@ func (t *Trial) killLeadersEngine() {
 	t.recovers()
 }
 
-// resetLeadersNode leaves the node without a head, because it cannot finish the reset while L1 serves only its newest block.
-// With no L1 at all the reset would not begin: op-node waits for the next L1 block.
+// resetLeadersNode leaves the node without a head for long. A fault of L1 would not, because op-node has cached all of this short L1.
 func (t *Trial) resetLeadersNode() {
 	leader := t.sequencer()
-	leader.toL1.cut(blockByNumber)
+	leader.toEngine.slow(5*time.Second, readHead)
 	mustCall[any](leader.nodeURL(), "admin_resetDerivationPipeline")
 	t.testbed.await("the reset", timeLimit, func() bool {
 		status, err := leader.syncStatus()

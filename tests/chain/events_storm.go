@@ -11,8 +11,10 @@ func (t *Trial) storm() {
 	random := rand.New(rand.NewPCG(t.seed, 0))
 	hindrances, faults := t.hindrances(), t.stormFaults()
 	hindranceOrder := random.Perm(len(hindrances))
-	for round, index := range random.Perm(len(faults)) {
-		hindrance, fault := hindrances[hindranceOrder[round%len(hindrances)]], faults[index]
+	const rounds = 11 // about two minutes
+	faultOrder := random.Perm(len(faults))
+	for round := range rounds {
+		hindrance, fault := hindrances[hindranceOrder[round%len(hindrances)]], faults[faultOrder[round%len(faults)]]
 		hindered, struck := t.pickHost(random), t.pickHost(random)
 		report("round %d, %s leads: %s (%s), then %s (%s)", round+1, t.sequencer().id, hindrance.what, hindered.id, fault.what, struck.id)
 		t.afterBlock()

@@ -26,12 +26,12 @@ type LinkFault struct {
 	severed bool
 }
 
-// These words select op-node's calls.
+// These words select op-node's calls to its engine.
 const (
-	forkChoice    = "engine_forkchoiceUpdated"
-	beginBlock    = "suggestedFeeRecipient" // only a fork choice with attributes has it
-	sealBlock     = "engine_getPayload"
-	blockByNumber = `"eth_getBlockByNumber","params":["0x`
+	forkChoice = "engine_forkchoiceUpdated"
+	beginBlock = "suggestedFeeRecipient" // only a fork choice with attributes has it
+	sealBlock  = "engine_getPayload"
+	readHead   = "eth_getBlockByNumber"
 )
 
 func (s *Testbed) link(target string, inspect func(request, response []byte)) *Link {

@@ -14,7 +14,7 @@ type Trial struct {
 	audience *Audience
 	seed     uint64
 	patience time.Duration // a chain without a block for this long has stopped
-	repaired time.Time     // when the test last ended a fault under which no block could come
+	repaired time.Time     // until then the test itself has kept blocks from coming
 	caused   int           // resets of the log while the protocol dropped blocks
 }
 
@@ -124,14 +124,16 @@ func (t *Trial) lose(loss Loss, hosts ...*Host) {
 
 // stopsUntil is for a stop that no conductor can end safely. conductorctl must name the cause, and the remedy must work.
 func (t *Trial) stopsUntil(cause string, remedy func()) {
-	t.repaired = time.Now()
-	if t.testbed.within(t.testbed.unsafeInterval, func() bool { return len(t.audience.gaps(t.repaired)) >= 2 }) {
+	const named = 25 * time.Second // conductord first tries what it can do itself
+	t.repaired = time.Now().Add(named)
+	begin := time.Now()
+	if t.testbed.within(t.testbed.unsafeInterval, func() bool { return len(t.audience.gaps(begin)) >= 2 }) {
 		t.recovers()
 		return
 	}
 	if !t.has(opConductor) {
 		var status string
-		t.demand(t.testbed.within(t.testbed.unsafeInterval, func() bool {
+		t.demand(t.testbed.within(named, func() bool {
 			time.Sleep(time.Second)
 			status = t.status()
 			return strings.Contains(status, cause)
