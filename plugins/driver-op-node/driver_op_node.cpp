@@ -1,6 +1,8 @@
 // The driver for op-node and compatible nodes. It passes the hash of the block to build on to
 // admin_startSequencer. If the node rejects the parameter, the driver compares the head itself and starts
 // without it. It resets an op-node that can neither build nor take a posted block.
+#include <utility>
+
 #include "plugins/driver-op-node/admin_driver.hpp"
 #include "plugins/driver-op-node/partial_call.hpp"
 #include "plugins/driver-op-node/reset_watch.hpp"
@@ -59,9 +61,11 @@ public:
     }
 
     Outcome post_payload(const conductor_call& call, std::string_view envelope) override {
-        if (const auto lead = lead_over_engine(call)) {
+        const auto heads = read_heads(call);
+        // A killed engine loses its newest blocks. op-node keeps its head, and skips them when they are posted.
+        if (heads && heads->node.number > heads->engine.number) {
             const std::string why = "the execution client has lost blocks that op-node has";
-            if (resets_.may_ask(now())) discard_blocks_without_state(call, *lead);
+            if (resets_.may_ask(now())) discard_blocks_without_state(call, *heads);
             reset_derivation(call, why);
             throw Failure(CONDUCTOR_REMOTE_ERROR, why + ", so op-node must reset first");
         }
@@ -69,7 +73,9 @@ public:
         // it.
         if (resets_.node_is_headless())
             throw Failure(CONDUCTOR_REMOTE_ERROR, "op-node gets no block until it has found its head");
-        return Driver::post_payload(call, envelope);
+        const auto outcome = Driver::post_payload(call, envelope);
+        if (heads) retry_queue(admin::PartialCall{host_, call, 2, longest_retry}, *heads);
+        return outcome;
     }
 
     conductor_reorganisation reorganisation(const conductor_call& call,
@@ -82,28 +88,42 @@ public:
     }
 
 private:
-    struct Lead {
+    static constexpr std::chrono::seconds longest_retry{1};
+
+    struct Heads {
         conductor_block node, engine;
     };
 
-    // A killed engine loses its newest blocks. op-node keeps its head, and skips them when they are posted. The
-    // status is read first, because a block reaches the engine before it shows there.
-    std::optional<Lead> lead_over_engine(const conductor_call& call) try {
+    // The status is read first, because a block reaches the engine before it shows there.
+    std::optional<Heads> read_heads(const conductor_call& call) try {
         const auto status = sync_status(admin::PartialCall{host_, call, 2, admin::longest_status_wait});
         const auto engine = engine_head(admin::PartialCall{host_, call, 2});
         check_reset(status, engine);
-        return status.unsafe.number > engine.number ? std::optional{Lead{status.unsafe, engine}} : std::nullopt;
+        return Heads{status.unsafe, engine};
     } catch (const Failure&) {
         return std::nullopt;  // the post may work all the same
+    }
+
+    // If an insertion has failed, the block stays in op-node's queue. op-node discards the post as a duplicate,
+    // and tries again only when another block arrives. On a stopped chain none does, so it gets its own head
+    // once more.
+    void retry_queue(const conductor_call& call, const Heads& heads) try {
+        const bool repeated =
+            std::exchange(posted_on_, admin::hash_of(heads.node)) == admin::hash_of(heads.node);
+        if ((!repeated && heads.node.number == heads.engine.number) || now() < next_retry_) return;
+        next_retry_ = now() + longest_retry;
+        Driver::post_payload(call, payload_at(call, heads.node.number));
+    } catch (const Failure& failure) {
+        host_.log(CONDUCTOR_LOG_DEBUG, "failed to make op-node retry its queue", {{"err", failure.what()}});
     }
 
     // After a power failure op-geth has blocks above its head without their state. It calls them known, and
     // never executes them again. They can go, because the host posts only if its log has all blocks from here
     // on.
     // An engine that is syncing has such blocks too, but not op-node's head.
-    void discard_blocks_without_state(const conductor_call& call, const Lead& lead) {
-        const auto head = lead.engine.number;
-        if (!has_block_above_head(call, lead.node.number, head)) return;
+    void discard_blocks_without_state(const conductor_call& call, const Heads& heads) {
+        const auto head = heads.engine.number;
+        if (!has_block_above_head(call, heads.node.number, head)) return;
         const auto answer = ask_engine(call, "debug_setHead", "[\"" + admin::quantity(head) + "\"]");
         host_.log(CONDUCTOR_LOG_WARN, "asked the execution client to discard its blocks without state",
                   {{"head", std::to_string(head)},
@@ -175,6 +195,8 @@ private:
     }
 
     admin::ResetWatch resets_;
+    Hash posted_on_{};  ///< op-node's head at the last post
+    admin::ResetWatch::Time next_retry_{};
     bool with_hash_{true};
     bool may_switch_{false};
 };

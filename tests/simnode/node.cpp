@@ -382,6 +382,8 @@ Imported Node::import(const Envelope& block) {
 asio::awaitable<rpc::Answer> Node::post(Envelope block) {
     if (const auto checked = payload::check_block_hash(block); !checked)
         co_return rpc::application_error(checked.error().text);
+    if (failed_insertion_ && failed_insertion_->hash == block.hash) co_return done();
+    if (const auto queued = std::exchange(failed_insertion_, {})) (void)import(*queued);
     if (misbehaviour.insert_delay > 0ms) {
         tasks_->spawn(executor_, insert_later(std::move(block)));
     } else {
@@ -396,6 +398,7 @@ asio::awaitable<void> Node::insert_later(Envelope block) {
 }
 
 Result<Imported, ErrorText> Node::receive(const Envelope& block, Stored stored) {
+    if (misbehaviour.engine_ahead && block.parent == own_head().hash) failed_insertion_ = block;
     if (misbehaviour.engine_ahead) chain_.sync_engine(block);
     if (misbehaviour.lagging || misbehaviour.engine_ahead) {
         ++counts.ignored;

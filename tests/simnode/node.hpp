@@ -174,6 +174,7 @@ private:
     std::set<BlockHash> dropped_;     ///< by this node's L1
     std::optional<Envelope> above_engine_;
     std::map<std::uint64_t, Envelope> without_state_;
+    std::optional<Envelope> failed_insertion_;  ///< it stays in op-node's queue
     bool engine_goes_back_{false};
     Instant reset_ends_;
     std::optional<Slot> rebuilds_from_;
