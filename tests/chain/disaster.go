@@ -16,8 +16,10 @@ func (c *Cluster) disaster() {
 	begin := time.Now()
 	c.testbed.await(last.id+" to give up", timeLimit, func() bool { return !last.leads() && !last.sequences() })
 	report("  %s has no quorum: after %.1f s it leads no more and has stopped its node", last.id, time.Since(begin).Seconds())
-	last.engine.stop() // it remembers the refused block, and would make the same again
-	startEngines(last)
+	if c.testbed.engine == opGeth { // op-reth can lose blocks even in a clean restart
+		last.engine.stop() // it remembers the refused block, and would make the same again
+		startEngines(last)
+	}
 	c.override(last)
 
 	c.revive(lost...)

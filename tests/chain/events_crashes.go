@@ -85,6 +85,7 @@ func (t *Trial) killStandbysEngine() {
 }
 
 func (t *Trial) powerFailure() {
+	t.saveStates()
 	t.cutPower()
 	t.repaired = time.Now()
 	t.settles()

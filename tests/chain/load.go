@@ -10,10 +10,11 @@ func (c *Cluster) load() {
 	}
 }
 
-// burst fills a block, and begins the next.
+// burst fills a block, and begins the next. An unoptimised op-reth needs many block times for a full block, so it gets less.
 func (c *Cluster) burst() {
+	count := map[string]uint64{opGeth: 20, opReth: 4}[c.testbed.engine]
 	for _, h := range c.hosts {
-		h.fill(20, 100_000) // a node takes 128 KiB at most
+		h.fill(count, 100_000) // a node takes 128 KiB at most
 	}
 }
 

@@ -45,6 +45,7 @@ func runOutages(s settings) bool {
 	setup.builders = startBuilders()
 	defer setup.builders.server.Close()
 	return onNewChain(s, setup, func(c *Cluster) {
+		c.saveStates()
 		c.loseBuilders()
 		c.losePower()
 		c.finalCheck()
@@ -73,6 +74,23 @@ func (c *Cluster) loseBuilders() {
 	})
 }
 
+// saveStates restarts each op-geth cleanly, so that it has saved a state, as on any chain that is not new. An op-geth that falls back
+// to genesis switches to snap sync, and then ignores all posted blocks.
+func (c *Cluster) saveStates() {
+	if c.testbed.engine != opGeth {
+		return
+	}
+	for _, h := range c.hosts {
+		c.step("op-geth of "+h.id+" restarts, and saves its state", func() {
+			if h.leads() {
+				c.lead(c.others(h)[0])
+			}
+			h.engine.stop()
+			c.revive(h)
+		})
+	}
+}
+
 // cutPower kills every process of every member, and starts the standbys again. It returns the leader and its last height.
 func (c *Cluster) cutPower() (gone *Host, height uint64) {
 	c.holdBatches()
@@ -89,7 +107,7 @@ func (c *Cluster) cutPower() (gone *Host, height uint64) {
 
 // losePower leaves the newest blocks only in the conductors' logs: an engine does not flush each block.
 func (c *Cluster) losePower() {
-	const blocks = 50 // op-geth loses them all, which is more than unsafe-repair-depth
+	const blocks = 70 // op-geth then loses more than unsafe-repair-depth
 	c.testbed.await("enough blocks", 2*time.Minute, func() bool { return c.hosts[0].height() > blocks })
 	gone, height := c.cutPower()
 	survivors, begin := c.others(gone), time.Now()

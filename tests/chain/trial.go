@@ -34,6 +34,9 @@ func play(s settings, cell Cell) (result Result) {
 		if testbed.batched() && c.safeHead() == 0 && !c.batchesArrive() {
 			fail("no first batch has arrived")
 		}
+		if setup.engineFlags != nil { // an engine that falls back to genesis is no ordinary case
+			testbed.await("the engines to save a block", timeLimit, func() bool { return t.audience.head().number > 6 })
+		}
 		t.measure(cell.event.play)
 	})
 	if !s.keep {
