@@ -186,7 +186,11 @@ Advice advice_for_silence(const Member& member) {
 
 Advice advice_for_health(const Member& member) {
     if (node_is_silent(member)) return {Action::restart_node, {member.id}};
-    return {Action::inspect, {member.id}, {}, command_for("health", member.id)};
+    const bool safe_head_is_old =
+        member.report && member.report->health_reason.find(": safe head ") != std::string::npos;
+    const std::string hint =
+        safe_head_is_old ? "If the safe head is old on all members, check op-batcher. Otherwise: " : "";
+    return {Action::inspect, {member.id}, {}, hint + command_for("health", member.id)};
 }
 
 // A node that has left follows its own view of L1, and would leave again after a restart.

@@ -2,6 +2,7 @@
 #include <catch2/catch.hpp>
 
 #include "core/tools/cluster_view/diagnosis.hpp"
+#include "core/tools/cluster_view/fitness.hpp"
 #include "core/tools/cluster_view/history.hpp"
 #include "core/tools/cluster_view/status_page.hpp"
 #include "core/tools/cluster_view/status_table.hpp"
@@ -197,4 +198,11 @@ TEST_CASE_METHOD(Standstill, "a reorganisation is shown for ten minutes, and is 
     CHECK_THAT(recent_reorganisation(cluster), Catch::Contains("recover mode"));
     leader().unix_ms = 1'570'000;
     CHECK(recent_reorganisation(cluster).empty());
+}
+
+TEST_CASE_METHOD(Standstill, "an old safe head points to the batcher", "[advice]") {
+    const std::string head = GENERATE("safe", "unsafe");
+    leader().health_reason = "op-node-sync: " + head + " head 3 is 1300 s old, at most 1200 s";
+    const auto advice = advice_for_health(cluster.members.front());
+    CHECK((advice.remark.find("op-batcher") != std::string::npos) == (head == "safe"));
 }
