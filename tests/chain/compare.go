@@ -12,7 +12,7 @@ func compare(s settings) bool {
 	var events []Event
 	var cells []Cell
 	for _, event := range allEvents(s.comparison.seeds) {
-		if !slices.ContainsFunc(s.comparison.patterns, event.matches) {
+		if !slices.ContainsFunc(s.comparison.patterns, event.matches) || event.onlyGeth && s.engine != opGeth {
 			continue
 		}
 		if packagedSetup.with(event.traits...).boosted && !isProgram(s.programs, rollupBoost) {
@@ -25,6 +25,9 @@ func compare(s settings) bool {
 				cells = append(cells, cell)
 			}
 		}
+	}
+	if len(cells) == 0 {
+		quit(exitSkipped, "skipped: no selected event can be played with these programs and columns")
 	}
 	if !s.comparison.onlyTable {
 		// The second pass waits for the cells that other processes play, and sees the results of op-conductor that came late.

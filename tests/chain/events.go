@@ -12,6 +12,7 @@ type Event struct {
 	traits   []Trait
 	seed     uint64 // only a storm has one
 	onlyOurs bool   // op-conductor lacks the feature
+	onlyGeth bool
 }
 
 func (e Event) String() string {
@@ -44,6 +45,9 @@ func allEvents(seeds []uint64) []Event {
 		event("all-engines-killed", allLose(lostEngine), lazyEngines),
 		event("unpeered-engine-killed", (*Trial).killStandbysEngine, lazyEngines, unpeeredEngines),
 		event("power-failure", (*Trial).powerFailure, volatileEngines),
+		{name: "power-failure-genesis", play: (*Trial).powerFailureToGenesis, traits: []Trait{volatileEngines}, onlyOurs: true, onlyGeth: true},
+		{name: "power-failure-batches", play: (*Trial).powerFailureWithBatches, traits: []Trait{volatileEngines, exitingNodes},
+			onlyOurs: true, onlyGeth: true},
 
 		event("behind-lost-gossip", (*Trial).behindByLostGossip),
 		event("behind-paused", (*Trial).behindWhilePaused),

@@ -83,10 +83,3 @@ func (t *Trial) killStandbysEngine() {
 	t.crash(lostEngine, t.standbys()[0])
 	t.settles()
 }
-
-func (t *Trial) powerFailure() {
-	t.saveStates()
-	t.cutPower()
-	t.repaired = time.Now()
-	t.settles()
-}

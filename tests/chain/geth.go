@@ -23,6 +23,7 @@ func (s *Testbed) startL1() string {
 	s.createChain("l1", s.write("l1-genesis.json", l1Genesis(time.Now().Unix()-4)))
 	rpc := s.port()
 	s.start("l1", s.program(opGeth), nil, "--dev", fmt.Sprintf("--dev.period=%.0f", s.l1Period.Seconds()),
+		"--miner.recommit=200ms", // its sealer can miss the end of the first build, and then waits for a second one for ever
 		"--datadir="+s.path("l1"), "--http", fmt.Sprintf("--http.port=%d", rpc), "--http.api=eth,net,web3,debug",
 		fmt.Sprintf("--authrpc.port=%d", s.port()), "--port=0", "--nat=none", "--txpool.nolocals",
 		"--nodiscover", "--ipcdisable", smallCache)

@@ -46,6 +46,7 @@ func startNodes(hosts ...*Host) {
 			arguments = h.konaArguments
 		}
 		h.node = h.testbed.start(node+"-"+h.id, h.testbed.program(node), []string{"NO_COLOR=1"}, arguments(own)...)
+		h.node.asked = h.testbed.nodesMayExit
 	}
 	for _, h := range hosts {
 		h.testbed.await("the node of "+h.id, time.Minute, func() bool { return answers(h.nodeURL(), "optimism_syncStatus") })

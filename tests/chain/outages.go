@@ -89,9 +89,11 @@ func (c *Cluster) saveStates() {
 			c.revive(h)
 		})
 	}
+	// Small blocks would stay in op-geth's write buffer, and be lost together with their state, which is the easier case.
+	c.step("large blocks make op-geth write the blocks that follow its saved state", c.burst)
 }
 
-// cutPower kills every process of every member, and starts the standbys again. It returns the leader and its last height.
+// cutPower kills every process of every member, and starts the standbys' engines again. It returns the leader and its last height.
 func (c *Cluster) cutPower() (gone *Host, height uint64) {
 	c.holdBatches()
 	gone = c.sequencer()
@@ -101,7 +103,6 @@ func (c *Cluster) cutPower() (gone *Host, height uint64) {
 	startEngines(survivors...)
 	report("SIGKILL: every process, at block %d; %s stays down, and the other engines return with blocks %d and %d", height, gone.id,
 		survivors[0].height(), survivors[1].height())
-	c.revive(survivors...)
 	return gone, height
 }
 
@@ -110,7 +111,9 @@ func (c *Cluster) losePower() {
 	const blocks = 70 // op-geth then loses more than unsafe-repair-depth
 	c.testbed.await("enough blocks", 2*time.Minute, func() bool { return c.hosts[0].height() > blocks })
 	gone, height := c.cutPower()
-	survivors, begin := c.others(gone), time.Now()
+	survivors := c.others(gone)
+	c.revive(survivors...)
+	begin := time.Now()
 	reaches := func(height uint64) time.Duration {
 		c.testbed.await(fmt.Sprint("block ", height), timeLimit, func() bool {
 			return slices.ContainsFunc(survivors, func(h *Host) bool { return h.height() >= height })

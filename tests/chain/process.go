@@ -13,7 +13,7 @@ type Process struct {
 	name  string
 	cmd   *exec.Cmd
 	ended chan struct{}
-	asked bool // to end
+	asked bool // to end, or allowed to
 }
 
 // Children die with the thread that started them (Pdeathsig), so that thread must last as long as the process.

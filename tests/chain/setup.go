@@ -15,6 +15,7 @@ type Setup struct {
 	engineFlags  map[string][]string // further flags, by engine
 	unpeered     bool                // the engines do not know each other
 	noBatcher    bool
+	nodesMayExit bool
 	light        bool             // the op-nodes take their safe head from a fourth one
 	boosted      bool             // rollup-boost stands between each op-node and its engine
 	beacon       *httptest.Server // of L1. With one the hosts run kona-node, which needs it
@@ -35,10 +36,10 @@ func (s Setup) node() string {
 	return "op-node"
 }
 
-// batched returns whether the chain has a batcher. op-node exits if it derives blocks that op-geth has kept without their state, and
-// no conductor can prevent that.
+// batched returns whether the chain has a batcher. op-node exits if it derives blocks that op-geth has kept without their state, so
+// only the case that is about this exit has both.
 func (s *Testbed) batched() bool {
-	return !s.noBatcher && !slices.Contains(s.engineFlags[s.engine], gethFullMode)
+	return !s.noBatcher && (s.nodesMayExit || !slices.Contains(s.engineFlags[s.engine], gethFullMode))
 }
 
 const gethFullMode = "--gcmode=full"
@@ -62,6 +63,7 @@ func (s Setup) with(traits ...Trait) Setup {
 }
 
 func unpeeredEngines(s *Setup) { s.unpeered = true }
+func exitingNodes(s *Setup)    { s.nodesMayExit = true }
 func lightNodes(s *Setup)      { s.light = true }
 func withRollupBoost(s *Setup) { s.boosted = true }
 
@@ -82,8 +84,9 @@ func lazyEngines(s *Setup) {
 	s.engineFlags = map[string][]string{opReth: {"--engine.persistence-threshold=5", "--engine.memory-block-buffer-target=3"}}
 }
 
-// volatileEngines also makes a killed op-geth lose the state of all blocks, while it keeps most of the blocks themselves.
+// volatileEngines also makes a killed op-geth lose the state of all blocks since its last clean stop.
 func volatileEngines(s *Setup) {
 	lazyEngines(s)
-	s.engineFlags[opGeth] = []string{gethFullMode}
+	// With snapshots it would go back to the one on its disk, which is that of genesis on so short a chain.
+	s.engineFlags[opGeth] = []string{gethFullMode, "--snapshot=false"}
 }
