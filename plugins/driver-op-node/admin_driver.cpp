@@ -156,7 +156,10 @@ conductor_reorganisation Driver::evidence_in(const conductor_call& call, const c
                                              const SyncStatus& status) {
     conductor_reorganisation found{};
     if (has_dropped(call, newest, with_head(status))) found.head = status.unsafe;
-    if (status.safe.number <= newest.number) found.settled = status.safe;
+    // A head that falls onto a derived block tells the host that the later ones were replaced. That is not so
+    // while the engine still has them.
+    const bool trails = status.safe.number == newest.number && evidence_.engine_is_above(newest.number);
+    if (status.safe.number <= newest.number && !trails) found.settled = status.safe;
     return found;
 }
 

@@ -68,6 +68,11 @@ bool L1Evidence::is_orphaned(const conductor::Hash& head) const {
     return orphaned_head_ == head;
 }
 
+bool L1Evidence::engine_is_above(std::uint64_t number) const {
+    const std::scoped_lock lock{mutex_};
+    return engine_ > number;
+}
+
 void L1Evidence::remember_l1(const SyncStatus& status) {
     tips_ = status.l1;
     for (const auto& block : tips_) {

@@ -25,6 +25,8 @@ public:
                                  const std::optional<L1Id>& origin);
     /// The node is still at `head`, although its own L1 has replaced that block's origin.
     [[nodiscard]] bool is_orphaned(const conductor::Hash& head) const;
+    /// The engine had a higher block when it was last seen.
+    [[nodiscard]] bool engine_is_above(std::uint64_t number) const;
 
 private:
     void remember_l1(const SyncStatus& status);

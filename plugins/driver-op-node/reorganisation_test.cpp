@@ -68,6 +68,15 @@ TEST_CASE("a lasting lead of the engine is no reorganisation", "[plugins][reorga
     }
 }
 
+TEST_CASE("a node that derives below its engine has not fallen onto a settled block",
+          "[plugins][reorganisation]") {
+    BundledDriver driver;
+    driver.status_is(numbered(8), numbered(8));
+    driver.engine_gives(numbered(9));
+    driver.nodes.result(first_transaction, "null");
+    CHECK_FALSE(driver.evidence(driver.head()).settled);
+}
+
 TEST_CASE("a block is settled before the other chains have confirmed it", "[plugins][reorganisation]") {
     BundledDriver driver;
     driver.status_is(numbered(9), numbered(2), R"(,"local_safe_l2":)" + BundledDriver::json_of(numbered(8)));

@@ -100,6 +100,8 @@ void NodeStanding::judge(bool on_chain, const std::optional<control::Head>& agai
 void NodeStanding::evidence_read(Instant now, const control::Head& newest, const Evidence& evidence,
                                  const control::StoredChain& chain) {
     testifies_ = true;
+    // In a longer pause the node may have crashed, and then derived some of its lost blocks again.
+    if (now - std::exchange(evidence_at_, now) > control::quiet_span) last_settled_.reset();
     if (node_ != newest) return;
     own_.reset();
     if (evidence.own_head) own_ = OwnHead{*evidence.own_head};
@@ -110,7 +112,8 @@ void NodeStanding::evidence_read(Instant now, const control::Head& newest, const
         departure_ = found;
         departure_->stored = *chain.head;
     }
-    evidence_ = {newest, evidence};
+    of_protocol_ = evidence.of_protocol;
+    if (evidence.settled) last_settled_ = {newest.number, evidence.settled->number};
 }
 
 // A binary search, because a derived block shows only that the branches part somewhere below it.
@@ -182,8 +185,8 @@ std::optional<Departure> NodeStanding::find_departure(Instant now, const Evidenc
     }
     // The log does not reach down to the node, as after half a day without batches. A node that loses blocks
     // never gains a settled one in the same step, so a head that falls onto a newly settled block was replaced.
-    const bool fell = evidence_ && evidence_->first.number > node_->number && evidence_->second.settled &&
-                      evidence_->second.settled->number < settled->number;
+    const bool fell =
+        last_settled_ && last_settled_->newest > node_->number && last_settled_->settled < settled->number;
     return fell && settled == node_ && node_->number < head.number ? std::optional{Departure{head, now, true}}
                                                                    : std::nullopt;
 }
@@ -228,7 +231,7 @@ std::optional<control::Head> NodeStanding::node_head() const {
 
 std::optional<Departure> NodeStanding::proven_departure() const {
     // A node that has stopped answering may have been wrong, and cannot take its report back.
-    const bool answers = answers_ && testifies_ && evidence_ && evidence_->second.of_protocol;
+    const bool answers = answers_ && testifies_ && of_protocol_;
     return answers && departure_ && departure_->common.next() >= departure_->block.number ? departure_
                                                                                           : std::nullopt;
 }
@@ -275,7 +278,7 @@ void NodeStanding::fill(Instant now, peer_status::Status& status) const {
         status.left = stored_;
         status.first_left = departure->first();
     }
-    status.follows_reorganisations = !evidence_ || evidence_->second.of_protocol;
+    status.follows_reorganisations = of_protocol_;
     status.receives_blocks = receives_blocks(now);
 }
 
@@ -286,7 +289,7 @@ void NodeStanding::fill(Instant now, cluster_view::Report& report) const {
     report.offers_rival = offers_rival(now);
     if (answers_ && !testifies_) report.node_obstacle = obstacle_;
     report.left = answers_ && departure_;
-    report.follows_reorganisations = !evidence_ || evidence_->second.of_protocol;
+    report.follows_reorganisations = of_protocol_;
     report.receives_blocks = receives_blocks(now);
     report.head_age_ms = reported_age(now, node_moved_at_);
     report.stored_head_age_ms = reported_age(now, stored_moved_at_);

@@ -86,6 +86,9 @@ private:
         control::Head block;
         cluster_view::Branch branch{cluster_view::Branch::unknown};
     };
+    struct Heights {
+        BlockNumber newest, settled;
+    };
     [[nodiscard]] std::optional<control::Head> place_newest(const control::Link& node, bool moved,
                                                             const control::StoredChain& chain);
     void judge(bool on_chain, const std::optional<control::Head>& against);
@@ -108,10 +111,11 @@ private:
     std::optional<control::Head>
         against_;  ///< the replicated head that `branch_` is about, if `node_` reaches it
     std::optional<OwnHead> own_;
-    /// The last evidence, and the newest block that it was about.
-    std::optional<std::pair<control::Head, Evidence>> evidence_;
-    bool testifies_{true};  ///< the last query for evidence has not failed
-    std::string obstacle_;  ///< of the last query that has failed
+    bool of_protocol_{true};  ///< as in the last evidence
+    Instant evidence_at_{};
+    std::optional<Heights> last_settled_;  ///< at the last evidence with a settled block
+    bool testifies_{true};                 ///< the last query for evidence has not failed
+    std::string obstacle_;                 ///< of the last query that has failed
     std::optional<Departure> departure_;
     std::optional<Rivals> rivals_;
     bool unstored_{false};

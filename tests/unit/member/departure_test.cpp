@@ -103,6 +103,18 @@ TEST_CASE("a settled block that contradicts the log is evidence at any height", 
     CHECK(member.status().first_left == (number == 3 ? Head{member.lowest, {}} : block(8)));
 }
 
+TEST_CASE("below the log a fall onto a settled block counts only if the node was watched",
+          "[member][reorganisation]") {
+    WatchedMember member;
+    member.look(block(10), {.settled = block(2)});
+    const bool watched = GENERATE(true, false);
+    member.now += 3s;
+    if (watched) member.look(block(2));  // op-node goes to the parent before its engine follows
+    member.now += 3s;
+    member.look(derived_block(3), {.settled = derived_block(3)});
+    CHECK(member.status().left.has_value() == watched);
+}
+
 TEST_CASE("a node with another genesis block has left nothing", "[member][reorganisation]") {
     WatchedMember member;
     member.lowest = {};
