@@ -69,7 +69,8 @@ func allEvents(seeds []uint64) []Event {
 		event("reorg-node-frozen", (*Trial).reorgWithFrozenLeader, unhurriedL1),
 		event("reorg-window", (*Trial).reorgByWindow, expiringWindow(8)),
 
-		event("light-mode", (*Trial).lightMode, lightNodes, lazyEngines, unhurriedL1),
+		event("light-mode", (*Trial).lightMode, lightNodes, unhurriedL1),
+		event("light-engines-killed", (*Trial).killEnginesInLightMode, lightNodes, lazyEngines),
 		event("execution-layer-sync", (*Trial).restartUnderELSync),
 		event(rollupBoost, leaderLoses(lostAllButEngine), withRollupBoost),
 	}

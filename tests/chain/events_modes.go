@@ -8,12 +8,15 @@ const (
 	executionLayer = "execution-layer"
 )
 
-// lightMode ends with engines that have lost blocks. A light node has no pipeline that a conductor could reset.
 func (t *Trial) lightMode() {
 	leaderLoses(lostNode)(t)
 	l1Replaces(1)(t)
+}
+
+// killEnginesInLightMode has a chain of its own, because after a reorganisation an engine may have saved all its blocks. A light node
+// has no pipeline that a conductor could reset.
+func (t *Trial) killEnginesInLightMode() {
 	t.holdBatches()
-	t.awaitBlocks(2)
 	t.crash(lostEngine, t.hosts...)
 	t.stopsUntil("light mode", func() { t.restartNodes(t.hosts...) })
 }

@@ -21,7 +21,7 @@ type Exception struct {
 
 var exceptions = []Exception{
 	{[]string{"slow-engines", "slowest-engines", "slow-block"}, slownessDiscovery,
-		"A slow node looks like a dead one, so each member gets a short turn before the turns grow. That happens once."},
+		"A slow node looks like a dead one, so two members get a short turn before the third gets a long one. That happens once."},
 }
 
 func toleranceFor(event string) time.Duration {
