@@ -45,7 +45,7 @@ func allEvents(seeds []uint64) []Event {
 		event("all-engines-killed", allLose(lostEngine), lazyEngines),
 		event("unpeered-engine-killed", (*Trial).killStandbysEngine, lazyEngines, unpeeredEngines),
 		event("power-failure", (*Trial).powerFailure, volatileEngines),
-		{name: "power-failure-genesis", play: (*Trial).powerFailureToGenesis, traits: []Trait{volatileEngines}, onlyOurs: true, onlyGeth: true},
+		{name: "power-failure-genesis", play: (*Trial).powerFailureToGenesis, traits: []Trait{unsavedEngines}, onlyOurs: true, onlyGeth: true},
 		{name: "power-failure-batches", play: (*Trial).powerFailureWithBatches, traits: []Trait{volatileEngines, exitingNodes},
 			onlyOurs: true, onlyGeth: true},
 

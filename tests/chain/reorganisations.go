@@ -117,7 +117,11 @@ func (c *Cluster) stands() {
 
 // status returns what conductorctl prints. Its exit code is not 0 for a stopped chain.
 func (c *Cluster) status() string {
-	text, _ := c.hosts[slices.IndexFunc(c.hosts, func(h *Host) bool { return h.conductor.runs() })].tryCtl("status")
+	running := slices.IndexFunc(c.hosts, func(h *Host) bool { return h.conductor.runs() })
+	if running < 0 {
+		return "no conductor runs"
+	}
+	text, _ := c.hosts[running].tryCtl("status")
 	return text
 }
 

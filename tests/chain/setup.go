@@ -90,3 +90,6 @@ func volatileEngines(s *Setup) {
 	// With snapshots it would go back to the one on its disk, which is that of genesis on so short a chain.
 	s.engineFlags[opGeth] = []string{gethFullMode, "--snapshot=false"}
 }
+
+// unsavedEngines lets a killed op-geth fall back to genesis. It keeps its snapshots, because it would not start there without them.
+func unsavedEngines(s *Setup) { s.engineFlags = map[string][]string{opGeth: {gethFullMode}} }
