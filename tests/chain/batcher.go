@@ -15,12 +15,14 @@ func (c *Cluster) startBatcher(members []*Host) {
 	for _, h := range members {
 		proxies = append(proxies, c.testbed.locks.withToken("batcher", h.plainConductorURL()))
 	}
-	list := strings.Join(proxies, ",")
+	list, port := strings.Join(proxies, ","), c.testbed.port()
 	c.batcher = c.testbed.start(opBatcher, c.testbed.program(opBatcher), nil, "--l1-eth-rpc="+string(c.l1), "--l2-eth-rpc="+list,
 		"--rollup-rpc="+list, "--private-key="+signerKey, "--data-availability-type=calldata", "--max-channel-duration=3",
 		"--poll-interval=1s", "--active-sequencer-check-duration=2s", "--num-confirmations=1", "--txmgr.receipt-query-interval=1s",
 		"--txmgr.send-timeout=12s", // L1 forgets the transactions of removed blocks, and only an error makes the batcher read its nonce again
-		"--rpc.addr=127.0.0.1", fmt.Sprintf("--rpc.port=%d", c.testbed.port()), "--log.format=logfmt")
+		"--rpc.addr=127.0.0.1", fmt.Sprintf("--rpc.port=%d", port), "--log.format=logfmt")
+	// op-batcher exits if it finds no leader at its start, so no fault may come before its RPC port is open.
+	c.testbed.await(opBatcher, timeLimit, func() bool { return answers(url(port), "health_status") })
 }
 
 // holdBatches puts what follows between two batches. On a public chain they are minutes apart; here the next one would hide a fault.
