@@ -114,9 +114,11 @@ Successors followers_of_l1(const peer_status::View& peers, const Head& replicate
 }
 
 std::size_t members_with_turns(const peer_status::View& peers) {
-    return static_cast<std::size_t>(std::ranges::count_if(peers.rows, [](const PeerEntry& row) {
-        return may_be_given_leadership(row) && rank_of(row.status).continuation != Continuation::cannot;
-    }));
+    // A relay may return leadership on an outdated report, so it counts beside the member behind it.
+    const std::size_t by_relay = relays(peers).empty() ? 0 : 2;
+    return by_relay + static_cast<std::size_t>(std::ranges::count_if(peers.rows, [](const PeerEntry& row) {
+               return may_be_given_leadership(row) && rank_of(row.status).continuation != Continuation::cannot;
+           }));
 }
 
 std::vector<ServerId> known_successors(const peer_status::View& peers) {

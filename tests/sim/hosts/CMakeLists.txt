@@ -37,6 +37,7 @@ foreach(case IN ITEMS
   set_tests_properties(${name} PROPERTIES TIMEOUT 900 LABELS sim)
 endforeach()
 add_test(NAME sim_hosts_advice COMMAND sim_hosts --advice --seeds 45)  # every single fault
+add_test(NAME sim_hosts_relay COMMAND sim_hosts --story storm --seed 20490)  # a relay returns leadership
 add_test(NAME sim_hosts_replay COMMAND sim_hosts --first 100 --seeds 25 --twice)
 add_test(NAME sim_hosts_ledger COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check_ledger.sh $<TARGET_FILE:ledger>)
-set_tests_properties(sim_hosts sim_hosts_advice sim_hosts_replay sim_hosts_ledger PROPERTIES TIMEOUT 900 LABELS sim)
+set_tests_properties(sim_hosts sim_hosts_advice sim_hosts_relay sim_hosts_replay sim_hosts_ledger PROPERTIES TIMEOUT 900 LABELS sim)
