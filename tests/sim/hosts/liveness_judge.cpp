@@ -119,6 +119,13 @@ const Host* LivenessJudge::member_that_could_produce() const {
         const auto reached = std::ranges::count_if(all, [&](const Host* other) {
             return votes(*other, log) && takes_part(*other, newest) && world_.reaches(*host, other);
         });
+        // A restarted sole voter may be an old copy, so it waits for the other conductors on purpose.
+        const auto answers = [&](const Host* peer) {
+            return peer == host || (peer->awake() && world_.reaches(*host, peer));
+        };
+        if (voters == 1 && host->conductor && !host->conductor->is_elected() &&
+            !std::ranges::all_of(host->peers, answers))
+            continue;
         if (2 * reached > voters && votes(*host, log) && takes_part(*host, newest) && !is_paused(*host) &&
             host->node.builds() && log_brings_to_head(host->node, log, chain_))
             return host;
