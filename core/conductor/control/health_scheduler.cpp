@@ -22,10 +22,11 @@ void move_past(Instant& due, Duration interval, Instant now) {
     due += ((now - due) / interval + 1) * interval;
 }
 
-// Ignores the detail, which is only logged and changes with every run.
-bool same_status(HealthStatus a, HealthStatus b) {
-    a.detail.clear();
-    b.detail.clear();
+// Ignores the detail, which is only logged and changes with every run, and what can wait for the round's end.
+bool same_status(HealthStatus a, const HealthStatus& b) {
+    a.detail = b.detail;
+    a.unproven = b.unproven;
+    a.unreliable = b.unreliable;
     return a == b;
 }
 
@@ -40,8 +41,8 @@ HealthScheduler::HealthScheduler(const HealthSchedulerSettings& settings, Instan
     checks_.reserve(settings.checks.size());
     for (const auto& plan : settings.checks) {
         CONDUCTOR_CHECK(plan.interval > Duration::zero());
-        checks_.push_back({plan.settings.instance, plan.interval, plan.limit, now + plan.interval, std::nullopt,
-                           std::nullopt});
+        checks_.push_back({plan.settings.instance, plan.interval, plan.limit,
+                           std::min(now + plan.interval, next_round_), std::nullopt, std::nullopt});
     }
 }
 
@@ -71,6 +72,7 @@ SchedulerOutput HealthScheduler::found(Instant now, CheckRunId run_id, const std
     });
     if (check == checks_.end()) return step;
     if (finding) check->took = now - check->running->begun;
+    if (!finding) check->due = std::min(check->due, next_round_);
     check->running.reset();
     awaited_.erase(run_id);
     if (finding) (void)aggregator_.record(now, static_cast<std::size_t>(check - checks_.begin()), *finding);
@@ -85,7 +87,8 @@ SchedulerOutput HealthScheduler::replace(Instant now, const std::vector<CheckPla
         CONDUCTOR_CHECK(plan.interval > Duration::zero());
         const auto& name = plan.settings.instance;
         if (const auto same = std::ranges::find(removed, name, &Check::instance); same != removed.end()) {
-            checks_.push_back(std::move(*same));
+            checks_.push_back(
+                {name, plan.interval, plan.limit, std::min(same->due, next_round_), same->running, same->took});
             removed.erase(same);
         } else {
             checks_.push_back({name, plan.interval, plan.limit, next_round_, std::nullopt, std::nullopt});

@@ -50,19 +50,22 @@ struct SchedulerOutput {
 
 class HealthScheduler {
 public:
-    /// The first runs are due one interval after `now`.
+    /// Every check runs with the first round at the latest.
     HealthScheduler(const HealthSchedulerSettings& settings, Instant now);
 
     /// Processes all deadlines up to `now`. `wall` is the time since the Unix epoch.
     [[nodiscard]] SchedulerOutput wake(Instant now, std::chrono::nanoseconds wall);
-    /// A run has ended. `finding` is empty if the check was busy. A run that has timed out before is ignored.
+    /// A run has ended. `finding` is empty if the check was busy; it then runs with the next round. A run that
+    /// has timed out before is ignored.
     [[nodiscard]] SchedulerOutput found(Instant now, CheckRunId run_id, const std::optional<Finding>& finding);
-    /// As HealthAggregator::replace(). A new check runs with the next round, and the run of a removed one is
+    /// As HealthAggregator::replace(). Every check runs with the next round, and the run of a removed one is
     /// ignored.
     [[nodiscard]] SchedulerOutput replace(Instant now, const std::vector<CheckPlan>& plans);
     [[nodiscard]] const CheckSettings* settings_of(std::string_view instance) const {
         return aggregator_.settings_of(instance);
     }
+    [[nodiscard]] bool unproven(Instant now) const { return aggregator_.health(now).unproven; }
+
     /// The latest time for the next wake().
     [[nodiscard]] Instant next_deadline(Instant now) const;
     [[nodiscard]] std::vector<CheckReport> report(Instant now) const;

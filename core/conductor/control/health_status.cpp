@@ -54,11 +54,13 @@ HealthAggregator::HealthAggregator(std::vector<CheckSettings> checks) {
 void HealthAggregator::replace(std::vector<CheckSettings> checks) {
     const auto earlier = std::exchange(checks_, {});
     for (auto& settings : checks) {
-        const auto same = std::ranges::find_if(
-            earlier, [&](const Check& check) { return check.settings.instance == settings.instance; });
+        const auto same = std::ranges::find_if(earlier, [&](const Check& check) {
+            return check.settings.instance == settings.instance && check.settings.plugin == settings.plugin;
+        });
         auto& check = checks_.emplace_back(same == earlier.end() ? Check{} : *same);
+        if (same == earlier.end() || same->settings.role != settings.role)
+            check.untried = !check.counted || check.unknown_since;
         check.settings = std::move(settings);
-        if (same == earlier.end()) check.untried = true;
     }
 }
 
@@ -75,6 +77,7 @@ HealthStatus HealthAggregator::record(Instant now, std::size_t number, const Fin
 
     if (finding.status == CheckStatus::unknown) {
         if (!check.unknown_since) check.unknown_since = now;
+        check.unreliable_until = now + check.settings.fault_cooldown;
         check.error = finding.detail.empty() ? finding.reason : finding.detail;
         return health(now);
     }
@@ -90,9 +93,8 @@ HealthStatus HealthAggregator::record(Instant now, std::size_t number, const Fin
     ++check.streak;
     const auto& settings = check.settings;
     const auto needed = fails(finding.status) ? settings.failures_to_unhealthy : settings.successes_to_healthy;
-    // A check without a result counts as healthy, so its first success needs no streak.
-    const bool first_success = !check.counted && !fails(finding.status);
-    if (check.streak >= needed || first_success) {
+    // The thresholds protect an earlier result against outliers. Without one, a restart would hide a failure.
+    if (check.streak >= needed || !check.counted) {
         check.counted = finding;
         check.streak = 0;
         check.since = now;
@@ -123,7 +125,9 @@ HealthStatus HealthAggregator::health(Instant now) const {
     bool partial = true;
     bool faults = true;
     for (const auto& check : checks_) {
+        if (check.settings.role == CheckRole::gate && (!check.counted || check.untried)) health.unproven = true;
         if (check.role() != CheckRole::gate) continue;
+        if (now < check.unreliable_until) health.unreliable = true;
         const auto state = state_of(now, check);
         if (state.status == CheckStatus::degraded) health.degraded = true;
         if (!fails(state.status)) continue;

@@ -1,6 +1,6 @@
 // Combines the results of the health checks into one status (docs/design/control-loop.md#health-status). Only
 // gates decide, and the first failing gate in configured order gives the error text. Thresholds suppress single
-// outliers. A check that has no result yet does not count. Pure; core thread.
+// outliers. A gate that has no result yet neither passes nor fails. Pure; core thread.
 #pragma once
 
 #include <cstddef>
@@ -52,6 +52,8 @@ struct HealthStatus {
     bool only_partial{false};  ///< every failing gate is BUILDER_PARTIAL
     bool only_faults{false};   ///< unhealthy only because checks gave no result for too long
     bool degraded{false};      ///< healthy, but a gate reports "degraded"
+    bool unproven{false};      ///< a gate has had no result yet
+    bool unreliable{false};    ///< a run of a gate has had no result within its `fault_cooldown`
     /// The minimum time between two transfers that are caused by `only_faults`: the largest value among the
     /// failing gates. Empty: the default.
     std::optional<Duration> fault_cooldown;
@@ -103,7 +105,8 @@ class HealthAggregator {
 public:
     explicit HealthAggregator(std::vector<CheckSettings> checks);
 
-    /// A check keeps its state if its name stays. A new one only gives advice until its first result.
+    /// A check keeps its state if its name and its plugin stay. A new gate only gives advice until its first
+    /// result.
     void replace(std::vector<CheckSettings> checks);
     /// Null if no check has this name.
     [[nodiscard]] const CheckSettings* settings_of(std::string_view instance) const;
@@ -125,9 +128,10 @@ private:
         std::uint32_t streak{0};         ///< consecutive results that contradict `counted`
         std::optional<Instant> since;
         std::optional<Instant> unknown_since;
+        Instant unreliable_until{Instant::min()};
         std::string error;
         bool skip{false};
-        bool untried{false};  ///< it was added at run time, and has had no result since
+        bool untried{false};  ///< it became a gate at run time, and has had no result since
 
         [[nodiscard]] CheckRole role() const { return untried ? CheckRole::advice : settings.role; }
     };

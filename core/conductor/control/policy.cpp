@@ -124,6 +124,8 @@ void Policy::leadership_gained() {
     yielded_ = warned_no_successor_ = false;
     elected_at_ = now_;
     passed_checks_ = false;
+    // A plugin that keeps crashing on all members has results in between, so each member looks better at times.
+    if (s_.health.unreliable) fault_transfer_at_ = now_;
     succession_.reset();
     lag_ = {};
     if (plan_ == Plan::feed) abort_plan();

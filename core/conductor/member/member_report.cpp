@@ -123,6 +123,9 @@ peer_status::Status Member::current_status() const {
     out.seen_overrides = table_.seen_overrides();
 
     out.health = checked_health();
+    // Such a member outranks no healthy leader. It can still replace one that fails.
+    if (out.health == peer_status::Health::healthy && loop_.has_unproven_gate())
+        out.health = peer_status::Health::degraded;
     if (situation.active == control::Active::no || situation.sequencing()) out.active = situation.active;
     out.head = node().node_head();
     policy.fill(now(), out);

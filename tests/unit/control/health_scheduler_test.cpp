@@ -183,12 +183,12 @@ TEST_CASE("after a jump of the wall clock one finding of each check is dropped",
 
 TEST_CASE("a held status expires without a new result", "[control][rounds]") {
     SchedulerFixture fixture{{plan("a", 10s, 1s)}};
-    const auto run_id = fixture.run_to(10s).back().begin[0].run_id;
+    const auto run_id = fixture.run_to(1s).back().begin[0].run_id;
     (void)fixture.find(run_id, CheckStatus::unknown);
     bool unhealthy = false;
-    for (const auto& step : fixture.run_to(12900ms)) unhealthy = unhealthy || !step.health->healthy;
+    for (const auto& step : fixture.run_to(3900ms)) unhealthy = unhealthy || !step.health->healthy;
     CHECK_FALSE(unhealthy);
-    for (const auto& step : fixture.run_to(13s)) unhealthy = unhealthy || !step.health->healthy;
+    for (const auto& step : fixture.run_to(4s)) unhealthy = unhealthy || !step.health->healthy;
     CHECK(unhealthy);
 }
 
@@ -196,7 +196,7 @@ TEST_CASE("the report has the duration of each check's last run", "[control][rou
     SchedulerFixture fixture{{plan("quick"), plan("hangs", 1s, 2s), plan("late", 10s)}};
     const auto steps = fixture.run_to(1s);
     REQUIRE(steps.size() == 1);
-    REQUIRE(steps[0].begin.size() == 2);
+    REQUIRE(steps[0].begin.size() == 3);
     fixture.now += 30ms;
     (void)fixture.find(steps[0].begin[0].run_id, CheckStatus::healthy);
     CHECK(fixture.scheduler.report(fixture.now)[0].took == Duration{30ms});

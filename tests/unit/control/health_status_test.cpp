@@ -72,6 +72,7 @@ TEST_CASE("the status changes only after the configured number of equal results"
     check.failures_to_unhealthy = 3;
     check.successes_to_healthy = 2;
     HealthAggregator fold{{check}};
+    CHECK(fold.record(t0, 0, good).healthy);
     CHECK(fold.record(t0, 0, bad(FaultClass::stale)).healthy);
     CHECK(fold.record(t0, 0, bad(FaultClass::stale)).healthy);
     CHECK(fold.record(t0, 0, good).healthy);  // ends the streak
