@@ -41,6 +41,7 @@ enum class Milestone : std::uint8_t {
     none,
     health_changed,
     start_given_up,  ///< a transfer follows
+    outranked,       ///< a transfer without a fault follows
     transfer_begun,
     leadership_lost,
     sequencer_stopped,

@@ -129,7 +129,8 @@ public:
     /// A new member must accept a test connection first. Succeeds once the change is committed.
     virtual void change(ChangeRequest request, OperatorDone done) = 0;
     /// Without a `target` Raft chooses; an empty id matches no member. Limited by `raft.transfer-timeout`.
-    virtual void transfer(std::optional<ServerId> target, std::string address, OperatorDone done) = 0;
+    virtual void transfer(std::optional<ServerId> target, std::string address, std::string by,
+                          OperatorDone done) = 0;
     /// Makes the newest block of this member's execution client the replicated head, even if its number is
     /// lower. The block must have `hash`. Leader only, and only if every member is known to run conductord.
     virtual void reset_head(BlockHash hash, OperatorDone done) = 0;

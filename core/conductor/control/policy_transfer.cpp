@@ -229,7 +229,8 @@ void Policy::explain_hand_over() {
     } else if (s_.health.healthy) {
         const auto better = verdict_.successors.front().front().text();
         log(Level::info, "a better member is ready, handing over", "outranked", {{"peer", better}});
-        mark(Milestone::start_given_up, better + " is the better member");
+        const bool sound = motive == Motive::planned && !s_.health.degraded;
+        mark(sound ? Milestone::outranked : Milestone::start_given_up, better + " is the better member");
     } else {
         log(Level::debug, "entering action with status", "", {{"status", to_text(entry_)}});
     }

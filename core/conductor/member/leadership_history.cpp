@@ -48,9 +48,10 @@ void LeadershipHistory::leader_changed(const ServerId& leader, Duration silence)
     add("new_leader", {}, leader);
 }
 
-void LeadershipHistory::operator_transfer(const ServerId& target) {
-    add("transfer", "requested by an operator" + (target.empty() ? "" : ", to " + target.text())).planned =
-        true;
+void LeadershipHistory::operator_transfer(const ServerId& target, std::string by) {
+    auto& event = add("transfer", "requested by an operator" + (target.empty() ? "" : ", to " + target.text()));
+    event.planned = true;
+    event.by = std::move(by);
 }
 
 void LeadershipHistory::operator_call(std::string_view method, std::string_view params, std::string by) {
@@ -73,11 +74,6 @@ void LeadershipHistory::operator_call(std::string_view method, std::string_view 
     } else if (const auto other = changes_of_members.find(method); other != changes_of_members.end()) {
         event =
             &add(other->second, argument(1).string().value_or(""), ServerId{argument(0).string().value_or("")});
-    } else if (method.starts_with("conductor_transferLeader")) {
-        // The call ends after the election, and its event has the time of its beginning.
-        const auto begun =
-            std::ranges::find(events_.rbegin(), events_.rend(), "transfer", &cluster_view::Event::kind);
-        if (begun != events_.rend() && begun->planned && begun->by.empty()) event = &*begun;
     }
     if (event == nullptr) return;
     event->by = std::move(by);
@@ -113,14 +109,17 @@ void LeadershipHistory::observe(const control::Line& line, const control::Situat
                 add("unhealthy", health.detail.empty() ? health.text : health.text + ": " + health.detail);
             return;
         case start_given_up:
+        case outranked:
+            outranked_ = line.milestone == outranked;
             start_error_ = line.cause;
             return;
         case transfer_begun:
             add("transfer",
                 start_error_.empty() ? reason_to_give_up(situation) : std::exchange(start_error_, {}))
-                .planned = situation.stopping;
+                .planned = std::exchange(outranked_, false) || situation.stopping;
             return;
         case leadership_lost:
+            outranked_ = false;
             return start_error_.clear();
         case sequencer_stopped:
             add("sequencer_stopped", start_error_.empty() ? reason_to_give_up(situation) : start_error_);

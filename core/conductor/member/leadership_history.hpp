@@ -30,7 +30,8 @@ public:
     /// of the outage.
     void leader_changed(const ServerId& leader, Duration silence = {});
     /// An empty `target` means that Raft chooses.
-    void operator_transfer(const ServerId& target);
+    void operator_transfer(const ServerId& target, std::string by = {});
+    void plugin_crashed(std::string what) { add("plugin_crashed", std::move(what)); }
     /// Records the milestone of a log line of the control loop, if it has one.
     void observe(const control::Line& line, const control::Situation& situation);
     /// Records a call that has succeeded, if it changes the cluster. `params` is JSON.
@@ -57,6 +58,7 @@ private:
     ServerId followed_;         ///< the other member that leads; empty if none is known
     ServerId previous_leader_;  ///< the last other member that led
     std::string start_error_;   ///< the reason for the transfer that follows
+    bool outranked_{false};     ///< that reason is no fault
     bool unsaved_{false};
     std::function<void()> added_;
     std::ptrdiff_t untaken_{0};

@@ -42,6 +42,23 @@ std::string by_text(const Caller& caller) {
     return text::concat(caller.pass.name(), caller.pass.name().empty() ? "" : "@", caller.peer);
 }
 
+asio::awaitable<Answer> transfer_to_any(ClusterOperator& cluster, bool compat_go, Params params,
+                                        const Caller& caller) {
+    if (const auto arguments = decode_params<>(params); !arguments) co_return arguments.error();
+    Operation start =
+        std::bind_front(&ClusterOperator::transfer, &cluster, std::nullopt, std::string{}, by_text(caller));
+    co_return co_await answer_from_callback(std::move(start), compat_go ? &null_on_follower : &null_or_error);
+}
+
+// Published runbooks pass a third argument. It is ignored.
+asio::awaitable<Answer> transfer_to_server(ClusterOperator& cluster, Params params, const Caller& caller) {
+    const auto arguments = decode_params<std::string, std::string, std::optional<json::RawValue>>(params);
+    if (!arguments) co_return arguments.error();
+    Operation start = std::bind_front(&ClusterOperator::transfer, &cluster, ServerId{std::get<0>(*arguments)},
+                                      std::get<1>(*arguments), by_text(caller));
+    co_return co_await run_operation(std::move(start));
+}
+
 /// One year: longer than any intended override, and far from an overflow.
 constexpr std::uint64_t longest_override_s = 31'536'000;
 
@@ -204,19 +221,10 @@ void add_cluster_methods(MethodTable& table, ClusterOperator& cluster, bool comp
         table.add<Text, Version>(name, write, [&cluster, compat_go, changed = kind](Text id, Version version) {
             return change(cluster, changed, std::move(id), {}, version, !compat_go);
         });
-    table.add<>("conductor_transferLeader", write, [&cluster, compat_go] {
-        Operation start = [&cluster](OperatorDone done) {
-            cluster.transfer(std::nullopt, {}, std::move(done));
-        };
-        return answer_from_callback(std::move(start), compat_go ? &null_on_follower : &null_or_error);
-    });
-    // Published runbooks pass a third argument. It is ignored.
-    table.add<Text, Text, std::optional<json::RawValue>>(
-        "conductor_transferLeaderToServer", write,
-        [&cluster](Text id, Text address, const std::optional<json::RawValue>&) {
-            return run_operation(std::bind_front(&ClusterOperator::transfer, &cluster, ServerId{std::move(id)},
-                                                 std::move(address)));
-        });
+    table.add_with_caller("conductor_transferLeader", write,
+                          std::bind_front(&transfer_to_any, std::ref(cluster), compat_go));
+    table.add_with_caller("conductor_transferLeaderToServer", write,
+                          std::bind_front(&transfer_to_server, std::ref(cluster)));
 }
 
 }  // namespace conductor::rpc

@@ -99,11 +99,12 @@ void ClusterAdmin::change(control::ChangeRequest request, control::OperatorDone 
     });
 }
 
-void ClusterAdmin::transfer(std::optional<ServerId> target, std::string address, control::OperatorDone done) {
-    asio::post(core_, [this, target = std::move(target), address = std::move(address),
+void ClusterAdmin::transfer(std::optional<ServerId> target, std::string address, std::string by,
+                            control::OperatorDone done) {
+    asio::post(core_, [this, target = std::move(target), address = std::move(address), by = std::move(by),
                        done = std::move(done)]() mutable {
-        tasks_.spawn(core_.get_executor(),
-                     transfer_leadership(std::move(target), std::move(address), std::move(done)));
+        tasks_.spawn(core_.get_executor(), transfer_leadership(std::move(target), std::move(address),
+                                                               std::move(by), std::move(done)));
     });
 }
 
@@ -224,7 +225,8 @@ asio::awaitable<std::string> ClusterAdmin::wrong_address_error(ServerId target, 
 }
 
 asio::awaitable<void> ClusterAdmin::transfer_leadership(std::optional<ServerId> requested_target,
-                                                        std::string address, control::OperatorDone done) {
+                                                        std::string address, std::string by,
+                                                        control::OperatorDone done) {
     if (requested_target == self_) co_return done("cannot transfer leadership to itself");
     if (raft_node_ == nullptr || !raft_node_->is_raft_leader()) co_return done(not_leader);
     const auto target = requested_target.value_or(ServerId{});
@@ -237,7 +239,7 @@ asio::awaitable<void> ClusterAdmin::transfer_leadership(std::optional<ServerId> 
         const auto arrived = co_await prepared.wait();
         if (!arrived) error = shut_down;
     }
-    if (error.empty()) error = co_await transfer_to(target);
+    if (error.empty()) error = co_await transfer_to(target, by);
     if (error.empty()) {
         const auto successor = raft_node_->leader();
         logging::info("leadership was handed over",
@@ -253,7 +255,7 @@ asio::awaitable<void> ClusterAdmin::transfer_leadership(std::optional<ServerId> 
 
 // Consensus reports success when this node steps down, but any member may win the election. After a timeout the
 // target may still win, until this node holds its lease again. So the result depends on the next leader.
-asio::awaitable<std::string> ClusterAdmin::transfer_to(ServerId target) {
+asio::awaitable<std::string> ClusterAdmin::transfer_to(ServerId target, std::string by) {
     using consensus::RejectReason;
     const auto until = now() + transfer_limit_;
     const auto last = raft_node_->raft().last().index;
@@ -263,7 +265,7 @@ asio::awaitable<std::string> ClusterAdmin::transfer_to(ServerId target) {
         *ended = true;
         give(result);
     });
-    if (!*ended) on_transfer_(target);
+    if (!*ended) on_transfer_(target, by);
     const auto outcome = co_await pending.wait();
     if (!outcome) co_return shut_down;
     const bool began = outcome->text.empty() || outcome->why == RejectReason::transfer_timeout ||

@@ -38,10 +38,13 @@ public:
     /// Cancels running commands. Await it on the core thread before this object is destroyed.
     boost::asio::awaitable<void> stop() { return tasks_.stop(); }
     /// `began` runs on the core thread when an operator's transfer begins. An empty target lets Raft choose.
-    void on_transfer(std::function<void(const ServerId& target)> began) { on_transfer_ = std::move(began); }
+    void on_transfer(std::function<void(const ServerId& target, const std::string& by)> began) {
+        on_transfer_ = std::move(began);
+    }
 
     void change(control::ChangeRequest request, control::OperatorDone done) override;
-    void transfer(std::optional<ServerId> target, std::string address, control::OperatorDone done) override;
+    void transfer(std::optional<ServerId> target, std::string address, std::string by,
+                  control::OperatorDone done) override;
     void reset_head(BlockHash hash, control::OperatorDone done) override;
 
 private:
@@ -49,9 +52,10 @@ private:
     [[nodiscard]] std::string reason_not_to_reset() const;
     boost::asio::awaitable<void> change_members(control::ChangeRequest request, control::OperatorDone done);
     boost::asio::awaitable<void> transfer_leadership(std::optional<ServerId> requested_target,
-                                                     std::string address, control::OperatorDone done);
+                                                     std::string address, std::string by,
+                                                     control::OperatorDone done);
     /// Returns the error text; empty on success.
-    [[nodiscard]] boost::asio::awaitable<std::string> transfer_to(ServerId target);
+    [[nodiscard]] boost::asio::awaitable<std::string> transfer_to(ServerId target, std::string by);
     boost::asio::awaitable<void> warn_if_paused(const control::ChangeRequest& request);
     // These two return an empty text if the address is acceptable.
     [[nodiscard]] boost::asio::awaitable<std::string> wrong_address_error(ServerId target,
@@ -65,7 +69,7 @@ private:
     ServerId self_;
     Duration transfer_limit_;
     Dependencies deps_;
-    std::function<void(const ServerId&)> on_transfer_ = [](const ServerId&) {};
+    std::function<void(const ServerId&, const std::string&)> on_transfer_ = [](const auto&...) {};
     bool resetting_{false};
     chain_log::ChainLog* raft_node_{nullptr};
     LogAllowance failures_;

@@ -54,7 +54,7 @@ public:
     }
     void found_cluster() override { identity_->found(); }
     void hand_over(const ServerId& target) override {
-        admin_.transfer(target, {}, [](const std::string&) {});
+        admin_.transfer(target, {}, {}, [](const std::string&) {});
     }
     void set_vote_hold(consensus::VoteHoldChanged change) override { node_->set_vote_hold(change); }
     void set_campaign_bar(consensus::CampaignBarChanged change) override { node_->set_campaign_bar(change); }

@@ -16,7 +16,9 @@ ControlRuntime::ControlRuntime(const config::Settings& settings, Dependencies de
           member_settings(settings, deps_.version, std::random_device{}(), deps_.chain, deps_.plugins.plans()),
           {clock_, raft_, node_queries_, peers_, saved_, log_, deps_.plugins.checks(), deps_.request_exit}} {
     peers_.fill(member_.table(), [this] { member_.peers_polled(); });
-    cluster_admin_.on_transfer([this](const ServerId& target) { member_.history().operator_transfer(target); });
+    cluster_admin_.on_transfer([this](const ServerId& target, const std::string& by) {
+        member_.history().operator_transfer(target, by);
+    });
     if (auto* strategy = deps_.plugins.transfer())
         cluster_port_.set_strategy(*strategy, [this] { return member_.peers(); });
     deps_.plugins.on_checks_changed(

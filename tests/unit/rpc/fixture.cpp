@@ -99,7 +99,8 @@ void FakeOperator::change(control::ChangeRequest request, control::OperatorDone 
             std::move(done));
 }
 
-void FakeOperator::transfer(std::optional<ServerId> target, std::string address, control::OperatorDone done) {
+void FakeOperator::transfer(std::optional<ServerId> target, std::string address, std::string,
+                            control::OperatorDone done) {
     receive(target ? "transfer " + target->text() + " " + address : "transfer to anybody", std::move(done));
 }
 

@@ -89,7 +89,8 @@ public:
     void stop(control::OperatorDone done) override { receive("stop", std::move(done)); }
     void override_leader(control::LeaderOverride request, control::OperatorDone done) override;
     void change(control::ChangeRequest request, control::OperatorDone done) override;
-    void transfer(std::optional<ServerId> target, std::string address, control::OperatorDone done) override;
+    void transfer(std::optional<ServerId> target, std::string address, std::string by,
+                  control::OperatorDone done) override;
     void reset_head(BlockHash hash, control::OperatorDone done) override;
 
     std::string warning;  ///< for membership changes; set it before the first call

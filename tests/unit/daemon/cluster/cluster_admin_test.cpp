@@ -48,12 +48,12 @@ public:
     }
     std::string transfer(const std::string& id, const std::string& address = {}) {
         return outcome([&](control::OperatorDone done) {
-            cluster_admin.transfer(ServerId{id}, address, std::move(done));
+            cluster_admin.transfer(ServerId{id}, address, {}, std::move(done));
         });
     }
     std::string transfer_to_any() {
         return outcome(
-            [&](control::OperatorDone done) { cluster_admin.transfer(std::nullopt, {}, std::move(done)); });
+            [&](control::OperatorDone done) { cluster_admin.transfer(std::nullopt, {}, {}, std::move(done)); });
     }
     std::string reset(const BlockHash& hash) {
         return outcome([&](control::OperatorDone done) { cluster_admin.reset_head(hash, std::move(done)); });
@@ -224,11 +224,11 @@ TEST_CASE("a second transfer is rejected, also after TimeoutNow was sent", "[dae
     ClusterAdmin cluster_admin{cluster.core, ServerId{"a"}, 5s, {}};
     cluster.lead();
     cluster_admin.open(*cluster.raft_node);
-    cluster_admin.transfer(ServerId{"b"}, {}, [](const std::string&) {});
+    cluster_admin.transfer(ServerId{"b"}, {}, {}, [](const std::string&) {});
     REQUIRE(cluster.until([&] { return cluster.handed_over(); }));
 
     std::optional<std::string> second;
-    cluster_admin.transfer(std::nullopt, {}, [&](std::string error) { second = std::move(error); });
+    cluster_admin.transfer(std::nullopt, {}, {}, [&](std::string error) { second = std::move(error); });
     REQUIRE(cluster.until([&] { return second.has_value(); }));
     CHECK(second == "leadership transfer in progress");
 
@@ -257,7 +257,7 @@ TEST_CASE("a transfer succeeds only if the named member leads, also after a time
     cluster_admin.open(*cluster.raft_node);
     const auto last = cluster.raft_node->raft().last();
     std::optional<std::string> reply;
-    cluster_admin.transfer(ServerId{"b"}, {}, [&](std::string error) { reply = std::move(error); });
+    cluster_admin.transfer(ServerId{"b"}, {}, {}, [&](std::string error) { reply = std::move(error); });
     REQUIRE(cluster.until([&] { return cluster.handed_over(); }));
     CHECK_FALSE(reply.has_value());
 
@@ -293,7 +293,7 @@ TEST_CASE("a transfer to a member that does not catch up fails without further w
     cluster.lagging.insert(ServerId{"b"});
     REQUIRE(cluster.committed(raft_node::test::block(7)) == "ok");
     std::optional<std::string> reply;
-    cluster_admin.transfer(ServerId{"b"}, {}, [&](std::string error) { reply = std::move(error); });
+    cluster_admin.transfer(ServerId{"b"}, {}, {}, [&](std::string error) { reply = std::move(error); });
     CHECK(cluster.until([&] { return reply.has_value(); }));
     CHECK(reply == "leadership transfer timeout: the leader is a");
     CHECK_FALSE(cluster.handed_over());
