@@ -10,6 +10,7 @@
 #include "core/conductor/config/options.hpp"
 #include "core/conductor/config/tables.hpp"
 #include "core/conductor/config/toml.hpp"
+#include "core/lib/base/text.hpp"
 
 namespace conductor::plugin {
 namespace {
@@ -31,7 +32,15 @@ std::optional<std::string> text_of(const config::TomlNode& node) {
     if (const auto* text = node.as<std::string>()) return *text;
     if (const auto* number = node.as<std::int64_t>()) return std::to_string(*number);
     if (const auto* flag = node.as<bool>()) return *flag ? "true" : "false";
-    return std::nullopt;
+    const auto* items = node.as<config::TomlArray>();
+    if (items == nullptr) return std::nullopt;
+    Names texts;
+    for (const auto& item : *items) {
+        const auto* one = item.as<std::string>();
+        if (one == nullptr || one->find(',') != std::string::npos) return std::nullopt;
+        texts.push_back(*one);
+    }
+    return text::join(texts, ",");
 }
 
 // Unknown facts are allowed as notes. A near miss of a known name is rejected, because the typo would silently
@@ -42,6 +51,8 @@ Result<void, ErrorText> check_fact(const std::string& name, const config::TomlEn
     if (number && !is_number)
         return at(entry.node.place,
                   name + " is " + std::string{entry.node.kind()} + ", and must be a whole number");
+    if (entry.node.as<config::TomlArray>() != nullptr)
+        return at(entry.node.place, name + " is an array, which no fact takes");
     if (number || std::ranges::count(text_facts, name) != 0) return {};
     Names known(number_facts.begin(), number_facts.end());
     known.insert(known.end(), text_facts.begin(), text_facts.end());
@@ -61,6 +72,8 @@ Result<void, ErrorText> check_policy(const std::string& name, const config::Toml
         for (const auto& known : config::options()) names.emplace_back(known.name);
         return at(entry.key_place, "there is no option \"" + name + "\"" + config::suggestion(name, names));
     }
+    if (entry.node.as<config::TomlArray>() != nullptr && option->type != config::Type::list)
+        return at(entry.node.place, name + " is an array, but takes one value");
     const auto value = config::parse_value(*option, *text_of(entry.node));
     if (!value) return at(entry.node.place, name + ": " + value.error().reason);
     return {};
@@ -84,6 +97,8 @@ Result<void, ErrorText> flatten(const config::TomlTable& table, const std::strin
             out[name].assign(
                 digits.data(),
                 std::to_chars(digits.begin(), digits.end(), *seconds, std::chars_format::fixed).ptr);
+        } else if (entry.node.as<config::TomlArray>() != nullptr) {
+            return at(entry.node.place, name + " is an array, whose items must be strings without commas");
         } else {
             return at(entry.node.place,
                       name + " is " + std::string{entry.node.kind()} + ", which no option takes");
