@@ -13,6 +13,7 @@
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
+#include <ctime>
 #include <functional>
 #include <mutex>
 #include <optional>
@@ -20,6 +21,7 @@
 
 #include "core/lib/base/json_view.hpp"
 #include "core/lib/base/json_write.hpp"
+#include "core/lib/base/text.hpp"
 #include "core/lib/http/client.hpp"
 #include "core/lib/http/endpoint.hpp"
 #include "core/lib/http/url_secrets.hpp"
@@ -97,6 +99,31 @@ struct HttpTarget {
 
 Result<http::Url, ErrorText> url_of(const std::string& text) {
     return http::is_tls_url(text) ? http::read_tls_url(text) : http::read_url(text);
+}
+
+// People paste URLs with a last slash, a key in the query, or a fragment.
+std::string url_with_path(std::string_view url, std::string_view path) {
+    const auto split_query = [](std::string_view text) {
+        text = text.substr(0, text.find('#'));
+        const auto mark = std::min(text.find('?'), text.size());
+        return std::pair{text.substr(0, mark), std::string{text.substr(mark)}};
+    };
+    auto [base, query] = split_query(url);
+    auto [more, more_query] = split_query(path);
+    while (!more.empty() && base.ends_with('/')) base.remove_suffix(1);
+    if (!query.empty() && !more_query.empty()) more_query.front() = '&';
+    return text::concat(base, more, query, more_query);
+}
+
+// Seconds or a date (RFC 9110, section 10.2.3). Some chats send fractions of seconds.
+std::chrono::seconds retry_pause(const std::string& field) {
+    constexpr double longest_s = 3600;
+    std::tm date{};
+    const bool is_date = ::strptime(field.c_str(), "%a, %d %b %Y %T GMT", &date) != nullptr;
+    const double seconds =
+        is_date ? std::difftime(::timegm(&date), std::time(nullptr)) : std::strtod(field.c_str(), nullptr);
+    return std::chrono::ceil<std::chrono::seconds>(
+        std::chrono::duration<double>{seconds > 0 ? std::min(seconds, longest_s) : 0});
 }
 
 Result<HttpTarget, ErrorText> target_of(const std::string& name, const HttpEndpoint& endpoint) {
@@ -179,12 +206,13 @@ struct BlockingHttp::Worker {
         if (!exchange->outcome) return late();
         auto& outcome = *exchange->outcome;
         if (!outcome) return error_of(outcome.error());
-        return HttpReply{outcome->status, std::move(outcome->body)};
+        return HttpReply{outcome->status, std::move(outcome->body), retry_pause(outcome->retry_after)};
     }
 
     std::mutex mutex;  // guards `targets`, which a reload changes while plugins send requests
     std::map<std::string, HttpTarget, std::less<>> targets;
     std::atomic<std::size_t> under_way{0};
+    std::atomic<std::uint64_t> renewals{0};
     asio::io_context context{1};
     http::Client client;  // destroyed before the context that owns its sockets
     asio::executor_work_guard<asio::io_context::executor_type> busy{context.get_executor()};
@@ -210,7 +238,19 @@ Result<void, ErrorText> BlockingHttp::renew(const HttpEndpoints& endpoints, cons
     const std::lock_guard lock{worker_->mutex};
     for (const auto& [name, target] : targets)
         if (!kept.contains(name)) worker_->targets.insert_or_assign(name, target);
+    ++worker_->renewals;
     return {};
+}
+
+HttpEndpoints BlockingHttp::endpoints() const {
+    HttpEndpoints out;
+    const std::lock_guard lock{worker_->mutex};
+    for (const auto& [name, target] : worker_->targets) out.emplace(name, target.endpoint);
+    return out;
+}
+
+std::uint64_t BlockingHttp::renewals() const {
+    return worker_->renewals;
 }
 
 Result<HttpReply, HttpError> BlockingHttp::post(const HttpCall& call) {
@@ -228,13 +268,15 @@ Result<HttpReply, HttpError> BlockingHttp::exchange(std::string_view method, con
                          "no endpoint named `" + std::string{call.endpoint} + "`"};
 
     const auto begun = steady_clock::now();
-    const auto until = std::min(call.deadline, begun + target->endpoint.timeout);
+    const Duration unless_set =
+        call.deadline == SteadyTime::max() ? std::chrono::seconds{5} : call.deadline - begun;
+    const auto until = std::min(call.deadline, begun + target->endpoint.timeout.value_or(unless_set));
     if (until <= begun) return late();
 
     // Any other first character could change the host of the URL, and the credentials would be sent there.
     if (!call.path.empty() && call.path.front() != '/' && call.path.front() != '?')
         return HttpError{HttpError::Kind::unreachable, "a path begins with `/` or `?`"};
-    auto url = url_of(target->endpoint.url + std::string{call.path});
+    auto url = url_of(url_with_path(target->endpoint.url, call.path));
     if (!url) return HttpError{HttpError::Kind::unreachable, url.error().text};
 
     http::Call request{*url, std::string{call.body}};

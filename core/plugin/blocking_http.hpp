@@ -14,15 +14,6 @@
 
 namespace conductor::plugin {
 
-/// The settings of one `[endpoints.…]` table.
-struct HttpEndpoint {
-    std::string url;
-    Duration timeout{std::chrono::seconds{5}};                  ///< maximum for each request
-    std::vector<std::pair<std::string, std::string>> fields{};  ///< HTTP headers; never logged
-    std::string ca{};  ///< PEM file of the trusted CAs for https; empty: the system's CAs
-};
-using HttpEndpoints = std::map<std::string, HttpEndpoint, std::less<>>;
-
 class BlockingHttp final : public PluginHttp {
 public:
     static constexpr std::size_t max_under_way = 64;
@@ -37,6 +28,8 @@ public:
     [[nodiscard]] Result<void, ErrorText> renew(const HttpEndpoints& endpoints,
                                                 const std::set<std::string>& kept = {});
 
+    [[nodiscard]] HttpEndpoints endpoints() const override;
+    [[nodiscard]] std::uint64_t renewals() const override;
     Result<HttpReply, HttpError> post(const HttpCall& call) override;
     Result<HttpReply, HttpError> get(const HttpCall& call) override;
 

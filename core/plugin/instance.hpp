@@ -78,6 +78,8 @@ public:
     }
     /// True while the plugin is open and accepts queries next to its other calls.
     [[nodiscard]] bool concurrent_queries() const { return state_->concurrent_queries && !closing_; }
+    /// See RpcClient.
+    [[nodiscard]] SteadyTime server_free_at() const { return state_->services->server_free_at(); }
     [[nodiscard]] bool busy() const { return worker_->busy(); }
     [[nodiscard]] bool out_of_service() const { return worker_->out_of_service(); }
     [[nodiscard]] std::uint64_t abandoned() const { return worker_->abandoned(); }

@@ -8,11 +8,14 @@
 #include <atomic>
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "core/conductor/metrics/metrics.hpp"
 #include "core/lib/base/log_line.hpp"
@@ -52,9 +55,19 @@ public:
 
 using SteadyTime = std::chrono::steady_clock::time_point;
 
+/// The settings of one `[endpoints.NAME]` table.
+struct HttpEndpoint {
+    std::string url;
+    /// Of each request. Without it the deadline of the plugin's call applies, and outside of a call 5 s.
+    std::optional<std::chrono::nanoseconds> timeout{};
+    std::vector<std::pair<std::string, std::string>> fields{};  ///< HTTP headers; never logged
+    std::string ca{};  ///< PEM file of the trusted CAs for https; empty: the system's CAs
+};
+using HttpEndpoints = std::map<std::string, HttpEndpoint, std::less<>>;
+
 struct HttpCall {
     std::string_view endpoint;  ///< name of an `[endpoints.…]` table, which holds URL, TLS and credentials
-    std::string_view path{};    ///< appended to the URL unchanged; empty for JSON-RPC
+    std::string_view path{};    ///< extends the path and the query of the URL; empty for JSON-RPC
     std::string_view body{};    ///< JSON; empty for GET
     SteadyTime deadline{SteadyTime::max()};  ///< max: only the endpoint's timeout applies
     int cancel_fd{-1};                       ///< poll() only: readable once the call is cancelled
@@ -63,7 +76,8 @@ struct HttpCall {
 
 struct HttpReply {
     int status{0};
-    std::string body;  ///< uncompressed
+    std::string body;                    ///< uncompressed
+    std::chrono::seconds retry_after{};  ///< the pause that the server asks for
 };
 
 struct HttpError {
@@ -83,6 +97,9 @@ struct HttpError {
 class PluginHttp {
 public:
     virtual ~PluginHttp() = default;
+    [[nodiscard]] virtual HttpEndpoints endpoints() const { return {}; }
+    /// Grows whenever the endpoints may have changed.
+    [[nodiscard]] virtual std::uint64_t renewals() const { return 0; }
     virtual Result<HttpReply, HttpError> post(const HttpCall&) {
         return HttpError{HttpError::Kind::no_endpoint, "there are no endpoints yet"};
     }

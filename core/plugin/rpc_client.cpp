@@ -99,6 +99,7 @@ RpcReply RpcClient::fetch(HttpCall target, std::string_view path, std::optional<
     auto reply = json ? http_.post(target) : http_.get(target);
     if (!reply) return failed(reply.error());
     http_status = reply->status;
+    server_free_at = SteadyTime::clock::now() + reply->retry_after;
     return {CONDUCTOR_OK, std::move(reply->body)};
 }
 

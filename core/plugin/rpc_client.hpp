@@ -41,6 +41,9 @@ public:
     RpcReply fetch(HttpCall target, std::string_view path, std::optional<std::string_view> json,
                    std::int32_t& http_status);
 
+    /// The time of the last response to fetch(), plus the pause that it has asked for with `Retry-After`.
+    std::atomic<SteadyTime> server_free_at{};
+
 private:
     /// The body of a 2xx response, or an error object.
     RpcReply exchange(HttpCall target, std::string_view body);

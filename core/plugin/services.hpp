@@ -34,6 +34,9 @@ public:
     [[nodiscard]] const Descriptor& descriptor() const noexcept { return descriptor_; }
     [[nodiscard]] const std::string& name() const noexcept { return name_; }
     [[nodiscard]] const std::vector<std::string>& secrets() const noexcept { return options_.secrets; }
+    [[nodiscard]] const OptionValues& options() const noexcept { return options_; }
+    [[nodiscard]] const Ports& ports() const noexcept { return ports_; }
+    [[nodiscard]] std::atomic<SteadyTime>& server_free_at() noexcept { return rpc_.server_free_at; }
 
 private:
     friend struct ServiceTables;

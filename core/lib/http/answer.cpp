@@ -50,6 +50,7 @@ Progress ResponseReader::take_head() {
         return malformed("unsupported content encoding:", value);
 
     answer_.status = head->status;
+    answer_.retry_after = head->fields["retry-after"].value;
     keep_alive_ = head->keep_alive;
     head_budget_ -= length;
     input_.erase(0, length);

@@ -13,6 +13,7 @@ namespace conductor::http {
 struct Answer {
     int status{0};
     std::string body;
+    std::string retry_after{};  ///< the field of that name
 };
 
 class ResponseReader {

@@ -136,8 +136,7 @@ Result<plugin::HttpEndpoints, Problems> endpoints_of(const config::Settings& set
     auto endpoints = endpoints_of_flags(settings);
     Problems problems;
     for (const auto& table : settings.plugins.endpoints) {
-        auto& endpoint = endpoints[table.name] = {.url = table.url, .ca = table.ca};
-        if (table.timeout) endpoint.timeout = *table.timeout;
+        auto& endpoint = endpoints[table.name] = {.url = table.url, .timeout = table.timeout, .ca = table.ca};
         if (table.token_file.empty()) continue;
         const auto token = config::read_token(table.token_file);
         if (token.empty())
