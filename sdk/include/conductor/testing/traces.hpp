@@ -61,8 +61,12 @@ struct Traces {
         const auto add = [&out](const std::string& change) { out += (out.empty() ? "" : "; ") + change; };
         if (later.threads > threads)
             add(std::to_string(later.threads - threads) + " threads are still running");
+        constexpr std::size_t most_listed = 5;
+        std::size_t opened = 0;
         for (const auto& descriptor : later.descriptors)
-            if (descriptors.count(descriptor) == 0) add("descriptor " + descriptor + " is open");
+            if (descriptors.count(descriptor) == 0 && ++opened <= most_listed)
+                add("descriptor " + descriptor + " is open");
+        if (opened > most_listed) add(std::to_string(opened - most_listed) + " more descriptors are open");
         if (later.exhausted) add("every descriptor of the process is open");
         for (const auto& descriptor : descriptors)
             if (!later.exhausted && later.descriptors.count(descriptor) == 0)
@@ -102,7 +106,8 @@ private:
 
 /// Bytes in use on the heap; 0 where a sanitizer keeps its own.
 [[nodiscard]] inline std::size_t heap_in_use() {
-    return ::mallinfo2().uordblks;
+    const auto heap = ::mallinfo2();
+    return heap.uordblks + heap.hblkhd;  // large blocks have mappings of their own
 }
 
 }  // namespace testing
