@@ -128,9 +128,8 @@ struct Catalogue {
                             "Sequencer starts that failed"};
     Counters stop_failures{registry, "op_conductor_sequencer_stop_failures_total",
                            "Sequencer stops that failed"};
-    Counters time_without_sequencer{
-        registry, "op_conductor_time_without_active_sequencer_seconds_total",
-        "Time in which no sequencer of the cluster produced, as far as this node knows"};
+    Counters time_without_sequencer{registry, "op_conductor_time_without_active_sequencer_seconds_total",
+                                    "Time without blocks, as far as this node knows"};
     Histograms failover_time{registry, "op_conductor_failover_duration_seconds",
                              "Time from the loss of leader or health to the first commit under the new leader",
                              failover_buckets};
@@ -171,6 +170,9 @@ struct Catalogue {
                            "Relay clients that were refused, by reason"};
     Counters observer_events{registry, "op_conductor_observer_events_total",
                              "Events that an observer has handled, or that were lost"};
+    Gauges instance_failing{
+        registry, "op_conductor_instance_failing",
+        "1 while the process of a plugin's instance has failed lately, or an observer's events fail"};
     Counters plugin_refusals{registry, "op_conductor_plugin_metrics_refused_total",
                              "Values of plugins under names that cannot be served"};
 };

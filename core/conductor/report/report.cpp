@@ -82,6 +82,54 @@ std::vector<CheckState> read_checks(const json::View& checks) {
     return out;
 }
 
+json::Array faults_json(const std::vector<PluginFault>& faults) {
+    json::Array out;
+    for (const auto& fault : faults)
+        out.add(json::Object{}
+                    .add("instance", fault.instance)
+                    .add("plugin", fault.plugin)
+                    .add("crashed", fault.crashed)
+                    .add("error", fault.error));
+    return out;
+}
+
+std::vector<PluginFault> read_faults(const json::View& faults) {
+    std::vector<PluginFault> out;
+    for (const auto& fault : faults.elements())
+        out.push_back({string_at(fault, "instance"), string_at(fault, "plugin"),
+                       fault["crashed"].boolean() == true, string_at(fault, "error")});
+    return out;
+}
+
+json::Array observers_json(const std::vector<ObserverState>& observers) {
+    json::Array out;
+    for (const auto& observer : observers) {
+        json::Array open;
+        for (const auto& told : observer.open)
+            open.add(json::Object{}
+                         .add("key", told.key)
+                         .add("code", told.code)
+                         .add("member", told.member)
+                         .add("text", told.text)
+                         .add("fix", told.fix)
+                         .add("critical", told.critical));
+        out.add(json::Object{}.add("name", observer.name).add("sinceMs", observer.since_ms).add("open", open));
+    }
+    return out;
+}
+
+std::vector<ObserverState> read_observers(const json::View& observers) {
+    std::vector<ObserverState> out;
+    for (const auto& observer : observers.elements()) {
+        out.push_back({string_at(observer, "name"), observer["sinceMs"].i64().value_or(0)});
+        for (const auto& told : observer["open"].elements())
+            out.back().open.push_back({string_at(told, "key"), string_at(told, "code"),
+                                       string_at(told, "member"), string_at(told, "text"),
+                                       string_at(told, "fix"), told["critical"].boolean() == true});
+    }
+    return out;
+}
+
 std::string branch_json(Branch branch) {
     if (branch == Branch::unknown) return "null";
     return json::quote(branch == Branch::forked ? "forked" : "on_chain");
@@ -211,6 +259,8 @@ std::string to_json(const Report& report) {
         .add("reloadRefused", report.reload_refused)
         .add("restartPending", report.restart_pending)
         .add("checks", checks_json(report.checks))
+        .add("pluginFaults", faults_json(report.plugin_faults))
+        .add("observers", observers_json(report.observers))
         .text();
 }
 
@@ -292,6 +342,8 @@ std::optional<Report> read_report(std::string_view text) {
     report.reload_refused = string_at(in, "reloadRefused");
     report.restart_pending = strings_at(in, "restartPending");
     report.checks = read_checks(in["checks"]);
+    report.plugin_faults = read_faults(in["pluginFaults"]);
+    report.observers = read_observers(in["observers"]);
     return report;
 }
 

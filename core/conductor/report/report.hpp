@@ -76,6 +76,34 @@ struct CheckState {
     friend bool operator==(const CheckState&, const CheckState&) = default;
 };
 
+/// An instance of a plugin that needs an operator.
+struct PluginFault {
+    std::string instance{};
+    std::string plugin{};  ///< its id
+    bool crashed{false};   ///< its process has failed lately; otherwise it is an observer whose events fail
+    std::string error{};
+    friend bool operator==(const PluginFault&, const PluginFault&) = default;
+};
+
+/// A problem of `status`, as observers are told of it.
+struct ToldProblem {
+    std::string key{};  ///< stays while the text changes
+    std::string code{};
+    std::string member{};
+    std::string text{};
+    std::string fix{};
+    bool critical{false};
+    friend bool operator==(const ToldProblem&, const ToldProblem&) = default;
+};
+
+/// What the members need in order to tell an observer each problem once (cluster_view/problem_feed.hpp).
+struct ObserverState {
+    std::string name{};
+    std::int64_t since_ms{0};         ///< unix time at which this member began to watch for it
+    std::vector<ToldProblem> open{};  ///< this member will tell their end
+    friend bool operator==(const ObserverState&, const ObserverState&) = default;
+};
+
 // NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): few exist, so the members are ordered by subject
 struct Report {
     std::string id{};
@@ -99,6 +127,8 @@ struct Report {
     std::string health{};         ///< healthy, degraded, stalled or unhealthy, as in `conductor_peerStatus`
     std::string health_reason{};  ///< the failing checks, each with its reason
     std::vector<CheckState> checks{};
+    std::vector<PluginFault> plugin_faults{};
+    std::vector<ObserverState> observers{};
     bool paused{false};
     std::optional<Pause> pause{};
     bool overridden{false};

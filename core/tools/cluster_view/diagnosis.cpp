@@ -64,7 +64,7 @@ bool Diagnosis::has(std::string_view code, std::string_view member) const {
 }
 
 void Diagnosis::add(Severity severity, std::string code, const Member* member, const std::string& text,
-                    Advice advice) {
+                    Advice advice, std::string instance) {
     const bool stopped = severity == Severity::stopped;
     Problem problem{.critical = severity != Severity::warning,
                     .code = std::move(code),
@@ -73,7 +73,8 @@ void Diagnosis::add(Severity severity, std::string code, const Member* member, c
                     .fix = to_text(advice),
                     .needs_doctor = advice.doctor,
                     .advice = std::move(advice),
-                    .stopped = stopped};
+                    .stopped = stopped,
+                    .instance = std::move(instance)};
     const auto place =
         problem.critical ? std::ranges::find(problems, false, &Problem::critical) : problems.end();
     problems.insert(place, std::move(problem));
@@ -96,7 +97,7 @@ std::vector<Problem> diagnose(const Cluster& cluster) {
     check_chain(diagnosis);
     check_members(diagnosis);
     check_reserve(diagnosis);
-    check_advice(diagnosis);
+    check_plugins(diagnosis);
     check_changes(diagnosis);
     return std::move(diagnosis.problems);
 }

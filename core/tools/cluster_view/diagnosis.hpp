@@ -17,6 +17,7 @@ struct Problem {
     bool needs_doctor{false};  ///< the reports do not show the cause, so `fix` only refers to `doctor`
     Advice advice{};           ///< `fix` as data
     bool stopped{false};       ///< the chain has stopped
+    std::string instance{};    ///< of the plugin that it is about
 };
 
 /// Critical problems first, and causes before their effects: the advice of the first problem is the next step.

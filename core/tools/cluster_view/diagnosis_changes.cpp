@@ -1,4 +1,4 @@
-// The part of the diagnosis that looks at certificates, at advice checks, and at changes that have not taken
+// The part of the diagnosis that looks at certificates, at plugins, and at changes that have not taken
 // effect.
 #include <algorithm>
 
@@ -13,6 +13,26 @@ namespace {
 bool has_expired(const Member& member) {
     if (member.report) return member.report->certificate_left_ms.value_or(1) <= 0;
     return member.error.find("certificate has expired") != std::string::npos;
+}
+
+void report_fault(Diagnosis& d, const Member& member, const PluginFault& fault) {
+    const auto& id = member.id;
+    const auto what = fault.instance + " (" + fault.plugin + ") fails on " + id + ": " + fault.error;
+    if (fault.crashed)
+        d.add(Severity::warning, "plugin_crashed", &member, "The plugin " + what,
+              {Action::configure,
+               {id},
+               {},
+               "On " + id + ", copy a corrected library over the old one or remove the instance, and reload."},
+              fault.instance);
+    else
+        d.add(Severity::warning, "observer_failing", &member, "The observer " + what,
+              {Action::configure,
+               {id},
+               {},
+               "On " + id + ", correct its receiver or its options, and reload. To send a test event there: " +
+                   command_for("plugin try", fault.instance)},
+              fault.instance);
 }
 
 }  // namespace
@@ -32,14 +52,20 @@ void check_certificates(Diagnosis& d) {
           {Action::configure, ids_of(expired), {}, expiry_remedy});
 }
 
-void check_advice(Diagnosis& d) {
-    for (const auto* member : d.responding)
-        for (const auto& check : member->report->checks)
-            if (!check.gate && check.verdict == "unhealthy")
+void check_plugins(Diagnosis& d) {
+    for (const auto* member : d.responding) {
+        const auto& faults = member->report->plugin_faults;
+        for (const auto& fault : faults) report_fault(d, *member, fault);
+        for (const auto& check : member->report->checks) {
+            const bool explained =
+                check.broken && std::ranges::count(faults, check.name, &PluginFault::instance) != 0;
+            if (!check.gate && check.verdict == "unhealthy" && !explained)
                 d.add(Severity::warning, "advice_failing", member,
                       "The check " + check.name + " fails on " + member->id +
                           ", which moves no leadership: " + check.reason,
-                      {Action::inspect, {member->id}, {}, command_for("health", member->id)});
+                      {Action::inspect, {member->id}, {}, command_for("health", member->id)}, check.name);
+        }
+    }
 }
 
 void check_changes(Diagnosis& d) {

@@ -28,7 +28,8 @@ public:
     [[nodiscard]] bool has(std::string_view code, std::string_view member) const;
 
     /// Keeps the order of the calls, except that critical problems come before warnings.
-    void add(Severity severity, std::string code, const Member* member, const std::string& text, Advice advice);
+    void add(Severity severity, std::string code, const Member* member, const std::string& text, Advice advice,
+             std::string instance = {});
 
     const Cluster& cluster;
     const Member* const leader;  ///< null unless exactly one member leads
@@ -51,8 +52,9 @@ bool check_node_obstacle(Diagnosis& diagnosis, const Member& member, Severity se
 void check_members(Diagnosis& diagnosis);
 /// What works now, but would not survive the loss of one member; and the leader's builder.
 void check_reserve(Diagnosis& diagnosis);
+/// Crashed plugins, failing observers and failing advice.
+void check_plugins(Diagnosis& d);
 /// Refused reloads, and changes that wait for a restart.
-void check_advice(Diagnosis& d);
 void check_changes(Diagnosis& diagnosis);
 
 /// The next step towards the end of the member's override.

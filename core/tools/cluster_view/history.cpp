@@ -16,6 +16,30 @@ bool is_election(const Event& event) {
     return event.kind == "elected" || event.kind == "new_leader";
 }
 
+/// The last transfer that a leader has begun in this term, or null.
+const Event* transfer_in(const Cluster& cluster, std::uint64_t term) {
+    const Event* found = nullptr;
+    for (const auto& member : cluster.members) {
+        if (!member.report) continue;
+        for (const auto& event : member.report->events) {
+            if (event.term != term) continue;
+            if (event.kind == "transfer") found = &event;
+            if (event.kind == "sequencer_started") found = nullptr;  // that transfer has failed
+        }
+    }
+    return found;
+}
+
+Elections elections_of(const Cluster& cluster) {
+    Elections elections;
+    for (const auto& member : cluster.members) {
+        if (!member.report) continue;
+        for (const auto& event : member.report->events)
+            if (event.kind == "elected") elections.emplace(event.term, event);
+    }
+    return elections;
+}
+
 // The loss is noticed in the term of the lost leader, or in that of its successor.
 bool was_handed_over(const Elections& elections, const Event& loss) {
     auto next = elections.lower_bound(loss.term);
@@ -25,17 +49,34 @@ bool was_handed_over(const Elections& elections, const Event& loss) {
 
 }  // namespace
 
+bool needs_other_members(const Event& event) {
+    return event.kind == "leader_lost" || (event.kind == "elected" && event.planned);
+}
+
+std::optional<Event> corrected(const Cluster& cluster, Event event) {
+    if (!needs_other_members(event)) return event;
+    const auto* transfer = transfer_in(cluster, event.term - 1);
+    if (event.kind == "elected") {
+        // The winner knows that it was handed leadership, but only the old leader knows why.
+        if (transfer != nullptr) event.planned = transfer->planned;
+        return event;
+    }
+    // A follower cannot tell a transfer from the loss of its leader, but the old and the next leader can.
+    const auto elections = elections_of(cluster);
+    const bool under_way =
+        transfer != nullptr && transfer->member == event.member && !elections.contains(event.term);
+    const bool handed_over = under_way || was_handed_over(elections, event);
+    return handed_over ? std::nullopt : std::optional{std::move(event)};
+}
+
 std::vector<Event> history(const Cluster& cluster) {
     std::multimap<std::int64_t, Event> by_time;
     std::set<std::uint64_t> won_terms;
-    Elections elections;
     for (const auto& member : cluster.members) {
         if (!member.report) continue;
         for (const auto& event : member.report->events) {
-            by_time.emplace(event.unix_ms, event);
-            if (event.kind != "elected") continue;
-            won_terms.insert(event.term);
-            elections.emplace(event.term, event);
+            if (const auto known = corrected(cluster, event)) by_time.emplace(event.unix_ms, *known);
+            if (event.kind == "elected") won_terms.insert(event.term);
         }
     }
     std::vector<Event> out;
@@ -44,8 +85,6 @@ std::vector<Event> history(const Cluster& cluster) {
         // The winner's own event has the reason, so it replaces those of the followers.
         if (event.kind == "new_leader" && !won_terms.insert(event.term).second) continue;
         if (is_election(event)) ended_at.erase(event.member);
-        // A follower cannot tell a transfer from the loss of its leader, but the next leader can.
-        if (event.kind == "leader_lost" && was_handed_over(elections, event)) continue;
         if (event.kind == "leader_lost" || event.kind == "stepped_down") {
             // Followers may notice one loss in different terms, so its time identifies it.
             constexpr double same_loss_ms = 3000;
@@ -130,6 +169,7 @@ std::string describe(const Event& event) {
         {"removed", "was removed"},
         {"head_reset", "reset the replicated head"},
         {"reorganisation", "followed a reorganisation"},
+        {"plugin_crashed", "has a failing plugin"},
         {"waived", "waived the check of the peers"},
         {"stopped", "was told to exit"}};
     const auto verb = verbs.find(event.kind);

@@ -5,6 +5,11 @@
 
 namespace conductor::cluster_view {
 
+/// One member alone may get this event wrong.
+[[nodiscard]] bool needs_other_members(const Event& event);
+/// The event in the light of the other members' events. Empty if it did not happen.
+[[nodiscard]] std::optional<Event> corrected(const Cluster& cluster, Event event);
+
 /// Oldest first. An event that several members saw appears once.
 [[nodiscard]] std::vector<Event> history(const Cluster& cluster);
 /// The part of history() that belongs to the latest election.

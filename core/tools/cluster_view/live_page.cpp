@@ -19,11 +19,9 @@ boost::asio::awaitable<std::string> LivePage::html() {
     }
     http::Client client;
     SurveyPlan plan{.contacts = contacts_, .timeout = 1s, .credentials = credentials_};
-    auto found = co_await survey(client, std::move(plan));
-    // `peers.rpc` may still name members that were removed.
-    std::erase_if(found.cluster.members, [](const Member& member) { return !member.listed && !member.report; });
-    const auto page = status_page(found.cluster, contacts_.front().id,
-                                  std::chrono::system_clock::now().time_since_epoch() / 1ms);
+    const auto cluster = co_await survey_from_within(client, std::move(plan));
+    const auto page =
+        status_page(cluster, contacts_.front().id, std::chrono::system_clock::now().time_since_epoch() / 1ms);
     keep(page);
     co_return page;
 }

@@ -173,4 +173,10 @@ asio::awaitable<Survey> survey(http::Client& client, SurveyPlan plan) {
     co_return rounds.result();
 }
 
+asio::awaitable<Cluster> survey_from_within(http::Client& client, SurveyPlan plan) {
+    auto found = co_await survey(client, std::move(plan));
+    std::erase_if(found.cluster.members, [](const Member& member) { return !member.listed && !member.report; });
+    co_return std::move(found.cluster);
+}
+
 }  // namespace conductor::cluster_view

@@ -58,5 +58,7 @@ private:
 /// Asks in three rounds at most, each within the timeout. A member that is dead, hangs or is no conductor
 /// becomes a row with an error.
 boost::asio::awaitable<Survey> survey(http::Client& client, SurveyPlan plan);
+/// For a member, whose `peers.rpc` may still name others that were removed. These get no row.
+boost::asio::awaitable<Cluster> survey_from_within(http::Client& client, SurveyPlan plan);
 
 }  // namespace conductor::cluster_view

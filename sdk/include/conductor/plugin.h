@@ -275,8 +275,7 @@ typedef struct conductor_network_profile { /* truncated results are discarded */
 /* One entry of this member's history. No text has a control character, but operators and nodes choose parts of
  * them. */
 typedef struct conductor_event {
-    uint32_t size,
-        planned; /* 1: a transfer without a fault, or an election that the old leader has asked for */
+    uint32_t size, planned; /* 1: a transfer without a fault, or the election that follows it */
     int64_t unix_ns;
     uint64_t term;
     conductor_text kind;       /* such as "elected"; docs/plugins.md#observers lists them, and more may come */
