@@ -25,6 +25,7 @@
 #include "core/daemon/control/control_runtime.hpp"
 #include "core/daemon/locks/locks.hpp"
 #include "core/daemon/locks/renewal_watch.hpp"
+#include "core/daemon/plugins/announcer.hpp"
 #include "core/daemon/plugins/plugin_manager.hpp"
 #include "core/daemon/plugins/reload_state.hpp"
 #include "core/daemon/plugins/reloader.hpp"
@@ -165,6 +166,7 @@ private:
     rpc::CommitHandler commits_;
     std::unique_ptr<rpc::Upstream> upstream_;
     std::optional<cluster_view::LivePage> page_;
+    std::optional<Announcer> announcer_;
     rpc::MethodTable methods_;
     std::optional<rpc::Routes> routes_;
     std::optional<http::HttpServer> server_;

@@ -117,7 +117,15 @@ Daemon::Started Daemon::start_rpc() {
     if (!port) return ErrorText{"failed to start: failed to start JSON-RPC server: " + port.error().text};
     logging::info("Started RPC server",
                   {{"endpoint", "http://" + settings_.rpc.addr + ":" + std::to_string(*port)}});
-    page_.emplace(page_contacts(settings_, *port, control_->peer_watch().book(), locks_), locks_.credentials());
+    const auto contacts = page_contacts(settings_, *port, control_->peer_watch().book(), locks_);
+    page_.emplace(contacts, locks_.credentials());
+    announcer_.emplace(Announcer::Dependencies{core_.get_executor(),
+                                               answer_thread,
+                                               settings_,
+                                               *plugins_,
+                                               member.history(),
+                                               *metrics_,
+                                               {.contacts = contacts, .credentials = locks_.credentials()}});
     std::error_code ignored;
     admit_clients_after(std::filesystem::exists(settings_.raft.data_directory(), ignored) ? recovery_wait
                                                                                           : first_start_wait);
@@ -133,6 +141,7 @@ void Daemon::add_conductorctl_methods() {
             if (relay_) state.relay_connected = relay_->builder_connected();
             locks_.fill(state);
             reload_state_.fill(state);
+            announcer_->fill(state);
             done(std::move(state));
         });
     };

@@ -77,6 +77,7 @@ void Daemon::stop(int code) {
 // run() then exits without destructors.
 asio::awaitable<void> Daemon::stop_parts() {
     co_await start_task_.stop();
+    if (announcer_) co_await announcer_->stop();
     if (relay_) {
         logging::info("stopping flashblocks handler");
         relay_->stop();

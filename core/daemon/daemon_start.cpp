@@ -116,8 +116,9 @@ Daemon::Started Daemon::create_control() {
     const auto read_locks = [this](std::function<void(diagnostics::LockState)> done) {
         asio::post(core_, [this, done = std::move(done)] { done(lock_state()); });
     };
-    diagnostics::add_diagnostics_method(methods_, raft_gate_,
-                                        {settings_, *peers, chain, read_chain, read_locks, locks_.tls()});
+    diagnostics::add_diagnostics_method(
+        methods_, raft_gate_,
+        {settings_, *peers, chain, read_chain, read_locks, locks_.tls(), plugins_->libraries()});
     const auto worker = [this](std::function<void()> work) { asio::post(workers_.next(), std::move(work)); };
     control_.emplace(settings_, ControlRuntime::Dependencies{core_, *plugins_, *metrics_, raft_gate_, files_,
                                                              node_probes_, std::move(*peers), chain, version_,
@@ -207,10 +208,11 @@ asio::awaitable<Result<RaftAddress, ErrorText>> Daemon::ask_members_and_open_raf
 // Runs under the directory's lock, and before the control loop acts.
 void Daemon::restore_member() {
     control_->member().restore();
-    if (!plugins_->gate_missing()) return;
-    logging::warn("starting paused: a gate health check is disabled", {{"event", "paused_without_gate"}});
-    control_->member().orders().pause_for({.reason = "a gate health check is disabled"},
-                                          [](const std::string&) {});
+    // Versions up to 0.3 paused a member whose gate had crashed, and a pause outlasts an upgrade.
+    const auto& pause = control_->member().orders().orders().state().paused;
+    if (pause && pause->reason == "a gate health check is disabled")
+        logging::warn("starting paused: an earlier version has disabled a gate health check",
+                      {{"event", "paused_without_gate"}});
 }
 
 void Daemon::create_identity(const storage::LogStore& store, chain_log::Events& events) {

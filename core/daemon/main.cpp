@@ -15,6 +15,8 @@
 #include "core/lib/base/text.hpp"
 #include "core/lib/runtime/logging.hpp"
 #include "core/opstack/bindings/chain_facts.hpp"
+#include "core/plugin/isolation/child_main.hpp"
+#include "core/plugin/isolation/process.hpp"
 #include "core/plugin/profile_plugins.hpp"
 
 #ifndef CONDUCTOR_VERSION
@@ -118,6 +120,7 @@ int main(int argc, char** argv) {
     ignore_unused_signals();
 
     keep_openssl_at_exit();
+    if (argc == 2 && argv[0] == plugin::isolation::child_name) plugin::isolation::run_child(argv[1]);
     allow_more_descriptors();
     return_large_buffers();
 

@@ -193,14 +193,14 @@ CrashMarks CrashMarks::read(const std::filesystem::path& mark_file, std::int64_t
     return marks;
 }
 
-bool CrashMarks::excluded(std::string_view id) const {
+bool CrashMarks::excluded(std::string_view id, std::int64_t changed_unix_s) const {
     const auto found = crashes_.find(id);
     if (found == crashes_.end() || found->second.size() < 2) return false;
     const auto& times = found->second;
     const auto last = times[times.size() - 1];
     const auto before = times[times.size() - 2];
     const auto limit = std::chrono::seconds{window}.count();
-    return last - before <= limit && now_ - last <= limit;
+    return before >= changed_unix_s && last - before <= limit && now_ - last <= limit;
 }
 
 }  // namespace conductor::plugin

@@ -1,6 +1,6 @@
 // Attributes crashes to plugins. A crash in a plugin ends the process; the signal handler first logs which
-// instance was running and appends a mark to the file `plugin-crashes`. A third-party plugin that crashed twice
-// within ten minutes is left out at the next start.
+// instance was running and appends a mark to the file `plugin-crashes`. A third-party plugin that crashed the
+// daemon twice within ten minutes is not loaded into it at the next start.
 #pragma once
 
 #include <chrono>
@@ -74,8 +74,8 @@ public:
     static CrashMarks read(const std::filesystem::path& mark_file, std::int64_t now_unix_s);
 
     /// True if the last two crashes were within `window` of each other, and the last one within `window` of
-    /// now.
-    [[nodiscard]] bool excluded(std::string_view id) const;
+    /// now. Crashes before the library's last change do not count, because that may have corrected it.
+    [[nodiscard]] bool excluded(std::string_view id, std::int64_t changed_unix_s = 0) const;
 
 private:
     std::int64_t now_{0};

@@ -18,7 +18,8 @@ namespace {
 constexpr int high_descriptor = 900;
 
 int line_fd = STDERR_FILENO;
-char mark_path[PATH_MAX];  // absolute; empty if crashes are not counted
+std::string_view priority;  // the prefix by which the journal knows an error
+char mark_path[PATH_MAX];   // absolute; empty if crashes are not counted
 
 /// Creates the file and its directories if needed. Async-signal-safe.
 int open_mark_file() noexcept {
@@ -49,6 +50,10 @@ void write_line(int fd, std::initializer_list<std::string_view> pieces) noexcept
 Result<void, ErrorText> prepare_crash_report(const std::filesystem::path& mark_file) {
     if (line_fd == STDERR_FILENO)
         line_fd = std::max(STDERR_FILENO, ::fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, high_descriptor));
+    const char* const journal = std::getenv("JOURNAL_STREAM");
+    if (struct stat st{}; journal != nullptr && ::fstat(line_fd, &st) == 0 &&
+                          journal == std::to_string(st.st_dev) + ":" + std::to_string(st.st_ino))
+        priority = "<3>";
     if (mark_file.empty()) return {};
     std::error_code ignored;
     const auto file = std::filesystem::absolute(mark_file, ignored);
@@ -62,7 +67,7 @@ Result<void, ErrorText> prepare_crash_report(const std::filesystem::path& mark_f
 
 void write_last_line(std::string_view text) noexcept {
     discard_log();
-    write_line(line_fd, {text});
+    write_line(line_fd, {priority, text});
 }
 
 void write_crash_report(const CrashLabel& label, std::string_view verb, std::string_view call_name,
@@ -71,7 +76,7 @@ void write_crash_report(const CrashLabel& label, std::string_view verb, std::str
     char digits[20];
     const std::string_view now{digits, std::to_chars(digits, digits + sizeof digits, ::time(nullptr)).ptr};
     if (mark_path[0] != '\0') write_line(open_mark_file(), {now, " ", label.id(), "\n"});
-    write_line(line_fd, {label.line(), verb, " in ", call_name, ": ", cause, "\n"});
+    write_line(line_fd, {priority, label.line(), verb, " in ", call_name, ": ", cause, "\n"});
 }
 
 }  // namespace conductor::plugin

@@ -62,7 +62,9 @@ conductor_status create_and_start(Instance::State& state, const conductor_call& 
     const auto& descriptor = *state.plugin.descriptor;
     const conductor_plugin* created = nullptr;
     const auto status =
-        state.plugin.library->entry->create(descriptor.id.c_str(), state.services.get(), &call, &created);
+        state.plugin.remote
+            ? state.plugin.remote->create(*state.services, call, state.patient, &created)
+            : state.plugin.library->entry->create(descriptor.id.c_str(), state.services.get(), &call, &created);
     if (status < 0) return status;
     if (created == nullptr || !CONDUCTOR_HAS(conductor_plugin, created, extension) ||
         created->destroy == nullptr || created->start == nullptr || created->stop == nullptr ||
@@ -134,16 +136,19 @@ Instance::State::~State() {
 Instance::Instance(InstanceSpec spec, Ports ports, std::shared_ptr<TimerThread> timer, Post post,
                    WorkerLimits limits)
     : state_{std::make_shared<State>()},
-      make_worker_{[timer = std::move(timer), post = std::move(post), limits, name = spec.name,
-                    plugin = spec.plugin] {
-          return std::make_unique<PluginWorker>(
-              timer, post,
-              CrashLabel{name, plugin.descriptor->id, plugin.library->path.string(), plugin.bundled}, limits);
-      }},
+      make_worker_{
+          [timer = std::move(timer), post = std::move(post), limits, name = spec.name, plugin = spec.plugin] {
+              return std::make_unique<PluginWorker>(
+                  timer, post,
+                  CrashLabel{name, plugin.descriptor->id, plugin.library->path.string(),
+                             plugin.bundled || plugin.remote},
+                  limits);
+          }},
       worker_{make_worker_()} {
     state_->services = std::make_unique<HostServices>(std::move(spec.name), *spec.plugin.descriptor,
                                                       std::move(spec.options), std::move(ports));
     state_->plugin = spec.plugin;
+    state_->patient = spec.patient;
 }
 
 void Instance::open(Limit limit, std::function<void(Result<void, CallError>)> done) {

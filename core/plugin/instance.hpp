@@ -38,6 +38,7 @@ struct InstanceSpec {
     std::string name;
     LoadedPlugin plugin;
     OptionValues options;
+    bool patient{false};  ///< see RemoteLibrary::create
 };
 
 /// Which thread runs a status query of a driver with CONDUCTOR_CONCURRENT_QUERIES: a number below
@@ -78,6 +79,8 @@ public:
     }
     /// True while the plugin is open and accepts queries next to its other calls.
     [[nodiscard]] bool concurrent_queries() const { return state_->concurrent_queries && !closing_; }
+    /// Null if the plugin runs in this process.
+    [[nodiscard]] const RemoteLibrary* remote() const noexcept { return state_->plugin.remote.get(); }
     /// See RpcClient.
     [[nodiscard]] SteadyTime server_free_at() const { return state_->services->server_free_at(); }
     [[nodiscard]] bool busy() const { return worker_->busy(); }
@@ -88,6 +91,7 @@ public:
     struct State {
         std::unique_ptr<HostServices> services;
         LoadedPlugin plugin;
+        bool patient{false};
         const conductor_plugin* instance{nullptr};    ///< null before create and after destroy
         const void* table{nullptr};                   ///< function table of the plugin's kind
         std::atomic<bool> concurrent_queries{false};  ///< set after `table`

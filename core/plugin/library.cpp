@@ -1,19 +1,12 @@
 #include "core/plugin/library.hpp"
 
-#include <dlfcn.h>
-#include <sys/prctl.h>
-#include <sys/stat.h>
-#include <unistd.h>
 #include <boost/dll/shared_library.hpp>
 
 #include <algorithm>
-#include <csignal>
 #include <list>
-#include <map>
 #include <mutex>
 #include <utility>
 
-#include "core/plugin/child.hpp"
 #include "core/plugin/crash.hpp"
 #include "core/plugin/process_guard.hpp"
 
@@ -24,25 +17,24 @@ constexpr const char* symbol = "conductor_plugin_v1";
 constexpr std::uint32_t plugins_limit = 64;
 
 struct MappedLibrary {
-    CrashLabel label;                     // the library's threads may crash at any time
-    std::filesystem::path name;           // from loader_name()
+    CrashLabel label;  // the library's threads may crash at any time
+    SharedCopy copy;   // the loader knows a library by its path, so the descriptor must not be reused
     boost::dll::shared_library handle{};  // unmaps in its destructor, which never runs
     Library library{};                    // empty if the library was rejected
 };
 
-// The loader knows a library by the text of its path, and none is ever unloaded. So each further file that has
-// stood under a path gets another spelling of it.
-std::filesystem::path loader_name(const std::filesystem::path& file) {
-    static auto& seen = *new std::map<std::filesystem::path, std::vector<ino_t>>;
-    static auto& mutex = *new std::mutex;
-    struct stat status{};
-    if (::stat(file.c_str(), &status) != 0) return file;
-    const std::scoped_lock lock{mutex};
-    auto& files = seen[file];
-    if (std::ranges::count(files, status.st_ino) == 0) files.push_back(status.st_ino);
-    auto folder = file.parent_path();
-    for (auto earlier = files.begin(); *earlier != status.st_ino; ++earlier) folder /= ".";
-    return folder / file.filename();
+// A copy has no directory, so the loader cannot find what lies beside the file. Such a library is loaded from
+// the file itself, as long as that has the content of the copy.
+void map_library(boost::dll::shared_library& handle, const LibraryCopy& copy) {
+    using boost::dll::load_mode::type;
+    const auto mode = static_cast<type>(boost::dll::load_mode::rtld_now | boost::dll::load_mode::rtld_local);
+    try {
+        handle.load(copy.path(), mode);
+    } catch (const std::exception&) {
+        if (!copy.uses_origin) throw;
+        if (const auto current = copy_library(copy.original); !current || !copy.same_as(**current)) throw;
+        handle.load(copy.original, mode);
+    }
 }
 
 void guard_process(const CrashLabel& label, const char* call_name) {
@@ -87,43 +79,31 @@ Result<std::vector<Descriptor>, ErrorText> read_descriptors(const conductor_entr
 
 }  // namespace
 
-std::string try_library(const std::filesystem::path& file) {
-    const auto load = [name = loader_name(file)](int out) {
-        // The child must not hold the daemon's sockets and locks, or report a crash in its name.
-        constexpr int kept = STDERR_FILENO + 1;
-        ::dup2(out, kept);
-        ::closefrom(kept + 1);
-        ::prctl(PR_SET_DUMPABLE, 0);
-        for (const int number : {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT}) (void)std::signal(number, SIG_DFL);
-        auto* const handle = ::dlopen(name.c_str(), RTLD_NOW | RTLD_LOCAL);
-        const auto* entry = static_cast<const conductor_entry*>(handle ? ::dlsym(handle, symbol) : nullptr);
-        if (entry != nullptr && check_entry(*entry))
-            for (std::uint32_t index = 0; index < plugins_limit && entry->describe(index) != nullptr;) ++index;
-    };
-    return in_child(load, std::chrono::seconds{5}).failure;
+Result<const Library*, ErrorText> load_library(const std::filesystem::path& file,
+                                               const std::vector<Note>& notes, std::string_view id) {
+    const auto copy = copy_library(file);
+    if (!copy) return copy.error();
+    return load_library(*copy, notes, id);
 }
 
-Result<const Library*, ErrorText> load_library(const std::filesystem::path& file,
-                                               const std::vector<Note>& notes, std::string_view id) try {
+Result<const Library*, ErrorText> load_library(const SharedCopy& copy, const std::vector<Note>& notes,
+                                               std::string_view id) try {
     // Leaked on purpose: exit() must not unmap code that another thread may be in. A rejected library also
     // stays loaded, because its constructors have already run.
     static auto& all = *new std::list<MappedLibrary>;
     static auto& mutex = *new std::mutex;
     const std::scoped_lock lock{mutex};
-    const auto name = loader_name(file);
+    const auto& file = copy->original;
     for (const auto& earlier : all)
-        if (earlier.name == name && earlier.library.entry != nullptr) return &earlier.library;
+        if (earlier.copy->same_as(*copy) && earlier.library.entry != nullptr) return &earlier.library;
 
     const auto refuse = [&file](const std::string& why) { return ErrorText{file.string() + ": " + why}; };
     // Loading runs the library's constructors, so a crash must already be attributed to it.
     const std::string first{notes.empty() ? std::string{} : notes.front().id};
-    auto& [label, loaded_as, handle, library] =
-        all.emplace_back(MappedLibrary{{file.string(), id.empty() ? first : id, file.string()}, name});
+    auto& [label, kept, handle, library] =
+        all.emplace_back(MappedLibrary{{file.string(), id.empty() ? first : id, file.string()}, copy});
     const CrashScope scope{label, "its constructors"};
-
-    using boost::dll::load_mode::type;
-    const auto mode = static_cast<type>(boost::dll::load_mode::rtld_now | boost::dll::load_mode::rtld_local);
-    handle.load(loaded_as, mode);
+    map_library(handle, *kept);
     guard_process(label, "its constructors");
     if (!handle.has(symbol)) return refuse(std::string("has no symbol ") + symbol);
     const auto& entry = handle.get<const conductor_entry>(symbol);
@@ -133,10 +113,11 @@ Result<const Library*, ErrorText> load_library(const std::filesystem::path& file
     auto plugins = read_descriptors(entry, notes);
     guard_process(label, "describe");
     if (!plugins) return refuse(plugins.error().text);
-    library = {file, &entry, std::move(*plugins)};
+    library = {file, &entry, std::move(*plugins), copy,
+               std::to_string(entry.abi_major) + "." + std::to_string(entry.abi_minor)};
     return &library;
 } catch (const std::exception& error) {
-    return ErrorText{file.string() + ": " + error.what()};
+    return copy->with_original_name(copy->original.string() + ": " + error.what());
 }
 
 }  // namespace conductor::plugin

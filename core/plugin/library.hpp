@@ -11,27 +11,29 @@
 
 #include "core/lib/base/result.hpp"
 #include "core/plugin/descriptor.hpp"
+#include "core/plugin/library_copy.hpp"
 #include "core/plugin/note.hpp"
 
 namespace conductor::plugin {
 
 struct Library {
     std::filesystem::path path;
-    const conductor_entry* entry{nullptr};
+    const conductor_entry* entry{nullptr};  ///< null if another process has loaded it
     std::vector<Descriptor> plugins;
+    SharedCopy copy{};
+    std::string abi{};
 };
 
-/// Loads the file in a child process. Returns how that crashed or hung, or an empty text. A running daemon
-/// could not take back either: a constructor that hangs holds the loader's lock.
-[[nodiscard]] std::string try_library(const std::filesystem::path& file);
-
-/// Loads the file, or returns its library if it was loaded before. A new file under an old path is a new
-/// library. The result is valid until the process ends. A crash during loading is attributed to `id`, or to the
-/// first note if `id` is empty.
+/// Loads a copy of the file, or returns its library if it was loaded before. New content under an old path is a
+/// new library. The result is valid until the process ends. A crash during loading is attributed to `id`, or to
+/// the first note if `id` is empty.
 ///
 /// Fails on a linker error, a missing `conductor_plugin_v1`, a wrong magic number, ABI or size, and a
 /// descriptor that is malformed or differs from `notes`. The error begins with the path.
 [[nodiscard]] Result<const Library*, ErrorText> load_library(const std::filesystem::path& file,
+                                                             const std::vector<Note>& notes,
+                                                             std::string_view id = {});
+[[nodiscard]] Result<const Library*, ErrorText> load_library(const SharedCopy& copy,
                                                              const std::vector<Note>& notes,
                                                              std::string_view id = {});
 

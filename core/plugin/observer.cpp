@@ -2,9 +2,54 @@
 
 #include <utility>
 
+#include "core/lib/base/json_view.hpp"
+#include "core/lib/base/text.hpp"
 #include "core/plugin/text.hpp"
 
 namespace conductor::plugin {
+namespace {
+
+// Slack and Mattermost read markup in `text`. Entities and a space without width disarm it, and leave the line
+// as it looks to a person.
+std::string for_chat(std::string_view line) {
+    const auto lower = text::lower(line);
+    std::string out;
+    for (std::size_t i = 0; i < line.size(); ++i) {
+        const char c = line[i];
+        const auto so_far = std::string_view{lower}.substr(0, i + 1);
+        const auto rest = line.substr(i + 1);
+        out += c == '&' ? "&amp;" : c == '<' ? "&lt;" : c == '>' ? "&gt;" : std::string{c};
+        const bool mentions = c == '@' || c == '#' || c == '~';
+        const bool links = (c == ':' && rest.starts_with("//")) || (c == ']' && rest.starts_with('(')) ||
+                           so_far.ends_with("www") || so_far.ends_with("mailto");
+        if (mentions || links) out += "\u200b";
+    }
+    return out;
+}
+
+}  // namespace
+
+ObservedEvent completed(ObservedEvent event, const std::string& sender, const std::string& network,
+                        const json::Object& more) {
+    if (!network.empty()) event.line = network + ": " + event.line;
+    for (auto* words : {&event.member, &event.reason, &event.by, &event.line}) *words = sanitize_text(*words);
+    json::Object all;
+    all.add("text", for_chat(event.line))
+        .add("kind", event.kind)
+        .add("member", event.member)
+        .add("reason", event.reason)
+        .add("by", event.by)
+        .add("planned", event.planned)
+        .add("unixMs", event.unix_ms)
+        .add("term", event.term)
+        .add("sender", sender)
+        .add("network", network);
+    all.add("parse", "none");  // Slack would make a link of a bare domain
+    const auto further = more.text();
+    for (const auto& [key, value] : json::View::parse(further).members()) all.raw(key, value.raw());
+    event.json = all.text();
+    return event;
+}
 
 void observe(Instance& instance, const ObservedEvent& event, Instance::Limit limit,
              std::function<void(Result<conductor_status, CallError>)> done) {
@@ -24,7 +69,7 @@ bool may_pass(const CallError& error) {
     // A call that did not end by itself has the status TIMED_OUT.
     return error.outcome != CallOutcome::out_of_service &&
            (error.status == CONDUCTOR_UNREACHABLE || error.status == CONDUCTOR_REMOTE_ERROR ||
-            error.status == CONDUCTOR_TIMED_OUT);
+            error.status == CONDUCTOR_TIMED_OUT || error.status == CONDUCTOR_CANCELLED);
 }
 
 }  // namespace conductor::plugin

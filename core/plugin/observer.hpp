@@ -5,6 +5,7 @@
 #include <functional>
 #include <string>
 
+#include "core/lib/base/json_write.hpp"
 #include "core/plugin/instance.hpp"
 
 namespace conductor::plugin {
@@ -21,6 +22,14 @@ struct ObservedEvent {
     std::string line{};
     std::string json{};
 };
+
+/// For one event, unless the plugin or its table sets another.
+inline constexpr std::chrono::seconds observer_timeout{10};
+
+/// Makes the texts printable, and adds the JSON, which ends with the members of `more`. `line` gets the name of
+/// the network, if there is one.
+[[nodiscard]] ObservedEvent completed(ObservedEvent event, const std::string& sender,
+                                      const std::string& network, const json::Object& more = {});
 
 /// `instance` must be open.
 void observe(Instance& instance, const ObservedEvent& event, Instance::Limit limit,

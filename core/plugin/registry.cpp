@@ -135,10 +135,22 @@ Result<void, ErrorText> Registry::check_installed(const LibraryRequest& request,
     return {};
 }
 
+Result<CheckedCopy, ErrorText> Registry::copy(const LibraryRequest& request, const Installed& found) {
+    const auto made = copy_library(found.file);
+    if (!made) return ErrorText{to_prefix(request.place) + made.error().text};
+    const auto path = (*made)->path();
+    const auto notes = read_notes(path);
+    if (!notes) return (*made)->with_original_name(to_prefix(request.place) + notes.error().text);
+    if (std::ranges::count(*notes, found.note) == 0 ||
+        (!request.sha256.empty() && !check_sha256(path, request.sha256)))
+        return refused(request, "has changed while it was read");
+    return CheckedCopy{*made, *notes};
+}
+
 Result<LoadedPlugin, ErrorText> Registry::load(const LibraryRequest& request, const Installed& found) {
-    const auto notes = read_notes(found.file);
-    if (!notes) return ErrorText{to_prefix(request.place) + notes.error().text};
-    const auto library = load_library(found.file, *notes, found.note.id);
+    const auto checked = copy(request, found);
+    if (!checked) return checked.error();
+    const auto library = load_library(checked->copy, checked->notes, found.note.id);
     if (!library) return refused(request, "cannot be loaded: " + library.error().text);
     const auto& plugins = (*library)->plugins;
     const auto descriptor = std::ranges::find(plugins, found.note.id, &Descriptor::id);

@@ -41,11 +41,34 @@ struct LibraryRequest {
     std::string sha256;   ///< empty: any
 };
 
-/// A loaded library and the requested plugin in it. Valid until the process ends.
+class HostServices;
+
+/// A library that another process has loaded. isolation/ implements it. Any thread.
+class RemoteLibrary {
+public:
+    virtual ~RemoteLibrary() = default;
+    /// Creates and starts an instance there, and returns a plugin that passes each call on to it. With
+    /// `patient` that succeeds even if the process fails, and the instance is created when the process runs
+    /// again.
+    virtual conductor_status create(HostServices& services, const conductor_call& call, bool patient,
+                                    const conductor_plugin** out) = 0;
+    /// How the process has failed. Empty if it has run well for a while.
+    [[nodiscard]] virtual std::string failure() const = 0;
+};
+
+/// A loaded library and the requested plugin in it.
 struct LoadedPlugin {
     const Library* library{nullptr};
     const Descriptor* descriptor{nullptr};
     bool bundled{false};
+    std::shared_ptr<RemoteLibrary>
+        remote{};  ///< owns the library; without it that lives as long as this process
+};
+
+/// The copy of a library that find() has accepted, and its notes.
+struct CheckedCopy {
+    SharedCopy copy;
+    std::vector<Note> notes;
 };
 
 /// A plugin that was found on disk and is not necessarily loaded.
@@ -69,6 +92,10 @@ public:
     /// The checks of find(). The error is a sentence without its subject, such as `is not in plugins.allow`.
     [[nodiscard]] Result<void, ErrorText> check_installed(const LibraryRequest& request,
                                                           const Installed& found) const;
+    /// Repeats the checks of the content on the copy, because the file may have changed since find().
+    [[nodiscard]] static Result<CheckedCopy, ErrorText> copy(const LibraryRequest& request,
+                                                             const Installed& found);
+
     /// Loads a library that find() has accepted.
     [[nodiscard]] static Result<LoadedPlugin, ErrorText> load(const LibraryRequest& request,
                                                               const Installed& found);

@@ -43,6 +43,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The check {{ $labels.check }} fails on {{ $labels.instance }}, whose sequencer still counts as healthy'
+      - alert: PluginFails
+        expr: op_conductor_instance_failing == 1
+        for: 30s
+        labels: {severity: warning}
+        annotations:
+          summary: 'The plugin {{ $labels.plugin }} on {{ $labels.instance }} crashes, hangs or cannot deliver its events'
       - alert: ObserverLosesEvents
         expr: increase(op_conductor_observer_events_total{result="lost"}[15m]) > 0
         labels: {severity: warning}

@@ -1,5 +1,4 @@
-// A health check that runs a program. Exit codes 0 to 3 mean healthy, degraded, unhealthy and unknown. Use it
-// for code that should not run inside the daemon's process.
+// A health check that runs a program. Exit codes 0 to 3 mean healthy, degraded, unhealthy and unknown.
 #include <conductor/cpp/health_check.hpp>
 
 #include "plugins/health-exec/program.hpp"

@@ -16,11 +16,11 @@ constexpr auto events_option = conductor::live(conductor::list_of(conductor::opt
     "events", nullptr,
     "elected|stepped_down|leader_lost|new_leader|transfer|unhealthy|sequencer_started|sequencer_stopped|paused|"
     "drained|resumed|override_on|override_off|founded|voter_added|nonvoter_added|demoted|removed|head_reset|"
-    "reorganisation|waived|stopped",
+    "reorganisation|waived|stopped|plugin_crashed|problem_began|problem_ended",
     "the kinds of events to tell; default: all")));
 
 bool selects(const std::vector<std::string>& kinds, const conductor_event& event) {
-    return kinds.empty() || std::ranges::count(kinds, view(event.kind)) != 0;
+    return kinds.empty() || view(event.kind) == "test" || std::ranges::count(kinds, view(event.kind)) != 0;
 }
 
 }  // namespace

@@ -117,6 +117,9 @@ class Alerts(unittest.TestCase):
     def test_a_failing_advice_check_is_named(self):
         self.expect({}, ["AdviceCheckFails@a"], extra=[series("op_conductor_health_check_ok", "a", 1, 0, ',check="wallet"')])
 
+    def test_a_failing_plugin_is_named(self):
+        self.expect({}, ["PluginFails@a"], extra=[series("op_conductor_instance_failing", "a", 0, 1, ',plugin="wallet"')])
+
     def test_lost_events_are_named(self):
         counts = [series("op_conductor_observer_events_total", member, 0, 3, f',observer="chat",result="{result}"')
                   for member, result in (("a", "handled"), ("b", "lost"))]

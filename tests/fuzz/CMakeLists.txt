@@ -32,6 +32,7 @@ function(conductor_fuzz name)
   set_tests_properties(fuzz_${name} PROPERTIES TIMEOUT 300 LABELS fuzz)
 endfunction()
 
+conductor_fuzz(child_messages SOURCES child_messages.cpp LINK conductor_plugin_isolation)
 conductor_fuzz(config_file_and_flags SOURCES config_file_and_flags.cpp LINK conductor_config)
 conductor_fuzz(configuration SOURCES configuration.cpp LINK conductor_fuzz_bounds conductor_wire)
 conductor_fuzz(first_bytes SOURCES first_bytes.cpp LINK conductor_tls)

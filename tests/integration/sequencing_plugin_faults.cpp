@@ -30,7 +30,9 @@ const std::vector<Fault> faults{
     {"undeclared", "reason=other detail=\"made up\"", "\"unhealthy\"", "made up"},
     {"malformed-utf8", "reason=sample.bad", "\"unhealthy\"", "a\xef\xbf\xbd\xef\xbf\xbd( z"},
     {"long", "reason=sample.bad", "\"unhealthy\"", "xxxxxxxx"},
-    {"leak", nullptr, "\"healthy\"", ""},
+    {"exit", "its process called exit in judge", "null", ""},
+    {"close-descriptors", "its process closed descriptors of the daemon in judge", "null", ""},
+    {"segfault", "its process crashed in judge: segmentation fault", "null", ""},
     {"leaves-thread", nullptr, "\"healthy\"", ""},
     {"take-handler", "replaced the handler of SIGTERM in judge, which is now restored", "\"healthy\"", ""},
     {"chatter", nullptr, "\"healthy\"", ""},
@@ -51,6 +53,9 @@ TEST_CASE("each fault of a check is logged and gives a verdict without delaying 
     PluginHost host{std::string{"fault-"} + fault.mode, "org.example.sample"};
     host.write(std::string{"mode = \""} + fault.mode + "\", release = \"/nowhere\"",
                "role = \"advice\"\ntimeout = \"300ms\"\nhold_for = \"1h\"\n");
+    // It closes descriptors that are in use on purpose, which TSan would report.
+    if (std::string_view{fault.mode} == "close-descriptors")
+        host->daemon().set("TSAN_OPTIONS", "report_bugs=0");
     REQUIRE(host->sequence(1));
     if (fault.log != nullptr) CHECK(host->logs(fault.log));
     const auto wanted = std::string{"\"verdict\":"} + fault.verdict;
@@ -82,10 +87,9 @@ TEST_CASE("a hanging check blocks neither sequencing nor shutdown", "[sequencing
     REQUIRE(host->sequence(1));
     CHECK(host->produces(2));
     CHECK(host->daemon().stop(time_limit) == 0);
-    CHECK(host->logged("msg=\"plugin did not stop, exiting anyway\" plugin=extra id=org.example.sample") == 1);
 }
 
-TEST_CASE("a library that is replaced on disk keeps running, also after a reload",
+TEST_CASE("a library that is replaced by rubbish keeps running, and the reload is refused",
           "[sequencing][plugins][faults][reload]") {
     const TempDir plugins{"sequencing-replaced"};
     const auto file = plugins.path() / "sample.so";
@@ -97,9 +101,9 @@ TEST_CASE("a library that is replaced on disk keeps running, also after a reload
     std::filesystem::rename(plugins.path() / "new", file);
     host.write("mode = \"degraded\"");
     host->daemon().process().signal(SIGHUP);
-    CHECK(host->logs("msg=\"configuration read again\" reloaded=extra"));
+    CHECK(host->logs("event=reload_refused"));
     CHECK(eventually(time_limit,
-                     [&] { return extra_in(*host).find("\"verdict\":\"degraded\"") != std::string::npos; }));
+                     [&] { return extra_in(*host).find("\"verdict\":\"healthy\"") != std::string::npos; }));
     CHECK(host->produces(3));
     CHECK(host->daemon().stop(time_limit) == 0);
     // The next start reads the new file.
@@ -115,41 +119,14 @@ TEST_CASE("after SIGTERM the daemon exits with code 0 although a plugin hangs in
     REQUIRE(host->logs("hanging in start"));
     CHECK(host->status("/readyz") == 503);
     CHECK(host->daemon().stop(time_limit) == 0);
-    CHECK(host->logged("plugin did not stop, exiting anyway") == 1);
     CHECK(host->logged("Application failed") == 0);
 }
 
-TEST_CASE("a plugin that ends the process is named in the last log line and in plugin-crashes",
-          "[sequencing][plugins][faults]") {
-    struct FatalFault {
-        const char* mode;
-        int code;
-        const char* message;
-    };
-    const auto fatal = GENERATE(
-        FatalFault{"exit", 1, "called exit in judge: exiting"},
-        FatalFault{"close-descriptors", 128 + SIGABRT, "closed descriptors of the daemon in judge: exiting"},
-        FatalFault{"segfault", 128 + SIGSEGV, "crashed in judge: segmentation fault"});
-    CAPTURE(fatal.mode);
-    PluginHost host{std::string{"fault-"} + fatal.mode, "org.example.sample",
-                    std::string{"mode = \""} + fatal.mode + "\""};
-    // These plugins leave threads unjoined and close descriptors in use on purpose, which TSan would report.
-    host->daemon().set("TSAN_OPTIONS", "report_bugs=0");
-    const auto logged = host.refusal(fatal.code);
-    CHECK(logged.find(std::string{") "} + fatal.message) != std::string::npos);
-    CHECK(logged.find("conductord: plugin \"extra\" (org.example.sample, ") != std::string::npos);
-    std::ifstream marks{host->work() / "data" / "plugin-crashes"};
-    std::string mark;
-    CHECK(std::getline(marks, mark));
-    CHECK(mark.ends_with(" org.example.sample"));
-}
-
-TEST_CASE("a library whose code hangs while it is loaded is refused in bounded time",
+TEST_CASE("a library whose code hangs while it is loaded does not prevent the start",
           "[sequencing][plugins][faults]") {
     PluginHost host{"fault-describe", "org.example.raw.hangs_in_describe"};
-    const auto logged = host.refusal(1);
-    CHECK(logged.find(".toml:6:10: plugin \\\"org.example.raw.hangs_in_describe\\\" cannot be loaded: its "
-                      "constructors or "
-                      "describe() did not return within 5 s") != std::string::npos);
-    CHECK(logged.find("Application failed") != std::string::npos);
+    REQUIRE(host->start_daemon());
+    CHECK(host->logs(
+        ".toml:6:10: plugin \\\"org.example.raw.hangs_in_describe\\\" cannot be loaded: its process hung"));
+    CHECK(host->returns("conductor_sequencerHealthy", "false"));
 }

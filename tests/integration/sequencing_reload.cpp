@@ -57,8 +57,7 @@ TEST_CASE("conductor_reload reports the outcome for each instance", "[sequencing
     const auto since = since_of_extra(host);
     host.write("mode = \"degraded\", min = 2");
     CHECK(host->ask("conductor_reload") ==
-          R"({"reloaded":[],"kept":[],"needsRestart":["extra"],"options":[]})");
-    CHECK(shows(host, " ms; its change waits for a restart"));
+          R"({"reloaded":["extra"],"kept":[],"needsRestart":[],"options":[]})");
 
     host.write("mode = \"throw-in-create\", min = 1");
     CHECK(host->ask("conductor_reload") ==
@@ -70,8 +69,8 @@ TEST_CASE("conductor_reload reports the outcome for each instance", "[sequencing
 
     host.write("mode = \"degraded\", min = 1", "interval = \"300ms\"\n",
                "[raft]\nheartbeat-timeout = \"700ms\"\n");
-    CHECK(host->ask("conductor_reload")
-              .find(R"("needsRestart":["extra"],"options":["raft.heartbeat-timeout"])") != std::string::npos);
+    CHECK(host->ask("conductor_reload").find(R"("needsRestart":[],"options":["raft.heartbeat-timeout"])") !=
+          std::string::npos);
     CHECK(since_of_extra(host) == since);
     CHECK(host->produces(1));
 }
@@ -129,20 +128,16 @@ TEST_CASE("any number of instances may change in one reload", "[sequencing][relo
     CHECK(shows(host, "\"state\":\"degraded, "));
 }
 
-TEST_CASE("reloads stop replacing instances after 8 have failed to stop", "[sequencing][reload]") {
+TEST_CASE("an instance that does not stop is ended with its process", "[sequencing][reload]") {
     const auto hanging = [](int i) {
         return std::string{"release = \"/nowhere\", mode = \"hang-in-"} + (i % 2 == 0 ? "stop" : "destroy") +
                "\"";
     };
     PluginHost host{"reload-left", sample, hanging(0), CONDUCTOR_TEST_PLUGINS, with_admin};
     REQUIRE(host->sequence(1));
-    for (int i = 1; i <= 8; ++i) {
-        host.write(hanging(i));
-        CHECK(host->ask("conductor_reload").find(R"("reloaded":["extra"])") != std::string::npos);
-    }
-    host.write(hanging(9));
-    CHECK(host->ask("conductor_reload").find(R"("kept":["extra"])") != std::string::npos);
-    CHECK(shows(host, "8 instances have failed to stop: restart conductord"));
+    host.write(hanging(1));
+    CHECK(host->ask("conductor_reload").find(R"("reloaded":["extra"])") != std::string::npos);
+    CHECK(shows(host, "its process hung in stop"));
     CHECK(host->produces(3));
     CHECK(host->daemon().stop() == 0);
 }

@@ -37,11 +37,6 @@ Variables runbook(const fs::path& work, const SimnodeProcess& node) {
             {"OP_CONDUCTOR_LOG_FORMAT", "logfmt"}};
 }
 
-std::string last_line(std::string text) {
-    while (!text.empty() && text.back() == '\n') text.pop_back();
-    return text.substr(text.rfind('\n') + 1);
-}
-
 }  // namespace
 
 TEST_CASE("exactly the runbook's variables start a daemon that leads and lets its node produce",
@@ -248,10 +243,11 @@ TEST_CASE("a library with another ABI, a false description or a link error is re
     CHECK(logged.find("failed to load plugins") != std::string::npos);
 }
 
-TEST_CASE("a plugin that hangs in its creation ends the daemon in bounded time", "[sequencing][plugins]") {
+TEST_CASE("a plugin that hangs in its creation does not prevent the start", "[sequencing][plugins]") {
     PluginHost host{"hang-in-create", "org.example.sample",
                     "mode = \"hang-in-create\", release = \"/nowhere\""};
-    CHECK(host.refusal(1).find("plugin \\\"extra\\\" (org.example.sample)") != std::string::npos);
+    REQUIRE(host->start_daemon());
+    CHECK(host->logs("its process hung in create"));
 }
 
 TEST_CASE("a hanging health check neither stops the node nor blocks the shutdown", "[sequencing][plugins]") {
@@ -263,31 +259,14 @@ TEST_CASE("a hanging health check neither stops the node nor blocks the shutdown
     CHECK(host->daemon().stop(time_limit) == 0);
 }
 
-TEST_CASE("after a crash in a plugin's constructor the last log line names the library",
+TEST_CASE("after a crash in a plugin's constructor the daemon starts and names the plugin",
           "[sequencing][plugins]") {
     PluginHost host{"constructor-crash", "org.example.unborn"};
-    const auto logged = host.refusal(128 + SIGABRT);
-    CHECK(last_line(logged).find(fixture("crash-in-constructor").string()) != std::string::npos);
-    CHECK(logged.find("the driver is mapped\n") != std::string::npos);  // bundled plugins are loaded first
-    // The third start no longer loads it.
-    (void)host.refusal(128 + SIGABRT);
     REQUIRE(host->start_daemon());
-    CHECK(host->logs("crashed the daemon twice within ten minutes and is left out"));
-}
-
-TEST_CASE("a plugin that crashed the daemon twice is left out at the third start, which is paused",
-          "[sequencing][plugins]") {
-    PluginHost host{"aborts", "org.example.sample", "mode = \"abort\""};
-    // Another thread may be inside write() at the crash, so its line can still follow the report.
-    for (int i = 0; i < 2; ++i)
-        CHECK_THAT(host.refusal(128 + SIGABRT),
-                   Catch::Contains("conductord: plugin \"extra\" (org.example.sample, ") &&
-                       Catch::Contains(") crashed in judge: abort\n"));
-    REQUIRE(host->start_daemon());
-    CHECK(host->logs("crashed the daemon twice within ten minutes and is left out"));
-    CHECK(host->logs("starting paused: a gate health check is disabled"));
-    CHECK(host->returns("conductor_paused", "true"));
-    CHECK(host->ask("conductor_plugins").find("org.example.sample") == std::string::npos);
+    CHECK(
+        host->logs("org.example.unborn\\\" cannot be loaded: its process crashed in its constructors: abort"));
+    CHECK(host->ask("conductor_plugins")
+              .find(fixture("crash-in-constructor").string() + R"(","state":"failing: )") != std::string::npos);
 }
 
 TEST_CASE("running plugins are listed with their state", "[sequencing][plugins]") {

@@ -1,10 +1,9 @@
-// Measures how long the cluster had no leader and no active sequencer, for `failover_duration_seconds` and
+// Measures how long the cluster had no leader and no blocks, for `failover_duration_seconds` and
 // `time_without_active_sequencer_seconds_total`. Pure: every event comes with its time.
 #pragma once
 
 #include <optional>
 
-#include "core/conductor/peer_status/table.hpp"
 #include "core/lib/base/clock.hpp"
 #include "core/lib/base/ordinal.hpp"
 
@@ -20,14 +19,23 @@ public:
     /// this leader. Entries of earlier leaders do not show that the chain continues.
     [[nodiscard]] std::optional<Duration> head_moved(Instant now, LogIndex index);
 
-    /// Call it about once a second. Returns the time since the last call if no sequencer was active at both
-    /// calls. A member that does not respond counts as active.
-    [[nodiscard]] Duration sample(Instant now, bool own_stopped, const peer_status::View& others);
+    void block_stored(Instant now, BlockNumber number, std::uint64_t timestamp_s);
+    /// Call it about once a second. Returns the time without blocks that no earlier call has returned. The head
+    /// of this member's node shows the blocks that its log lacks, as under an override.
+    [[nodiscard]] Duration sample(Instant now, BlockNumber node_head);
 
 private:
+    void count_until(Instant now);
+
     std::optional<Instant> lost_at_;
     std::optional<LogIndex> elected_at_index_;
-    std::optional<Instant> idle_since_;
+    std::optional<Instant> last_block_at_;
+    Instant counted_until_{};
+    Duration unreturned_{};
+    Duration block_time_{std::chrono::seconds{2}};
+    BlockNumber stored_;
+    std::uint64_t stored_timestamp_s_{0};
+    BlockNumber node_head_;
 };
 
 }  // namespace conductor::daemon

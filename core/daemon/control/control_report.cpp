@@ -8,6 +8,7 @@
 #include <boost/asio/post.hpp>
 #include "core/conductor/config/raw_value.hpp"
 #include "core/daemon/control/control_runtime.hpp"
+#include "core/daemon/plugins/table_values.hpp"
 #include "core/lib/base/go_duration.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/lib/runtime/clock.hpp"
@@ -28,15 +29,20 @@ std::map<std::string, std::string> cluster_wide_options(const config::Settings& 
         out.erase("network");
         return out;
     }
-    out["healthcheck.unsafe-interval"] = go_duration(settings.health.unsafe_interval);
     out["control.block-timeout"] = go_duration(settings.values.duration("control.block-timeout"));
     return out;
 }
 
-/// Adds the driver, the checks and the values of the profile, each as one text that `doctor` compares.
-void add_plugins(std::map<std::string, std::string>& out, const config::Settings& settings,
-                 PluginManager& plugins) {
+/// Adds what runs now, for `doctor` to compare: the tables of the file, the driver, the checks and the profile.
+void add_plugins(std::map<std::string, std::string>& out, PluginManager& plugins) {
+    const auto running = plugins.plan();
+    for (const auto& resolved : running.plugins) {
+        if (resolved.request.instance.place.file.empty()) continue;
+        for (const auto& [key, entry] : values_of(resolved))
+            out[key + " of " + resolved.request.subject] = entry.value;
+    }
     if (plugins.driver() == nullptr) return;
+    out["healthcheck.unsafe-interval"] = go_duration(running.values.duration("healthcheck.unsafe-interval"));
     out["driver"] = plugins.driver()->descriptor().id;
     std::multiset<std::string> checks;
     for (const auto& plan : plugins.plans()) {
@@ -45,7 +51,7 @@ void add_plugins(std::map<std::string, std::string>& out, const config::Settings
     }
     out["checks"] = text::join(std::vector<std::string>{checks.begin(), checks.end()}, " + ");
     std::vector<std::string> profile;
-    for (const auto& [name, value] : settings.values.profile()) {
+    for (const auto& [name, value] : running.values.profile()) {
         const auto& option = *config::find_option(name);
         profile.push_back(
             text::concat(name, "=", config::masked_value(option, config::write_value(option, value))));
@@ -72,7 +78,7 @@ void ControlRuntime::report(std::function<void(cluster_view::Report)> done) {
     boost::asio::post(deps_.core, [this, done = std::move(done)] {
         member_.report([this, done](cluster_view::Report state) {
             state.settings = cluster_wide_options(settings_);
-            add_plugins(state.settings, settings_, deps_.plugins);
+            add_plugins(state.settings, deps_.plugins);
             state.unreachable_peers = links_.unreachable();
             done(std::move(state));
         });

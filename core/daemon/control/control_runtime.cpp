@@ -23,12 +23,6 @@ ControlRuntime::ControlRuntime(const config::Settings& settings, Dependencies de
         cluster_port_.set_strategy(*strategy, [this] { return member_.peers(); });
     deps_.plugins.on_checks_changed(
         [this] { member_.replace_checks(deps_.plugins.plans(), deps_.plugins.checks()); });
-    member_.history().on_event([this] { clock_.post([this] { tell_observers(); }); });
-}
-
-void ControlRuntime::tell_observers() {
-    for (const auto& event : member_.history().take_new())
-        deps_.plugins.tell(observed(event, settings_.raft.server_id, settings_.network.profile));
 }
 
 ClusterAdmin::Dependencies ControlRuntime::admin_dependencies() {
@@ -76,6 +70,7 @@ void ControlRuntime::listen_to(chain_log::Events& events) {
         if (const auto newest = raft_node_ == nullptr ? std::nullopt : raft_node_->head_position())
             if (const auto took = outage_.head_moved(now(), newest->index))
                 deps_.metrics.failover_time.observe(*took);
+        outage_.block_stored(now(), head.number, head.timestamp_s);
         member_.head_moved(head);
     };
     events.members_changed = [this] {
@@ -154,8 +149,10 @@ void ControlRuntime::update_gauges() {
         reached.push_back(
             {row.member.id.text(), row.known, row.member.reach != peer_status::Reach::configured});
     metrics.show(reached);
-    metrics.time_without_sequencer.add({},
-                                       outage_.sample(now(), situation.active == control::Active::no, others));
+    const auto node_head = member_.node().node_head();
+    if (raft_.runs() && !raft_.membership().servers.empty())
+        metrics.time_without_sequencer.add(
+            {}, outage_.sample(now(), node_head ? node_head->number : BlockNumber{}));
     if (raft_.runs()) update_raft_gauges();
 }
 

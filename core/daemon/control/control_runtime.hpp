@@ -76,7 +76,6 @@ private:
     [[nodiscard]] std::unique_ptr<NodePort> make_node_port();
     [[nodiscard]] ClusterAdmin::Dependencies admin_dependencies();
     void read_own_head(BlockHash hash, ClusterAdmin::PayloadDone done);
-    void tell_observers();
     void check_links();
     void tick();
     void update_raft_gauges();

@@ -3,39 +3,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/lib/base/json_write.hpp"
 #include "core/lib/runtime/clock.hpp"
 #include "core/lib/runtime/logging.hpp"
-#include "core/plugin/text.hpp"
-#include "core/tools/cluster_view/history.hpp"
 
 namespace conductor::daemon {
-
-plugin::ObservedEvent observed(const cluster_view::Event& event, const std::string& sender,
-                               const std::string& network) {
-    using plugin::sanitize_text;
-    plugin::ObservedEvent out{event.unix_ms,
-                              event.term,
-                              event.planned,
-                              event.kind,
-                              sanitize_text(event.member),
-                              sanitize_text(event.reason),
-                              sanitize_text(event.by)};
-    out.line = sanitize_text((network.empty() ? "" : network + ": ") + describe(event));
-    out.json = json::Object{}
-                   .add("text", out.line)
-                   .add("kind", out.kind)
-                   .add("member", out.member)
-                   .add("reason", out.reason)
-                   .add("by", out.by)
-                   .add("planned", out.planned)
-                   .add("unixMs", out.unix_ms)
-                   .add("term", out.term)
-                   .add("sender", sender)
-                   .add("network", network)
-                   .text();
-    return out;
-}
 
 ObserverQueue::ObserverQueue(boost::asio::io_context& core, plugin::Instance& instance,
                              metrics::Metrics& metrics, const ObserverLimits& limits)
@@ -61,13 +32,31 @@ void ObserverQueue::end() {
 
 std::string ObserverQueue::trouble() const {
     const auto lost = "lost events: " + std::to_string(lost_);
-    if (error_.empty()) return lost_ == 0 ? "" : lost;
-    return "waiting events: " + std::to_string(waiting_.size()) + ", " + lost + ", last error: " + error_;
+    const auto error = failure();
+    if (error.empty()) return lost_ == 0 ? "" : lost;
+    return "waiting events: " + std::to_string(waiting_.size()) + ", " + lost + ", last error: " + error;
+}
+
+std::string ObserverQueue::failure() const {
+    if (next_retry_ != Duration::zero()) return error_;
+    return last_loss_ && now() - last_loss_->at < limits_.loss_counts_for ? last_loss_->error : "";
+}
+
+void ObserverQueue::send_after(Duration pause) {
+    retry_timer_.expires_after(pause);
+    retry_timer_.async_wait([this, running = std::weak_ptr{running_}](const auto& error) {
+        if (!error && !running.expired()) send();
+    });
 }
 
 void ObserverQueue::send() {
     if (!running_ || waiting_.empty()) return;
-    plugin::observe(instance_, waiting_.front().event, limits_.call,
+    sent_at_ = plugin::SteadyTime::clock::now();
+    // Retry-After binds the following events too. The wait has steps, because a reload may replace the
+    // instance.
+    if (const auto free_at = instance_.server_free_at(); free_at > sent_at_)
+        return send_after(std::min<Duration>(free_at - sent_at_, limits_.longest_retry));
+    plugin::observe(instance_, waiting_.front().event, timeout_,
                     [this, running = std::weak_ptr{running_}](const auto& outcome) {
                         if (!running.expired()) sent(outcome);
                     });
@@ -77,19 +66,20 @@ void ObserverQueue::sent(const Result<conductor_status, plugin::CallError>& outc
     error_ = outcome ? "" : outcome.error().text;
     if (outcome) {
         count("handled");
+        // An observer also succeeds with the events that it does not select, and those prove nothing.
+        if (last_loss_ &&
+            (last_loss_->kind == waiting_.front().event.kind || instance_.server_free_at() >= sent_at_))
+            last_loss_.reset();
         waiting_.pop_front();
     } else if (!may_pass(outcome.error()) || now() - waiting_.front().since >= limits_.retried_for) {
+        last_loss_ = {waiting_.front().event.kind, error_, now()};
         lose(0, error_);
     } else {
         if (next_retry_ == Duration::zero())
             logging::warn("observer has failed, and gets the event again",
                           {{"plugin", instance_.name()}, {"err", error_}, {"event", "observer_retries"}});
         next_retry_ = std::clamp(2 * next_retry_, limits_.first_retry, limits_.longest_retry);
-        retry_timer_.expires_after(next_retry_);
-        retry_timer_.async_wait([this, running = std::weak_ptr{running_}](const auto& error) {
-            if (!error && !running.expired()) send();
-        });
-        return;
+        return send_after(next_retry_);
     }
     next_retry_ = {};
     send();

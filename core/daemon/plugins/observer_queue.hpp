@@ -14,23 +14,19 @@
 
 namespace conductor::daemon {
 
-/// Adds the line for a person and the JSON. `sender` is this member; `network` may be empty.
-[[nodiscard]] plugin::ObservedEvent observed(const cluster_view::Event& event, const std::string& sender,
-                                             const std::string& network);
-
 struct ObserverLimits {
-    Duration call{std::chrono::seconds{10}};
     std::size_t events{256};  ///< beyond it, the oldest one that waits is lost
     Duration first_retry{std::chrono::milliseconds{500}};
     Duration longest_retry{std::chrono::seconds{10}};
     Duration retried_for{std::chrono::minutes{5}};  ///< from the arrival of the event
+    Duration loss_counts_for{std::chrono::hours{1}};
 };
 
 class ObserverQueue {
 public:
     /// The references outlive this object.
     ObserverQueue(boost::asio::io_context& core, plugin::Instance& instance, metrics::Metrics& metrics,
-                  const ObserverLimits& limits);
+                  const ObserverLimits& limits = {});
     ObserverQueue(const ObserverQueue&) = delete;
     ObserverQueue& operator=(const ObserverQueue&) = delete;
 
@@ -40,7 +36,14 @@ public:
     /// Counts and logs the events that still wait. Call before the instance is closed.
     void end();
 
-    [[nodiscard]] bool idle() const { return waiting_.empty(); }
+    void set_timeout(Duration timeout) { timeout_ = timeout; }
+    /// After a reload, which may have corrected the cause: earlier losses no longer count as a failure.
+    void forgive() { last_loss_.reset(); }
+
+    /// An event is on its way for the first time.
+    [[nodiscard]] bool delivers() const { return !waiting_.empty() && next_retry_ == Duration::zero(); }
+    /// The error with which its events fail; empty if they do not.
+    [[nodiscard]] std::string failure() const;
     /// For `conductor_plugins`; empty if all is well.
     [[nodiscard]] std::string trouble() const;
 
@@ -49,7 +52,14 @@ private:
         plugin::ObservedEvent event;
         Instant since;
     };
+    struct Loss {
+        std::string kind;
+        std::string error;
+        Instant at;
+    };
+
     void send();
+    void send_after(Duration pause);
     void sent(const Result<conductor_status, plugin::CallError>& outcome);
     void count(const char* result, std::size_t events = 1);
     void lose(std::size_t position, const std::string& why);
@@ -62,6 +72,9 @@ private:
     Duration next_retry_{};        ///< zero until the first one has failed
     std::string error_;            ///< of the last call
     std::uint64_t lost_{0};
+    std::optional<Loss> last_loss_;  ///< until the observer is seen to work
+    Duration timeout_{plugin::observer_timeout};
+    plugin::SteadyTime sent_at_{};
     std::shared_ptr<void> running_;  ///< from begin() to end(); callbacks do nothing without it
 };
 

@@ -21,16 +21,20 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr auto open_limit = 5s;
-// The wait for the observers, and `close_limit` twice in a row, must stay below 5 s.
+// The wait for the observers, and `close_limit` twice in a row, take half of the limit of a shutdown.
 constexpr auto close_limit = 2s;
 constexpr auto observer_wait = 20ms;
-constexpr int observer_waits = 25;
+constexpr int observer_waits = 150;
 
 /// If the mark file is not writable, crashes are still reported but not counted.
 void watch_for_crashes(const std::filesystem::path& marks) {
     if (plugin::install_crash_handler(marks)) return;
     logging::warn("crashes of plugins cannot be counted", {{"file", marks.string()}});
     (void)plugin::install_crash_handler({});
+}
+
+std::string process_failure(const plugin::Instance& instance) {
+    return instance.remote() == nullptr ? "" : instance.remote()->failure();
 }
 
 /// Returns a callback. After `count` calls it calls `done` with true if all arguments were true.
@@ -64,17 +68,21 @@ Result<std::unique_ptr<PluginManager>, Problems> PluginManager::load(boost::asio
     if (settings.values.text("plugins.trust") == "user")
         logging::warn("plugins of this user are trusted: for development and tests only",
                       {{"option", "plugins.trust"}});
-    auto plan = resolve_plugins(settings, plugin::CrashMarks::read(marks, std::time(nullptr)));
+    auto plan = resolve_plugins(settings, {.crashes = plugin::CrashMarks::read(marks, std::time(nullptr)),
+                                           .patient = purpose == Purpose::start});
     if (!plan) return plan.error();
 
     std::unique_ptr<PluginManager> manager{new PluginManager{core, std::move(metrics)}};
     if (const auto set = manager->set_endpoints(*plan, {}); !set) return Problems{set.error().text};
     for (const auto& resolved : std::exchange(plan->plugins, {})) {
-        auto& instance = *manager->slots_.emplace_back(manager->make_slot(resolved)).instance;
+        // The daemon may run beside --check-config, and hold what such a plugin needs for itself alone.
+        if (purpose == Purpose::check && resolved.loaded.descriptor->single) continue;
+        auto& instance = *manager->slots_.emplace_back(manager->make_slot(resolved, purpose)).instance;
         if (resolved.request.kind == CONDUCTOR_SEQUENCER_DRIVER) manager->driver_ = &instance;
         if (resolved.request.kind == CONDUCTOR_LEADER_TRANSFER) manager->transfer_.emplace(instance);
     }
     manager->plan_ = std::move(*plan);
+    manager->note_libraries();
     return manager;
 }
 
@@ -95,23 +103,33 @@ Result<void, ErrorText> PluginManager::set_endpoints(const PluginPlan& plan,
     return observers_http_->renew(plan.endpoints, kept);
 }
 
-PluginManager::PluginSlot PluginManager::make_slot(const ResolvedPlugin& resolved) {
-    PluginSlot slot{resolved, make(resolved, resolved.options)};
-    const auto& descriptor = *resolved.loaded.descriptor;
-    if (descriptor.kind == CONDUCTOR_HEALTH_CHECK) {
+PluginManager::PluginSlot PluginManager::make_slot(const ResolvedPlugin& resolved, Purpose purpose) {
+    PluginSlot slot{resolved, make(resolved, purpose)};
+    if (resolved.request.kind == CONDUCTOR_HEALTH_CHECK)
         slot.check = std::make_unique<plugin::HealthCheck>(*slot.instance);
-        if (resolved.loaded.bundled) gauges_->add_bundled_check(resolved.name(), descriptor.id);
-    } else if (descriptor.kind == CONDUCTOR_OBSERVER) {
-        ObserverLimits limits;
-        limits.call = resolved.request.instance.timeout.value_or(descriptor.timeout_or(limits.call));
-        slot.queue = std::make_unique<ObserverQueue>(core_, *slot.instance, *metrics_, limits);
-    }
+    if (resolved.request.kind == CONDUCTOR_OBSERVER)
+        slot.queue = std::make_unique<ObserverQueue>(core_, *slot.instance, *metrics_);
+    configure(slot);
     return slot;
 }
 
-std::unique_ptr<plugin::Instance> PluginManager::make(const ResolvedPlugin& resolved,
-                                                      const plugin::OptionValues& options) const {
-    plugin::InstanceSpec spec{resolved.name(), resolved.loaded, options};
+void PluginManager::configure(const PluginSlot& slot) {
+    const auto& resolved = slot.resolved;
+    const auto& descriptor = *resolved.loaded.descriptor;
+    if (slot.check && resolved.loaded.bundled) gauges_->add_bundled_check(resolved.name(), descriptor.id);
+    if (slot.queue)
+        slot.queue->set_timeout(
+            resolved.request.instance.timeout.value_or(descriptor.timeout_or(plugin::observer_timeout)));
+}
+
+void PluginManager::note_libraries() {
+    std::set<std::string> files;
+    for (const auto& slot : slots_) files.insert(slot.resolved.loaded.library->path.string());
+    libraries_->set(std::move(files));
+}
+
+std::unique_ptr<plugin::Instance> PluginManager::make(const ResolvedPlugin& resolved, Purpose purpose) const {
+    plugin::InstanceSpec spec{resolved.name(), resolved.loaded, resolved.options, purpose == Purpose::start};
     auto ports = ports_;
     if (resolved.request.kind == CONDUCTOR_OBSERVER) ports.http = observers_http_;
     return std::make_unique<plugin::Instance>(
@@ -154,7 +172,7 @@ void PluginManager::close(std::function<void(bool)> done) {
 
 // A leader that shuts down has handed over a moment ago, and its observers have not told that yet.
 void PluginManager::close_after_observers(int waits_left, std::function<void(bool)> done) {
-    const auto busy = [](const PluginSlot& slot) { return slot.queue && !slot.queue->idle(); };
+    const auto busy = [](const PluginSlot& slot) { return slot.queue && slot.queue->delivers(); };
     if (waits_left == 0 || std::ranges::none_of(slots_, busy)) return close_all(std::move(done));
     close_timer_.expires_after(observer_wait);
     close_timer_.async_wait([this, waits_left, done = std::move(done)](const auto& error) {
@@ -188,9 +206,16 @@ void PluginManager::close_all(std::function<void(bool)> done) {
     for (auto* instance : first) close_instance(*instance, closed);
 }
 
-void PluginManager::tell(const plugin::ObservedEvent& event) {
+std::vector<std::string> PluginManager::observers() const {
+    std::vector<std::string> names;
     for (const auto& slot : slots_)
-        if (slot.queue) slot.queue->add(event);
+        if (slot.queue) names.push_back(slot.resolved.name());
+    return names;
+}
+
+void PluginManager::tell(const plugin::ObservedEvent& event, std::string_view observer) {
+    for (const auto& slot : slots_)
+        if (slot.queue && (observer.empty() || observer == slot.resolved.name())) slot.queue->add(event);
 }
 
 // ---- status ------------------------------------------------------------------------------------------------
@@ -206,21 +231,35 @@ std::vector<control::PluginRow> PluginManager::rows() const {
     for (const auto& slot : slots_) {
         const auto& instance = *slot.instance;
         const auto& library = *instance.library();
-        control::PluginRow row{
-            instance.name(),
-            instance.descriptor().id,
-            instance.descriptor().kind,
-            instance.descriptor().version,
-            std::to_string(library.entry->abi_major) + "." + std::to_string(library.entry->abi_minor),
-            library.path.string(),
-            control::PluginRow::working,
-            slot.note};
+        control::PluginRow row{instance.name(),
+                               instance.descriptor().id,
+                               instance.descriptor().kind,
+                               instance.descriptor().version,
+                               library.abi,
+                               library.path.string(),
+                               control::PluginRow::working,
+                               slot.note};
         if (instance.out_of_service())
             row.state = "out of service: " + std::to_string(instance.abandoned()) + " calls abandoned";
+        if (const auto failure = process_failure(instance); !failure.empty()) row.state = "failing: " + failure;
         if (const auto trouble = slot.queue ? slot.queue->trouble() : ""; !trouble.empty())
             row.state += "; " + trouble;
         out.push_back(std::move(row));
     }
+    return out;
+}
+
+std::vector<cluster_view::PluginFault> PluginManager::faults() const {
+    std::vector<cluster_view::PluginFault> out;
+    for (const auto& slot : slots_) {
+        const auto crash = process_failure(*slot.instance);
+        const auto error = crash.empty() && slot.queue ? slot.queue->failure() : crash;
+        if (!error.empty())
+            out.push_back({slot.resolved.name(), slot.instance->descriptor().id, !crash.empty(), error});
+    }
+    // A strategy that has crashed the daemon has no instance.
+    for (const auto& [name, id] : plan_.left_out)
+        out.push_back({name, id, true, "it has crashed the daemon twice, and is left out until a restart"});
     return out;
 }
 

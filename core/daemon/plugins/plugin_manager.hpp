@@ -17,6 +17,7 @@
 #include "core/daemon/plugins/observer_queue.hpp"
 #include "core/daemon/plugins/plugin_plan.hpp"
 #include "core/daemon/plugins/plugin_rebuild.hpp"
+#include "core/lib/base/live.hpp"
 #include "core/opstack/bindings/node_gauges.hpp"
 #include "core/plugin/blocking_http.hpp"
 #include "core/plugin/leader_transfer.hpp"
@@ -25,8 +26,9 @@ namespace conductor::daemon {
 
 class PluginManager {
 public:
-    /// With `check` (--check-config), a crash is reported but not recorded on disk.
-    enum class Purpose : std::uint8_t { start, check };
+    /// Only the start accepts a check or an observer that crashes. With `check` (--check-config), a crash is
+    /// not recorded on disk.
+    enum class Purpose : std::uint8_t { start, reload, check };
 
     /// Loads the configured libraries, which runs their constructors. Blocks on the disk. On failure it returns
     /// all problems.
@@ -38,7 +40,7 @@ public:
 
     /// Opens every instance within a time limit. `done` gets the errors.
     void open(std::function<void(Problems)> done);
-    /// Gives the observers a moment for their last events. Then it cancels running calls and stops all
+    /// Gives the observers 3 s for their last events. Then it cancels running calls and stops all
     /// instances within a time limit, the driver last. If `all_ended` is false, plugin code may still be
     /// running.
     void close(std::function<void(bool all_ended)> done);
@@ -51,16 +53,18 @@ public:
     /// `changed` must stop the use of the earlier checks(), which may be destroyed after it.
     void on_checks_changed(std::function<void()> changed) { checks_changed_ = std::move(changed); }
 
-    /// Queues the event for every observer.
-    void tell(const plugin::ObservedEvent& event);
+    [[nodiscard]] std::vector<std::string> observers() const;
+    /// Queues the event for the observer of this name, or for all.
+    void tell(const plugin::ObservedEvent& event, std::string_view observer = {});
     /// CONDUCTOR_LEADER or CONDUCTOR_FOLLOWER.
     void set_role(std::uint32_t role) { *ports_.role = role; }
 
     /// Null on a witness, which has only observers.
     [[nodiscard]] plugin::Instance* driver() { return driver_; }
     [[nodiscard]] plugin::LeaderTransfer* transfer() { return transfer_ ? &*transfer_ : nullptr; }
-    /// True if a gate check was left out after crashes. Sequencing must then wait for the operator.
-    [[nodiscard]] bool gate_missing() const { return plan_.gate_missing; }
+    [[nodiscard]] std::vector<cluster_view::PluginFault> faults() const;
+    /// The files of the running libraries. Any thread may read the result.
+    [[nodiscard]] std::shared_ptr<const Live<std::set<std::string>>> libraries() const { return libraries_; }
     [[nodiscard]] std::vector<control::PluginRow> rows() const;
     /// In the order of `plans()`.
     [[nodiscard]] std::vector<control::HealthCheck*> checks();
@@ -83,15 +87,17 @@ private:
 
     [[nodiscard]] Result<void, ErrorText> set_endpoints(const PluginPlan& plan,
                                                         const std::set<std::string>& kept);
-    [[nodiscard]] PluginSlot make_slot(const ResolvedPlugin& resolved);
-    [[nodiscard]] std::unique_ptr<plugin::Instance> make(const ResolvedPlugin& resolved,
-                                                         const plugin::OptionValues& options) const;
+    [[nodiscard]] PluginSlot make_slot(const ResolvedPlugin& resolved, Purpose purpose);
+    void configure(const PluginSlot& slot);
+    void note_libraries();
+    [[nodiscard]] std::unique_ptr<plugin::Instance> make(const ResolvedPlugin& resolved, Purpose purpose) const;
     void open_slots(Slots& slots, std::function<void(Problems)> done);
     void close_after_observers(int waits_left, std::function<void(bool)> done);
     void close_all(std::function<void(bool)> done);
 
     // plugin_manager_reload.cpp
     void commit(const std::shared_ptr<Reload>& reload);
+    void end_step(Reload& reload);
     void retire(Slots slots);
     void rebuild(PluginSlot& slot, const ResolvedPlugin& updated, const std::shared_ptr<Reload>& reload);
 
@@ -112,6 +118,7 @@ private:
     std::optional<plugin::LeaderTransfer> transfer_;
     std::function<void()> checks_changed_{[] {}};
     boost::asio::steady_timer close_timer_{core_};
+    std::shared_ptr<Live<std::set<std::string>>> libraries_{std::make_shared<Live<std::set<std::string>>>()};
     bool closing_{false};
 };
 

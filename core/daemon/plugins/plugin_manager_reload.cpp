@@ -8,20 +8,7 @@
 
 namespace conductor::daemon {
 
-namespace {
-
-constexpr std::size_t left_behind_limit = 8;  // each holds a thread
-
-std::string left_behind_text(std::size_t count) {
-    return std::to_string(count) + " instances have failed to stop: restart conductord";
-}
-
-}  // namespace
-
 struct PluginManager::Reload {
-    void ended() {
-        if (--pending == 0) done(report);
-    }
     void refuse(Problems problems) const {
         control::ReloadReport refused;
         refused.problems = std::move(problems);
@@ -32,7 +19,6 @@ struct PluginManager::Reload {
     }
 
     PluginPlan plan;
-    std::size_t left_behind{0};  ///< instances of earlier reloads that have not stopped
     std::function<void(control::ReloadReport)> done;
     std::set<std::string> kept_endpoints{};  ///< they have moved, but are fixed
     std::size_t pending{1};                  ///< running rebuilds, plus one for commit() itself
@@ -41,11 +27,10 @@ struct PluginManager::Reload {
 
 void PluginManager::apply_reload(PluginPlan updated, std::function<void(control::ReloadReport)> done) {
     const auto running = plan();
-    const auto reload =
-        std::make_shared<Reload>(Reload{std::move(updated), replacements_.size(), std::move(done)});
+    const auto reload = std::make_shared<Reload>(Reload{std::move(updated), std::move(done)});
     auto& report = reload->report;
     report.needs_restart = instances_needing_restart(running, reload->plan);
-    report.kept = reload->plan.left_out;
+    for (const auto& [name, id] : reload->plan.left_out) report.kept.push_back(name);
     for (const auto& name : moved_endpoints(running, reload->plan))
         if (running.fixed_endpoints.contains(name))
             reload->kept_endpoints.insert(name);
@@ -56,12 +41,10 @@ void PluginManager::apply_reload(PluginPlan updated, std::function<void(control:
     for (const auto& resolved : reload->plan.plugins)
         if (running.find(resolved) == nullptr && !reload->waits_for_restart(resolved))
             added.push_back(&resolved);
-    if (!added.empty() && reload->left_behind >= left_behind_limit)
-        return reload->refuse({left_behind_text(reload->left_behind)});
     // A plugin may call its endpoint while it starts.
     if (const auto set = set_endpoints(reload->plan, reload->kept_endpoints); !set)
         return reload->refuse({set.error().text});
-    for (const auto* resolved : added) arriving_.push_back(make_slot(*resolved));
+    for (const auto* resolved : added) arriving_.push_back(make_slot(*resolved, Purpose::reload));
     open_slots(arriving_, [this, reload](Problems problems) {
         if (closing_) return;
         if (problems.empty()) return commit(reload);
@@ -78,6 +61,8 @@ void PluginManager::commit(const std::shared_ptr<Reload>& reload) {
     for (const auto& [name, endpoint] : updated.endpoints)
         if (!reload->kept_endpoints.contains(name)) plan_.endpoints[name] = endpoint;
 
+    plan_.endpoint_tables = updated.endpoint_tables;
+    plan_.values = updated.values;
     Slots removed;
     for (auto next = slots_.begin(); next != slots_.end();) {
         const auto slot = next++;
@@ -93,6 +78,7 @@ void PluginManager::commit(const std::shared_ptr<Reload>& reload) {
             report.needs_restart.push_back(name);
         } else {
             slot->note.clear();
+            if (slot->queue) slot->queue->forgive();
             if (difference == Difference::live) rebuild(*slot, *wanted, reload);
         }
     }
@@ -109,7 +95,15 @@ void PluginManager::commit(const std::shared_ptr<Reload>& reload) {
         [&](const PluginSlot& one, const PluginSlot& other) { return position(one) < position(other); });
     checks_changed_();
     retire(std::move(removed));
-    reload->ended();
+    end_step(*reload);
+}
+
+void PluginManager::end_step(Reload& reload) {
+    if (--reload.pending > 0) return;
+    checks_changed_();  // a replaced check may have new keys
+    note_libraries();
+    reload.plan = {};  // ends the processes that no instance has come to use
+    reload.done(reload.report);
 }
 
 void PluginManager::retire(Slots slots) {
@@ -131,10 +125,11 @@ void PluginManager::retire(Slots slots) {
 void PluginManager::rebuild(PluginSlot& slot, const ResolvedPlugin& updated,
                             const std::shared_ptr<Reload>& reload) {
     ++reload->pending;
-    const auto ended = [&slot, updated, reload](const std::string& why) {
+    const auto ended = [this, &slot, updated, reload](const std::string& why) {
         const auto& name = updated.name();
         if (why.empty()) {
-            slot.resolved.options = updated.options;
+            slot.resolved = updated;
+            configure(slot);
             reload->report.reloaded.push_back(name);
         } else {
             logging::error("plugin keeps its old options", {{"plugin", name},
@@ -144,12 +139,11 @@ void PluginManager::rebuild(PluginSlot& slot, const ResolvedPlugin& updated,
             slot.note = "it keeps its old options: " + why;
             reload->report.kept.push_back(name);
         }
-        reload->ended();
+        end_step(*reload);
     };
-    if (reload->left_behind >= left_behind_limit) return ended(left_behind_text(reload->left_behind));
-    const auto create = [this, &slot](const auto& options) { return make(slot.resolved, options); };
-    begin_rebuild(core_, {*slot.instance, slot.check.get(), replacements_, closing_, create,
-                          slot.resolved.options, updated.options, ended});
+    begin_rebuild(core_, {*slot.instance, slot.check.get(), replacements_, closing_,
+                          [this, &slot] { return make(slot.resolved, Purpose::start); },
+                          [this, updated] { return make(updated, Purpose::reload); }, ended});
 }
 
 }  // namespace conductor::daemon

@@ -1,11 +1,15 @@
 #include "core/daemon/plugins/plugin_plan.hpp"
 
+#include <sys/stat.h>
+
 #include <algorithm>
 #include <set>
 #include <utility>
 
 #include "core/daemon/plugins/check_plan.hpp"
+#include "core/daemon/plugins/plugin_log.hpp"
 #include "core/lib/runtime/logging.hpp"
+#include "core/plugin/isolation/isolated_library.hpp"
 
 namespace conductor::daemon {
 
@@ -17,15 +21,30 @@ plugin::LibraryRequest lookup_of(const opstack::PluginRequest& request) {
             wanted.sha256.value_or(std::string{})};
 }
 
+// Other packages may install their libraries beside the bundled ones.
+bool is_ours(bool bundled, const std::string& id) {
+    return bundled && id.starts_with("io.conductord.");
+}
+
+/// The control loop needs a driver and a strategy at every moment, so these run in the daemon.
+bool can_be_isolated(const opstack::PluginRequest& request) {
+    return request.kind == CONDUCTOR_HEALTH_CHECK || request.kind == CONDUCTOR_OBSERVER;
+}
+
+void add_secret_variables(const config::TomlNode& node, std::set<std::string>& names) {
+    if (const auto* items = node.as<config::TomlArray>())
+        for (const auto& item : *items) add_secret_variables(item, names);
+    if (const auto* table = node.as<config::TomlTable>())
+        if (const auto* source = table->find("env");
+            source != nullptr && source->node.as<std::string>() != nullptr)
+            names.insert(*source->node.as<std::string>());
+}
+
 /// Resolves each requested plugin and collects all problems.
 class PlanBuilder {
 public:
-    /// `running` is null at the start.
-    PlanBuilder(const config::Settings& settings, const plugin::CrashMarks& crashes, const PluginPlan* running)
-        : settings_{settings},
-          registry_{plugin::registry_settings(settings.values)},
-          crashes_{crashes},
-          running_{running} {}
+    PlanBuilder(const config::Settings& settings, const PlanContext& context)
+        : settings_{settings}, registry_{plugin::registry_settings(settings.values)}, context_{context} {}
 
     Result<PluginPlan, Problems> plan() {
         auto requests = opstack::plugin_requests(settings_);
@@ -37,7 +56,16 @@ public:
         for (const auto& [name, endpoint] : opstack::endpoints_of_flags(settings_))
             out_.fixed_endpoints.insert(name);
         for (const auto& [name, endpoint] : out_.endpoints) endpoints_.push_back(name);
-        if (running_ == nullptr) load_bundled(*requests);
+        for (const auto& table : settings_.plugins.endpoints) out_.endpoint_tables.insert(table.name);
+        out_.values = settings_.values;
+        for (const auto& profile : out_.profiles) note_secrets(profile);
+        for (const auto& request : *requests) note_secrets(request.instance);
+        if (context_.running == nullptr) prepare_start(*requests);
+        for (const auto& name : opstack::advice_in_place_of_gates(settings_))
+            logging::warn(
+                "advice replaces a default check, so that fault moves no leadership; to keep the gate, add a "
+                "table for it",
+                {{"check", name}, {"event", "gate_replaced"}});
         for (const auto& request : *requests) add(request);
         if (!problems_.empty()) return problems_;
         return std::move(out_);
@@ -50,27 +78,88 @@ private:
             problems_.push_back(plugin::to_prefix(request.instance.place) + request.subject +
                                 ": the name is taken by another instance");
         if (hung_) return;
-        if (running_ != nullptr)
-            for (const auto& earlier : running_->plugins)
-                if (earlier.request.instance.plugin == request.instance.plugin &&
-                    earlier.request.kind == request.kind && earlier.name() == request.instance.name)
-                    return add_loaded(request, earlier.loaded);
-        const auto lookup = lookup_of(request);
-        const auto found = registry_.find(lookup);
+        // The bundled libraries belong to the running executable, also after a package has replaced them.
+        const auto* earlier = running_with(request);
+        if (earlier != nullptr && is_ours(earlier->bundled, request.instance.plugin))
+            return add_loaded(request, *earlier);
+        const auto found = registry_.find(lookup_of(request));
         if (!found) return problems_.push_back(found.error().text);
-        if (!found->bundled) {
-            // Checked before loading, because the library's constructors may cause the crash.
-            if (crashes_.excluded(request.instance.plugin)) return leave_out(request);
-            if (const auto end = running_ == nullptr ? "" : plugin::try_library(found->file); !end.empty())
-                return problems_.push_back(plugin::to_prefix(lookup.place) + request.subject + ": plugin \"" +
-                                           lookup.id + "\" cannot be loaded: a process that tried it " + end);
-        }
-        const auto loaded = plugin::Registry::load_in_time(lookup, *found, hung_);
+        if (is_ours(found->bundled, found->note.id)) return add_to_daemon(request, *found);
+        const bool banned = has_crashed_daemon(*found);
+        if (banned && !can_be_isolated(request)) return leave_out(request);
+        if (context_.child_program == nullptr || (in_daemon_.contains(found->file) && !banned))
+            return add_to_daemon(request, *found);
+
+        const auto checked = plugin::Registry::copy(lookup_of(request), *found);
+        if (!checked) return problems_.push_back(checked.error().text);
+        if (earlier != nullptr && !earlier->remote)
+            return add_loaded(request, *earlier, !earlier->library->copy->same_as(*checked->copy));
+        // A new driver or strategy waits for a restart. Its process only describes it, and ends with this plan.
+        add_isolated(request, *checked);
+    }
+
+    void add_to_daemon(const opstack::PluginRequest& request, const plugin::Installed& found) {
+        const auto loaded = plugin::Registry::load_in_time(lookup_of(request), found, hung_);
         if (!loaded) return problems_.push_back(loaded.error().text);
         add_loaded(request, *loaded);
     }
 
-    void add_loaded(const opstack::PluginRequest& request, const plugin::LoadedPlugin& loaded) {
+    void add_isolated(const opstack::PluginRequest& request, const plugin::CheckedCopy& checked) {
+        const auto& id = request.instance.plugin;
+        const auto refusal =
+            plugin::to_prefix(request.instance.plugin_place) + "plugin \"" + id + "\" cannot be loaded: ";
+        const auto& file = checked.copy->original;
+        if (!isolated_.contains(file)) isolated_.emplace(file, process_for(checked));
+        const auto& isolated = isolated_.at(file);
+        if (!isolated) return problems_.push_back(refusal + isolated.error().text);
+        const auto& library = *isolated->library;
+        if (!library.copy->same_as(*checked.copy))
+            return problems_.push_back(refusal + "it has changed while it was read");
+        const plugin::LoadedPlugin loaded{&library,
+                                          &*std::ranges::find(library.plugins, id, &plugin::Descriptor::id),
+                                          false, isolated->remote};
+        if (isolated->loaded) return add_loaded(request, loaded);
+        const auto text = refusal + isolated->remote->failure();
+        if (!context_.patient) return problems_.push_back(text);
+        logging::error("plugin left out", {{"err", text}, {"event", "plugin_left_out"}});
+        out_.plugins.push_back({request, loaded, {}, plan_of(request.instance, loaded, settings_.values)});
+    }
+
+    // A process that fails is not used again, so that corrected options need not wait for its pause.
+    [[nodiscard]] Result<plugin::isolation::Isolated, ErrorText> process_for(
+        const plugin::CheckedCopy& checked) const {
+        if (context_.running != nullptr)
+            for (const auto& earlier : context_.running->plugins)
+                if (const auto& loaded = earlier.loaded; loaded.remote && loaded.remote->failure().empty() &&
+                                                         loaded.library->copy->same_as(*checked.copy))
+                    return plugin::isolation::Isolated{loaded.library, loaded.remote};
+        return plugin::isolation::isolate({context_.child_program, checked.copy, secret_variables_},
+                                          checked.notes, std::make_shared<PluginLogWriter>());
+    }
+
+    [[nodiscard]] const plugin::LoadedPlugin* running_with(const opstack::PluginRequest& request) const {
+        if (context_.running != nullptr)
+            for (const auto& earlier : context_.running->plugins)
+                if (earlier.request.instance.plugin == request.instance.plugin &&
+                    earlier.request.kind == request.kind &&
+                    (earlier.request.instance.sha256 == request.instance.sha256 || !earlier.loaded.bundled))
+                    return &earlier.loaded;
+        return nullptr;
+    }
+
+    [[nodiscard]] bool has_crashed_daemon(const plugin::Installed& found) const {
+        struct stat file{};
+        return ::stat(found.file.c_str(), &file) == 0 &&
+               context_.crashes.excluded(found.note.id, file.st_ctime);
+    }
+
+    void note_secrets(const config::PluginInstance& instance) {
+        for (const auto& option : instance.options.entries)
+            add_secret_variables(option.node, secret_variables_);
+    }
+
+    void add_loaded(const opstack::PluginRequest& request, const plugin::LoadedPlugin& loaded,
+                    bool file_changed = false) {
         auto options = plugin::check_options(request.subject, request.instance.place, *loaded.descriptor,
                                              request.instance.options.entries, endpoints_);
         if (!options) {
@@ -80,16 +169,20 @@ private:
         for (const auto& name : endpoints_)
             if (request.fixed && options->names_endpoint(*loaded.descriptor, name))
                 out_.fixed_endpoints.insert(name);
-        out_.plugins.push_back(
-            {request, loaded, std::move(*options), plan_of(request.instance, loaded, settings_.values)});
+        out_.plugins.push_back({request, loaded, std::move(*options),
+                                plan_of(request.instance, loaded, settings_.values), file_changed});
     }
 
     // Bundled libraries are loaded before any third-party code runs. add() reports their errors.
-    void load_bundled(const std::vector<opstack::PluginRequest>& requests) {
+    void prepare_start(const std::vector<opstack::PluginRequest>& requests) {
         for (const auto& request : requests) {
             const auto lookup = lookup_of(request);
             const auto found = registry_.find(lookup);
-            if (found && found->bundled) (void)plugin::Registry::load_in_time(lookup, *found, hung_);
+            if (!found || hung_) continue;
+            if (is_ours(found->bundled, found->note.id))
+                (void)plugin::Registry::load_in_time(lookup, *found, hung_);
+            else if (!can_be_isolated(request) && !has_crashed_daemon(*found))
+                in_daemon_.insert(found->file);
         }
     }
 
@@ -101,14 +194,15 @@ private:
                           "\" crashed the daemon twice within ten minutes and is left out";
         if (request.kind == CONDUCTOR_SEQUENCER_DRIVER) return problems_.push_back(text);
         logging::error("plugin left out", {{"err", text}, {"event", "plugin_left_out"}});
-        out_.left_out.push_back(request.instance.name);
-        if (request.kind == CONDUCTOR_HEALTH_CHECK && request.instance.role == "gate") out_.gate_missing = true;
+        out_.left_out.emplace(request.instance.name, request.instance.plugin);
     }
 
     const config::Settings& settings_;
     const plugin::Registry registry_;
-    const plugin::CrashMarks& crashes_;
-    const PluginPlan* running_;
+    const PlanContext& context_;
+    std::set<std::filesystem::path> in_daemon_;  ///< third-party libraries whose driver or strategy is in use
+    std::map<std::filesystem::path, Result<plugin::isolation::Isolated, ErrorText>> isolated_;
+    std::set<std::string> secret_variables_;
     PluginPlan out_;
     Problems problems_;
     std::vector<std::string> endpoints_;
@@ -163,14 +257,8 @@ const ResolvedPlugin* PluginPlan::find(const ResolvedPlugin& other) const {
     return nullptr;
 }
 
-Result<PluginPlan, Problems> resolve_plugins(const config::Settings& settings,
-                                             const plugin::CrashMarks& crashes) {
-    return PlanBuilder{settings, crashes, nullptr}.plan();
-}
-
-Result<PluginPlan, Problems> resolve_for_reload(const config::Settings& settings, const PluginPlan& running,
-                                                const plugin::CrashMarks& crashes) {
-    return PlanBuilder{settings, crashes, &running}.plan();
+Result<PluginPlan, Problems> resolve_plugins(const config::Settings& settings, const PlanContext& context) {
+    return PlanBuilder{settings, context}.plan();
 }
 
 std::filesystem::path crash_marks_file(const config::Settings& settings) {
@@ -178,11 +266,17 @@ std::filesystem::path crash_marks_file(const config::Settings& settings) {
 }
 
 Difference difference_of(const ResolvedPlugin& previous, const ResolvedPlugin& updated) {
-    if (!same_instance(previous.request.instance, updated.request.instance)) return Difference::restart;
+    const auto& before = previous.request.instance;
+    const auto& after = updated.request.instance;
+    const bool changes_rank = (previous.request.fixed || updated.request.fixed) &&
+                              (before.plugin != after.plugin || before.role != after.role);
+    if (updated.file_changed || changes_rank) return Difference::restart;
+    const auto any_change = can_be_isolated(updated.request) ? Difference::live : Difference::restart;
+    if (!same_instance(before, after) || previous.loaded.library != updated.loaded.library) return any_change;
     auto out = Difference::none;
     for (const auto& spec : updated.loaded.descriptor->options) {
         if (std::ranges::equal(previous.options.of(spec.key), updated.options.of(spec.key))) continue;
-        if (!spec.live && !spec.secret) return Difference::restart;
+        if (!spec.live && !spec.secret) return any_change;
         out = Difference::live;
     }
     return out;

@@ -22,6 +22,7 @@ struct ResolvedPlugin {
     plugin::LoadedPlugin loaded;
     plugin::OptionValues options;
     control::CheckPlan check{};  ///< only for a health check
+    bool file_changed{false};    ///< its library is in the daemon, so the new file waits for a restart
 
     [[nodiscard]] const std::string& name() const { return request.instance.name; }
 };
@@ -29,30 +30,39 @@ struct ResolvedPlugin {
 struct PluginPlan {
     std::vector<ResolvedPlugin> plugins;  ///< in the order of opstack::plugin_requests()
     plugin::HttpEndpoints endpoints;
-    bool gate_missing{false};                        ///< a gate is left out because it crashes
+    std::set<std::string> endpoint_tables{};         ///< the names of those that the file defines
+    config::Resolved values{};                       ///< the options that it was made from
     std::vector<config::PluginInstance> profiles{};  ///< tables of the profile plugins, only for comparison
     /// Those of the flags, which the daemon calls too, and those of fixed plugins. Only a restart moves them.
     std::set<std::string> fixed_endpoints{};
-    std::vector<std::string> left_out{};  ///< instances whose plugin crashes
+    std::map<std::string, std::string> left_out{};  ///< the ids of plugins that crash the daemon, by instance
 
     /// The instance with the kind and name of `other`, or null.
     [[nodiscard]] const ResolvedPlugin* find(const ResolvedPlugin& other) const;
 };
 
-/// For the start: loads the libraries and logs which plugins are left out. On failure it returns all problems.
+/// Unlike its path, this link leads to the running executable even after a package has replaced it.
+inline constexpr const char* running_executable = "/proc/self/exe";
+
+struct PlanContext {
+    plugin::CrashMarks crashes{};
+    const PluginPlan* running{nullptr};  ///< for a reload
+    /// For the start, which a bug in a check or an observer must not prevent. Its library may then crash or
+    /// hang.
+    bool patient{false};
+    const char* child_program{running_executable};  ///< null: every library is loaded into this process
+};
+
+/// Loads the libraries that are new or have changed. On failure it returns all problems.
 [[nodiscard]] Result<PluginPlan, Problems> resolve_plugins(const config::Settings& settings,
-                                                           const plugin::CrashMarks& crashes);
-/// For a reload. A running instance keeps its library, and a new third-party library is tried in a child first.
-[[nodiscard]] Result<PluginPlan, Problems> resolve_for_reload(const config::Settings& settings,
-                                                              const PluginPlan& running,
-                                                              const plugin::CrashMarks& crashes = {});
+                                                           const PlanContext& context);
 [[nodiscard]] std::filesystem::path crash_marks_file(const config::Settings& settings);
 
 /// How the configuration of one instance has changed.
 enum class Difference : std::uint8_t {
     none,
-    live,     ///< only in secrets or in options marked LIVE
-    restart,  ///< anything else
+    live,     ///< a new instance can take over
+    restart,  ///< of the driver or the strategy, unless only in secrets or in options marked LIVE
 };
 [[nodiscard]] Difference difference_of(const ResolvedPlugin& previous, const ResolvedPlugin& updated);
 

@@ -24,9 +24,10 @@ public:
     RebuildSteps(boost::asio::io_context& core, Rebuild rebuild) : Rebuild{std::move(rebuild)}, timer_{core} {}
 
     void run() {
-        if (slot.out_of_service()) return end("it is out of service until a restart");
+        if (slot.out_of_service() && slot.remote() == nullptr)
+            return end("it is out of service until a restart");
         if (slot.descriptor().single) return between_calls([this] { stop_old_first(); });
-        open(new_options, [this](const Opened& opened) {
+        open(make_new, [this](const Opened& opened) {
             if (!opened) return end(opened.error().text);
             // Swap between two calls, so that no call is lost or sent to both instances.
             between_calls([this] {
@@ -45,7 +46,7 @@ private:
 
     void start_new(bool old_stopped) {
         if (!old_stopped) return end("the old instance did not stop and is no longer called");
-        open(new_options, [this](const Opened& opened) {
+        open(make_new, [this](const Opened& opened) {
             if (!opened) return restore_old(opened.error().text);
             replace_closed();
             end({});
@@ -54,7 +55,7 @@ private:
 
     void restore_old(const std::string& error) {
         close_replacement();
-        open(old_options, [this, error](const Opened& opened) {
+        open(make_old, [this, error](const Opened& opened) {
             if (!opened) return end(error + "; the old instance could not be restored: " + opened.error().text);
             replace_closed();
             end(error);
@@ -66,8 +67,8 @@ private:
         end_replacement(replacements, *std::exchange(replacement_, nullptr), true);
     }
 
-    void open(const plugin::OptionValues& options, const std::function<void(const Opened&)>& next) {
-        replacement_ = replacements.emplace_back(make(options)).get();
+    void open(const Make& make, const std::function<void(const Opened&)>& next) {
+        replacement_ = replacements.emplace_back(make()).get();
         replacement_->open(limits.open, step(next));
     }
 
@@ -75,8 +76,11 @@ private:
         waiting_ = std::move(next);
         timer_.expires_after(limits.free);
         timer_.async_wait([self = shared_from_this()](const auto& error) {
-            if (!error && std::exchange(self->waiting_, nullptr) && !self->closing)
-                self->end("its previous call is still running");
+            if (error || !self->waiting_ || self->closing) return;
+            // A call to another process ends when it is cancelled, so a version that hangs can be replaced.
+            if (self->slot.remote() != nullptr) return self->slot.cancel();
+            self->waiting_ = nullptr;
+            self->end("its previous call is still running");
         });
         wait_until_free();
     }

@@ -1,7 +1,7 @@
-// Replaces an instance by one with new options (docs/plugins.md#reload). The new instance starts, takes over
-// between two calls, and the old one is stopped. If the new one fails, the old one stays. With CONDUCTOR_SINGLE
-// the old one stops first, and is created again if the new one fails. Every step is asynchronous and has a time
-// limit. Core thread.
+// Replaces an instance by one with new options or another library (docs/plugins.md#reload). The new instance
+// starts, takes over between two calls, and the old one is stopped. If the new one fails, the old one stays.
+// With CONDUCTOR_SINGLE the old one stops first, and is created again if the new one fails. Every step is
+// asynchronous and has a time limit. Core thread.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -27,10 +27,9 @@ struct Rebuild {
     /// Owns the instances that are being started or stopped, and those that failed to stop.
     std::vector<std::unique_ptr<plugin::Instance>>& replacements;
     const bool& closing;  ///< true during shutdown: no further step starts
-    /// Creates an unopened instance.
-    std::function<std::unique_ptr<plugin::Instance>(const plugin::OptionValues&)> make;
-    plugin::OptionValues old_options;
-    plugin::OptionValues new_options;
+    using Make = std::function<std::unique_ptr<plugin::Instance>()>;  ///< an unopened instance
+    Make make_old;
+    Make make_new;
     /// Gets the error, or an empty string if the new instance is running. Not called during shutdown.
     std::function<void(std::string)> done;
     RebuildLimits limits{};

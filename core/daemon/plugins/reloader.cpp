@@ -7,6 +7,7 @@
 #include <optional>
 #include <utility>
 
+#include "core/daemon/plugins/table_values.hpp"
 #include "core/lib/base/json_view.hpp"
 #include "core/lib/base/json_write.hpp"
 #include "core/lib/base/text.hpp"
@@ -95,7 +96,11 @@ std::string DaemonReloader::options_in_effect() const {
         if (latest["value"].raw() != in_effect["value"].raw()) entry.raw("pending", latest["value"].raw());
         options.add(name, entry);
     }
-    return json::Object{}.add("options", options).text();
+    json::Object tables;
+    for (const auto& [name, entry] : table_values(deps_.plugins.plan()))
+        tables.add(name,
+                   json::Object{}.add("value", entry.value).add("from", entry.from_file ? "file" : "default"));
+    return json::Object{}.add("options", options).add("tables", tables).text();
 }
 
 void DaemonReloader::begin() {
@@ -113,7 +118,7 @@ void DaemonReloader::begin() {
             read->effective = reloaded->effective;
             const auto crashes =
                 plugin::CrashMarks::read(crash_marks_file(reloaded->settings), std::time(nullptr));
-            read->plan.emplace(resolve_for_reload(reloaded->settings, running, crashes));
+            read->plan.emplace(resolve_plugins(reloaded->settings, {crashes, &running}));
             read->take(read_lock_files(reloaded->settings.values));
         } else {
             read->plan.emplace(reloaded.error());

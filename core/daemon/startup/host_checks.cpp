@@ -40,6 +40,25 @@ bool is_private(const boost::asio::ip::address& address) {
            (bytes[0] == 100 && bytes[1] / 64 == 1);
 }
 
+// Many plugins check their options only when they are created. No check runs, and no observer gets an event.
+Problems plugin_problems(const config::Settings& settings) {
+    // Both are leaked, because a plugin that hangs may still use them.
+    static auto& core = *new boost::asio::io_context;
+    static PluginManager* manager = nullptr;
+    auto loaded = PluginManager::load(core, settings, std::make_shared<metrics::Metrics>("check"),
+                                      PluginManager::Purpose::check);
+    if (!loaded) return loaded.error();
+    manager = loaded->release();
+    Problems problems;
+    manager->open([&problems](Problems found) {
+        problems = std::move(found);
+        manager->close([](bool) { core.stop(); });
+    });
+    const auto keep_running = boost::asio::make_work_guard(core);
+    core.run();
+    return problems;
+}
+
 }  // namespace
 
 std::vector<std::string> listen_problems(const config::Resolved& values) {
@@ -63,11 +82,8 @@ std::vector<std::string> listen_problems(const config::Resolved& values) {
 
 std::vector<std::string> startup_problems(const config::Settings& settings) {
     auto problems = listen_problems(settings.values);
-    boost::asio::io_context core;
-    const auto manager = PluginManager::load(core, settings, std::make_shared<metrics::Metrics>("check"),
-                                             PluginManager::Purpose::check);
-    if (!manager)
-        for (const auto& problem : manager.error()) problems.push_back("failed to load plugins: " + problem);
+    for (const auto& problem : plugin_problems(settings))
+        problems.push_back("failed to load plugins: " + problem);
     if (const auto locks = read_lock_files(settings.values))
         log_warnings(*locks);
     else

@@ -90,10 +90,8 @@ config::PluginInstance bundled_instance(const char* name, const char* id) {
     return instance;
 }
 
-/// The default checks in op-conductor's order, followed by those of the file. A check in the file replaces a
-/// default one with the same name or plugin.
-std::vector<config::PluginInstance> all_checks(const config::Settings& settings) {
-    const auto& values = settings.values;
+/// In op-conductor's order.
+std::vector<config::PluginInstance> default_checks(const config::Resolved& values) {
     std::vector<config::PluginInstance> checks{bundled_instance("op-node-sync", sync_id),
                                                bundled_instance("op-node-peers", peers_id)};
     if (values.flag("healthcheck.execution-p2p-enabled"))
@@ -102,6 +100,13 @@ std::vector<config::PluginInstance> all_checks(const config::Settings& settings)
         auto& boost = checks.emplace_back(bundled_instance("rollup-boost", builder_id));
         boost.timeout = values.duration("rollup-boost.healthcheck-timeout") + answer_margin;
     }
+    return checks;
+}
+
+/// The default checks, followed by those of the file. A check in the file replaces a default one with the same
+/// name or plugin.
+std::vector<config::PluginInstance> all_checks(const config::Settings& settings) {
+    auto checks = default_checks(settings.values);
     std::erase_if(checks, [&](const config::PluginInstance& check) {
         return std::ranges::any_of(settings.plugins.health, [&](const config::PluginInstance& of_file) {
             return of_file.name == check.name || of_file.plugin == check.plugin;
@@ -150,6 +155,19 @@ Result<plugin::HttpEndpoints, Problems> endpoints_of(const config::Settings& set
 
 bool is_op_conductor_check(std::string_view id) {
     return id == sync_id || id == peers_id || id == el_peers_id || id == builder_id;
+}
+
+std::vector<std::string> advice_in_place_of_gates(const config::Settings& settings) {
+    const auto& own = settings.plugins.health;
+    std::vector<std::string> names;
+    for (const auto& gate : default_checks(settings.values)) {
+        const bool intended = std::ranges::any_of(own, [&](const config::PluginInstance& check) {
+            return check.name == gate.name || (check.plugin == gate.plugin && check.role == "gate");
+        });
+        const auto advice = std::ranges::find(own, gate.plugin, &config::PluginInstance::plugin);
+        if (!intended && advice != own.end()) names.push_back(advice->name);
+    }
+    return names;
 }
 
 bool checks_builder(const config::Settings& settings) {

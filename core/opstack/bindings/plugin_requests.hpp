@@ -40,6 +40,8 @@ struct PluginRequest {
 /// observers. A witness has only observers. Fails if there are too many checks or observers.
 [[nodiscard]] Result<std::vector<PluginRequest>, Problems> plugin_requests(const config::Settings& settings);
 
+/// The advice that has the plugin of a default check under another name, while no gate has that plugin.
+[[nodiscard]] std::vector<std::string> advice_in_place_of_gates(const config::Settings& settings);
 /// A gate checks this member's rollup-boost and its builder.
 [[nodiscard]] bool checks_builder(const config::Settings& settings);
 [[nodiscard]] bool drives_kona(const config::Settings& settings);

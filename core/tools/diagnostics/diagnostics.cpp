@@ -58,7 +58,16 @@ struct DiagnosticsState {
     SharedProbe connections{2s};
     SharedProbe disk{10s};
     SharedProbe locks{0s};
+    SharedProbe libraries{0s};
 };
+
+std::string probe_libraries(const ProbeTargets& targets) {
+    json::Array missing;
+    const auto files = targets.libraries->get();
+    for (const auto& file : *files)
+        if (::access(file.c_str(), R_OK) != 0) missing.add(file);
+    return json::Object{}.add("missing", missing).text();
+}
 
 std::string probe_json(const ProbeResult& result) {
     return has_finished(result) ? result.get() : R"({"error":"no result within 6s"})";
@@ -72,13 +81,16 @@ boost::asio::awaitable<rpc::Answer> run_diagnostics(DiagnosticsState& state, con
             state.connections.run([targets, servers] { return probe_connections(*targets, servers); });
         const auto disk = state.disk.run([targets] { return probe_disk(targets->settings); });
         const auto locks = state.locks.run([targets] { return probe_locks(*targets); });
+        const auto libraries = state.libraries.run([targets] { return probe_libraries(*targets); });
         const auto until = now() + diagnostics_limit;
-        while (now() < until && !(has_finished(connections) && has_finished(disk) && has_finished(locks)))
+        while (now() < until && !(has_finished(connections) && has_finished(disk) && has_finished(locks) &&
+                                  has_finished(libraries)))
             co_await pause_for(20ms);
         json::Object result;
         result.raw("connections", probe_json(connections))
             .raw("disk", probe_json(disk))
-            .raw("locks", probe_json(locks));
+            .raw("locks", probe_json(locks))
+            .raw("libraries", probe_json(libraries));
         co_return result.text();
     } catch (const std::exception& error) {  // the process is out of threads or file descriptors
         co_return rpc::application_error(std::string{"diagnostics failed: "} + error.what());

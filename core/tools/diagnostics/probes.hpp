@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -35,6 +36,7 @@ struct ProbeTargets {
     /// Asks the core thread. Any thread; it may drop the callback.
     std::function<void(std::function<void(LockState)>)> read_locks;
     std::shared_ptr<const Live<tls::Policy>> tls;
+    std::shared_ptr<const Live<std::set<std::string>>> libraries;  ///< the files of the running plugins
 };
 
 /// Contacts the other members, the node and all TLS servers at once. Takes at most 5 s.

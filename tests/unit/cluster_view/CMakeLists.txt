@@ -1,1 +1,2 @@
-conductor_test(cluster_view SOURCES advice_test.cpp cluster_view_test.cpp lost_head_test.cpp LINK conductor_cluster_view)
+conductor_test(cluster_view SOURCES advice_test.cpp cluster_view_test.cpp lost_head_test.cpp problem_feed_test.cpp
+  LINK conductor_cluster_view)

@@ -166,9 +166,10 @@ TEST_CASE("validate reports a plugin's faults and survives them", "[ctl]") {
         Case{"leaves-descriptor", "a thousand instances leak nothing", "open"},
         Case{"leaves-handler", "a thousand instances leak nothing", "the handler of signal 12 was changed"},
         Case{"leaves-thread", "a thousand instances leak nothing", "threads are still running"},
+        Case{"leaves-memory-in-bulk", "a thousand instances leak nothing", "bytes per instance"},
         Case{"leaves-memory", "a thousand instances leak nothing", "bytes per instance"});
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
-    if (std::string{fault.mode} == "leaves-memory") {
+    if (std::string{fault.mode}.starts_with("leaves-memory")) {
         WARN("skipped: a sanitizer does not update glibc's counters of the heap");
         return;
     }

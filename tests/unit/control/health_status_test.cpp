@@ -234,3 +234,14 @@ TEST_CASE("an added check decides nothing before its first result, and the other
     fold.replace({gate("old")});
     CHECK(fold.health(t0 + 1h).healthy);
 }
+
+TEST_CASE("a gate that has never passed is unproven, and fails at its first failure", "[control][health]") {
+    auto patient = gate("a");
+    patient.failures_to_unhealthy = 3;
+    HealthAggregator fold{{patient}};
+    CHECK(fold.record(t0, 0, cannot_look).unproven);
+    CHECK_FALSE(fold.record(t0, 0, bad(FaultClass::hard)).healthy);
+    CHECK_FALSE(fold.record(t0, 0, good).unproven);
+    CHECK(fold.health(t0 + 59s).unreliable);
+    CHECK_FALSE(fold.health(t0 + 60s).unreliable);
+}

@@ -136,7 +136,7 @@ TEST_CASE("a rejected library stays loaded and gives the same error each time", 
     const auto lookup = request(raw_id("unlike_note"));
     CHECK(refusal(registry, lookup) == refusal(registry, lookup));
     const auto maps = content("/proc/self/maps");
-    CHECK(maps.find(installation.third_party().string() + "/unlike-note.so") != std::string::npos);
+    CHECK(maps.find("/memfd:unlike-note.so") != std::string::npos);
 }
 
 TEST_CASE("a plugin of another kind is not suggested", "[plugin][registry]") {
@@ -193,6 +193,8 @@ TEST_CASE("a loaded library stays in use when its file is replaced, and the new 
     CHECK(world.judge(instance).status == CheckStatus::healthy);
     CHECK_FALSE(registry.find_and_load(request("org.example.second")));
     fs::rename(installation.install(installation.bundled(), "sample"), file);
+    CHECK(registry.find_and_load(request("org.example.second"))->library == before->library);
+    std::ofstream{file, std::ios::app} << "other content";
     const auto after = registry.find_and_load(request("org.example.second"));
     REQUIRE(after);
     CHECK(after->library->entry != before->library->entry);

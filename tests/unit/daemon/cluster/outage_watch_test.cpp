@@ -10,15 +10,6 @@ namespace {
 
 const Instant outage_began{1000s};
 
-peer_status::View view_with_peer(bool known, peer_status::Tristate active) {
-    peer_status::PeerEntry row;
-    row.known = known;
-    row.status.active = active;
-    peer_status::View view;
-    view.rows.push_back(row);
-    return view;
-}
-
 }  // namespace
 
 TEST_CASE("a failover lasts from the loss of the leader to the new leader's first payload",
@@ -42,17 +33,14 @@ TEST_CASE("a failover that another member ends is not measured here", "[daemon][
         watch.head_moved(outage_began + 3s, LogIndex{9}).has_value());  // a leader was known all the time
 }
 
-TEST_CASE("an interval counts as idle only if all sequencers are known to be stopped at both ends",
-          "[daemon][outage]") {
+TEST_CASE("the time without blocks counts from when a block was due", "[daemon][outage]") {
     OutageWatch watch;
-    CHECK(watch.sample(outage_began, true, {}) == Duration::zero());
-    CHECK(watch.sample(outage_began + 1s, true, view_with_peer(true, peer_status::Tristate::no)) ==
-          Duration{1s});
-    CHECK(watch.sample(outage_began + 2s, true, view_with_peer(true, peer_status::Tristate::yes)) ==
-          Duration::zero());
-    CHECK(watch.sample(outage_began + 3s, true, view_with_peer(false, peer_status::Tristate::unknown)) ==
-          Duration::zero());
-    CHECK(watch.sample(outage_began + 4s, true, {}) == Duration::zero());
-    CHECK(watch.sample(outage_began + 6s, true, {}) == Duration{2s});
-    CHECK(watch.sample(outage_began + 7s, false, {}) == Duration::zero());
+    watch.block_stored(outage_began - 2s, BlockNumber{1}, 100);
+    watch.block_stored(outage_began, BlockNumber{2}, 102);
+    CHECK(watch.sample(outage_began + 3s, BlockNumber{2}) == 0s);
+    CHECK(watch.sample(outage_began + 5s, {}) == 3s);  // the node is dead
+    watch.block_stored(outage_began + 70s, BlockNumber{3}, 104);
+    CHECK(watch.sample(outage_began + 71s, BlockNumber{3}) == 65s);
+    for (unsigned i = 1; i < 10; ++i)  // an override
+        CHECK(watch.sample(outage_began + 70s + i * 2s, BlockNumber{3 + i}) == 0s);
 }

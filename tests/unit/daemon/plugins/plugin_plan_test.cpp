@@ -35,8 +35,13 @@ config::Settings settings_with(const std::string& tables) {
     return std::move(*settings);
 }
 
+// This program cannot be a plugin's process. tests/sdk/isolation_test.py tests those.
+Result<PluginPlan, Problems> resolve_for_reload(const config::Settings& settings, const PluginPlan& running) {
+    return resolve_plugins(settings, {.running = &running, .child_program = nullptr});
+}
+
 PluginPlan plan_at_start(const std::string& tables) {
-    auto plan = resolve_plugins(settings_with(tables), plugin::CrashMarks{});
+    auto plan = resolve_plugins(settings_with(tables), {.child_program = nullptr});
     if (!plan) FAIL(plan.error().front());
     return std::move(*plan);
 }
@@ -62,16 +67,24 @@ using Names = std::vector<std::string>;
 
 }  // namespace
 
-TEST_CASE("only options marked LIVE change without a restart", "[daemon][reload]") {
+TEST_CASE("every key of a check changes without a restart", "[daemon][reload]") {
     const auto before = sample_check("mode = \"healthy\", min = 1");
     CHECK(difference(before, before) == Difference::none);
     CHECK(difference(before, sample_check("min = 1")) == Difference::none);  // the default is the same
     CHECK(difference(before, sample_check("mode = \"degraded\", min = 1")) == Difference::live);
-    CHECK(difference(before, sample_check("mode = \"healthy\", min = 2")) == Difference::restart);
-    CHECK(difference(before, sample_check("mode = \"degraded\", min = 2")) == Difference::restart);
+    CHECK(difference(before, sample_check("mode = \"healthy\", min = 2")) == Difference::live);
+    CHECK(difference(before, sample_check("mode = \"degraded\", min = 2")) == Difference::live);
     for (const auto* more : {"role = \"advice\"\n", "interval = \"7s\"\n", "timeout = \"3s\"\n",
                              "hold_for = \"9s\"\n", "fault_cooldown = \"9s\"\n", "failures_to_unhealthy = 2\n"})
-        CHECK(difference(before, sample_check("mode = \"healthy\", min = 1", more)) == Difference::restart);
+        CHECK(difference(before, sample_check("mode = \"healthy\", min = 1", more)) == Difference::live);
+}
+
+TEST_CASE("a change of the driver, or of the role of a builder's check, needs a restart", "[daemon][reload]") {
+    const std::string driver = "[driver]\nplugin = \"io.conductord.op-node\"\n";
+    CHECK(difference(driver, driver + "options = { node = \"execution\" }\n") == Difference::restart);
+    const std::string builder = "[[health]]\nname = \"b\"\nplugin = \"io.conductord.rollup-boost\"\n";
+    CHECK(difference(builder, builder + "role = \"advice\"\n") == Difference::restart);
+    CHECK(difference(builder, builder + "interval = \"7s\"\n") == Difference::live);
 }
 
 TEST_CASE("a changed secret needs no restart", "[daemon][reload]") {
@@ -165,28 +178,10 @@ TEST_CASE("instance names are unique across kinds", "[daemon][reload]") {
     const auto twice =
         resolve_plugins(settings_with("[[health]]\nname = \"mine\"\nplugin = \"org.example.second\"\n"
                                       "[transfer]\nname = \"mine\"\nplugin = \"io.conductord.round-robin\"\n"),
-                        plugin::CrashMarks{});
+                        {.child_program = nullptr});
     REQUIRE_FALSE(twice.has_value());
     CHECK(twice.error().front().find("transfer \"mine\": the name is taken by another instance") !=
           std::string::npos);
-}
-
-TEST_CASE("a check that crashed the daemon twice is left out without being loaded", "[daemon][plugins]") {
-    const auto now =
-        std::chrono::duration_cast<std::chrono::seconds>(std::chrono::system_clock::now().time_since_epoch())
-            .count();
-    const auto marks =
-        std::filesystem::temp_directory_path() / ("conductor-marks-" + std::to_string(::getpid()));
-    std::ofstream{marks} << now - 20 << " org.example.unborn\n" << now - 10 << " org.example.unborn\n";
-    const auto crashes = plugin::CrashMarks::read(marks, now);
-    std::filesystem::remove(marks);
-    ::setenv("CONDUCTOR_TEST_CRASH", "1", 1);  // its constructor would end this process
-    const auto plan = resolve_plugins(
-        settings_with("[[health]]\nname = \"crashes\"\nplugin = \"org.example.unborn\"\n"), crashes);
-    ::unsetenv("CONDUCTOR_TEST_CRASH");
-    if (!plan) FAIL(plan.error().front());
-    CHECK(plan->gate_missing);
-    for (const auto& resolved : plan->plugins) CHECK(resolved.request.instance.plugin != "org.example.unborn");
 }
 
 TEST_CASE("changed daemon options are reported, except for live options of checks", "[daemon][reload]") {

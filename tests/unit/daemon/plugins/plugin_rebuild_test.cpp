@@ -52,10 +52,10 @@ public:
     }
     void begin(const std::string& old_mode, const std::string& new_mode, RebuildLimits limits = {}) {
         static constexpr bool closing = false;
-        const auto create = [this](const plugin::OptionValues& values) { return make(values); };
+        const auto create = [this](const std::string& mode) { return make(options(mode)); };
         const auto done = [this](std::string error) { outcome = std::move(error); };
-        begin_rebuild(core_, {*slot_, port_.get(), replacements_, closing, create, options(old_mode),
-                              options(new_mode), done, limits});
+        begin_rebuild(core_, {*slot_, port_.get(), replacements_, closing, std::bind_front(create, old_mode),
+                              std::bind_front(create, new_mode), done, limits});
     }
     /// The outcome of a whole rebuild.
     std::string rebuild(const std::string& old_mode, const std::string& new_mode, RebuildLimits limits = {}) {

@@ -1,23 +1,12 @@
 // A library that aborts the process while it is loaded.
 #include <conductor/cpp/health_check.hpp>
 
-#include <cstdio>
 #include <cstdlib>
-#include <fstream>
 
 namespace {
-// Reports whether the bundled driver was loaded first.
-void report_loaded_driver() {
-    std::ifstream maps{"/proc/self/maps"};
-    for (std::string line; std::getline(maps, line);)
-        if (line.find("driver-op-node.so") != std::string::npos)
-            return (void)std::fputs("the driver is mapped\n", stderr);
-}
-
 struct AbortOnLoad {
     AbortOnLoad() {
         if (std::getenv("CONDUCTOR_TEST_CRASH") == nullptr) return;
-        report_loaded_driver();
         std::abort();
     }
 };

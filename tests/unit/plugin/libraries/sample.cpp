@@ -44,6 +44,7 @@ public:
         if (mode_ == "leaves-handler") ::signal(SIGUSR2, SIG_IGN);
         if (mode_ == "leaves-thread")
             std::thread{[] { std::this_thread::sleep_for(std::chrono::minutes{5}); }}.detach();
+        if (mode_ == "leaves-memory-in-bulk") (new std::string)->reserve(std::size_t{1} << 20U);
         if (mode_ == "leaves-memory") (void)new std::string(1000, 'x');
     }
     ~Sample() override {
@@ -84,7 +85,6 @@ public:
         if (mode_ == "close-descriptors")
             for (int fd = 0; fd <= 100; ++fd) (void)::close(fd);
         if (mode_ == "take-handler") (void)::signal(SIGTERM, SIG_IGN);
-        if (mode_ == "leak") leak();
         if (mode_ == "overflow") return Finding::unknown("", std::to_string(recurse(1)));
         if (mode_ == "leak-secret")
             return Finding::unhealthy("sample.bad", "token is " + host_.string("token"));
@@ -105,13 +105,6 @@ public:
     }
 
 private:
-    // Leaks 1 GiB once and touches every page.
-    void leak() {
-        constexpr std::size_t size = std::size_t{1} << 30U;
-        if (leaked_ != nullptr) return;
-        leaked_ = static_cast<volatile char*>(std::malloc(size));
-        for (std::size_t at = 0; leaked_ != nullptr && at < size; at += 4096) leaked_[at] = 1;
-    }
     // Ignores cancellation, like a plugin that is blocked in a library call.
     void hang() const {
         while (!exists(release_)) std::this_thread::sleep_for(std::chrono::milliseconds{1});
@@ -141,7 +134,6 @@ private:
     conductor::Host host_;
     std::string mode_;
     std::string release_;
-    volatile char* leaked_{nullptr};
 };
 
 /// A second plugin of the same library.

@@ -1,0 +1,140 @@
+#include "core/daemon/plugins/announcer.hpp"
+
+#include <boost/asio/post.hpp>
+
+#include "core/conductor/rpc/pending.hpp"
+#include "core/lib/runtime/clock.hpp"
+#include "core/lib/runtime/deadline.hpp"
+#include "core/tools/cluster_view/history.hpp"
+
+namespace conductor::daemon {
+
+namespace asio = boost::asio;
+using namespace std::chrono_literals;
+
+namespace {
+
+// An observer may move traffic to the new leader, so its events are held only briefly.
+constexpr auto election_wait = 50ms;
+constexpr auto correction_limit = 200ms;
+constexpr std::size_t most_held = 32;
+
+asio::awaitable<void> survey_into(http::Client& client, cluster_view::SurveyPlan plan,
+                                  rpc::Pending<cluster_view::Cluster> result) {
+    auto cluster = co_await survey_from_within(client, std::move(plan));
+    result.give(std::move(cluster));
+}
+
+}  // namespace
+
+Announcer::Announcer(Dependencies deps) : deps_{std::move(deps)} {
+    deps_.history.on_event([this] { asio::post(deps_.core, [this] { take_events(); }); });
+    tasks_.spawn(deps_.core, watch());
+}
+
+void Announcer::fill(cluster_view::Report& report) const {
+    report.plugin_faults = deps_.plugins.faults();
+    for (const auto& [name, feed] : feeds_) report.observers.push_back(feed.state());
+}
+
+asio::awaitable<void> Announcer::stop() {
+    co_await tasks_.stop();
+    stopped_ = true;
+    for (const auto& event : std::exchange(held_, {})) tell(event);
+}
+
+asio::awaitable<cluster_view::Cluster> Announcer::survey(Duration timeout) {
+    auto plan = deps_.survey;
+    plan.timeout = timeout;
+    const rpc::Pending<cluster_view::Cluster> result{deps_.core};
+    if (!tasks_.spawn(deps_.side, survey_into(client_, std::move(plan), result)))
+        co_return cluster_view::Cluster{};
+    auto cluster = co_await result.wait();
+    co_return std::move(cluster).value_or(cluster_view::Cluster{});
+}
+
+// ---- this member's events
+
+void Announcer::take_events() {
+    for (const auto& event : deps_.history.take_new()) {
+        if (held_.empty() && (stopped_ || !needs_other_members(event) || deps_.plugins.observers().empty())) {
+            tell(event);
+            continue;
+        }
+        held_.push_back(event);
+        if (held_.size() == 1) tasks_.spawn(deps_.core, correct_and_tell());
+        if (held_.size() <= most_held) continue;
+        tell(held_.front());
+        held_.pop_front();
+    }
+}
+
+asio::awaitable<void> Announcer::correct_and_tell() {
+    co_await pause_for(election_wait);
+    const auto cluster = co_await survey(correction_limit);
+    for (const auto& event : std::exchange(held_, {}))
+        if (const auto known = corrected(cluster, event)) tell(*known);
+}
+
+void Announcer::tell(const cluster_view::Event& event) {
+    deps_.plugins.tell(plugin::completed({event.unix_ms, event.term, event.planned, event.kind, event.member,
+                                          event.reason, event.by, describe(event)},
+                                         deps_.settings.raft.server_id, deps_.settings.network.profile));
+}
+
+// ---- problems
+
+asio::awaitable<void> Announcer::watch() {
+    while (true) {
+        co_await pause_for(cluster_view::ProblemFeed::interval);
+        note_faults();
+        const auto observers = deps_.plugins.observers();
+        std::erase_if(feeds_, [&](const auto& feed) { return std::ranges::count(observers, feed.first) == 0; });
+        for (const auto& name : observers)
+            feeds_.try_emplace(name, deps_.settings.raft.server_id, name,
+                               wall_clock().time_since_epoch() / 1ms);
+        if (feeds_.empty()) continue;
+        const auto cluster = co_await survey(1s);
+        if (!cluster.members.empty()) tell_problems(cluster);
+    }
+}
+
+void Announcer::note_faults() {
+    metrics::Gauges::Values failing;
+    for (const auto& row : deps_.plugins.rows()) failing[{{"plugin", row.instance}}] = false;
+    const auto known = std::exchange(crashed_, {});
+    for (const auto& fault : deps_.plugins.faults()) {
+        failing[{{"plugin", fault.instance}}] = true;
+        if (!fault.crashed) continue;
+        crashed_.insert(fault.instance);
+        if (!known.contains(fault.instance))
+            deps_.history.plugin_crashed(fault.instance + " (" + fault.plugin + "): " + fault.error);
+    }
+    deps_.metrics.instance_failing.replace(std::move(failing));
+}
+
+void Announcer::tell_problems(const cluster_view::Cluster& cluster) {
+    const auto& self = deps_.settings.raft.server_id;
+    const auto* own = cluster.find(self);
+    const auto problems = diagnose(cluster);
+    for (auto& [observer, feed] : feeds_)
+        for (const auto& [began, problem] : feed.look(now(), cluster, problems)) {
+            const auto sentence = problem.text + (problem.text.ends_with('.') ? "" : ".");
+            const plugin::ObservedEvent event{
+                .unix_ms = wall_clock().time_since_epoch() / 1ms,
+                .term = own != nullptr && own->report ? own->report->term.value_or(0) : 0,
+                .kind = began ? "problem_began" : "problem_ended",
+                .member = problem.member,
+                .reason = problem.text,
+                .line =
+                    began ? (problem.critical ? "CRITICAL: " : "Warning: ") + sentence + " Fix: " + problem.fix
+                          : "This problem has ended: " + sentence};
+            const auto more = json::Object{}
+                                  .add("code", problem.code)
+                                  .add("critical", problem.critical)
+                                  .add("fix", problem.fix);
+            deps_.plugins.tell(plugin::completed(event, self, deps_.settings.network.profile, more), observer);
+        }
+}
+
+}  // namespace conductor::daemon

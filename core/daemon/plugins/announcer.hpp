@@ -1,0 +1,55 @@
+// Decides what the observers are told: this member's events, and the beginnings and ends of the problems of
+// `status` (docs/plugins.md#observers). For both it surveys the cluster as the status page does, on a thread of
+// low priority. Without observers it asks nobody. Core thread.
+#pragma once
+
+#include <deque>
+
+#include "core/conductor/member/leadership_history.hpp"
+#include "core/daemon/plugins/plugin_manager.hpp"
+#include "core/lib/runtime/task_group.hpp"
+#include "core/tools/cluster_view/problem_feed.hpp"
+#include "core/tools/cluster_view/survey.hpp"
+
+namespace conductor::daemon {
+
+class Announcer {
+public:
+    /// The references outlive this object.
+    struct Dependencies {
+        boost::asio::any_io_executor core;
+        boost::asio::any_io_executor side;
+        const config::Settings& settings;
+        PluginManager& plugins;
+        member::LeadershipHistory& history;
+        metrics::Metrics& metrics;
+        cluster_view::SurveyPlan survey;
+    };
+
+    explicit Announcer(Dependencies deps);
+    Announcer(const Announcer&) = delete;
+    Announcer& operator=(const Announcer&) = delete;
+
+    void fill(cluster_view::Report& report) const;
+    /// Afterwards events are told as this member alone sees them.
+    boost::asio::awaitable<void> stop();
+
+private:
+    boost::asio::awaitable<cluster_view::Cluster> survey(Duration timeout);
+    void take_events();
+    void tell(const cluster_view::Event& event);
+    boost::asio::awaitable<void> correct_and_tell();
+    boost::asio::awaitable<void> watch();
+    void note_faults();
+    void tell_problems(const cluster_view::Cluster& cluster);
+
+    Dependencies deps_;
+    http::Client client_;                                     ///< of the side thread
+    std::deque<cluster_view::Event> held_;                    ///< the first one waits for a survey
+    std::map<std::string, cluster_view::ProblemFeed> feeds_;  ///< by observer
+    std::set<std::string> crashed_;
+    bool stopped_{false};
+    TaskGroup tasks_;
+};
+
+}  // namespace conductor::daemon

@@ -1,0 +1,122 @@
+#include "core/plugin/isolation/process.hpp"
+
+#include <fcntl.h>
+#include <spawn.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+
+#include <algorithm>
+#include <array>
+#include <csignal>
+#include <cstring>
+#include <fstream>
+
+#include "core/lib/base/text.hpp"
+
+namespace conductor::plugin::isolation {
+namespace {
+
+// The options of the OP Stack's programs contain keys and secret URLs. The others belong to the daemon's
+// dealings with systemd. The rest stays, because a plugin may read variables of its own.
+bool is_withheld(std::string_view name) {
+    return std::ranges::any_of(std::array{"OP_", "CONDUCTORCTL_", "NOTIFY_SOCKET", "WATCHDOG_", "LISTEN_FD",
+                                          "LISTEN_PID", "JOURNAL_STREAM"},
+                               [name](const char* start) { return name.starts_with(start); });
+}
+
+std::vector<char*> child_environment(const Launch& launch) {
+    std::vector<char*> out;
+    for (char** variable = environ; *variable != nullptr; ++variable) {
+        const std::string name{*variable, std::strcspn(*variable, "=")};
+        if (!is_withheld(name) && !launch.secret_variables.contains(name)) out.push_back(*variable);
+    }
+    out.push_back(nullptr);
+    return out;
+}
+
+/// Both are -1 after a failure.
+std::pair<OwnedFd, OwnedFd> socket_pair() {
+    std::array ends{-1, -1};
+    (void)::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data());
+    return {OwnedFd{ends[0]}, OwnedFd{ends[1]}};
+}
+
+/// The descriptors become the child's 1, 2, and so on. Returns an error number. Unlike fork(), this copies no
+/// page tables, so it does not stall the commits.
+int spawn(pid_t& pid, const Launch& launch, std::initializer_list<int> inherited) {
+    std::vector<OwnedFd> sources;  // above every target, so that none is overwritten before its use
+    for (const int fd : inherited)
+        if (sources.emplace_back(::fcntl(fd, F_DUPFD_CLOEXEC, library_fd + 1)).get() < 0) return EMFILE;
+    posix_spawn_file_actions_t actions;
+    ::posix_spawn_file_actions_init(&actions);
+    int next = STDOUT_FILENO;
+    for (const auto& source : sources) ::posix_spawn_file_actions_adddup2(&actions, source.get(), next++);
+    ::posix_spawn_file_actions_addclosefrom_np(&actions, next);
+    ::posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/", O_PATH, 0);  // a root may lack /dev/null
+    posix_spawnattr_t attributes;
+    ::posix_spawnattr_init(&attributes);
+    ::posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP);
+    std::string name{child_name};
+    auto library = launch.library->original.string();
+    const std::array<char*, 3> arguments{name.data(), library.data(), nullptr};
+    const int error = ::posix_spawn(&pid, launch.program.c_str(), &actions, &attributes, arguments.data(),
+                                    child_environment(launch).data());
+    ::posix_spawnattr_destroy(&attributes);
+    ::posix_spawn_file_actions_destroy(&actions);
+    return error;
+}
+
+}  // namespace
+
+Result<Process, ErrorText> Process::start(const Launch& launch) {
+    auto [channel, its_channel] = socket_pair();
+    auto [output, its_output] = socket_pair();
+    Process process;
+    const int error = spawn(process.pid_, launch,
+                            {its_output.get(), its_output.get(), its_channel.get(), launch.library->fd.get()});
+    if (error != 0) return ErrorText{"cannot be started: " + std::generic_category().message(error)};
+    process.channel_ = std::move(channel);
+    process.output_ = std::move(output);
+    return process;
+}
+
+bool Process::has_ended() const {
+    siginfo_t info{};
+    return ::waitid(P_PID, static_cast<id_t>(pid_), &info, WEXITED | WNOHANG | WNOWAIT) != 0 ||
+           info.si_pid != 0;
+}
+
+// A limit of the kernel would only make the plugin's calls fail, and would count address space that is never
+// used.
+std::string Process::excess() const {
+    const auto folder = "/proc/" + std::to_string(pid_);
+    std::size_t memory_kib = 0;
+    std::ifstream status{folder + "/status"};
+    for (std::string key, rest; std::getline(status, key, ':') && std::getline(status, rest);) {
+        const auto value = text::to_integer<std::size_t>(text::trim(rest, " \tkB")).value_or(0);
+        if (key == "RssAnon" || key == "RssShmem" || key == "VmSwap") memory_kib += value;
+        if (key == "Threads" && value > thread_limit)
+            return "had more than " + std::to_string(thread_limit) + " threads";
+    }
+    if (memory_kib / 1024 > memory_limit_mib)
+        return "used more than " + std::to_string(memory_limit_mib) + " MiB of memory";
+    std::error_code error;
+    std::size_t open = 0;
+    for (std::filesystem::directory_iterator at{folder + "/fd", error}, last; !error && at != last;
+         at.increment(error))
+        if (++open > descriptor_limit)
+            return "had more than " + std::to_string(descriptor_limit) + " open descriptors";
+    return {};
+}
+
+std::string Process::end() const {
+    ::kill(-pid_, SIGKILL);
+    ::kill(pid_, SIGKILL);  // it may have left its group
+    int status = 0;
+    ::waitpid(pid_, &status, 0);
+    if (!WIFSIGNALED(status)) return "exited with code " + std::to_string(WEXITSTATUS(status));
+    const char* name = ::sigabbrev_np(WTERMSIG(status));
+    return "died of SIG" + (name == nullptr ? std::to_string(WTERMSIG(status)) : name);
+}
+
+}  // namespace conductor::plugin::isolation

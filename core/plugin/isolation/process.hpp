@@ -1,0 +1,52 @@
+// One life of a plugin's process, as the daemon sees it: its start, its use of resources, and its end. The
+// kernel kills the process when the thread that has started it ends. Only that thread uses this class.
+#pragma once
+
+#include <sys/types.h>
+
+#include <set>
+#include <vector>
+
+#include "core/plugin/library_copy.hpp"
+
+namespace conductor::plugin::isolation {
+
+/// The daemon's executable is a plugin's process if this is its `argv[0]`. The library's path follows.
+inline constexpr std::string_view child_name = "conductor-child";
+/// Apart from the standard streams, the process inherits only these.
+inline constexpr int channel_fd = 3;
+inline constexpr int library_fd = 4;
+
+// The limits of docs/plugins.md#isolation.
+inline constexpr std::size_t memory_limit_mib = 256;
+inline constexpr std::size_t descriptor_limit = 512;
+inline constexpr std::size_t thread_limit = 256;
+
+struct Launch {
+    std::string program;
+    SharedCopy library;
+    std::set<std::string> secret_variables;  ///< are left out of its environment
+};
+
+class Process {
+public:
+    [[nodiscard]] static Result<Process, ErrorText> start(const Launch& launch);
+
+    /// A socket for messages.
+    [[nodiscard]] int channel() const { return channel_.get(); }
+    /// Its standard output and standard error.
+    [[nodiscard]] int output() const { return output_.get(); }
+
+    [[nodiscard]] bool has_ended() const;
+    /// The limit that it has passed, such as `used more than 256 MiB of memory`, or an empty text.
+    [[nodiscard]] std::string excess() const;
+    /// Kills it and the programs that it has started, waits for it, and tells how it has ended. Call once.
+    [[nodiscard]] std::string end() const;
+
+private:
+    pid_t pid_{0};
+    OwnedFd channel_;
+    OwnedFd output_;
+};
+
+}  // namespace conductor::plugin::isolation
