@@ -56,7 +56,8 @@ TEST_CASE("plugin list takes the state from a daemon that answers", "[ctl]") {
         R"({"instance":"a","id":"io.conductord.op-node-peers","state":"healthy"},{"instance":"b","id":"io.conductord.op-node-peers","state":"busy"}])"};
     const auto run = conductorctl({"plugin", "list"}, {{"CONDUCTORCTL_RPC", daemon.url()}});
     CHECK(run.code == 0);
-    CHECK(line_of(run, "io.conductord.op-node-sync ").ends_with("healthy, 3 ms"));
+    CHECK(line_of(run, "io.conductord.op-node-sync ").find("healthy, 3 ms; the file has ") !=
+          std::string::npos);
     CHECK(line_of(run, "io.conductord.op-node-peers ").ends_with("a: healthy; b: busy"));
     CHECK(line_of(run, "io.conductord.superchain ").ends_with("installed"));
 }

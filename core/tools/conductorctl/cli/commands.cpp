@@ -323,10 +323,11 @@ std::vector<Command> plugin_commands() {
           {"--limit", Value::duration, "TIME", "Timeout for one plugin.", Count::optional, "60s"}}},
         {"plugin try",
          plugin_try,
-         "Run a health check once against this host's node",
-         "The check need not be configured, and the daemon is not involved. The endpoints are those of the "
-         "local "
-         "configuration. Exits with 3 if the verdict is not healthy, and with 1 if there is none.",
+         "Run a health check once, or send an observer a test event",
+         "PLUGIN may also be the name of a configured instance, whose options then apply. The daemon is not "
+         "involved. "
+         "The endpoints are those of the local configuration. Exits with 3 if the verdict is not healthy, and "
+         "with 1 if there is none.",
          {library, set}},
         {"profile list", profile_list, "List the known networks"},
         {"profile show", profile_show, "Show the facts and limits of a network", "", {network}},

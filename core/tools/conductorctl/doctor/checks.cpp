@@ -66,6 +66,7 @@ public:
         for_each_member("disk", "disk", &Examination::check_disk);
         check_versions();
         check_settings();
+        check_libraries();
         check_block_timeout();
         for_each_member("certificates", "connections", &Examination::check_certificates);
         for (const auto& member : cluster_.members) {
@@ -281,10 +282,22 @@ private:
         for (const auto& [name, groups] : differences(settings, false))
             add(Grade::warning,
                 (name == "checks" ? "the list of checks" : name) + " differs: " + groups_text(groups) + ".",
-                name == "checks"
-                    ? "Give all members the same health checks, and reload them."
-                    : "Give " + name + " one value on all members, and restart them one at a time.");
+                name == "checks" ? "Give all members the same health checks, and reload them."
+                                 : "Give " + name +
+                                       " one value on all members, and reload them. If the change then waits, "
+                                       "restart them one at a time.");
         if (!compared.empty()) otherwise_ok("equal on " + text::join(compared));
+    }
+
+    void check_libraries() {
+        for (const auto& [id, facts] : facts_) {
+            begin("settings", id);
+            for (const auto& file : json::View::parse(facts.diagnostics)["libraries"]["missing"].elements())
+                add(Grade::warning,
+                    id + " runs a plugin whose file is missing, so its next start would fail: " +
+                        string_of(file),
+                    "On " + id + ", install the library again, or remove its instances and reload.");
+        }
     }
 
     // Off is the default, and no fault. A timeout near the block time moves leadership without need.

@@ -25,21 +25,45 @@ bool same_file(const std::string& reported, const std::filesystem::path& install
     return reported == installed.string() || std::filesystem::equivalent(reported, installed, error);
 }
 
-/// With several instances, each state is preceded by the instance's name.
-std::string state_of(const plugin::Installed& found, const json::View& instances) {
-    std::string state;
-    std::vector<std::string> named;
-    for (const auto& instance : instances.elements()) {
+using Instances = std::vector<json::View>;
+
+/// Removes the instances of this plugin and file from `all`, and returns them.
+Instances take_instances(Instances& all, const plugin::Installed& found) {
+    Instances own;
+    std::erase_if(all, [&](const json::View& instance) {
         const auto path = instance["path"].string().value_or("");
-        if (instance["id"].string() != found.note.id || (!path.empty() && !same_file(path, found.file)))
-            continue;
-        state = instance["state"].string().value_or("");
-        named.push_back(instance["instance"].string().value_or("") + ": " + state);
-    }
-    if (!named.empty()) return named.size() == 1 ? state : text::join(named, "; ");
+        const bool matches =
+            instance["id"].string() == found.note.id && (path.empty() || same_file(path, found.file));
+        if (matches) own.push_back(instance);
+        return matches;
+    });
+    return own;
+}
+
+/// With several instances, each state is preceded by the instance's name.
+std::string state_of(const plugin::Installed& found, const Instances& instances) {
+    std::vector<std::string> states;
+    for (const auto& instance : instances)
+        states.push_back((instances.size() == 1 ? "" : instance["instance"].string().value_or("") + ": ") +
+                         instance["state"].string().value_or(""));
+    if (!states.empty()) return text::join(states, "; ");
     if (!plugin::speaks_abi(found.note.abi_major, found.note.abi_minor))
         return "for ABI " + plugin::abi_of(found.note) + ", this is " + plugin::own_abi();
     return "installed";
+}
+
+std::vector<std::string> row_of(const plugin::Installed& found, const Instances& instances) {
+    const auto on_disk = plugin::sanitize_text(found.note.version);
+    std::set<std::string> running;
+    for (const auto& instance : instances) running.insert(instance["version"].string().value_or(on_disk));
+    const auto version = running.empty() ? on_disk : text::join(running, ",");
+    const auto abi = instances.empty() ? std::nullopt : instances.front()["abi"].string();
+    return {plugin::sanitize_text(found.note.id),
+            short_kind(found.note.kind),
+            version,
+            abi.value_or(plugin::abi_of(found.note)),
+            found.bundled ? "bundled" : found.file.parent_path().string(),
+            state_of(found, instances) + (version == on_disk ? "" : "; the file has " + on_disk)};
 }
 
 }  // namespace
@@ -57,11 +81,15 @@ int plugin_list(const Context& context) {
     }
 
     Table table{{"id", "kind", "version", "abi", "from", "state"}};
+    auto running = json::View::parse(instances).elements();
     for (const auto& found : registry_of(context).installed())
-        table.add({plugin::sanitize_text(found.note.id), short_kind(found.note.kind),
-                   plugin::sanitize_text(found.note.version), plugin::abi_of(found.note),
-                   found.bundled ? "bundled" : found.file.parent_path().string(),
-                   state_of(found, json::View::parse(instances))});
+        table.add(row_of(found, take_instances(running, found)));
+    for (const auto& instance : running) {
+        const auto field = [&](const char* key) { return instance[key].string().value_or(""); };
+        table.add({field("id"), short_kind(field("kind")), field("version"), field("abi"),
+                   std::filesystem::path{field("path")}.parent_path().string(),
+                   field("state") + "; its file is not found on this host"});
+    }
     context.out << table.in(context.format);
     if (problem.empty()) return exit_ok;
     return context.report(CommandError{"the state of the plugins is unknown: " + problem, {}, exit_ok});

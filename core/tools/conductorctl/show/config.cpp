@@ -60,7 +60,8 @@ AskedOptions ask_for_options(Session& session, const std::vector<Member>& member
         if (!member.report) {
             out.errors[member.id] = member.error;
         } else if (const auto& response = *next++; response) {
-            add_options(out.groups, member.id, json::View::parse(*response)["options"]);
+            for (const auto* part : {"options", "tables"})
+                add_options(out.groups, member.id, json::View::parse(*response)[part]);
             ++out.answered;
         } else {
             out.errors[member.id] = is_unknown_method(response) ? "only conductord 0.3 and later tells them"
@@ -82,7 +83,13 @@ int show_config(const Context& context) {
     // The value comes last, because a list of URLs would push every later column off the screen.
     Table table{{"option", "members", "source", "value"}};
     json::Array rows;
-    for (const auto& [name, groups] : asked.groups) {
+    std::vector<std::pair<std::string, std::vector<OptionGroup>>> ordered{asked.groups.begin(),
+                                                                          asked.groups.end()};
+    std::ranges::stable_partition(ordered, [](const auto& option) {
+        return option.second.size() > 1 || option.second.front().source != "default" ||
+               option.second.front().pending;
+    });
+    for (const auto& [name, groups] : ordered) {
         const bool differs =
             std::ranges::count(groups, groups.front().value, &OptionGroup::value) != std::ssize(groups);
         for (const auto& group : groups) {
