@@ -12,6 +12,7 @@ import time
 from pathlib import Path
 
 import common_faults
+import plugin_faults
 from hosts import Hosts, eventually
 
 BLOCK_MS = 200
@@ -174,6 +175,7 @@ def main():
     if program and not program.is_file():
         raise SystemExit(f"--programs: {program} is missing")
     missed = table(options.only, program) | common_faults.table(options.only, program)
+    missed |= common_faults.table(options.only, None, plugin_faults.ROWS)
     return int((options.minutes > 0 and soak(options)) or missed)
 
 

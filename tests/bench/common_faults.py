@@ -199,6 +199,18 @@ def planned_transfers(op_conductor: Path | None) -> list[Figure]:
         return [Figure(f"of {len(messages)} lost", sum(message not in chain for message in messages), 0, 0)]
 
 
+def failover(hosts: Hosts) -> float:
+    # One row has such observers on purpose.
+    eventually(lambda: all(problem["code"] == "observer_failing" for problem in json.loads(hosts[1].ctl("status -o json", None).stdout)["problems"]))
+    leader = hosts.leader()
+    waited = first_block(hosts, lambda: None)  # so that each kill hits the same phase of a block
+    took = first_block(hosts, leader.kill)
+    if math.isinf(waited + took):
+        raise SystemExit("the chain has stopped before or after a failover")
+    leader.start()
+    return took
+
+
 def failover_beside_observers(op_conductor: Path | None) -> list[Figure]:
     """Two clusters lose their leaders in turn. One has webhooks whose servers are silent and down, and a program that hangs."""
     def observe(host: Host) -> None:
@@ -207,16 +219,6 @@ def failover_beside_observers(op_conductor: Path | None) -> list[Figure]:
         tables += '[[observers]]\nname = "hangs"\nplugin = "io.conductord.program"\noptions = { command = ["/bin/sh", "-c", "sleep 9"] }\n'
         (host.folder / "conductord.toml").write_text(tables)
         host.set(CONFIG=str(host.folder / "conductord.toml"))
-
-    def failover(hosts: Hosts) -> float:
-        eventually(lambda: hosts[1].ctl("status", None).returncode == 0)
-        leader = hosts.leader()
-        waited = first_block(hosts, lambda: None)  # so that each kill hits the same phase of a block
-        took = first_block(hosts, leader.kill)
-        if math.isinf(waited + took):
-            raise SystemExit("the chain has stopped before or after a failover")
-        leader.start()
-        return took
 
     if op_conductor:
         return []  # it has no observers
@@ -227,7 +229,8 @@ def failover_beside_observers(op_conductor: Path | None) -> list[Figure]:
         return [Figure(f"times {without:.3f} s", beside / without, 1.05, 1.05)]
 
 
-ROWS: list[tuple[str, Callable[[Path | None], list[Figure]]]] = [
+Rows = list[tuple[str, Callable[[Path | None], list[Figure]]]]
+ROWS: Rows = [
     ("power failure, nodes 100 blocks short", power_failure),
     ("no node builds for 30 s, then a standby", outage),
     ("all builders down", builders_down),
@@ -240,10 +243,10 @@ ROWS: list[tuple[str, Callable[[Path | None], list[Figure]]]] = [
 ]
 
 
-def table(only: str, op_conductor: Path | None) -> bool:
+def table(only: str, op_conductor: Path | None, rows: Rows = ROWS) -> bool:
     """Prints the rows whose name contains `only`. True if one has missed its limit."""
     failed = False
-    for name, measure in ROWS:
+    for name, measure in rows:
         if only not in name:
             continue
         for unit, value, must, aim in measure(None):

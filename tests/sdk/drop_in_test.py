@@ -1,9 +1,7 @@
 """Checks and observers come and go on running clusters. Sources and settings are taken from the manual as they stand."""
-import itertools
+import html
 import json
 import re
-import shutil
-import signal
 import subprocess
 import tempfile
 import time
@@ -11,95 +9,23 @@ import unittest
 from pathlib import Path
 
 from harness import BIN, ROOT, fetch, local, reserve_port
-from hosts import HostsTest, assignments, eventually, run_tool
+from hosts import eventually, run_tool
 from outside import build_plugins
+from plugin_hosts import CHAT, FIRST_BLOCK, TUTORIALS, PluginHostsTest, balance, webhook
 from servers import Server
 
-TUTORIALS = {name: (source, toml) for source, name, toml in
-             re.findall(r"```cpp\n(// (\w+)\.cpp\n.*?)```\n```toml\n(.*?)```", (ROOT / "sdk/README.md").read_text(), re.S)}
-CHAT = re.search(r"```toml\n(\[endpoints\.chat\].*?)```", (ROOT / "docs/plugins.md").read_text(), re.S)[1]
 PROFILE = re.search(r"```text\n(\[facts\].*?)```", (ROOT / "docs/cluster.md").read_text(), re.S)[1]
-FIRST_BLOCK = assignments((ROOT / "packaging/etc/conductord.env").read_text().split("# ---- ")[1])
 SAMPLES = BIN.parent / "tests/unit/plugin/libraries"
-NASTY = "\"; $(touch pwned) `id` \\ </b> \u00fc --help"
+NASTY = "\"; $(touch pwned) `id` \\ </b> \u00fc --help <!channel> @all [x](https://www.example.org) &"
 
 
-def balance(ether):
-    return {"jsonrpc": "2.0", "id": 1, "result": hex(ether * 10**18)}
-
-
-def webhook(name, url, more=""):
-    return (f'[endpoints.{name}]\nurl = "{url}"\n[[observers]]\nname = "{name}"\nplugin = "io.conductord.webhook"\n{more}\n'
-            f'options = {{ endpoint = "{name}", events = ["paused", "resumed"] }}\n')
-
-
-class DropIn(HostsTest):
+class DropIn(PluginHostsTest):
     @classmethod
     def setUpClass(cls):
         folder = Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="conductor-drop-in-")))
         for name, (source, _) in TUTORIALS.items():
             (folder / f"{name}.cpp").write_text(source)
         cls.built = build_plugins(folder, own=[*folder.glob("*.cpp"), "stuck_observer.cpp"])
-
-    def prepare(self, count, tables="", **variables):
-        hosts = self.make_hosts(count, **variables)
-        self.libraries = hosts.folder / "plugins"
-        self.libraries.mkdir()
-        self.metrics_port = reserve_port(self.enterContext)
-        for host in hosts.all:
-            (host.folder / "conf.d").mkdir()
-            (host.folder / "conductord.toml").write_text(f'plugins.trust = "user"\nplugins.directories = ["{self.libraries}"]\n{tables}')
-            host.set(CONFIG=str(host.folder / "conductord.toml"), METRICS_PORT=str(self.metrics_port), LOG_FORMAT="logfmt")
-            host.tool_variables["OP_CONDUCTOR_CONFIG"] = host.variables["OP_CONDUCTOR_CONFIG"]
-        return hosts
-
-    def alone(self, **environment):
-        host = self.prepare(1, PEERS_RPC="")[1]
-        host.environment |= environment
-        host.sim("peerCount", 1)
-        host.start()
-        host.ctl("bootstrap --force")
-        return host
-
-    def use_first_block_only(self, host):
-        host.variables = {name: value for name, value in host.variables.items() if name in FIRST_BLOCK or "HEALTHCHECK" not in name
-                          and "CONTROL" not in name}
-        host.set()
-
-    def install(self, library, name=None):
-        (self.libraries / (name or library.name)).unlink(missing_ok=True)
-        shutil.copy(library, self.libraries / (name or library.name))
-
-    def reload(self, host, tables, outcome="event=reloaded"):
-        """Returns what the daemon has logged about it."""
-        (host.folder / "conf.d/drop-in.toml").write_text(host.localize(tables))
-        earlier = len(host.log())
-        host.daemon.send_signal(signal.SIGHUP)
-        eventually(lambda: re.search("event=reload(ed|_refused)", host.log()[earlier:]))
-        self.assertIn(outcome, host.log()[earlier:])
-        return host.log()[earlier:]
-
-    def instances(self, host):
-        return {row["instance"]: row["state"] for row in host.call("conductor_plugins")}
-
-    def check(self, host, name):
-        return next(check for check in host.call("conductor_healthReport")["checks"] if check["instance"] == name)
-
-    def metrics(self, host):
-        return fetch(f"http://{host.ip}:{self.metrics_port}", "/metrics")
-
-    def lost(self, host, observer):
-        return int(re.search(rf'observer_events_total{{observer="{observer}",result="lost"}} (\d+)', self.metrics(host))[1])
-
-    def options(self, host):
-        return [(row["option"], row["value"], row["source"], row["profile"], row["differs"], row["pending"], row["members"])
-                for row in self.assert_shape("config", host.ctl("config -o json"))["options"]]
-
-    def assert_no_empty_slot(self, began, block_s):
-        self.assert_one_growing_chain()
-        produced = (block["unix_ms"] / 1000 for host in self.hosts.all for block in host.sim("produced", 0))
-        times = sorted([began, *(moment for moment in produced if moment > began)])
-        self.assertLess(max(later - first for first, later in itertools.pairwise(times)), 2 * block_s)
 
     def test_a_check_and_a_webhook_come_and_go_without_an_empty_slot(self):
         hosts = self.prepare(3, block_ms=2000).bootstrap()
@@ -125,7 +51,7 @@ class DropIn(HostsTest):
 
         killed = hosts.leader()
         killed.kill()
-        told, = eventually(chat.accepted)
+        told, = eventually(lambda: [post for post in chat.accepted() if "code" not in post])
         leader = hosts.leader()
         self.assertEqual((told["kind"], told["member"], told["planned"]), ("elected", leader.id, False))
         self.assertEqual(told["text"], f"{leader.id} was elected: took over from {killed.id}")
@@ -157,7 +83,7 @@ class DropIn(HostsTest):
         self.reload(host, webhook("chat", chat.url))
         before = set(self.instances(host))
         for library, plugin, options, error in (
-                ("crash-in-constructor", "unborn", "", "died of SIGABRT"), ("hangs-in-describe", "raw.hangs_in_describe", "", "hung"),
+                ("crash-in-constructor", "unborn", "", "crashed in its constructors"), ("hangs-in-describe", "raw.hangs_in_describe", "", "hung"),
                 ("misses-symbol", "raw.misses_symbol", "", "undefined symbol"), ("sample", "sample", 'mode = "throw-in-start"', "cannot be started")):
             self.install(SAMPLES / f"{library}.so", "new.so")
             table = f'[[health]]\nname = "new"\nplugin = "org.example.{plugin}"\noptions = {{ {options} }}\n'
@@ -213,9 +139,11 @@ class DropIn(HostsTest):
         host.call("conductor_pause", {"reason": NASTY})
         told, = eventually(chat.accepted)
         self.assertEqual(told["reason"], NASTY)
-        self.assertEqual(told["text"], f"seq-1 was paused: {NASTY} (by {told['by']})")
+        self.assertNotRegex(told["text"], r"[<>]|@all|://|\]\(|www\.")
+        shown = html.unescape(told["text"]).replace("\u200b", "")
+        self.assertEqual(shown, f"seq-1 was paused: {NASTY} (by {told['by']})")
         own, kind, line, document = eventually(lambda: record.exists() and record.read_text().splitlines())
-        self.assertEqual((own, kind, line, json.loads(document)), ("own", "paused", told["text"], told))
+        self.assertEqual((own, kind, line, json.loads(document)), ("own", "paused", shown, told))
 
     def test_observers_that_hang_lose_events_and_delay_nothing(self):
         hosts = self.prepare(3, block_ms=2000).bootstrap()

@@ -3,15 +3,17 @@ import contextlib
 import http.server
 import json
 import threading
+import time
 
 
 class Server(http.server.ThreadingHTTPServer):
     """`answer` is an HTTP status, an object to send as JSON, bytes to send in place of HTTP, or None to stay silent."""
 
-    def __init__(self, case, answer=200, port=0):
-        super().__init__(("127.0.0.1", port), Handler)
+    def __init__(self, case, answer=200, port=0, address="127.0.0.1"):
+        super().__init__((address, port), Handler)
         self.answer, self.requests, self.over = answer, [], threading.Event()
-        self.url = f"http://127.0.0.1:{self.server_port}"
+        self.delay, self.times, self.paths = 0, [], []
+        self.url = f"http://{address}:{self.server_port}"
         threading.Thread(target=self.serve_forever, daemon=True).start()
         for step in (self.server_close, self.shutdown, self.over.set):
             case.addCleanup(step)
@@ -21,10 +23,19 @@ class Server(http.server.ThreadingHTTPServer):
 
 
 class Handler(http.server.BaseHTTPRequestHandler):
+    def do_GET(self):
+        self.server.paths.append(self.path)
+        time.sleep(self.server.delay)
+        with contextlib.suppress(ConnectionError):
+            self.send_response(200)
+            self.end_headers()
+
     def do_POST(self):
-        answer = self.server.answer
+        answer, delay = self.server.answer, self.server.delay
+        self.server.times.append(time.monotonic())
         assert self.headers["Content-Type"] == "application/json"
         self.server.requests.append((json.loads(self.rfile.read(int(self.headers["Content-Length"]))), answer))
+        time.sleep(delay)
         with contextlib.suppress(ConnectionError):
             if answer is None:
                 self.server.over.wait()

@@ -1,0 +1,111 @@
+"""Hosts with a plugin folder and a conf.d, and the manual's sources and settings as they stand."""
+import itertools
+import re
+import shutil
+import signal
+from pathlib import Path
+
+from harness import ROOT, fetch, reserve_port
+from hosts import HostsTest, assignments, eventually
+from outside import SOURCES, build_plugins
+
+TUTORIALS = {name: (source, toml) for source, name, toml in
+             re.findall(r"```cpp\n(// (\w+)\.cpp\n.*?)```\n```toml\n(.*?)```", (ROOT / "sdk/README.md").read_text(), re.S)}
+CHAT = re.search(r"```toml\n(\[endpoints\.chat\].*?)```", (ROOT / "docs/plugins.md").read_text(), re.S)[1]
+FIRST_BLOCK = assignments((ROOT / "packaging/etc/conductord.env").read_text().split("# ---- ")[1])
+
+
+def balance(ether):
+    return {"jsonrpc": "2.0", "id": 1, "result": hex(ether * 10**18)}
+
+
+def webhook(name, url, more=""):
+    return (f'[endpoints.{name}]\nurl = "{url}"\n[[observers]]\nname = "{name}"\nplugin = "io.conductord.webhook"\n{more}\n'
+            f'options = {{ endpoint = "{name}", events = ["paused", "resumed"] }}\n')
+
+
+def build_faulty(folder):
+    """Returns the directory of faulty.so, and of corrected.so, which is its version 2.0."""
+    corrected = Path(folder, "corrected.cpp")
+    corrected.write_text((SOURCES / "faulty.cpp").read_text().replace('"1.0"', '"2.0"').replace("calls_left_-- > 0", "true"))
+    return build_plugins(folder, own=["faulty.cpp", corrected])
+
+
+def faulty(bug, role="advice", keys="", options="", name="mine", plugin="org.example.faulty"):
+    """A table for plugins/faulty.cpp. `role` may also be "observer"."""
+    head = f'[[observers]]\nplugin = "{plugin}-observer"' if role == "observer" else f'[[health]]\nplugin = "{plugin}"\nrole = "{role}"'
+    return f'{head}\nname = "{name}"\n{keys}\noptions = {{ bug = "{bug}"{options} }}\n'
+
+
+def children(host):
+    """The folders in /proc of the processes that its daemon has started."""
+    found = []
+    for process in Path("/proc").glob("[0-9]*"):
+        try:
+            if (process / "stat").read_text().rpartition(") ")[2].split()[1] == str(host.daemon.pid):
+                found.append(process)
+        except OSError:
+            continue
+    return found
+
+
+class PluginHostsTest(HostsTest):
+    def prepare(self, count, tables="", **variables):
+        hosts = self.make_hosts(count, **variables)
+        self.libraries = hosts.folder / "plugins"
+        self.libraries.mkdir()
+        self.metrics_port = reserve_port(self.enterContext)
+        for host in hosts.all:
+            (host.folder / "conf.d").mkdir()
+            (host.folder / "conductord.toml").write_text(f'plugins.trust = "user"\nplugins.directories = ["{self.libraries}"]\n{tables}')
+            host.set(CONFIG=str(host.folder / "conductord.toml"), METRICS_PORT=str(self.metrics_port), LOG_FORMAT="logfmt")
+            host.tool_variables["OP_CONDUCTOR_CONFIG"] = host.variables["OP_CONDUCTOR_CONFIG"]
+        return hosts
+
+    def alone(self, **environment):
+        host = self.prepare(1, PEERS_RPC="")[1]
+        host.environment |= environment
+        host.sim("peerCount", 1)
+        host.start()
+        host.ctl("bootstrap --force")
+        return host
+
+    def use_first_block_only(self, host):
+        host.variables = {name: value for name, value in host.variables.items() if name in FIRST_BLOCK or "HEALTHCHECK" not in name
+                          and "CONTROL" not in name}
+        host.set()
+
+    def install(self, library, name=None):
+        (self.libraries / (name or library.name)).unlink(missing_ok=True)
+        shutil.copy(library, self.libraries / (name or library.name))
+
+    def reload(self, host, tables, outcome="event=reloaded"):
+        """Returns what the daemon has logged about it."""
+        (host.folder / "conf.d/drop-in.toml").write_text(host.localize(tables))
+        earlier = len(host.log())
+        host.daemon.send_signal(signal.SIGHUP)
+        eventually(lambda: re.search("event=reload(ed|_refused)", host.log()[earlier:]))
+        self.assertIn(outcome, host.log()[earlier:])
+        return host.log()[earlier:]
+
+    def instances(self, host):
+        return {row["instance"]: row["state"] for row in host.call("conductor_plugins")}
+
+    def check(self, host, name):
+        return next(check for check in host.call("conductor_healthReport")["checks"] if check["instance"] == name)
+
+    def metrics(self, host):
+        return fetch(f"http://{host.ip}:{self.metrics_port}", "/metrics")
+
+    def lost(self, host, observer):
+        return int(re.search(rf'observer_events_total{{observer="{observer}",result="lost"}} (\d+)', self.metrics(host))[1])
+
+    def options(self, host):
+        return [(row["option"], row["value"], row["source"], row["profile"], row["differs"], row["pending"], row["members"])
+                for row in self.assert_shape("config", host.ctl("config -o json"))["options"]]
+
+    def assert_no_empty_slot(self, began, block_s):
+        self.assert_one_growing_chain()
+        produced = (block["unix_ms"] / 1000 for host in self.hosts.all for block in host.sim("produced", 0))
+        times = sorted([began, *(moment for moment in produced if moment > began)])
+        self.assertLess(max(later - first for first, later in itertools.pairwise(times)), 2 * block_s)
