@@ -23,12 +23,17 @@ from harness import BIN, ROOT, rpc, until
 from kubelet import PATH, SUBNET, Kubelet
 from ledger import Ledger
 from namespaces import Router
+from outside import build_plugins
+from plugin_hosts import faulty
 
 PACKAGES = Path(sys.argv.pop(1)).resolve()
 CHART = ROOT / "packaging/chart"
 PODS = ["seq-0", "seq-1", "seq-2"]
 STALE = 30  # seconds for which a name keeps its old address
 BLOCK_MS = 2000
+CHECKS = {"config": faulty("none", "gate") + '[[health]]\nname = "script"\nplugin = "io.conductord.exec"\noptions = { command = ["/mnt/check"] }\n',
+          "volumes": [{"name": "scripts", "configMap": {"name": "scripts", "defaultMode": 0o755}}],
+          "volumeMounts": [{"name": "scripts", "mountPath": "/mnt", "readOnly": True}]}
 
 
 def render(values):
@@ -102,6 +107,7 @@ class Cluster(unittest.TestCase):
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
         root = self.folder / "root"
         image = build_image(root)
+        shutil.copy(build_plugins(self.folder, own=["faulty.cpp"]) / "faulty.so", root / "usr/local/lib/conductord/plugins")
         run("chroot", root, "apt-get", "update", env={"PATH": PATH})
         run("chroot", root, "apt-get", "install", "-y", "--no-install-recommends", "haproxy", env={"PATH": PATH})  # in place of its image
         (root / "etc/resolv.conf").write_text(f"nameserver {SUBNET}254\n")
@@ -113,6 +119,7 @@ class Cluster(unittest.TestCase):
         self.ledger = Ledger(self.folder / "published")
         self.start_nodes()
         self.enterContext(self.kubelet)
+        self.api.call("POST", "configmaps", {"metadata": {"name": "scripts"}, "data": {"check": "#!/bin/sh\nexit 0\n"}})
         self.api.call("POST", "secrets", {"metadata": {"name": "locks"}, "data": self.make_locks()})
 
     def test_the_life_of_a_release(self):
@@ -132,6 +139,8 @@ class Cluster(unittest.TestCase):
         self.helm("install", "seq", CHART, *self.values(node_port=1))
         self.helm("upgrade", "seq", CHART, *self.values(), "--wait-for-jobs")
         self.await_blocks()
+        self.eventually(lambda: {"mine", "script"} <= {check["instance"] for check in rpc(self.url("seq-0"), "conductor_healthReport")["checks"]
+                                                       if check["verdict"] == "healthy"})
 
     def upgrade_while_blocks_flow(self):
         before = self.member_pods()
@@ -188,7 +197,7 @@ class Cluster(unittest.TestCase):
     def values(self, node_port=9545, image="conductord:first"):
         options = {"NODE_RPC": f"http://node.$(POD_NAME):{node_port}", "EXECUTION_RPC": "http://node.$(POD_NAME):8545"}
         path = self.folder / "values.yaml"
-        path.write_text(json.dumps({"image": image, "options": options, "locks": {"secret": "locks"}, "leaderService": {"replicas": 1}}))
+        path.write_text(json.dumps({"image": image, "options": options, "locks": {"secret": "locks"}, "leaderService": {"replicas": 1}} | CHECKS))
         return "-f", path
 
     def helm(self, *arguments):

@@ -154,6 +154,7 @@ class Kubelet:
                 self.project(folder, {key: base64.b64decode(text).decode() for key, text in data.items()}, source["defaultMode"], group)
             elif source := volume.get("configMap"):
                 self.project(folder, self.api.call("GET", f"configmaps/{source['name']}")["data"], source["defaultMode"], group)
+                folder.chmod(0o2777)
             else:
                 folder.chmod(0o2775)
         return folders

@@ -1,0 +1,115 @@
+"""systemd_test.py DIRECTORY: three containers with real systemd and the debs get a check with a null pointer, and its version 2.
+
+It needs root and systemd-nspawn. The nodes and the chat run outside the containers, in the test's private network.
+"""
+import os
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+import unittest
+from pathlib import Path
+
+from harness import ROOT
+from hosts import eventually
+from outside import run
+from plugin_hosts import CHAT, PluginHostsTest, build_faulty, faulty
+from servers import Server
+
+PACKAGES = Path(sys.argv.pop(1)).resolve()
+PLAIN = ["env", "-i", "PATH=/usr/sbin:/usr/bin:/sbin:/bin", "DEBIAN_FRONTEND=noninteractive"]
+LIBRARY = "/usr/local/lib/conductord/plugins/mine.so"
+
+
+def own_cgroups():
+    """The folders of this process in the hierarchies that systemd uses."""
+    paths = dict(line.split(":", 2)[1:] for line in Path("/proc/self/cgroup").read_text().splitlines())
+    mounts = {"name=systemd": "/systemd", "": "/unified"} if "name=systemd" in paths else {"": ""}
+    return [folder for name, mount in mounts.items() if (folder := Path(f"/sys/fs/cgroup{mount}{paths[name]}")).is_dir()]
+
+
+class Container:
+    def __init__(self, host, template):
+        self.root = host.folder / "root"
+        run("cp", "-a", template, self.root)
+        name = f"conductor-test-{os.getpid()}-{host.id}"
+        self.cgroups = [folder / name for folder in own_cgroups()]
+        enter = "".join(f"mkdir {folder}; echo $$ > {folder}/cgroup.procs; " for folder in self.cgroups)
+        with host.inside(), (host.folder / "console").open("w") as console:
+            self.process = subprocess.Popen(["sh", "-ec", f"{enter}exec systemd-nspawn --boot --register=no --keep-unit --console=passive "
+                                             f"--link-journal=no --resolv-conf=off -M {name} -D {self.root}"],
+                                            stdin=subprocess.DEVNULL, stdout=console)
+
+    def init(self):
+        assert self.process.poll() is None
+        return subprocess.run(["pgrep", "-xP", str(self.process.pid), "systemd"], capture_output=True, text=True, check=False).stdout.strip()
+
+    def shell(self, script):
+        done = subprocess.run(["nsenter", "-t", eventually(self.init), "-m", "-n", "-p", "-u", *PLAIN, "sh", "-ec", script], stdin=subprocess.DEVNULL,
+                              capture_output=True, text=True, timeout=200, check=False)
+        assert done.returncode == 0, script + done.stdout + done.stderr
+        return done.stdout
+
+    def close(self):
+        if self.process.poll() is None:
+            os.kill(int(eventually(self.init)), signal.SIGKILL)
+        self.process.wait(60)
+        for top in self.cgroups:
+            for folder, _, _ in os.walk(top, topdown=False):
+                os.rmdir(folder)
+
+
+class UnderSystemd(PluginHostsTest):
+    def make_template(self):
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        root = folder / "root"
+        run(ROOT / "tests/packaging/bare-debian", "12", root)
+        for file in (*PACKAGES.glob("conductor[dc]*.deb"), *build_faulty(folder).iterdir()):
+            shutil.copy(file, root / "srv")
+        run("chroot", root, *PLAIN, "sh", "-ec", "apt-get update; apt-get install -y --no-install-recommends systemd /srv/*.deb")
+        return root
+
+    def test_a_null_pointer_and_its_correction_cost_no_block(self):
+        template = self.make_template()
+        hosts = self.make_hosts(block_ms=2000, network=True)
+        chat, members = Server(self, address=hosts.router.address), []
+        for host in hosts.all:
+            members.append(member := Container(host, template))
+            self.addCleanup(member.close)
+            host.set(RAFT_STORAGE_DIR="/var/lib/conductord")
+            shutil.copyfile(host.env_file, member.root / "etc/conductord/conductord.env")
+            member.shell("until systemctl is-active multi-user.target; do sleep 0.2; done; systemctl enable --now conductord")
+        members[0].shell("conductorctl bootstrap")
+        began = time.time()
+
+        def told(kind):
+            return [post["text"] for post in chat.accepted() if (post["kind"], post.get("code")) == (kind, "plugin_crashed")]
+
+        for member in members:
+            member.shell(f"install -D /srv/faulty.so {LIBRARY}; conductorctl plugin try org.example.faulty; mkdir -p /etc/conductord/conf.d")
+            (member.root / "etc/conductord/conf.d/mine.toml").write_text(faulty("crash", "gate") + CHAT.replace("https://chat.example.org", chat.url))
+            member.shell("systemctl reload conductord")
+        eventually(lambda: len(told("problem_began")) == 3)
+        for shown in (told("problem_began")[0], members[0].shell("journalctl -u conductord -p warning")):
+            self.assertRegex(shown, "org.example.faulty.*segmentation fault")
+
+        members[0].shell("dpkg -i /srv/*.deb")  # replaces the executable of the running daemon
+        for member in members:
+            member.shell(f"cp /srv/corrected.so {LIBRARY}; systemctl reload conductord")
+        eventually(lambda: len(told("problem_ended")) == 3)
+        for member in members:
+            self.assertRegex(member.shell("conductorctl plugin list"), r"org.example.faulty +health-check +2\.0 .* healthy")
+            self.assertEqual(member.shell("systemctl show -P NRestarts conductord; grep -ls conductor-child /proc/*/comm | wc -l"), "0\n1\n")
+        print(*(post["text"] for post in chat.accepted()), sep="\n")
+
+        # The unit hides other processes, and the daemon must still see those of its plugins.
+        (members[0].root / "etc/conductord/conf.d/mine.toml").write_text(faulty("descriptors"))
+        members[0].shell(f"cp /srv/faulty.so {LIBRARY}; systemctl reload conductord")
+        self.assertIn("open descriptors", self.problem(hosts.laptop, "plugin_crashed")["text"])
+        self.assert_no_empty_slot(began, 2)
+
+
+if __name__ == "__main__":
+    unittest.main()
