@@ -41,7 +41,8 @@ RaftLoop::Events Conductor::raft_events() {
             member_.vote_hold_changed(hold);
         if (!out.elected) return;
         host.say("leads in term " + std::to_string(out.elected->term.value()));
-        world.elected(host);
+        ++world.elections;
+        world.judge_of(host).elected(host);
         member_.elected(out.elected->term);
     };
     return {stepped, [this](const payload::Envelope& head) { member_.head_moved(head); },
@@ -57,6 +58,17 @@ void Conductor::begin() {
     later(1ms, [this] { probe_node(); });
     if (!member_.asks_before_listening(RaftLoop::stored_state(host.data))) return start_raft(std::nullopt);
     peers_.ask(member::MembershipPorts::Purpose::rejoin, [this](const auto& answers) { start_raft(answers); });
+}
+
+void Conductor::shut_down() {
+    member_.shut_down([this] {
+        member_.stop();
+        exit_when_saved();
+    });
+}
+
+void Conductor::exit_when_saved() {
+    later(5ms, [this] { saved_.idle() ? host.kill() : exit_when_saved(); });
 }
 
 void Conductor::start_raft(const std::optional<member::PeerAnswers>& early) {

@@ -33,6 +33,7 @@ public:
     [[nodiscard]] static std::string open_directory(Host& its_host);
     explicit Conductor(Host& its_host);
     void begin();
+    void shut_down();
 
     [[nodiscard]] bool is_elected() const { return raft_.raft().role() == consensus::Role::leader; }
     [[nodiscard]] member::Member& member() { return member_; }
@@ -64,6 +65,7 @@ private:
     [[nodiscard]] RaftLoop::Events raft_events();
     void start_raft(const std::optional<member::PeerAnswers>& early);
     void probe_node();
+    void exit_when_saved();
 
     [[nodiscard]] Instant now() const override { return world.schedule.now(); }
     [[nodiscard]] std::chrono::nanoseconds wall() const override;
@@ -85,8 +87,8 @@ private:
     const ServerId self_{host.id};
     const HostSettings& settings_{settings_of(host)};
     RaftLoop raft_;
-    Driver driver_{*this, raft_, settings_.local.settings};
-    PeerCalls peers_{*this, settings_.local.settings};
+    Driver driver_{*this, raft_, settings_.daemon};
+    PeerCalls peers_{*this, settings_.daemon};
     SavedFiles saved_{*this};
     std::uint64_t alarm_{0};
     consensus::VoteHold vote_hold_{consensus::VoteHold::none};

@@ -73,7 +73,7 @@ void Conductor::serve(const RpcRequest& request, const Respond<RpcAnswer>& respo
     if (method == "conductor_bootstrap") return member_.bootstrap(done);
     if (const auto change = changes.find(method); change != changes.end())
         return change_members(change->second, params, done);
-    if (method == "conductor_transferLeaderToServer")
+    if (method.starts_with("conductor_transferLeader"))
         return member_.prepare_transfer(
             false, [this, target = ServerId{param(0).string().value_or("")}, done] { transfer(target, done); });
     if (method == "conductor_resetUnsafeHead") return reset_head(param(0).string().value_or(""), respond);
@@ -124,6 +124,7 @@ void Conductor::await_successor(const ServerId& target, LogIndex last, Instant u
 }
 
 void Conductor::reset_head(const std::string& hash, const Respond<RpcAnswer>& respond) {
+    world.reset_asked_at = now();
     member_.report([this, hash, respond](const cluster_view::Report& state) {
         if (!serves_reset(state))
             return respond(

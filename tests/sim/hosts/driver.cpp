@@ -9,7 +9,8 @@ constexpr Duration node_latency = std::chrono::microseconds{500};
 }  // namespace
 
 void Driver::ask(const control::Task& task, const TakeAnswer& done) {
-    process_.later(node_latency, [this, task, done] {
+    const bool imports = std::holds_alternative<control::PostPayload>(task);
+    process_.later(node_latency + (imports ? node_.import_time : Duration{}), [this, task, done] {
         const bool changes = std::holds_alternative<control::StartSequencer>(task) ||
                              std::holds_alternative<control::StopSequencer>(task);
         if (changes && node_.committing())

@@ -46,7 +46,8 @@ bool votes(const Host& host, const Stored& log) {
 }
 
 bool is_paused(const Host& host) {
-    return host.data.files.contains("paused") || host.saves_fail;
+    // A pause that is not on the disk exists only in the process.
+    return host.data.files.contains("paused") || (host.conductor && host.conductor->member().loop().paused());
 }
 
 // A member that has lost its disk does not vote, and one of another cluster is a stranger.
@@ -61,7 +62,36 @@ bool log_brings_to_head(const Node& node, const Stored& log, const Chain& chain)
     const auto* block = log.head;
     for (; block != nullptr && block->number > node.head().number; block = chain.find(block->parent))
         if (!log.blocks.contains(block) || block->invalid || node.imports_nothing) return false;
-    return block == &node.head() && !log.head->orphaned;
+    return block == &node.head();
+}
+
+// It has the stored blocks that L1 still allows and one more, so it can tell where they end.
+bool witnesses_reorganisation(const Host& host, const Stored& log) {
+    const auto& node = host.node;
+    const auto* first = log.head;
+    while (host.chain.find(first->parent)->orphaned) first = host.chain.find(first->parent);
+    const bool has_evidence =
+        node.safe_head().number >= first->number ||
+        (!node.engine_rewinds && node.at(first->number) == first && log.blocks.contains(&node.newest()));
+    return has_evidence && node.sound() && node.distrusted == nullptr;
+}
+
+bool reports_reorganisations(const Host* host) {
+    return host->node.gives_evidence && !host->mute && !host->world.loses_reports &&
+           host->world.setup != Setup::compat_go;
+}
+
+// op-conductor's rules let Raft choose the successor, stop an unhealthy sequencer, and repair one block.
+bool suits_op_conductor(const Host& host, const Stored& log) {
+    return host.awake() && !is_paused(host) && host.node.builds() && !host.node.unhealthy &&
+           !host.node.builder_down && host.node.head().number.next() >= log.head->number &&
+           log_brings_to_head(host.node, log, host.chain);
+}
+
+// Without a block timeout only the age of the head shows that a node builds nothing.
+Duration time_to_notice(const Host& host) {
+    const bool has_timeout = host.world.setup != Setup::drop_in && host.world.setup != Setup::compat_go;
+    return has_timeout ? Duration{} : settings_of(host).daemon.health.unsafe_interval;
 }
 
 bool is_overridden(const Host& host) {
@@ -102,7 +132,7 @@ void LivenessJudge::accuse(const std::string& text) {
 }
 
 // An old head is no excuse, and neither is a failing health check.
-const Host* LivenessJudge::member_that_could_produce() const {
+const Host* LivenessJudge::member_that_could_produce(bool at_full_speed) const {
     const auto all = hosts();
     const auto position = [](const Host* host) {
         const auto last = host->data.log.empty() ? consensus::Position{} : host->data.log.back().position;
@@ -110,9 +140,22 @@ const Host* LivenessJudge::member_that_could_produce() const {
     };
     const auto& newest = **std::ranges::max_element(all, {}, position);
     const auto log = read_log(newest);
-    if (log.head == nullptr || world_.loses_reports || !last_heard_overridden_.empty()) return nullptr;
+    if (log.head == nullptr || !last_heard_overridden_.empty()) return nullptr;
     if (std::ranges::any_of(all, [&](const Host* host) { return halts_on_purpose(*host, log); }))
         return nullptr;
+    if (log.head->orphaned && !std::ranges::all_of(all, reports_reorganisations)) return nullptr;
+    const auto unsuited = [&](const Host* host) { return !suits_op_conductor(*host, log); };
+    if (world_.setup == Setup::compat_go && std::ranges::count_if(all, unsuited) > 1) return nullptr;
+    const auto may_lead = [&](const Host& host) {
+        return votes(host, log) && takes_part(host, newest) && !is_paused(host);
+    };
+    const auto can_continue = [&](const Host& host) {
+        if (!log.head->orphaned) return host.node.builds() && log_brings_to_head(host.node, log, chain_);
+        return witnesses_reorganisation(host, log) && std::ranges::any_of(all, [&](const Host* second) {
+                   return second != &host && may_lead(*second) && world_.reaches(host, second) &&
+                          witnesses_reorganisation(*second, log);
+               });
+    };
     const auto voters =
         std::ranges::count(log.members.servers, consensus::Suffrage::voter, &consensus::Server::suffrage);
     for (const auto* host : all) {
@@ -126,14 +169,16 @@ const Host* LivenessJudge::member_that_could_produce() const {
         if (voters == 1 && host->conductor && !host->conductor->is_elected() &&
             !std::ranges::all_of(host->peers, answers))
             continue;
-        if (2 * reached > voters && votes(*host, log) && takes_part(*host, newest) && !is_paused(*host) &&
-            host->node.builds() && log_brings_to_head(host->node, log, chain_))
-            return host;
+        if (at_full_speed && (host->node.build_time >= block_time || host->node.unhealthy)) continue;
+        if (2 * reached > voters && may_lead(*host) && can_continue(*host)) return host;
     }
     return nullptr;
 }
 
 bool LivenessJudge::deserves_to_lead(const Host& leader) const {
+    // Such a leader cannot know that the others fail the same gate.
+    const bool compares = world_.setup != Setup::compat_go && std::ranges::none_of(hosts(), &Host::mute);
+    if (leader.node.unhealthy && !compares) return false;
     if (!leader.node.builds() || leader.node.build_time > block_time || world_.has_cuts() ||
         world_.schedule.now() < world_.disturbed_at + aftermath)
         return false;
@@ -154,9 +199,10 @@ void LivenessJudge::sample() {
     }
     const auto* able = chain_.runs() ? nullptr : member_that_could_produce();
     able_since_ = able == nullptr ? std::nullopt : std::optional{able_since_.value_or(now)};
-    if (able != nullptr && now - *able_since_ > progress_limit + able->node.build_time)
+    if (able != nullptr && now - *able_since_ > progress_limit + time_to_notice(*able) + able->node.build_time)
         accuse("progress: the chain stands although " + able->id + " could produce");
 
+    judge_pace();
     const Host* leader = nullptr;
     for (const auto* host : hosts())
         if (host->conductor && host->conductor->is_elected() && chain_.runs() && deserves_to_lead(*host))
@@ -170,6 +216,24 @@ void LivenessJudge::sample() {
     calm_leader_unhealthy_ = unhealthy;
 }
 
+void LivenessJudge::judge_pace() {
+    const auto* block = chain_.last_published();
+    if (std::exchange(judged_block_, block) == block) return;
+    const auto before = std::exchange(lag_, chain_.published_at() - block->built);
+    const bool lags = lag_ > before && lag_ > block_time &&
+                      lag_ > settings_of(*hosts().front()).daemon.health.unsafe_interval;
+    const auto* faster = lags ? member_that_could_produce(true) : nullptr;
+    lagging_blocks_ = faster == nullptr ? 0 : lagging_blocks_ + 1;
+    if (faster != nullptr && lagging_blocks_ > most_lagging_blocks)
+        accuse("pace: the chain falls ever further behind the clock although " + faster->id + " is ready");
+}
+
+void LivenessJudge::log_reset(const Host& leader) {
+    const auto* head = read_log(leader).head;
+    if (head != nullptr && !head->orphaned && world_.reset_asked_at < world_.schedule.now() - 1s)
+        accuse("reset: " + leader.id + " gives up a head that L1 has not dropped");
+}
+
 void LivenessJudge::elected(const Host& host) {
     const auto now = world_.schedule.now();
     const auto* before = std::exchange(calm_leader_, nullptr);
@@ -178,11 +242,13 @@ void LivenessJudge::elected(const Host& host) {
         accuse("calm: " + host.id + " is elected although " + before->id +
                " produces, and no better member is ready");
 
-    idle_elections_.push_back(now);
-    const auto since = std::max({now - 1min, chain_.published_at(), world_.disturbed_at + aftermath});
-    while (!idle_elections_.empty() && idle_elections_.front() < since) idle_elections_.pop_front();
-    if (idle_elections_.size() > most_elections_a_minute)
-        accuse("calm: leadership circles while no block comes");
+    if (world_.setup == Setup::compat_go) return;  // op-conductor sets no limit
+    elections_.push_back({now, elections_.empty() || chain_.published_at() > elections_.back().at});
+    const auto since = std::max(now - 1min, world_.disturbed_at + aftermath);
+    while (!elections_.empty() && elections_.front().at < since) elections_.pop_front();
+    if (elections_.size() > most_elections_a_minute) accuse("calm: leadership circles");
+    if (std::ranges::count_if(elections_, &Election::after_block) > most_relapses_a_minute)
+        accuse("calm: leadership circles, with blocks in between");
 }
 
 }  // namespace conductor::sim::hosts

@@ -19,12 +19,17 @@ class LivenessJudge {
 public:
     /// A block must follow this soon when one member could produce it.
     static constexpr Duration progress_limit = std::chrono::seconds{30};
-    /// While no block comes.
     static constexpr std::size_t most_elections_a_minute = 15;
+    /// Of these, the ones that a block has preceded.
+    static constexpr std::ptrdiff_t most_relapses_a_minute = 6;
+    /// So many blocks in a row may fall further behind the clock, once they are too old for the health check.
+    static constexpr unsigned most_lagging_blocks = 10;
 
     LivenessJudge(World& world, const Chain& chain);
 
     void elected(const Host& host);
+    /// That leader is about to store a reset entry.
+    void log_reset(const Host& leader);
     /// The chain stands although a member could produce, and the limit has not passed yet.
     [[nodiscard]] bool waits_for_block() const { return able_since_.has_value() && violation_.empty(); }
     /// The first one; empty if there is none.
@@ -32,9 +37,10 @@ public:
 
 private:
     void sample();
+    void judge_pace();
     void accuse(const std::string& text);
     [[nodiscard]] std::vector<const Host*> hosts() const;
-    [[nodiscard]] const Host* member_that_could_produce() const;
+    [[nodiscard]] const Host* member_that_could_produce(bool at_full_speed = false) const;
     [[nodiscard]] bool deserves_to_lead(const Host& leader) const;
 
     World& world_;
@@ -44,7 +50,14 @@ private:
     const Host* calm_leader_{nullptr};
     bool calm_leader_unhealthy_{false};
     Instant calm_since_{};
-    std::deque<Instant> idle_elections_;
+    struct Election {
+        Instant at;
+        bool after_block;
+    };
+    std::deque<Election> elections_;
+    const Block* judged_block_{nullptr};
+    Duration lag_{};
+    unsigned lagging_blocks_{0};
     std::string violation_;
 };
 

@@ -17,7 +17,8 @@ namespace conductor::sim::hosts {
 namespace {
 
 constexpr const char* usage =
-    "usage: sim_hosts [--seeds N] [--first S] [--every K] [--story NAME] [--fault NAME] [--twice]\n"
+    "usage: sim_hosts [--seeds N] [--first S] [--every K] [--story NAME] [--setup NAME] [--fault NAME] "
+    "[--twice]\n"
     "       sim_hosts --seed S [--story NAME] [--trace] [--shrink] [--skip N,...]\n"
     "       sim_hosts --advice [--seed CASE [--trace]] [--every K]\n"
     "       sim_hosts --advice --case NAME [--seeds N]\n"
@@ -28,6 +29,7 @@ struct Options {
     std::optional<std::uint64_t> seeds;
     std::uint64_t every{1};
     std::string story;
+    std::optional<Setup> setup;
     std::optional<std::size_t> advice_case;  ///< otherwise the seed is the number of the case
     std::string fault;
     std::set<unsigned> skipped;
@@ -51,6 +53,16 @@ const Story& story_for(const Options& options, std::uint64_t seed) {
     return options.story.empty() ? story_of(seed) : *std::ranges::find(stories(), options.story, &Story::name);
 }
 
+Setup setup_for(const Options& options, std::uint64_t seed) {
+    if (options.setup || options.advice) return options.setup.value_or(Setup::packaged);
+    const auto count = static_cast<std::uint64_t>(story_for(options, seed).last_setup) + 1;
+    return static_cast<Setup>(consensus::Random{~seed}.next() % count);
+}
+
+std::string setup_name(Setup setup) {
+    return std::string{setup_names.at(static_cast<std::size_t>(setup))};
+}
+
 std::optional<std::size_t> advice_case_named(const std::string& name) {
     for (std::size_t number = 0; number < advice_cases(); ++number)
         if (advice_case_name(number) == name) return number;
@@ -60,7 +72,7 @@ std::optional<std::size_t> advice_case_named(const std::string& name) {
 Run run_seed(const Options& options, std::uint64_t seed) {
     last_words = {};
     ("in seed " + std::to_string(seed) + "\n").copy(last_words.data(), last_words.size() - 1);
-    World world{seed};
+    World world{seed, setup_for(options, seed)};
     if (options.trace) world.trace.write_to(std::cout);
     Twists twists{world, options.skipped};
     Run run;
@@ -106,6 +118,7 @@ void shrink(Options options, std::uint64_t seed, const Run& whole) {
     for (const auto twist : options.skipped) skipped.push_back(std::to_string(twist));
     std::cout << "  smallest:" << (options.advice ? " --advice" : "")
               << (options.story.empty() ? "" : " --story " + options.story)
+              << (options.setup ? " --setup " + setup_name(*options.setup) : "")
               << (options.fault.empty() ? "" : " --fault " + options.fault) << " --seed " << seed
               << (skipped.empty() ? "" : " --skip " + text::join(skipped, ",")) << " --trace\n";
 }
@@ -129,7 +142,7 @@ int run_seeds(const Options& options) {
         std::cout << "seed " << seed << " ("
                   << (options.advice ? advice_case_name(options.advice_case.value_or(seed))
                                      : story_for(options, seed).name)
-                  << "): " << run.violation << std::endl;
+                  << ", " << setup_name(setup_for(options, seed)) << "): " << run.violation << std::endl;
         if (options.shrink) shrink(options, seed, run);
     }
     for (const auto& [ending, times] : endings) std::cout << "  " << times << " " << ending << '\n';
@@ -177,6 +190,9 @@ bool read_option(Options& options, const std::string& name, const std::string& v
         options.every = *number;
     } else if (name == "--story" && std::ranges::count(stories(), value, &Story::name) > 0) {
         options.story = value;
+    } else if (const auto* setup = std::ranges::find(setup_names, value);
+               name == "--setup" && setup != setup_names.end()) {
+        options.setup = static_cast<Setup>(setup - setup_names.begin());
     } else if (name == "--case" && advice_case_named(value)) {
         options.advice_case = advice_case_named(value);
     } else if (const auto* fault = std::ranges::find(planted_names, value);

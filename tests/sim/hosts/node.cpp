@@ -9,7 +9,12 @@ namespace conductor::sim::hosts {
 
 using namespace std::chrono_literals;
 
-Node::Node(Host& host, NodeKind node_kind) : kind{node_kind}, host_{host}, blocks_{&host.chain.genesis()} {
+Node::Node(Host& host, NodeKind node_kind)
+    : kind{node_kind},
+      import_time{host.world.random.between(0ms, 15ms)},
+      build_time{host.world.random.between(0ms, 300ms)},
+      host_{host},
+      blocks_{&host.chain.genesis()} {
     host.world.schedule.after(host.world.random.between(1ms, block_time), [this] { tick(); });
 }
 
@@ -86,9 +91,13 @@ void Node::resync(const Block& last) {
 }
 
 // Base's node clings to a block whose commit has failed.
-bool Node::builds() const {
+bool Node::sound() const {
     const bool clings = kind == NodeKind::base && sealed_ != nullptr && !committing_;
-    return up_ && !stalled && !engine_down && !headless && !clings && allows(newest());
+    return up_ && !stalled && !engine_down && !headless && !clings;
+}
+
+bool Node::builds() const {
+    return sound() && allows(newest());
 }
 
 const Block* Node::at(BlockNumber number) const {
@@ -158,8 +167,19 @@ control::Answer Node::override_conductor() {
     return control::Done{};
 }
 
+bool Node::is_busy_with(const Block& block) {
+    if (!imports_late || active_ || block.number.value() % 10 != 0) return false;
+    auto& schedule = host_.world.schedule;
+    if (std::exchange(importing_, &block) != &block) {
+        imported_at_ = schedule.now() + 3s;
+        schedule.after(3s, [this, &block] { insert(block); });
+    }
+    return schedule.now() < imported_at_;
+}
+
 void Node::insert(const Block& block) {
     if (block.parent != head().hash || block.invalid || above_engine || (imports_nothing && !active_)) return;
+    if (is_busy_with(block)) return;
     // op-node does not check the origin, so it also takes a block that it has dropped.
     if (at(block.number) != &block) {
         blocks_.resize(block.number.value());
@@ -180,8 +200,14 @@ void Node::tick() {
             if (hears(other)) catch_up(other.node);
         return;
     }
-    if (stalled || above_engine || engine_down || headless) return;
-    if (build_time > Duration::zero() && host_.world.schedule.now() < building_since_ + build_time) return;
+    const auto unfinished = building_since_ + build_time - host_.world.schedule.now();
+    if (unfinished <= Duration::zero()) return seal();
+    if (build_time < block_time) host_.world.schedule.after(unfinished, [this] { seal(); });
+}
+
+void Node::seal() {
+    if (!active_ || committing_ || stalled || above_engine || engine_down || headless) return;
+    if (host_.world.schedule.now() < building_since_ + build_time) return;
     rebuilds_ = rebuilds_ || build_time > block_time;
     if (!allows(head())) return notice_l1();
     // After a failed commit op-node seals again, which may give another block.
@@ -219,7 +245,7 @@ void Node::publish(const Block& block) {
     stop_waits_ = block.invalid || block.parent != head().hash;
     insert(block);
     // A sequencer is building its own block of that number already.
-    host_.world.schedule.after(host_.world.random.between(1ms, 50ms), [this, &block] {
+    host_.world.schedule.after(host_.world.random.between(1ms, 50ms) + import_time, [this, &block] {
         for (auto& other : host_.world.hosts)
             if (other.node.hears(host_) && other.node.sealed_ == nullptr && !other.node.active_)
                 other.node.insert(block);
@@ -238,7 +264,7 @@ void Node::catch_up(const Node& other) {
         other.blocks_.rbegin(), other.blocks_.rend(),
         [&](const Block* block) { return block->published && block->number <= other.head().number; });
     if (last == other.blocks_.rend() || (rewound_to_ != nullptr && !allows(**last))) return;
-    while (head().number < (*last)->number) insert(*other.at(head().number.next()));
+    for (auto next = head().number.next(); next <= (*last)->number; next = next.next()) insert(*other.at(next));
 }
 
 }  // namespace conductor::sim::hosts

@@ -56,6 +56,8 @@ public:
     [[nodiscard]] bool up() const { return up_; }
     [[nodiscard]] bool active() const { return active_; }
     [[nodiscard]] bool overridden() const { return overridden_; }
+    /// Its programs work, on whatever branch.
+    [[nodiscard]] bool sound() const;
     /// It would produce if it were started.
     [[nodiscard]] bool builds() const;
     /// Calls that change it wait meanwhile.
@@ -74,13 +76,17 @@ public:
     bool unhealthy{false};             ///< its health check fails
     bool engine_down{false};           ///< op-node responds, and its engine does not
     bool headless{false};              ///< op-node is in a reset that does not end
-    Duration build_time{};             ///< of each block; a stop discards the work
-    bool above_engine{false};          ///< op-node neither builds nor imports until it is reset
-    unsigned failing_stops{0};         ///< so many calls to stop it get an error
-    unsigned starts{0};                ///< counts the starts of its sequencer
+    bool imports_late{false};          ///< it needs 3 s for every tenth block of another node
+    const Duration import_time;
+    Duration build_time;        ///< of each block; a stop discards the work
+    bool above_engine{false};   ///< op-node neither builds nor imports until it is reset
+    unsigned failing_stops{0};  ///< so many calls to stop it get an error
+    unsigned starts{0};         ///< counts the starts of its sequencer
 
 private:
     void tick();
+    void seal();
+    [[nodiscard]] bool is_busy_with(const Block& block);
     void commit();
     void committed(bool stored);
     void publish(const Block& block);
@@ -93,6 +99,8 @@ private:
     std::vector<const Block*> blocks_;  // by number
     const Block* sealed_{nullptr};      // built, and not published yet
     const Block* rewound_to_{nullptr};
+    const Block* importing_{nullptr};
+    Instant imported_at_{};
     std::uint64_t safe_{0};
     Instant overridden_at_{};
     Instant building_since_{};

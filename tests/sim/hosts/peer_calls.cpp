@@ -9,6 +9,7 @@ member::Member& PeerCalls::member() const {
 }
 
 const Host* PeerCalls::listed(const ServerId& id) const {
+    if (settings_.peers.rpc.empty()) return nullptr;
     const auto& peers = process_.host.peers;
     const auto found = std::ranges::find(peers, id.text(), &Host::id);
     return found == peers.end() ? nullptr : *found;
@@ -23,6 +24,13 @@ std::string PeerCalls::rpc_host(const ServerId& id) const {
 
 std::string PeerCalls::rpc_url(const ServerId& id) const {
     return id.text() == process_.host.id ? std::string{} : "http://" + rpc_host(id) + ":8547";
+}
+
+Host* PeerCalls::reporter(const consensus::Server& server) const {
+    const auto& world = process_.world;
+    auto* other = world.at(rpc_host(server.id));
+    if (other == nullptr || other->mute || process_.host.mute || world.loses_reports) return nullptr;
+    return world.setup == Setup::drop_in && other->chain.last_published() != nullptr ? nullptr : other;
 }
 
 void PeerCalls::poll(const control::MembershipView& membership) {
@@ -49,7 +57,7 @@ void PeerCalls::poll_again() {
     for (const auto& server : others_) {
         awaited->insert(server.id);
         process_.call<peer_status::Status>(
-            world.loses_reports ? nullptr : world.at(rpc_host(server.id)), settings_.peers.poll_interval,
+            reporter(server), settings_.peers.poll_interval,
             [](Conductor& other, const Respond<peer_status::Status>& respond) {
                 other.member().own_status(respond);
             },
@@ -75,6 +83,7 @@ void PeerCalls::poll_again() {
 void PeerCalls::ask(member::MembershipPorts::Purpose /*purpose*/, Answered done) {
     using peer_status::PeerAnswer;
     const auto& host = process_.host;
+    if (settings_.peers.rpc.empty()) return process_.later({}, [done] { done({}); });
     const auto answers = std::make_shared<member::PeerAnswers>();
     for (const auto* peer : host.peers) {
         if (peer == &host) continue;

@@ -23,6 +23,8 @@ public:
 private:
     [[nodiscard]] member::Member& member() const;
     [[nodiscard]] const Host* listed(const ServerId& id) const;
+    /// The host that gets the question for this member's report; null if it is lost.
+    [[nodiscard]] Host* reporter(const consensus::Server& server) const;
     [[nodiscard]] std::string rpc_host(const ServerId& id) const;
     [[nodiscard]] Duration limit() const { return settings_.peers.poll_timeout + 2 * process_.world.distance; }
 

@@ -18,14 +18,6 @@ Hosts standbys_of(Hosts hosts) {
     return hosts;
 }
 
-void require_first_block(World& world, Duration limit, const std::string& when) {
-    const auto began = world.schedule.now();
-    while (world.chains.front().published_at() <= began) {
-        require(world.schedule.now() < began + limit, "progress: no block in time " + when);
-        world.actors.sleep(100ms);
-    }
-}
-
 void require_every_slot(World& world, Duration time, const std::string& when) {
     for (const auto end = world.schedule.now() + time; world.schedule.now() < end;) {
         world.actors.sleep(200ms);

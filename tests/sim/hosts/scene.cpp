@@ -51,6 +51,11 @@ Hosts found_cluster(World& world, NodeKind kind, const std::string& prefix) {
     world.actors.sleep(1500ms);
     require_done(command(any_of(hosts), {"bootstrap"}), "bootstrap");
     world.actors.sleep(world.random.between(3s, 6s));
+    if (world.setup == Setup::no_reports) {
+        any_of(hosts).mute = true;
+        any_of(hosts).mute = true;
+        world.actors.sleep(3s);
+    }
     std::iter_swap(hosts.begin(), std::ranges::find(hosts, &sequencer_of(hosts)));
     if (world.one_in(2)) std::swap(hosts[1], hosts[2]);
     return hosts;
@@ -149,6 +154,14 @@ void require_blocks(const Hosts& hosts, Duration limit, const std::string& when)
     require(blocks_come(hosts, limit), "progress: no blocks " + when);
 }
 
+void require_first_block(World& world, Duration limit, const std::string& when) {
+    const auto began = world.schedule.now();
+    while (world.chains.front().published_at() <= began) {
+        require(world.schedule.now() < began + limit, "progress: no block in time " + when);
+        world.actors.sleep(100ms);
+    }
+}
+
 void let_the_judges_decide(World& world) {
     while (std::ranges::any_of(world.judges, &LivenessJudge::waits_for_block)) world.actors.sleep(500ms);
 }
@@ -164,7 +177,7 @@ void mend(const Hosts& hosts) {
         host->node.gossips = true;
         host->node.failing_stops = 0;
         host->node.builder_down = host->node.imports_nothing = false;
-        host->saves_fail = false;
+        host->saves_fail = host->mute = false;
     }
     world.actors.sleep(5s);
     std::string last = "no problem";

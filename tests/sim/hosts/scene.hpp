@@ -32,6 +32,7 @@ bool act_on(const cluster_view::Advice& advice, const Sight& sight, const Hosts&
 void require(bool holds, const std::string& otherwise);
 void require_done(const Outcome& outcome, const std::string& what);
 void require_one_chain(const World& world);
+void require_first_block(World& world, Duration limit, const std::string& when);
 /// Within `limit` two blocks must be published in a row.
 void require_blocks(const Hosts& hosts, Duration limit, const std::string& when);
 /// If the chain stands although a member could produce, waits for a block or for the end of the limit.

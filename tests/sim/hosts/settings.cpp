@@ -2,11 +2,31 @@
 
 #include "core/daemon/control/control_settings.hpp"
 #include "core/daemon/startup/part_options.hpp"
+#include "core/plugin/network_lookup.hpp"
 #include "world.hpp"
 
 namespace conductor::sim::hosts {
 
 namespace {
+
+config::Environment variables_of(const Host& host, Setup setup, const std::string& peers) {
+    config::Environment out{{"OP_CONDUCTOR_RAFT_SERVER_ID", host.id},
+                            {"OP_CONDUCTOR_CONSENSUS_ADVERTISED", host.raft_address()},
+                            {"OP_CONDUCTOR_RPC_ADDR", "0.0.0.0"},
+                            {"OP_CONDUCTOR_RPC_PORT", "8547"},
+                            {"OP_CONDUCTOR_WITNESS", host.witness ? "true" : "false"},
+                            {"OP_CONDUCTOR_PRIORITY", std::to_string(host.priority)}};
+    if (setup == Setup::readme)
+        out.emplace("OP_CONDUCTOR_NETWORK", "unichain-mainnet");  // blocks of 1 s
+    else
+        out.insert(
+            {{"OP_CONDUCTOR_HEALTHCHECK_INTERVAL", "1"}, {"OP_CONDUCTOR_HEALTHCHECK_UNSAFE_INTERVAL", "12"}});
+    if (setup == Setup::compat_go) out.emplace("OP_CONDUCTOR_COMPAT", "go");
+    if (setup == Setup::compat_go || setup == Setup::drop_in) return out;
+    out.insert({{"OP_CONDUCTOR_PEERS_RPC", peers}, {"OP_CONDUCTOR_PAUSED_PERSIST", "true"}});
+    if (setup != Setup::readme) out.emplace("OP_CONDUCTOR_CONTROL_BLOCK_TIMEOUT", "4s");
+    return out;
+}
 
 HostSettings read_settings(const Host& host, const std::string& peers) {
     const config::Files no_files{[](const std::string&) -> Result<config::FileText, ErrorText> {
@@ -15,20 +35,16 @@ HostSettings read_settings(const Host& host, const std::string& peers) {
                                  [](const std::string&) { return false; },
                                  [](const std::string&) { return std::vector<std::string>{}; }};
     HostSettings out;
-    out.local = config::find_local_daemon({{"OP_CONDUCTOR_RAFT_SERVER_ID", host.id},
-                                           {"OP_CONDUCTOR_CONSENSUS_ADVERTISED", host.raft_address()},
-                                           {"OP_CONDUCTOR_PEERS_RPC", peers},
-                                           {"OP_CONDUCTOR_RPC_ADDR", "0.0.0.0"},
-                                           {"OP_CONDUCTOR_RPC_PORT", "8547"},
-                                           {"OP_CONDUCTOR_HEALTHCHECK_INTERVAL", "1"},
-                                           {"OP_CONDUCTOR_HEALTHCHECK_UNSAFE_INTERVAL", "12"},
-                                           {"OP_CONDUCTOR_CONTROL_BLOCK_TIMEOUT", "4s"},
-                                           {"OP_CONDUCTOR_WITNESS", host.witness ? "true" : "false"},
-                                           {"OP_CONDUCTOR_PRIORITY", std::to_string(host.priority)},
-                                           {"OP_CONDUCTOR_PAUSED_PERSIST", "true"}},
-                                          no_files);
+    out.local = config::find_local_daemon(variables_of(host, Setup::packaged, peers), no_files);
+    config::Dependencies deps;
+    deps.environment = variables_of(host, host.world.setup, peers);
+    deps.files = no_files;
+    deps.profile = [](const std::string& name) {
+        return plugin::read_network(name, {plugin::network_providers().back()});
+    };
+    out.daemon = config::load_unchecked(deps, out.local.problems);
     if (!out.local.problems.empty()) throw Violation{"settings: " + out.local.problems.front()};
-    const auto& settings = out.local.settings;
+    const auto& settings = out.daemon;
     out.raft = daemon::raft_node_options(settings, host.raft_address()).raft;
     out.member =
         daemon::member_settings(settings, "simulated", 1, {}, {control::CheckPlan{{.instance = "op-node"}}});
@@ -43,7 +59,8 @@ const HostSettings& settings_of(const Host& host) {
     std::string peers;
     for (const auto* peer : host.peers)
         peers += (peers.empty() ? "" : ",") + peer->id + "=http://" + peer->ip + ":8547";
-    const auto key = host.id + (host.witness ? " witness " : " ") + std::to_string(host.priority) + peers;
+    const auto key = host.id + (host.witness ? " witness " : " ") + std::to_string(host.priority) + peers +
+                     std::string{setup_names.at(static_cast<std::size_t>(host.world.setup))};
     const auto found = known.find(key);
     return found != known.end() ? found->second : known.emplace(key, read_settings(host, peers)).first->second;
 }

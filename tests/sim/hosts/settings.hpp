@@ -1,4 +1,4 @@
-// The settings of a host: those of the packaged conductord.env, read and converted by the daemon's own code.
+// The settings of a host: those of its setup, read and converted by the daemon's own code.
 #pragma once
 
 #include "core/conductor/member/member.hpp"
@@ -10,7 +10,8 @@ namespace conductor::sim::hosts {
 struct Host;
 
 struct HostSettings {
-    config::LocalDaemon local;
+    config::Settings daemon;
+    config::LocalDaemon local;  ///< for conductorctl, whose operator always knows all members
     consensus::Settings raft;
     member::Settings member;
 };

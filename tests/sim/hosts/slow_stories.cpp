@@ -10,8 +10,11 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr Duration packaged_block_timeout = 4s;
 constexpr Duration time_to_settle = 8s;
+
+Duration block_timeout(const World& world) {
+    return world.setup == Setup::readme ? 2 * block_time : 4s;
+}
 
 unsigned starts_of(const Hosts& hosts) {
     unsigned starts = 0;
@@ -28,7 +31,7 @@ void require_successor(const Hosts& hosts, const Host& old, Duration limit, cons
 void stall_the_sequencer(const Hosts& hosts) {
     auto& old = sequencer_of(hosts);
     old.node.stalled = true;
-    require_successor(hosts, old, packaged_block_timeout + 2 * block_time, "a stall");
+    require_successor(hosts, old, block_timeout(old.world) + 2 * block_time, "a stall");
     old.node.stalled = false;
     old.world.actors.sleep(time_to_settle);
 }
@@ -40,7 +43,7 @@ void silent_fault(World& world, Twists& twists) {
     const auto lose_gossip = [&] {
         auto& old = sequencer_of(hosts);
         old.node.gossips = false;
-        require_successor(hosts, old, packaged_block_timeout + 5 * block_time, "the loss of its gossip");
+        require_successor(hosts, old, block_timeout(world) + 5 * block_time, "the loss of its gossip");
         old.node.restart();  // Base's node may cling to its last block
         old.node.gossips = true;
         world.actors.sleep(time_to_settle);
@@ -49,7 +52,7 @@ void silent_fault(World& world, Twists& twists) {
         const auto before = starts_of(hosts);
         auto& node = sequencer_of(hosts).node;
         node.stalled = true;
-        world.actors.sleep(packaged_block_timeout - 2 * block_time - 100ms);
+        world.actors.sleep(std::max<Duration>(block_timeout(world) - 2 * block_time - 100ms, {}));
         node.stalled = false;
         world.actors.sleep(time_to_settle);
         require(starts_of(hosts) == before, "stable leader: one slow block has moved the sequencer");

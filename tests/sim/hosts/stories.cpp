@@ -11,6 +11,7 @@
 #include "reorganisation_stories.hpp"
 #include "scene.hpp"
 #include "slow_stories.hpp"
+#include "succession_stories.hpp"
 
 namespace conductor::sim::hosts {
 
@@ -32,7 +33,7 @@ void Twists::draw(unsigned fewest, unsigned most, const std::vector<std::functio
 namespace {
 
 void restart_conductor(Host& host) {
-    host.kill();
+    host.world.one_in(3) ? host.shut_down() : host.kill();
     host.world.actors.sleep(host.world.random.between(50ms, 2s));
     host.start();
 }
@@ -460,38 +461,46 @@ void two_operators(World& world, Twists& /*twists*/) {
     mend(hosts);
 }
 
-constexpr std::array<Story, 32> all_stories{{{"storm", 5, storm},
-                                             {"override", 6, overridden},
-                                             {"override_ended", 2, override_ended},
-                                             {"override_outgrown", 1, override_outgrown},
-                                             {"partition", 2, partition},
-                                             {"power_cut", 2, power_cut},
-                                             {"standby", 1, standby},
-                                             {"addresses", 1, wrong_addresses},
-                                             {"founder_restored", 1, founder_restored},
-                                             {"directory_copied", 1, directory_copied},
-                                             {"bootstrap", 2, bootstrap_everywhere},
-                                             {"recover", 1, recovered},
-                                             {"killed_commands", 1, killed_commands},
-                                             {"two_operators", 2, two_operators},
-                                             {"silent_fault", 1, silent_fault},
-                                             {"common_stall", 1, common_stall},
-                                             {"witness", 1, with_witness},
-                                             {"override_anywhere", 4, override_anywhere},
-                                             {"override_stands_still", 1, override_stands_still},
-                                             {"override_replaces_a_block", 1, override_replaces_a_block},
-                                             {"l1_reorganised", 3, l1_reorganised},
-                                             {"window_expired", 1, window_expired},
-                                             {"confused_node", 1, confused_node},
-                                             {"far_behind", 1, far_behind_after_power_cut},
-                                             {"single_link_cut", 1, single_link_cut},
-                                             {"builders_down", 1, builders_down},
-                                             {"standbys_import_nothing", 1, standbys_import_nothing},
-                                             {"long_outage", 1, long_outage},
-                                             {"short_engines", 1, engines_come_back_short},
-                                             {"slow_nodes", 2, slow_nodes},
-                                             {"conductors_stall", 1, conductors_stall},
-                                             {"preferred_member", 1, preferred_member}}};
+constexpr std::array<Story, 39> all_stories{
+    {{"storm", 5, storm, Setup::drop_in},
+     {"override", 6, overridden, Setup::drop_in},
+     {"override_ended", 2, override_ended, Setup::drop_in},
+     {"override_outgrown", 1, override_outgrown, Setup::drop_in},
+     {"partition", 2, partition, Setup::drop_in},
+     {"power_cut", 2, power_cut, Setup::drop_in},
+     {"standby", 1, standby, Setup::priorities},
+     {"addresses", 1, wrong_addresses, Setup::drop_in},
+     {"founder_restored", 1, founder_restored, Setup::priorities},
+     {"directory_copied", 1, directory_copied, Setup::drop_in},
+     {"bootstrap", 2, bootstrap_everywhere, Setup::priorities},
+     {"recover", 1, recovered, Setup::priorities},
+     {"killed_commands", 1, killed_commands, Setup::readme},
+     {"two_operators", 2, two_operators, Setup::drop_in},
+     {"silent_fault", 1, silent_fault, Setup::readme},
+     {"common_stall", 1, common_stall, Setup::readme},
+     {"witness", 1, with_witness, Setup::priorities},
+     {"override_anywhere", 4, override_anywhere, Setup::drop_in},
+     {"override_stands_still", 1, override_stands_still, Setup::drop_in},
+     {"override_replaces_a_block", 1, override_replaces_a_block, Setup::drop_in},
+     {"l1_reorganised", 3, l1_reorganised, Setup::readme},
+     {"window_expired", 1, window_expired, Setup::drop_in},
+     {"confused_node", 1, confused_node, Setup::drop_in},
+     {"far_behind", 1, far_behind_after_power_cut, Setup::drop_in},
+     {"single_link_cut", 1, single_link_cut, Setup::drop_in},
+     {"builders_down", 1, builders_down, Setup::readme},
+     {"standbys_import_nothing", 1, standbys_import_nothing, Setup::readme},
+     {"long_outage", 1, long_outage, Setup::priorities},
+     {"short_engines", 1, engines_come_back_short, Setup::drop_in},
+     {"slow_nodes", 2, slow_nodes, Setup::readme},
+     {"conductors_stall", 1, conductors_stall, Setup::readme},
+     {"preferred_member", 1, preferred_member, Setup::readme},
+     {"single_faults", 3, single_faults, Setup::compat_go},
+     {"one_sound_member", 2, one_sound_member, Setup::no_reports},
+     {"gate_of_load", 1, gate_of_load, Setup::no_reports},
+     {"preferred_relapses", 1, preferred_member_relapses, Setup::readme},
+     {"late_imports", 1, late_imports, Setup::readme},
+     {"best_successor", 1, best_successor_leads, Setup::drop_in},
+     {"shallow_reorganisation", 1, shallow_reorganisation, Setup::drop_in}}};
 
 }  // namespace
 

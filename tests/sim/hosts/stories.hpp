@@ -28,6 +28,7 @@ struct Story {
     std::string_view name;
     unsigned weight;  ///< its share of the seeds
     void (*tell)(World& world, Twists& twists);
+    Setup last_setup;  ///< what it demands is promised for this setup and all earlier ones
 };
 
 [[nodiscard]] std::span<const Story> stories();

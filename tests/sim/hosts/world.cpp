@@ -30,6 +30,15 @@ void Host::kill() {
         if (other.conductor && powered && world.reaches(other, this)) other.conductor->connection_closed(id);
 }
 
+void Host::shut_down() {
+    if (!awake()) return kill();
+    say("conductord gets SIGTERM");
+    world.disturb();
+    conductor->shut_down();
+    for (const auto end = world.schedule.now() + 6s; conductor; world.actors.sleep(50ms))
+        if (world.schedule.now() > end) throw Violation{"shutdown: " + id + " does not exit"};
+}
+
 void Host::power_off() {
     say("loses power");
     powered = false;
@@ -51,7 +60,8 @@ void Host::say(const std::string& text) const {
     world.say(id + ": " + text);
 }
 
-World::World(std::uint64_t seed) : random{seed}, latency_{random.between(100us, 3ms)} {}
+World::World(std::uint64_t seed, Setup its_setup)
+    : setup{its_setup}, random{seed}, latency_{random.between(100us, 3ms)} {}
 
 std::vector<Host*> World::add_cluster(const std::vector<std::string>& ids, NodeKind kind) {
     auto& chain = chains.emplace_back(schedule, chains.size() + 1);
@@ -59,6 +69,7 @@ std::vector<Host*> World::add_cluster(const std::vector<std::string>& ids, NodeK
     std::vector<Host*> cluster;
     for (const auto& id : ids) {
         auto& host = hosts.emplace_back(*this, chain, id, "10.0.0." + std::to_string(hosts.size() + 1), kind);
+        if (setup == Setup::priorities) host.priority = below(3);
         cluster.push_back(routes_[host.ip] = &host);
     }
     for (auto* host : cluster) host->peers = cluster;
@@ -105,10 +116,10 @@ void World::deliver(Host& to, std::function<void(Conductor&)> work) {
     to.conductor->later({}, [&to, work = std::move(work)] { work(*to.conductor); });
 }
 
-void World::elected(const Host& host) {
-    ++elections;
-    for (std::size_t i = 0; i < chains.size(); ++i)
-        if (&chains[i] == &host.chain) judges[i].elected(host);
+LivenessJudge& World::judge_of(const Host& host) {
+    std::size_t place = 0;
+    while (&chains.at(place) != &host.chain) ++place;
+    return judges.at(place);
 }
 
 std::int64_t World::unix_ms() const {

@@ -15,6 +15,7 @@
 #include "data_directory.hpp"
 #include "liveness_judge.hpp"
 #include "node.hpp"
+#include "setup.hpp"
 #include "tests/sim/cluster/trace.hpp"
 
 namespace conductor::sim::hosts {
@@ -31,6 +32,8 @@ struct Host {
     void start();
     /// Ends conductord with SIGKILL.
     void kill();
+    /// Sends SIGTERM, and waits for the exit.
+    void shut_down();
     void power_off();
     void freeze(Duration time);
 
@@ -47,6 +50,7 @@ struct Host {
     bool witness{false};        ///< set it before the first start; its node is then never up
     std::uint64_t priority{0};  ///< set it before the first start
     bool powered{true};
+    bool mute{false};        ///< it neither gives nor gets reports, as an older version behind a firewall
     bool saves_fail{false};  ///< of its saved state; the log is not affected
     Instant frozen_until{};  ///< of conductord
     Node node;
@@ -60,7 +64,7 @@ using Respond = std::function<void(Reply)>;
 
 class World {
 public:
-    explicit World(std::uint64_t seed);
+    World(std::uint64_t seed, Setup its_setup);
 
     /// Adds hosts that serve a new chain and know each other. Their conductors do not run yet.
     std::vector<Host*> add_cluster(const std::vector<std::string>& ids, NodeKind kind);
@@ -97,8 +101,9 @@ public:
     void say(const std::string& text);
     /// A fault or a command explains the elections of the next seconds.
     void disturb() { disturbed_at = std::max(disturbed_at, schedule.now()); }
-    void elected(const Host& host);
+    [[nodiscard]] LivenessJudge& judge_of(const Host& host);
 
+    const Setup setup;
     Schedule schedule;
     Actors actors{schedule};
     consensus::Random random;
@@ -108,6 +113,7 @@ public:
     std::deque<Host> hosts;
     Instant disturbed_at{};
     unsigned elections{0};
+    Instant reset_asked_at{Instant::min()};  ///< by an operator
     bool cuts_reject{false};    ///< a cut is a firewall that refuses connections, and no silent loss
     bool loses_reports{false};  ///< Raft works, but no member gets the status of another
     Duration distance{};        ///< the time that a message between two hosts takes in addition; set it first

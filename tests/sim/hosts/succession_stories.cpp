@@ -1,0 +1,146 @@
+#include "succession_stories.hpp"
+
+#include "conductor.hpp"
+#include "reorganisation_stories.hpp"
+#include "scene.hpp"
+
+namespace conductor::sim::hosts {
+
+using namespace std::chrono_literals;
+
+namespace {
+
+void set_priority(Host& host, std::uint64_t priority) {
+    host.shut_down();
+    host.priority = priority;
+    host.start();
+    host.world.actors.sleep(3s);
+}
+
+}  // namespace
+
+// Each fault is repaired before the next one comes. The judges alone decide.
+void single_faults(World& world, Twists& twists) {
+    const auto hosts = found_cluster(world, NodeKind::op_node);
+    const auto strike = [&](void (*fault)(Host&)) {
+        return [&, fault] {
+            auto& host = world.one_in(4) ? any_of(hosts) : sequencer_of(hosts);
+            fault(host);
+            world.actors.sleep(4s);
+            let_the_judges_decide(world);
+            world.heal();
+            host.node.restart();
+            host.start();
+            require_blocks(hosts, 20s, "after the repair of " + host.id);
+        };
+    };
+    twists.draw(
+        1, 3,
+        {strike([](Host& host) { host.kill(); }), strike([](Host& host) { host.shut_down(); }),
+         strike([](Host& host) { host.power_off(); }), strike([](Host& host) { host.freeze(3s); }),
+         strike([](Host& host) { host.world.isolate(host); }), strike([](Host& host) { host.node.kill(); }),
+         strike([](Host& host) { host.node.stalled = true; }),
+         strike([](Host& host) { host.node.unhealthy = true; })});
+}
+
+// A standby's node fails, and then the leader's. That standby may also restart without its node.
+void one_sound_member(World& world, Twists& twists) {
+    const auto hosts = found_cluster(world, NodeKind::op_node);
+    const auto fail = [&](Node& node) {
+        if (world.one_in(2)) return node.kill();
+        node.stalled = true;
+    };
+    fail(hosts[1]->node);
+    twists.draw(0, 1, {[&] {
+                    hosts[1]->shut_down();
+                    hosts[1]->start();
+                }});
+    fail(hosts[0]->node);
+    world.actors.sleep(3s);
+    mend(hosts);
+}
+
+// A gate fails on whichever member sequences.
+void gate_of_load(World& world, Twists& /*twists*/) {
+    const auto hosts = found_cluster(world, NodeKind::op_node);
+    const auto elections_within = [&](Duration time) {
+        const auto before = world.elections;
+        for (const auto end = world.schedule.now() + time; world.schedule.now() < end;
+             world.actors.sleep(200ms))
+            for (auto* host : hosts) host->node.unhealthy = host->node.active();
+        return world.elections - before;
+    };
+    const auto at_once = elections_within(2s);
+    require(at_once > 0, "progress: the first failover is late");
+    require(at_once + elections_within(58s) <= 6, "calm: too many elections in the first minute");
+    if (world.one_in(4)) require(elections_within(1min) < 6, "calm: the elections do not become fewer");
+    mend(hosts);
+}
+
+// Its node crashes soon after each start of the sequencer.
+void preferred_member_relapses(World& world, Twists& /*twists*/) {
+    const auto hosts = found_cluster(world, NodeKind::op_node);
+    auto& node = hosts[1]->node;
+    set_priority(*hosts[1], 1);
+    Duration waited{};
+    for (int reign = 0; reign < 3; ++reign) {
+        const auto since = world.schedule.now();
+        for (; !node.active(); world.actors.sleep(500ms))
+            require(world.schedule.now() < since + 2min,
+                    "progress: the preferred member does not get leadership back");
+        const auto before = std::exchange(waited, world.schedule.now() - since);
+        require(reign < 2 || waited > before + 3s, "calm: a member that relapses does not wait longer");
+        world.actors.sleep(2s);
+        world.one_in(2) ? node.kill() : hosts[1]->power_off();
+        world.actors.sleep(2s);
+        hosts[1]->start();
+        node.restart();
+    }
+}
+
+void late_imports(World& world, Twists& /*twists*/) {
+    const auto hosts = found_cluster(world, NodeKind::op_node);
+    for (auto* host : hosts) host->node.imports_late = true;
+    const auto before = world.elections;
+    world.actors.sleep(45s);
+    require(world.elections == before, "calm: a late import counts as lost gossip");
+}
+
+void best_successor_leads(World& world, Twists& twists) {
+    const auto hosts = found_cluster(world, NodeKind::op_node);
+    auto& leader = *hosts[0];
+    const auto before = world.elections;
+    const auto transfer_to_anyone = [&] {
+        hosts[1]->node.kill();
+        world.actors.sleep(2500ms);
+        leader.conductor->serve({"conductor_transferLeader", "[]", "", "operator:1"}, [](const RpcAnswer&) {});
+        world.actors.sleep(2s);
+        require(hosts[2]->node.active() && world.elections == before + 1,
+                "succession: the transfer visits a dead node");
+    };
+    const auto leader_dies = [&] {
+        set_priority(*hosts[2], 10);
+        leader.kill();
+        world.actors.sleep(10s);
+        require(hosts[2]->node.active(), "succession: the winner of the election ignores the priorities");
+    };
+    // The leader's gate fails because its node has lost both peers.
+    const auto standbys_die = [&] {
+        hosts[1]->node.kill();
+        hosts[2]->node.kill();
+        leader.node.unhealthy = true;
+        world.actors.sleep(5s);
+        require(world.elections == before, "succession: an outdated report moves leadership to a dead node");
+    };
+    twists.draw(1, 1, {transfer_to_anyone, leader_dies, standbys_die});
+}
+
+// The judge of progress decides.
+void shallow_reorganisation(World& world, Twists& /*twists*/) {
+    const auto hosts = found_cluster(world, NodeKind::op_node);
+    reorganise_l1(hosts, 2);
+    world.actors.sleep(4s);
+    mend(hosts);
+}
+
+}  // namespace conductor::sim::hosts
