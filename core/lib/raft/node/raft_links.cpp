@@ -88,6 +88,13 @@ transport::AcceptorEvents RaftLinks::acceptor_events() {
             record_candidacy(from.id, *request);
         raft_node_->receive({exchange, from, std::move(message), connection});
     };
+    events.on_question = [this](consensus::Exchange exchange, const consensus::Sender& from) {
+        if (!reporter_ || stopped_) return false;
+        const auto own = guard_ != nullptr ? guard_->mark() : consensus::ClusterId{};
+        if (!own.empty() && from.cluster && !from.cluster->empty() && from.cluster != own) return false;
+        reporter_([this, exchange](const std::string& text) { acceptor_.send_report(exchange, text); });
+        return true;
+    };
     events.on_left = [this](const ServerId& member) {
         if (options_.fast_failover && !stopped_) watch_.left(member);
     };
@@ -199,6 +206,13 @@ void RaftLinks::post(consensus::OutgoingMessage outgoing, RequestBody body) {
     asio::post(core_, [this, id = outgoing.to, exchange = outgoing.exchange] {
         if (!stopped_) raft_node_->unanswered({id, exchange, "not a member", true});
     });
+}
+
+void RaftLinks::ask_for_report(const ServerId& member, transport::ReportDone done) {
+    const auto peer = peers_.find(member);
+    if (stopped_ || peer == peers_.end()) return done(ErrorText{"not a member"});
+    update_mark();
+    peer->second.link->ask_for_report(std::move(done));
 }
 
 void RaftLinks::reopen_bulk(const ServerId& member) {

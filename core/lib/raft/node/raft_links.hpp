@@ -62,6 +62,13 @@ public:
     /// The members with a plain connection in either direction, and those to which the last handshake failed.
     [[nodiscard]] std::vector<PlainPeer> plain_peers() const;
 
+    /// Writes this server's report, and passes it to its argument.
+    using Reporter = std::function<void(std::function<void(const std::string&)>)>;
+    /// From now on the members of this cluster can ask for a report. An empty function ends that.
+    void serve_reports(Reporter reporter) { reporter_ = std::move(reporter); }
+    /// As in PeerLink, but for a server that is no member `done` runs at once.
+    void ask_for_report(const ServerId& member, transport::ReportDone done);
+
     void set_members(const consensus::Configuration& members) override;
     void post(consensus::OutgoingMessage outgoing, RequestBody body) override;
     void close_connection(consensus::Exchange exchange) override { acceptor_.close_connection(exchange); }
@@ -104,6 +111,7 @@ private:
     Options options_;
     NodeLoop* raft_node_{nullptr};
     IdentityGuard* guard_{nullptr};
+    Reporter reporter_;
     consensus::Configuration members_;
     std::map<ServerId, Peer> peers_;
     std::uint64_t last_removal_{0};

@@ -268,6 +268,11 @@ void Acceptor::identify(const Peer& peer, const std::string& id, const std::stri
 void Acceptor::deliver(const Peer& peer, wire::Rpc rpc, wire::DecodedRequest decoded, std::size_t bytes) {
     const Exchange exchange{++last_exchange_};
     peer->add_pending({exchange, rpc, bytes, std::nullopt});
+    if (decoded.asks_for_report && !peer->unidentified && events_.on_question) {
+        connection_of_.emplace(exchange, peer->id());
+        if (events_.on_question(exchange, decoded.from)) return;
+        connection_of_.erase(exchange);
+    }
     if (decoded.refusal) return peer->answer(exchange, wire::encode(*decoded.refusal));
 
     // A process that was frozen can find an old TimeoutNow in its socket. Obeying it would depose the leader.
@@ -290,6 +295,12 @@ void Acceptor::reply(Exchange exchange, const Message& message) {
         identified_.prove(peer->id());
     const auto* pending = peer->find(exchange);
     if (pending != nullptr) peer->answer(exchange, wire::encode(wire::reply_of(self_, pending->rpc, message)));
+}
+
+void Acceptor::send_report(Exchange exchange, std::string_view text) {
+    if (const auto peer = owner_of(exchange))
+        peer->answer(exchange, wire::encode(wire::report_reply(self_, text)));
+    connection_of_.erase(exchange);
 }
 
 void Acceptor::close_connection(Exchange exchange) {

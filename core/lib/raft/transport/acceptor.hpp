@@ -62,6 +62,8 @@ struct AcceptorEvents {
     std::function<void(const ServerId&)> on_left;
     /// Optional. This server has connected with its certificate.
     std::function<void(const ServerId&)> on_certified;
+    /// Optional. A member asks for this server's report. If this returns true, send_report() must follow.
+    std::function<bool(consensus::Exchange, const consensus::Sender&)> on_question{};
 };
 
 struct AcceptorStats {
@@ -86,6 +88,7 @@ public:
 
     /// Sends the response to a request. Does nothing if the connection has closed.
     void reply(consensus::Exchange exchange, const consensus::Message& message);
+    void send_report(consensus::Exchange exchange, std::string_view text);
     /// Closes the request's connection and drops its pending responses.
     void close_connection(consensus::Exchange exchange);
 

@@ -9,6 +9,7 @@
 #include <variant>
 
 #include "core/lib/base/check.hpp"
+#include "core/lib/raft/consensus/admission.hpp"
 #include "core/lib/raft/transport/receive_buffer.hpp"
 #include "core/lib/raft/wire/protocol.hpp"
 #include "core/lib/runtime/clock.hpp"
@@ -47,6 +48,11 @@ RpcConnectionOptions for_elections(RpcConnectionOptions options) {
     return options;
 }
 
+RpcConnectionOptions for_reports(RpcConnectionOptions options) {
+    options.dial_limit /= 2;
+    return for_elections(options);
+}
+
 using Outcome = Result<Message, std::string>;  // the response, or the reason why there is none
 
 asio::awaitable<Outcome> exchange_once(tls::Stream& stream, const OutgoingRequest& outgoing,
@@ -81,13 +87,15 @@ PeerLink::PeerLink(asio::any_io_executor executor, consensus::Sender self, conse
       dialler_{executor_, tasks_, self_.id, peer_, std::move(tls), [this] { renew_outdated(); }},
       heartbeats_{executor_, tasks_, peer_, dialler_, for_heartbeats(options_), events_},
       elections_{executor_, tasks_, peer_, dialler_, for_elections(options_), events_},
-      bulk_{executor_, tasks_, peer_, dialler_, options_, events_} {
+      bulk_{executor_, tasks_, peer_, dialler_, options_, events_},
+      reports_{executor_, tasks_, peer_, dialler_, for_reports(options_), report_events()} {
     // If one connection breaks, the peer's process has probably ended. Close the idle ones too, or each would
     // cost a failed request.
     const auto close_idle = [this] {
         heartbeats_.close_if_idle();
         elections_.close_if_idle();
         bulk_.close_if_idle();
+        reports_.close_if_idle();
     };
     heartbeats_.on_broken(close_idle);
     elections_.on_broken(close_idle);
@@ -113,10 +121,11 @@ void PeerLink::renew_outdated() {
     heartbeats_.renew(open_ahead);
     elections_.renew(open_ahead);
     bulk_.renew(open_ahead);
+    reports_.renew(false);
 }
 
 bool PeerLink::has_plain_connection() const {
-    return heartbeats_.is_plain() || elections_.is_plain() || bulk_.is_plain();
+    return heartbeats_.is_plain() || elections_.is_plain() || bulk_.is_plain() || reports_.is_plain();
 }
 
 void PeerLink::send(Exchange exchange, const Message& request, std::span<const wire::EncodedEntry> entries,
@@ -152,6 +161,29 @@ void PeerLink::send(Exchange exchange, const Message& request, std::span<const w
     if (snapshots_under_way_ >= max_snapshots) return fail_later(exchange, "snapshots are under way already");
     ++snapshots_under_way_;
     if (!tasks_.spawn(executor_, send_snapshot(std::move(outgoing)))) --snapshots_under_way_;
+}
+
+LinkEvents PeerLink::report_events() {
+    LinkEvents events;
+    events.check = [this](const consensus::Sender& from, const Message&) {
+        return consensus::wrong_responder(peer_.id, from);
+    };
+    events.on_report = [this](Exchange question, const std::optional<std::string>& report) {
+        awaited_reports_.extract(question).mapped()({boost::system::in_place_value, report.value_or("")});
+    };
+    events.on_unanswered = [this](Exchange question, const std::string& why, Sent) {
+        awaited_reports_.extract(question).mapped()(ErrorText{why});
+    };
+    return events;
+}
+
+void PeerLink::ask_for_report(ReportDone done) {
+    OutgoingRequest outgoing;
+    outgoing.exchange = last_question_ = last_question_.next();
+    outgoing.rpc = wire::Rpc::request_vote;
+    outgoing.bytes = wire::encode(wire::report_request(self_));
+    awaited_reports_.emplace(last_question_, std::move(done));
+    (void)reports_.ask(std::move(outgoing));  // a request without a size always has room
 }
 
 void PeerLink::ask(RpcConnection& connection, OutgoingRequest outgoing) {

@@ -1,6 +1,6 @@
-// The client side towards one peer (docs/formats/wire.md#connections). It has three connections: heartbeats,
-// which must not wait behind a payload; votes; and appends with TimeoutNow, which no later entry may overtake.
-// Each snapshot uses a new connection. Payloads go to the socket without a copy.
+// The client side towards one peer (docs/formats/wire.md#connections). It has four connections: heartbeats,
+// which must not wait behind a payload; votes; reports; and appends with TimeoutNow, which no later entry may
+// overtake. Each snapshot uses a new connection. Payloads go to the socket without a copy.
 //
 // All calls and callbacks run on one thread or strand. A callback never runs inside a call.
 #pragma once
@@ -11,12 +11,17 @@
 #include <string>
 #include <utility>
 
+#include <map>
+
 #include "core/lib/raft/consensus/message.hpp"
 #include "core/lib/raft/transport/rpc_connection.hpp"
 #include "core/lib/raft/wire/entry.hpp"
 #include "core/lib/runtime/task_group.hpp"
 
 namespace conductor::transport {
+
+/// Gets the peer's report, which is empty if the peer has responded without one.
+using ReportDone = std::function<void(Result<std::string, ErrorText>)>;
 
 class PeerLink {
 public:
@@ -28,6 +33,8 @@ public:
     /// `request` must be a request. `entries` belong to an append, `payload` to a snapshot.
     void send(consensus::Exchange exchange, const consensus::Message& request,
               std::span<const wire::EncodedEntry> entries = {}, Bytes payload = {});
+    /// `done` runs once, within a few seconds, unless stop() comes first. The caller limits the open questions.
+    void ask_for_report(ReportDone done);
     /// Applies to the next request.
     void introduce(consensus::Sender self) { self_ = std::move(self); }
     /// Applies to the next dial. An open connection stays until it breaks or returns an error.
@@ -47,6 +54,7 @@ private:
     boost::asio::awaitable<void> send_snapshot(OutgoingRequest outgoing);
     void ask(RpcConnection& connection, OutgoingRequest outgoing);
     void renew_outdated();
+    [[nodiscard]] LinkEvents report_events();
     /// Fails a request that was never sent.
     void fail_later(consensus::Exchange exchange, std::string why);
 
@@ -62,6 +70,9 @@ private:
     RpcConnection heartbeats_;
     RpcConnection elections_;
     RpcConnection bulk_;
+    RpcConnection reports_;
+    std::map<consensus::Exchange, ReportDone> awaited_reports_;
+    consensus::Exchange last_question_;
 };
 
 }  // namespace conductor::transport

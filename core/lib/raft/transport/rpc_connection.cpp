@@ -258,6 +258,7 @@ void RpcConnection::take_answers(Connection& connection) {
         }
         const auto [message, unidentified, refused] = decode_reply(peer_.id, rpc, (*framed)->message, events_);
         connection.wrong_peer = unidentified || std::holds_alternative<consensus::ErrorReply>(message);
+        auto report = events_.on_report && !refused ? wire::report_in((*framed)->message) : std::nullopt;
         connection.received.drop((*framed)->consumed);
         const auto exchange = connection.in_flight.front().exchange;
         connection.in_flight.pop_front();
@@ -270,7 +271,8 @@ void RpcConnection::take_answers(Connection& connection) {
         // The address may be a name that leads to the right member by now.
         if (refused) connection.fail("another server responds");
         wake_.cancel();
-        events_.on_reply(exchange, message);
+        events_.on_report ? events_.on_report(exchange, std::move(report))
+                          : events_.on_reply(exchange, message);
     }
 }
 

@@ -36,6 +36,8 @@ struct LinkEvents {
     std::function<void(consensus::Exchange, const std::string& why, Sent sent)> on_unanswered;
     /// Optional. Why a response of this sender does not count, if it does not. It then becomes an error.
     std::function<std::optional<std::string>(const consensus::Sender& from, const consensus::Message&)> check;
+    /// Optional. Takes the place of `on_reply`, and gets the report in the response, if it has one.
+    std::function<void(consensus::Exchange, std::optional<std::string>)> on_report{};
 };
 
 /// Far above any real response. A peer that sends more speaks another protocol.

@@ -17,6 +17,10 @@ namespace {
 
 constexpr const char* wrong_protocol = "operation not supported with current protocol version";
 
+// hashicorp/raft and older members answer a version that they do not know with an error, before they look at
+// the request. An unknown type byte would cost the connection, and an error in their log.
+constexpr std::int64_t report_version = 1001;
+
 // The mark travels in an address field that no receiver reads (docs/formats/wire.md#cluster-id). No address
 // contains a slash.
 constexpr std::string_view mark_prefix{"conductord/"};
@@ -219,6 +223,8 @@ Result<DecodedRequest, ErrorText> to_consensus(Request request) {
     DecodedRequest decoded;
     decoded.from = std::visit([](const auto& message) { return sender_of(message); }, request);
     decoded.refusal = header_check(request);
+    const auto* vote = std::get_if<RequestVote>(&request);
+    decoded.asks_for_report = vote != nullptr && vote->header.version == report_version;
 
     if (const auto* snapshot = std::get_if<InstallSnapshot>(&request)) {
         if (snapshot->size > 0) decoded.snapshot_bytes = static_cast<std::uint64_t>(snapshot->size);
@@ -274,6 +280,22 @@ Reply reply_of(const Sender& self, Rpc rpc, const Message& message) {
     Reply reply{"", body_for(header, message)};
     CONDUCTOR_CHECK(reply.body.index() == static_cast<std::size_t>(rpc) + 1);
     return reply;
+}
+
+Request report_request(const Sender& self) {
+    auto header = header_of(self);
+    header.version = report_version;
+    return RequestVote{header, {}, mark_or_address(self), {}, {}, false};
+}
+
+Reply report_reply(const Sender& self, std::string_view text) {
+    return {"", RequestVoteReply{marked_header(self), {}, Bytes::copy_of(text), false}};
+}
+
+std::optional<std::string> report_in(const Reply& reply) {
+    const auto* body = std::get_if<RequestVoteReply>(&reply.body);
+    if (body == nullptr || !reply.error.empty() || body->peers.empty()) return std::nullopt;
+    return std::string{as_text(body->peers.span())};
 }
 
 }  // namespace conductor::wire

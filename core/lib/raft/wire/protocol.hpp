@@ -21,6 +21,7 @@ struct DecodedRequest {
     consensus::Sender from;
     consensus::Message message;       ///< a SnapshotRequest still without its payload
     std::uint64_t snapshot_bytes{0};  ///< that follow on the connection and must be read before any answer
+    bool asks_for_report{false};      ///< `refusal` is then the response of a server that gives none
     std::optional<Reply> refusal;     ///< if set, send this response without involving consensus
 };
 
@@ -42,5 +43,11 @@ struct DecodedRequest {
 /// handlers give it.
 /// `message` must be a response of the matching type.
 [[nodiscard]] Reply reply_of(const consensus::Sender& self, Rpc rpc, const consensus::Message& message);
+
+// A report is a text of the application, which consensus never sees (docs/formats/wire.md#reports).
+[[nodiscard]] Request report_request(const consensus::Sender& self);
+[[nodiscard]] Reply report_reply(const consensus::Sender& self, std::string_view text);
+/// Empty if the server has given none.
+[[nodiscard]] std::optional<std::string> report_in(const Reply& reply);
 
 }  // namespace conductor::wire
