@@ -11,7 +11,7 @@ imagePullSecrets: []
 replicas: 3
 
 # Options of conductord, as its variables without OP_CONDUCTOR_. $(POD_NAME) stands for the member's id.
-# They override the profile. Beside a built-in profile, set CONTROL_BLOCK_TIMEOUT to two block times.
+# They override the profile.
 options:
   NODE_RPC: http://127.0.0.1:9545
   EXECUTION_RPC: http://127.0.0.1:8545
