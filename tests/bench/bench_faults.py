@@ -16,7 +16,7 @@ import plugin_faults
 from hosts import Hosts, eventually
 
 BLOCK_MS = 200
-LIMITS = {"conductor": (2, 1), "node": (2, 1.4), "gossip": (4, 2)}  # must and aim, in seconds
+LIMITS = {"conductor": (2, 1), "node": (2, 1.4), "gossip": (2, 2)}  # must and aim, in seconds
 
 
 class Scene:

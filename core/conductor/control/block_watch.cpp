@@ -92,6 +92,16 @@ Overdue BlockWatch::gossip_lost(Instant now, const peer_status::View& peers) con
     if (!expected_since_ || timeout_ == Duration::zero()) return Overdue::nothing;
     std::size_t fed = 0, behind = 0;
     bool worked = false;
+    // A node can fetch from another what that one has from its log. It is then never ahead of that one.
+    const auto second_hand = [&](const peer_status::Head& head) {
+        return head.number.next() < stored_ && std::ranges::any_of(
+                                                   peers.rows,
+                                                   [&](const auto& other) {
+                                                       return other.status.gossip_missing &&
+                                                              other.status.head &&
+                                                              other.status.head->number >= head.number;
+                                                   });
+    };
     for (const auto& row : peers.rows) {
         const auto& status = row.status;
         const auto led_for = now - row.age.value_or(Duration::zero()) - *expected_since_;
@@ -99,7 +109,9 @@ Overdue BlockWatch::gossip_lost(Instant now, const peer_status::View& peers) con
         // A poll that comes a little early must not cost another interval.
         if (status.gossip_missing && std::min(*status.gossip_missing, led_for) >= timeout_ * 9 / 10)
             ++fed;
-        else if (status.continuation == peer_status::Continuation::behind)
+        else if (status.continuation == peer_status::Continuation::behind ||
+                 (status.continuation == peer_status::Continuation::ready && status.head &&
+                  second_hand(*status.head)))
             ++behind;
         else if (status.head && status.continuation != peer_status::Continuation::cannot)
             return Overdue::nothing;

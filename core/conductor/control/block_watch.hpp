@@ -1,5 +1,5 @@
 // Notices that a leader's blocks do not come, or reach no other node (docs/design/control-loop.md#turns). It
-// also measures the block time. All times are of the steady clock. Pure.
+// also measures how often blocks arrive. All times are of the steady clock. Pure.
 #pragma once
 
 #include <algorithm>

@@ -38,6 +38,8 @@ void Feed::node_seen(Instant now, const std::optional<BlockNumber>& head) {
     fell_ = fell_ || *head < before;
     refuses_until_ = {};
     if (posted_ && *head == posted_->number) {
+        starved_ = missing_since_ ? starved_ + posted_->idle_before : Duration{};
+        fed_at_ = now;
         missing_since_ = missing_since_.value_or(std::max(moved_at_, now - 2 * grace_));
     } else {
         moved_at_ = now;
@@ -74,7 +76,7 @@ std::optional<Task> Feed::next(Instant now, bool published) {
     // with its engine; a new block shows that the chain still has them.
     if (!node_ || fell_ || seen_at_ < moved_at_ + grace_ || *node_ >= due(grace_, published))
         return std::nullopt;
-    posted_ = {node_->next(), now + import_limit};
+    posted_ = {node_->next(), now + import_limit, now - fed_at_};
     return PostPayload{posted_->number};
 }
 
@@ -89,8 +91,10 @@ bool Feed::node_has_lost_blocks() const {
            seen_at_ >= moved_at_ + grace_;
 }
 
+// A node that is busy with a late import seems to take the post of that block, and of those in its queue. Only
+// one that then waits for the next post lacks gossip.
 std::optional<Duration> Feed::gossip_missing(Instant now) const {
-    return missing_since_ ? std::optional{now - *missing_since_} : std::nullopt;
+    return missing_since_ && starved_ >= grace_ * 2 / 5 ? std::optional{now - *missing_since_} : std::nullopt;
 }
 
 }  // namespace conductor::control

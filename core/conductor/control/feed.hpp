@@ -46,6 +46,7 @@ private:
     struct Posted {
         BlockNumber number;
         Instant until;
+        Duration idle_before;
     };
     /// The highest block that the node should have had at the last look, if it gets `delay` for each.
     [[nodiscard]] BlockNumber due(Duration delay, bool published) const;
@@ -63,6 +64,8 @@ private:
     Instant wait_until_{};
     Instant refuses_until_{};
     std::optional<Instant> missing_since_;
+    Instant fed_at_{};    ///< when the node last took a posted block
+    Duration starved_{};  ///< since `missing_since_`: for how long the node had nothing to import
 };
 
 }  // namespace conductor::control

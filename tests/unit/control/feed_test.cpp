@@ -43,10 +43,14 @@ TEST_CASE("a standby posts the blocks that gossip has not delivered, and reports
     CHECK(member.counted(Counter::fed, true) == 2);
     CHECK(member.field("gossip has not delivered a block, posting it from the log", "number") == "11");
     CHECK(member.report().continuation == Continuation::ready);
+    CHECK_FALSE(member.report().gossip_missing);  // a late import looks the same so far
+
+    for (const auto number : {13U, 14U}) member.send(HeadMoved{block(number)});
+    member.look(2s, 12);
+    member.imports(13);
     CHECK(member.report().gossip_missing);
 
-    member.send(HeadMoved{block(13)});
-    member.look(100ms, 13);
+    member.look(100ms, 14);
     CHECK_FALSE(member.report().gossip_missing);
 }
 
