@@ -125,7 +125,16 @@ StartAction SequencerStart::head_read(Instant now, const Answer& answer, const S
                        .alarm = failed->kind == FailureKind::bad_config});
     if (replicated_ && inputs.newest && inputs.newest->number > replicated_->number) return confirm();
     node_ = inputs.node.own_head(result_in<HeadIs>(answer).head);
-    if (replicated_ && inputs.node.left_since) return on_departure(now, inputs);
+    if (replicated_ && inputs.node.left_since) {
+        // If an override has built on the new branch and no reset has come, the rules for its blocks decide.
+        const auto has_overridden = [this](const peer_status::PeerEntry& row) {
+            return row.status.unstored == peer_status::Tristate::yes && row.status.head == node_;
+        };
+        const bool by_override =
+            node_.number > replicated_->number && std::ranges::any_of(inputs.peers.rows, has_overridden);
+        if (!by_override || now < *inputs.node.left_since + settings_.second_opinion_limit)
+            return on_departure(now, inputs);
+    }
     if (settings_.waits_for_peers && !inputs.waived)
         if (auto held = other_sequencer(now, {replicated_, node_}, inputs)) return refuse(*held);
     if (settings_.waits_for_peers) warn_unknown(inputs);
