@@ -117,6 +117,7 @@ Daemon::Started Daemon::start_rpc() {
     if (!port) return ErrorText{"failed to start: failed to start JSON-RPC server: " + port.error().text};
     logging::info("Started RPC server",
                   {{"endpoint", "http://" + settings_.rpc.addr + ":" + std::to_string(*port)}});
+    control_->rpc_bound(*port);
     const auto contacts = page_contacts(settings_, *port, control_->peer_watch().book(), locks_);
     page_.emplace(contacts, locks_.credentials());
     announcer_.emplace(Announcer::Dependencies{core_.get_executor(),

@@ -1,5 +1,4 @@
-// Ranks transfer targets by the state that they report. A member with an unknown state is never listed. If the
-// list is empty, Raft chooses the target.
+// Ranks transfer targets by the state that they report. A member with an unknown state is never listed.
 #include <conductor/cpp/leader_transfer.hpp>
 
 #include <algorithm>

@@ -40,17 +40,17 @@ std::string Policy::fingerprint(Instant now) const {
                             s_.stopping,
                             s_.sibling,
                             s_.node_silent,
-                            started_on_newest_,
-                            s_.leads && passed_checks_,
+                            at_head_.started,
+                            s_.leads && reign_.passed_checks,
                             finished_,
                             s_.hears_leader,
                             refresh_due_,
                             awaits_active_,
                             stop_denied_,
-                            waived_,
+                            reign_.waived,
                             prev_presumed_,
-                            elected_idle_,
-                            yielded_,
+                            reign_.elected_idle,
+                            reign_.yielded,
                             resumes_.empty(),
                             entry_.leader,
                             entry_.healthy,
@@ -64,12 +64,13 @@ std::string Policy::fingerprint(Instant now) const {
     put(backoff_.tries());
     if (!s_.leader_known) since(s_.grace_from, rules.startup_grace_span);
     if (s_.leads)
-        since(elected_at_, std::max({settings_.recovery_grace, settings_.catchup_timeout, watch_.turn()}));
+        since(reign_.elected_at,
+              std::max({settings_.recovery_grace, settings_.catchup_timeout, watch_.turn()}));
     since(fault_transfer_at_, s_.health.fault_cooldown.value_or(settings_.fault_cooldown));
-    put(hand_overs_);
-    put(std::min(futile_starts_, 2U));
-    if (futile_starts_ >= 2) since(futile_at_, settings_.target_memory);
-    if (start_failure_) text += name_of(start_failure_->why);
+    put(at_head_.hand_overs);
+    put(std::min(at_head_.futile_starts, 2U));
+    if (at_head_.futile_starts >= 2) since(at_head_.futile_at, settings_.target_memory);
+    if (reign_.start_failure) text += name_of(reign_.start_failure->why);
     for (const auto* pending : {&node_, &raft_}) {
         if (!*pending) continue;
         text += name_of((*pending)->task);
@@ -79,7 +80,7 @@ std::string Policy::fingerprint(Instant now) const {
     until(headless_deadline());
     until(retry_at_);
     until(recheck_at_);
-    until(settle_until_);
+    until(reign_.settle_until);
     until(shutdown_deadline_);
     if (newest_) put(newest_->number.value());
     for (const auto& [id, when] : failed_targets_)
@@ -93,7 +94,7 @@ std::string Policy::fingerprint(Instant now) const {
                 (row.status.head ? std::to_string(row.status.head->number.value()) : "?") +
                 (row.asked ? "a" : "");
     text += start_.fingerprint(now) + watch_.fingerprint(now) + feed_.fingerprint(now);
-    if (s_.leads) text += succession_.fingerprint(now);
+    if (s_.leads) text += reign_.succession.fingerprint(now);
     if (run_) text += run_->fingerprint(now);
     return text;
 }

@@ -34,9 +34,13 @@ ControlLoop::~ControlLoop() {
 
 // ---- events -------------------------------------------------------------------------------------------------
 
-void ControlLoop::elected(Term term) {
+void ControlLoop::elected(Term term, bool by_chance, Duration relapse_wait) {
     leaves_office_.store(false);
-    role_ = {.leads = true, .term = term, .leader_known = true};
+    role_ = {.leads = true,
+             .term = term,
+             .leader_known = true,
+             .by_chance = by_chance,
+             .relapse_wait = relapse_wait};
     enqueue(role_);
 }
 
@@ -236,6 +240,7 @@ void ControlLoop::carry_out(const Decision& decision) {
     for (const auto& action : decision.actions) perform(action);
     for (const auto& line : decision.lines) deps_.observer.write_log(line);
     for (const auto& count : decision.counts) deps_.observer.count(count);
+    if (decision.poll && deps_.poll) deps_.poll();
     if (!decision.finished || std::exchange(finished_, true)) return;
     for (auto& finished : std::exchange(on_finished_, {})) later(std::move(finished));
 }
@@ -289,7 +294,7 @@ Eligibility ControlLoop::eligibility() const {
     const auto& situation = policy_.situation();
     Eligibility now;
     now.eligible = always_eligible_ || (!situation.paused && situation.ready);
-    now.other_eligible = std::ranges::any_of(situation.peers.rows, peer_status::eligible);
+    now.other_eligible = std::ranges::any_of(candidates(situation.peers), &peer_status::Candidate::eligible);
     if (!now.eligible) now.why = situation.paused ? "paused" : "not ready";
     if (policy_.witness()) now.why = "a witness";
     if (now.eligible && !situation.node.may_lead() && !policy_.overrules_log()) {

@@ -34,7 +34,9 @@ public:
         /// Optional. Returns the time of the last message from the leader that this member follows.
         std::function<std::optional<Instant>()> leader_contact{};
         /// Optional. Returns the members that answer this leader in Raft.
-        std::function<std::vector<ServerId>()> contacts{};
+        std::function<std::vector<Contact>()> contacts{};
+        /// Optional. Asks the other members for their reports now.
+        std::function<void()> poll{};
     };
     /// All references in `deps` outlive this object. Posts the first turn, which asks the node whether it
     /// sequences.
@@ -45,7 +47,8 @@ public:
 
     // Events from Raft. Report them in Raft's order, so that a loss of leadership arrives before the result of
     // the transfer that caused it.
-    void elected(Term term);
+    /// The further arguments are as in RoleChanged.
+    void elected(Term term, bool by_chance = false, Duration relapse_wait = {});
     void stepped_down(Term term);
     void leader_changed(bool known);
     void head_moved(Head head, std::uint64_t timestamp_s = 0);

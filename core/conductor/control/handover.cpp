@@ -7,6 +7,14 @@
 
 namespace conductor::control {
 
+namespace {
+
+std::size_t place_in(const Ranked& ranked, const ServerId& id) {
+    return static_cast<std::size_t>(std::ranges::find(ranked.targets, id) - ranked.targets.begin());
+}
+
+}  // namespace
+
 HandOverStep HandOverRun::begin(Instant now) {
     HandOverStep step;
     if (request_.after_commit) {
@@ -55,21 +63,32 @@ HandOverStep HandOverRun::begin_transfer() {
 }
 
 // The ranking says who may be tried, because a strategy that names a worse member would only cause a second
-// transfer. A member that the strategy leaves out comes last in its group.
-void HandOverRun::order_targets(const Ranked& ranked) {
-    const auto place = [&](const ServerId& id) {
-        return static_cast<std::size_t>(std::ranges::find(ranked.targets, id) - ranked.targets.begin());
-    };
-    if (request_.successors.empty()) targets_ = ranked.targets;
-    for (auto group : request_.successors) {
-        std::ranges::sort(group, {}, [&](const ServerId& id) { return std::pair{place(id), id}; });
-        targets_.insert(targets_.end(), group.begin(), group.end());
+// transfer. Members that nothing tells apart follow the leader by id, so leadership goes round all of them.
+std::vector<ServerId> targets_in_order(const ServerId& self, const HandOverRequest& request,
+                                       const Ranked& ranked) {
+    if (request.successors.empty()) return ranked.targets;
+    std::vector<ServerId> targets;
+    for (auto group : request.successors) {
+        std::ranges::sort(group, {},
+                          [&](const ServerId& id) { return std::tuple{place_in(ranked, id), id < self, id}; });
+        targets.insert(targets.end(), group.begin(), group.end());
     }
+    if (request.strategy_binds)
+        std::ranges::stable_partition(targets, [&](const ServerId& id) {
+            return place_in(ranked, id) < ranked.targets.size() &&
+                   std::ranges::count(request.had_turns, id) == 0;
+        });
+    return targets;
+}
+
+void HandOverRun::order_targets(const Ranked& ranked) {
+    targets_ = targets_in_order(self_, request_, ranked);
     if (!ranked.round_robin) return;
     const auto& addresses = ranked.round_robin->addresses;
     round_robin_ = RoundRobin{{}, ranked.round_robin->voters};
     for (const auto& id : targets_)
-        round_robin_->addresses.push_back(place(id) < addresses.size() ? addresses[place(id)] : "");
+        round_robin_->addresses.push_back(
+            place_in(ranked, id) < addresses.size() ? addresses[place_in(ranked, id)] : "");
 }
 
 void HandOverRun::try_next(HandOverStep& step) {

@@ -20,12 +20,19 @@ namespace conductor::control {
 struct HandOverRequest {
     Cause cause{Cause::unhealthy};
     bool stop{false};  ///< the sequencer may be active, so stop it first
-    /// The strategy orders each group. If there is none, its whole answer counts.
+    /// The strategy orders each group. If there is no group, the strategy's whole answer counts.
     Successors successors{};
     std::vector<FailedTarget> failed{};  ///< for the strategy
     bool raft_may_choose{false};         ///< after all targets have failed
     bool after_commit{false};
+    bool strategy_binds{false};  ///< a successor that it leaves out comes after all that it names
+    std::vector<ServerId>
+        had_turns{};  ///< these have led in vain, so it does not help that the strategy names them
 };
+
+/// The members to try, the first one first.
+[[nodiscard]] std::vector<ServerId> targets_in_order(const ServerId& self, const HandOverRequest& request,
+                                                     const Ranked& ranked);
 
 /// The policy's next steps for this attempt. Every member may be empty.
 struct HandOverStep {

@@ -128,7 +128,7 @@ public:
     virtual ~ClusterOperator() = default;
     /// A new member must accept a test connection first. Succeeds once the change is committed.
     virtual void change(ChangeRequest request, OperatorDone done) = 0;
-    /// Without a `target` Raft chooses; an empty id matches no member. Limited by `raft.transfer-timeout`.
+    /// Without a `target` the best member; an empty id matches no member. Limited by `raft.transfer-timeout`.
     virtual void transfer(std::optional<ServerId> target, std::string address, std::string by,
                           OperatorDone done) = 0;
     /// Makes the newest block of this member's execution client the replicated head, even if its number is

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/conductor/peer_status/ranking.hpp"
 #include "core/lib/base/go_duration.hpp"
 
 namespace conductor::control {
@@ -36,9 +37,14 @@ OrderFacts order_facts(Instant now, OrderRecord::Wall wall, const Situation& sit
     for (const auto& row : situation.peers.rows) {
         if (row.member.voter) facts.sole_voter = false;
         if (row.member.voter && row.status.paused != peer_status::Tristate::yes) facts.others_may_start = true;
-        if (peer_status::eligible(row) && (facts.successor.empty() || row.status.head == node_head))
-            facts.successor = row.member.id;
     }
+    // A node that has the override's last block comes first, because no log has that block.
+    auto members = candidates(situation.peers);
+    std::erase_if(
+        members, [](const auto& member) { return member.bar != peer_status::Bar::none || !member.eligible(); });
+    const auto at_head =
+        std::ranges::find_if(members, [&](const auto& member) { return member.row->status.head == node_head; });
+    if (!members.empty()) facts.successor = (at_head != members.end() ? *at_head : members.front()).id();
     return facts;
 }
 

@@ -49,20 +49,29 @@ Decision Policy::step(Instant now, const Event& event) {
     now_ = now;
     out_ = {};
     s_.peers.expire(now);
-    mark_contacts();
+    if (contacts_) mark_contacts(s_.peers, *contacts_);
     std::visit([this](const auto& alternative) { on(alternative); }, event);
     expire();
     release_transfers();
     advance();
+    check_invariants();
     health_is_new_ = false;
     out_.finished = finished_;
     return std::move(out_);
 }
 
-void Policy::mark_contacts() {
-    if (!contacts_) return;
-    for (auto& row : s_.peers.rows)
-        row.in_raft = peer_status::tristate(std::ranges::count(*contacts_, row.member.id) > 0);
+void Policy::check_invariants() const {
+    // Nothing of a reign outlasts it. A waiver that did would let a later start fork the chain.
+    CONDUCTOR_CHECK(s_.leads ||
+                    !(reign_.waived || reign_.settle_until || reign_.start_failing_since || reign_.yielded));
+    CONDUCTOR_CHECK(s_.leads || (plan_ != Plan::start && plan_ != Plan::consult && plan_ != Plan::yield));
+    CONDUCTOR_CHECK(!reign_.start_failure || reign_.start_failing_since);
+    CONDUCTOR_CHECK(!newest_ || at_head_.offered >= newest_->number);
+    CONDUCTOR_CHECK(at_head_.hand_overs <= 2);
+    // Every run, wait and call to Raft has its plan.
+    CONDUCTOR_CHECK(run_.has_value() == (plan_ == Plan::hand_over || plan_ == Plan::yield));
+    CONDUCTOR_CHECK(!start_wait_ || plan_ == Plan::start);
+    CONDUCTOR_CHECK(!raft_ || plan_ != Plan::none);
 }
 
 // ---- events ------------------------------------------------------------------------------------------------
@@ -77,26 +86,24 @@ void Policy::on(const RoleChanged& event) {
     const bool gained = event.leads && (!s_.leads || new_term);
     s_.term = event.term;
     if (lost) leadership_lost();
-    if (gained) leadership_gained();
+    if (gained) leadership_gained(event);
 }
 
 void Policy::leadership_lost() {
     s_.leads = false;
     watch_.expect(now_, false);
     // A transfer is counted here and not at its response, after which this member may still lead.
-    if (settle_until_ || (run_ && run_->transfer_begun())) hand_overs_ = std::min(hand_overs_ + 1, 2U);
+    if (reign_.settle_until || (run_ && run_->transfer_begun()))
+        at_head_.hand_overs = std::min(at_head_.hand_overs + 1, 2U);
     reset_backoff();
     log(Level::info, "Leadership status changed", "leader_lost",
         {{"server", settings_.self.text()}, {"leader", false}, {"term", s_.term.value()}});
     mark(Milestone::leadership_lost);
     start_.reset();
-    start_failure_.reset();
-    start_failing_since_.reset();
-    settle_until_.reset();
-    waived_ = false;
+    reign_ = {Succession{settings_.succession}};
     s_.sibling = false;
 
-    if (plan_ == Plan::start) abort_plan();
+    if (plan_ == Plan::start || plan_ == Plan::consult) abort_plan();
     if (plan_ == Plan::yield) {
         out_.counts.push_back({Counter::transfers, true});
         abort_plan();
@@ -115,19 +122,18 @@ void Policy::leadership_lost() {
     entry_ = s_.loop_state();
 }
 
-void Policy::leadership_gained() {
+void Policy::leadership_gained(const RoleChanged& event) {
     s_.leads = true;
     reset_backoff();
     log(Level::info, "Leadership status changed", "leader_gained",
         {{"server", settings_.self.text()}, {"leader", true}, {"term", s_.term.value()}});
-    elected_idle_ = paused_or_not_ready();
-    yielded_ = warned_no_successor_ = false;
-    elected_at_ = now_;
-    passed_checks_ = false;
+    reign_ = {.succession = Succession{settings_.succession},
+              .elected_at = now_,
+              .rested_at = now_ + event.relapse_wait,
+              .by_chance = event.by_chance,
+              .elected_idle = paused_or_not_ready()};
     // A plugin that keeps crashing on all members has results in between, so each member looks better at times.
     if (s_.health.unreliable) fault_transfer_at_ = now_;
-    succession_.reset();
-    lag_ = {};
     if (plan_ == Plan::feed) abort_plan();
     // Leadership has returned without a block, so that target counts as failed.
     if (!last_target_.empty()) failed_targets_[std::exchange(last_target_, {})] = now_;
@@ -167,8 +173,8 @@ void Policy::on(const PeersSeen& event) {
     const bool changed = !std::ranges::equal(s_.peers.rows, event.view.rows, same);
     s_.peers = event.view;
     s_.peers.expire(now_);
-    mark_contacts();
-    if (changed && start_failure_ && start_failure_->hold) retry_at_.reset();
+    if (contacts_) mark_contacts(s_.peers, *contacts_);
+    if (changed && reign_.start_failure && reign_.start_failure->hold) retry_at_.reset();
 }
 
 void Policy::on(const HeadMoved& event) {
@@ -176,28 +182,25 @@ void Policy::on(const HeadMoved& event) {
     // Only a reset moves the head without raising it. Nodes above the new head are on the abandoned branch and
     // must not prevent the start, until the new branch has a block.
     const bool reset = !rises && event.head != *newest_;
-    if (s_.leads && (reset || s_.active == Active::yes)) waived_ = reset;
+    if (s_.leads && (reset || s_.active == Active::yes)) reign_.waived = reset;
     if (!rises && !reset) return;
     if (reset && plan_ == Plan::start) abort_plan();  // it would post the blocks that were given up
-    if (start_failure_) {
-        start_failure_.reset();  // it was about another head
+    if (reign_.start_failure) {
+        reign_.start_failure.reset();  // it was about another head
         reset_backoff();
     }
-    started_on_newest_ = false;
-    futile_starts_ = hand_overs_ = 0;
-    head_refusal_.reset();
+    at_head_ = {.offered = event.head.number};
     if (!s_.leads) last_target_ = {};
     founder_ = founder_ && s_.leads;
     newest_ = event.head;
-    offered_ = event.head.number;
-    const bool goes_on = s_.leads && s_.active == Active::yes && plan_ == Plan::none && !settle_until_;
+    const bool goes_on = s_.leads && s_.active == Active::yes && plan_ == Plan::none && !reign_.settle_until;
     watch_.block_stored(now_, event.head.number, goes_on);
-    if (goes_on) lag_.block_stored(now_, event.timestamp_s);
+    if (goes_on) reign_.lag.block_stored(now_, event.timestamp_s);
     feed_.block_stored(now_, event.head.number);
 }
 
 void Policy::block_offered(Instant at, BlockNumber number) {
-    if (std::exchange(offered_, std::max(offered_, number)) < number) watch_.node_worked(at);
+    if (std::exchange(at_head_.offered, std::max(at_head_.offered, number)) < number) watch_.node_worked(at);
 }
 
 void Policy::on(const NodeSeen& event) {
@@ -228,15 +231,15 @@ void Policy::on(const SiblingRefused&) {
     // While paused, the operator controls the sequencer. Its next conflicting payload is refused too.
     if (!s_.leads || paused_or_not_ready()) return;
     s_.sibling = true;
-    if (!std::exchange(started_on_newest_, false)) return;
-    ++futile_starts_;
-    futile_at_ = now_;
+    if (!std::exchange(at_head_.started, false)) return;
+    ++at_head_.futile_starts;
+    at_head_.futile_at = now_;
 }
 
 void Policy::on(const NodeJudged& event) {
     if (!goes_by_ancestry()) return;
     if (s_.leads && event.standing.may_lead() != s_.node.may_lead()) retry_at_.reset();
-    if (start_failure_ && start_failure_->why == StartRefusal::other_sequencer) retry_at_.reset();
+    if (reign_.start_failure && reign_.start_failure->why == StartRefusal::other_sequencer) retry_at_.reset();
     s_.node = event.standing;
 }
 
@@ -272,7 +275,7 @@ void Policy::on(const WaivePeerCheckRequest& event) {
         out_.replies.push_back({event.request_id, "node is not the leader"});
         return;
     }
-    waived_ = true;
+    reign_.waived = true;
     reset_backoff();
     out_.replies.push_back({event.request_id, {}});
     log(Level::warn, "the check of the peers is waived until the next start", "peers_waived", {});
@@ -313,6 +316,8 @@ void Policy::deliver(const Task& task, const Answer& answer) {
             return stop_ended(answer);
         case Plan::start:
             return carry_out(start_.answered(now_, answer, start_inputs()));
+        case Plan::consult:
+            return consulted(answer);
         case Plan::hand_over:
         case Plan::yield:
             return hand_over_answered(task, answer);
@@ -344,7 +349,7 @@ void Policy::expire() {
         carry_out(start_.waited());
     }
     if (run_) carry_out(run_->tick(now_));
-    if (settle_until_ && now_ >= *settle_until_) settle_until_.reset();
+    if (reign_.settle_until && now_ >= *reign_.settle_until) reign_.settle_until.reset();
     if (shutdown_deadline_ && now_ >= *shutdown_deadline_) {
         abort_plan();
         finished_ = true;
@@ -365,7 +370,8 @@ std::optional<Instant> Policy::next_deadline() const {
     for (const auto& row : s_.peers.rows) consider(row.expires);
     if (s_.stopping && plan_ == Plan::none) consider(retry_at_);
     if (paused_or_not_ready() || s_.stopping) return next;
-    consider(settle_until_ ? settle_until_ : retry_at_);  // no retry begins while a transfer settles
+    consider(reign_.settle_until ? reign_.settle_until
+                                 : retry_at_);  // no retry begins while a transfer settles
     consider(recheck_at_);
     if (const auto due = watch_.deadline(s_.health.healthy); due > now_) consider(due);
     if (const auto due = headless_deadline(); due > now_) consider(due);
@@ -386,7 +392,7 @@ void Policy::advance() {
         return;
     }
     if (paused_or_not_ready()) return while_idle();
-    elected_idle_ = false;
+    reign_.elected_idle = false;
     if (s_.leads) s_.started_by = StartedBy::loop;
     if (s_.leads && awaits_active_) {
         if (!node_) issue(AskActive{});
@@ -400,7 +406,7 @@ void Policy::advance() {
     if (plan_ != Plan::none) return;
     // The failure of a start must not delay the successor.
     if (choice.action == LoopAction::hand_over && action_ != LoopAction::hand_over) retry_at_.reset();
-    if (settle_until_ || (retry_at_ && now_ < *retry_at_)) return refresh_if_due();
+    if (reign_.settle_until || (retry_at_ && now_ < *retry_at_)) return refresh_if_due();
     retry_at_.reset();
     apply_choice(choice);
 }
@@ -448,7 +454,9 @@ void Policy::apply_choice(const Choice& choice) {
         case LoopAction::start:
             return begin_start();
         case LoopAction::hand_over:
-            return step_aside();
+            if (!settings_.strategy_binds || verdict_.motive != Motive::planned) return step_aside();
+            plan_ = Plan::consult;
+            return issue(RankTargets{Cause::policy, failed_targets()});
     }
 }
 
@@ -470,7 +478,7 @@ bool Policy::uncontested(const Head& offered, const std::optional<Head>& newest)
             return row.status.overridden == peer_status::Tristate::yes;
         }))
         return false;
-    if (!newest || waived_) return true;
+    if (!newest || reign_.waived) return true;
     if (other_sequencer(now_, {newest, *newest}, start_inputs())) return false;
     const auto* ahead = member_ahead(s_.peers, *newest, offered.number == newest->number.next());
     return !ahead || !ahead->status.head || ahead->status.head->number < offered.number ||
@@ -478,8 +486,8 @@ bool Policy::uncontested(const Head& offered, const std::optional<Head>& newest)
 }
 
 bool Policy::start_wedged(Instant now) const {
-    return (start_failing_since_ && now - *start_failing_since_ > settings_.wedged_after) ||
-           (start_failure_ && start_failure_->alarm);
+    return (reign_.start_failing_since && now - *reign_.start_failing_since > settings_.wedged_after) ||
+           (reign_.start_failure && reign_.start_failure->alarm);
 }
 
 }  // namespace conductor::control

@@ -38,8 +38,9 @@ struct PolicySettings {
     BackoffSettings backoff;
     SuccessionRules succession;
     std::uint64_t priority{0};
-    bool builder{false};               ///< a gate checks its builder
-    bool yield_when_idle{true};        ///< `paused.yield-leadership`
+    bool builder{false};         ///< a gate checks its builder
+    bool strategy_binds{false};  ///< the operator has chosen the transfer strategy, so it may leave members out
+    bool yield_when_idle{true};  ///< `paused.yield-leadership`
     bool transfer_at_shutdown{true};   ///< `shutdown.transfer-leadership`
     bool stop_before_transfer{false};  ///< the node would publish a block whose commit has failed
     bool warn_active_sequencer{true};  ///< warn about another active sequencer
@@ -75,6 +76,8 @@ struct RoleChanged {
     bool leads{false};
     Term term;
     bool leader_known{false};  ///< this member or another is known to lead now
+    bool by_chance{false};     ///< it has won an election that no leader has asked for
+    Duration relapse_wait{};   ///< its own, at the election
 };
 /// The health status after a round of checks, changed or not. It also makes the policy ask whether the node
 /// sequences.
@@ -143,6 +146,7 @@ struct Decision {
     std::vector<Action> actions;  ///< at most one per CallTarget is in flight
     std::vector<Line> lines;
     std::vector<Count> counts;
+    bool poll{false};      ///< new reports of the other members are needed
     bool finished{false};  ///< the shutdown is complete, and the process may exit
 };
 
@@ -156,7 +160,7 @@ public:
     /// Reports the time of the last message from the leader, for the following steps.
     void set_leader_contact(Instant at) { s_.leader_contact = at; }
     /// Reports the members that answer this leader in Raft, for the following steps.
-    void set_contacts(std::vector<ServerId> members) { contacts_ = std::move(members); }
+    void set_contacts(std::vector<Contact> members) { contacts_ = std::move(members); }
     /// Reports a commit that has arrived. Its time on the way to a quorum is not the node's fault.
     void block_offered(Instant at, BlockNumber number);
     /// Reports that this process has not run for a while, which is not the node's fault either.
@@ -174,7 +178,7 @@ public:
     [[nodiscard]] std::optional<Instant> node_asked_since() const { return node_asked_since_; }
     [[nodiscard]] const Situation& situation() const { return s_; }
     /// The failure of the last start; empty if it succeeded or there was none in this term.
-    [[nodiscard]] const std::optional<StartFailure>& start_refusal() const { return start_failure_; }
+    [[nodiscard]] const std::optional<StartFailure>& start_refusal() const { return reign_.start_failure; }
     /// Why the node has failed to continue the replicated head in this or an earlier term; empty if it has not.
     [[nodiscard]] std::optional<StartFailure> head_refusal() const;
     /// Starts have been failing for `wedged_after`, or the failure needs an operator.
@@ -195,11 +199,38 @@ public:
     [[nodiscard]] std::string fingerprint(Instant now) const;
 
 private:
-    enum class Plan : std::uint8_t { none, feed, stop, start, hand_over, yield };
+    enum class Plan : std::uint8_t { none, feed, stop, start, consult, hand_over, yield };
     struct PendingCall {
         Call call;
         Task task;
         Instant deadline;
+    };
+
+    /// What holds for one term as leader. Its beginning and its end both replace it.
+    struct Reign {
+        Succession succession;
+        LagWatch lag{};
+        Instant elected_at{};
+        Instant rested_at{};                     ///< the end of its own wait after a relapse
+        std::optional<Instant> failing_since{};  ///< of its checks
+        std::optional<Instant> settle_until{};
+        std::optional<StartFailure> start_failure{};
+        std::optional<Instant> start_failing_since{};
+        bool by_chance{false};
+        bool waived{false};
+        bool elected_idle{false};  ///< paused or not ready ever since the election
+        bool yielded{false};       ///< has tried to yield
+        bool warned_no_successor{false};
+        bool passed_checks{false};  ///< at some time
+    };
+    /// What holds until the replicated head moves, whoever leads.
+    struct AtHead {
+        BlockNumber offered{};
+        bool started{false};        ///< on this head, and the node has offered no rival since
+        unsigned futile_starts{0};  ///< each was followed by a rival
+        Instant futile_at{};
+        unsigned hand_overs{0};
+        std::optional<StartFailure> refusal{};  ///< the last one that the node gave
     };
 
     // Events (policy.cpp).
@@ -223,9 +254,9 @@ private:
     void release_transfers();
     void on(const StopRequest&);
     void on(const Answered& event);
-    void mark_contacts();
+    void check_invariants() const;
     void leadership_lost();
-    void leadership_gained();
+    void leadership_gained(const RoleChanged& event);
     void reset_backoff();
     void expire();
     void deliver(const Task& task, const Answer& answer);
@@ -255,6 +286,7 @@ private:
     [[nodiscard]] bool tries_unknown(const peer_status::Rank& own) const;
     [[nodiscard]] Successors members_that_follow_l1() const;
     void step_aside();
+    void consulted(const Answer& answer);
     void explain_hand_over();
     void begin_hand_over(Plan plan, HandOverRequest request, Duration stop_wait);
     void carry_out(HandOverStep step);
@@ -291,6 +323,8 @@ private:
     Situation s_;
     Instant now_;
     Decision out_;
+    Reign reign_{Succession{settings_.succession}};
+    AtHead at_head_;
     std::uint64_t calls_{0};
 
     Plan plan_{Plan::none};
@@ -304,18 +338,14 @@ private:
 
     Backoff backoff_;
     BlockWatch watch_{settings_.block_timeout, settings_.turn, settings_.long_turn};
-    LagWatch lag_;
     Feed feed_;
-    Succession succession_{settings_.succession};
     Verdict verdict_;
-    std::optional<std::vector<ServerId>> contacts_;  ///< empty until set_contacts()
-    BlockNumber offered_;
+    std::optional<std::vector<Contact>> contacts_;  ///< empty until set_contacts()
     std::optional<Instant> node_asked_since_;
     bool engine_silent_{false};  ///< at the last look
     std::optional<Instant> headless_since_;
     std::optional<Instant> retry_at_;
     std::optional<Instant> recheck_at_;
-    std::optional<Instant> settle_until_;
     std::optional<Instant> shutdown_deadline_;
     bool finished_{false};
     bool refresh_due_{true};
@@ -325,26 +355,13 @@ private:
     std::vector<OperatorRequestId> resumes_;
     std::vector<OperatorRequestId> transfers_;  ///< they wait for the stop
     std::optional<Head> newest_;
-    bool waived_{false};
-    bool started_on_newest_{false};  ///< and the node has offered no rival since
-    unsigned futile_starts_{0};      ///< on `newest_`; each was followed by a rival
-    Instant futile_at_{};
 
     bool prev_presumed_{false};  ///< `prev.active` is a guess until the node responds
-    bool elected_idle_{false};   ///< paused or not ready ever since the election
     bool founder_{false};        ///< until its first resume, or until the chain runs without it
-    bool yielded_{false};        ///< has tried to yield in this term
-    bool warned_no_successor_{false};
-    Instant elected_at_{};
-    bool passed_checks_{false};  ///< at some time in this term
-    unsigned hand_overs_{0};     ///< since the last block of any leader
     std::optional<Instant> fault_transfer_at_;
     std::map<ServerId, Instant> failed_targets_;
     ServerId last_target_;  ///< of a transfer that no block has followed
 
-    std::optional<StartFailure> start_failure_;
-    std::optional<StartFailure> head_refusal_;  ///< the last one that the node gave for `newest_`
-    std::optional<Instant> start_failing_since_;
     RepeatFilter errors_;
     RepeatFilter feed_lines_;
 };

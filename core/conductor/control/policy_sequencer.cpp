@@ -86,15 +86,15 @@ bool Policy::head_is_published() const {
 // One rival after a start may be a crash of the node. After two it drops what it is given, for a reason that
 // its driver does not show. It gets another try now and then, because that reason may pass.
 bool Policy::drops_posted(Instant now) const {
-    return futile_starts_ >= 2 && now < futile_at_ + settings_.target_memory;
+    return at_head_.futile_starts >= 2 && now < at_head_.futile_at + settings_.target_memory;
 }
 
 // The members keep trying in turn. Meanwhile a node that drops the head has it again for a moment, and a new
 // leader has not failed yet. The operator must get the same diagnosis at every moment.
 std::optional<StartFailure> Policy::head_refusal() const {
-    if (!head_refusal_ || !newest_) return std::nullopt;
-    const bool holds = head_refusal_->why == StartRefusal::left || feed_.node_head() < newest_->number;
-    return holds ? head_refusal_ : std::nullopt;
+    if (!at_head_.refusal || !newest_) return std::nullopt;
+    const bool holds = at_head_.refusal->why == StartRefusal::left || feed_.node_head() < newest_->number;
+    return holds ? at_head_.refusal : std::nullopt;
 }
 
 void Policy::fill(Instant now, peer_status::Status& status) const {
@@ -104,8 +104,7 @@ void Policy::fill(Instant now, peer_status::Status& status) const {
     status.successors = known_successors(s_.peers);
     if (settings_.witness) return;
     status.priority = settings_.priority;
-    status.builder = peer_status::tristate(settings_.builder);
-    status.drops_head = head_refusal_ && head_refusal_->why == StartRefusal::left;
+    status.drops_head = at_head_.refusal && at_head_.refusal->why == StartRefusal::left;
     const bool lacks_head = status.drops_head || (newest_ && feed_.node_head() < newest_->number);
     const bool unusable = s_.active == Active::unknown || s_.node_silent || !s_.node.may_lead() ||
                           (drops_posted(now) && lacks_head) ||
@@ -127,10 +126,10 @@ void Policy::begin_start() {
 StartInputs Policy::start_inputs() const {
     // A member that was elected to reset the log needs time for that, however long ago its node has left.
     auto node = s_.node;
-    if (node.left_since && overrules_log()) node.left_since = std::max(*node.left_since, elected_at_);
+    if (node.left_since && overrules_log()) node.left_since = std::max(*node.left_since, reign_.elected_at);
     return {s_.term,
             s_.peers,
-            waived_,
+            reign_.waived,
             newest_,
             node,
             now_ >= held_until(),
@@ -149,8 +148,8 @@ void Policy::carry_out(StartStep step) {
     if (const auto* refusal = std::get_if<StartFailure>(&step.action)) return refused(*refusal);
 
     const auto& hand_over = std::get<HandOver>(step.action);
-    start_failure_ = hand_over.because;
-    if (!start_failing_since_) start_failing_since_ = now_;
+    reign_.start_failure = hand_over.because;
+    if (!reign_.start_failing_since) reign_.start_failing_since = now_;
     verdict_ = {Motive::unable, {{hand_over.target}}};
     action_ = LoopAction::hand_over;
     step_aside();
@@ -161,10 +160,10 @@ void Policy::started(const Started& started) {
     s_.active = Active::yes;
     s_.node_silent = s_.sibling = false;
     if (!started.already) watch_.begin_anew(now_);
-    waived_ = false;
-    started_on_newest_ = !started.already;
-    start_failure_.reset();
-    start_failing_since_.reset();
+    reign_.waived = false;
+    at_head_.started = !started.already;
+    reign_.start_failure.reset();
+    reign_.start_failing_since.reset();
     out_.counts.push_back({Counter::starts, !started.already});
     if (started.already)
         log(Level::warn, "sequencer already started.", "seq_start_ok", {});
@@ -177,8 +176,8 @@ void Policy::started(const Started& started) {
 
 void Policy::refused(const StartFailure& refusal) {
     plan_ = Plan::none;
-    start_failure_ = refusal;
-    if (!start_failing_since_) start_failing_since_ = now_;
+    reign_.start_failure = refusal;
+    if (!reign_.start_failing_since) reign_.start_failing_since = now_;
     if (refusal.outcome_unknown) s_.active = Active::unknown;
     out_.counts.push_back({Counter::start_failures, false});
     using enum StartRefusal;
@@ -186,7 +185,7 @@ void Policy::refused(const StartFailure& refusal) {
     const bool not_taken = why == not_inserted || why == post_failed || why == post_too_large ||
                            why == payload_corrupt || why == behind;
     if (not_taken) feed_.refused(now_);
-    if (not_taken || (why == left && drops_posted(now_))) head_refusal_ = refusal;
+    if (not_taken || (why == left && drops_posted(now_))) at_head_.refusal = refusal;
     // op-conductor hands over if it fails to start an unhealthy sequencer.
     if (!settings_.rules.go_table || s_.health.healthy || now_ < held_until())
         return action_failed(refusal.text, "start", name_of(why));

@@ -37,25 +37,36 @@ void Policy::judge_succession() {
     if (!s_.leads) return;
     watch_.set_others(members_with_turns(s_.peers));
     const auto own = own_rank();
-    passed_checks_ = passed_checks_ || own.passes;
+    reign_.passed_checks = reign_.passed_checks || own.passes;
+    out_.poll = !own.passes && !reign_.failing_since;
+    reign_.failing_since = own.passes ? std::nullopt : std::optional{reign_.failing_since.value_or(now_)};
     auto overdue = watch_.overdue(now_, s_.health.healthy, s_.peers);
     // The standbys have the same old head, so no rank shows that they are better than a slow leader.
     const bool too_old = !s_.health.healthy && s_.health.fault == FaultClass::stale;
     if (overdue == Overdue::nothing && too_old && expects_blocks() && !settings_.rules.go_table)
-        overdue = lag_.verdict();
+        overdue = reign_.lag.verdict();
     // The blocks of a node above the log are lost unless this member stores them. And op-conductor's table
     // leaves only one question open: how long an unhealthy sequencer may run.
     const bool keeps_blocks = s_.node.unstored || (newest_ && feed_.node_head() > newest_->number);
-    const bool waits =
-        s_.active == Active::yes && !s_.health.healthy && now_ >= elected_at_ + settings_.succession.settle;
+    const bool waits = s_.active == Active::yes && !s_.health.healthy &&
+                       now_ >= reign_.elected_at + settings_.succession.settle;
     const bool compares = settings_.rules.go_table
                               ? waits
                               : !keeps_blocks || own.continuation != peer_status::Continuation::ready;
     if (compares || overdue != Overdue::nothing)
-        verdict_ = succession_.decide(
-            now_,
-            {s_.peers, own, overdue, watch_.gave_up_in(now_) != Term{}, tries_unknown(own), failed_targets(),
-             !own.passes && s_.health.only_partial, members_that_follow_l1(), lag_.has_seen_a_block()});
+        verdict_ = reign_.succession.decide(
+            now_, {.peers = s_.peers,
+                   .own = own,
+                   .overdue = overdue,
+                   .had_a_turn = watch_.gave_up_in(now_) != Term{},
+                   .tries_unknown = tries_unknown(own),
+                   .failed = failed_targets(),
+                   .lacks_builder = !own.passes && s_.health.only_partial,
+                   .followers_of_l1 = members_that_follow_l1(),
+                   .has_produced = reign_.lag.has_seen_a_block(),
+                   .relapsed = now_ < reign_.rested_at,
+                   .failing_since = reign_.failing_since,
+                   .won_at = reign_.by_chance ? std::optional{reign_.elected_at} : std::nullopt});
     s_.has_successor = verdict_.motive != Motive::none;
     s_.may_hand_over = now_ >= held_until();
     recheck_at_ = s_.may_hand_over ? verdict_.recheck_at : held_until();
@@ -68,11 +79,13 @@ peer_status::Rank Policy::own_rank() const {
     const bool others_have_builders = std::ranges::any_of(
         s_.peers.rows, [](const auto& row) { return row.status.builder == peer_status::Tristate::yes; });
     peer_status::Rank rank{
-        ready, health.healthy || health.only_stale || (health.only_partial && settings_.rules.hold_partial),
-        true, health.healthy && !health.degraded && (settings_.builder || !others_have_builders),
-        settings_.priority};
+        .continuation = ready,
+        .passes = health.healthy || health.only_stale || (health.only_partial && settings_.rules.hold_partial),
+        .complete = health.healthy && !health.degraded && (settings_.builder || !others_have_builders),
+        .priority = settings_.priority};
     constexpr Duration usual = std::chrono::seconds{2};
     const auto block_time = settings_.depth_by_block_time ? watch_.block_time().value_or(usual) : usual;
+    // So many blocks come in the usual time. The tenth more keeps jitter from rounding that down.
     const auto factor =
         std::min<Duration::rep>(usual * 11 / 10 / std::clamp(block_time, usual / 10, usual), 10);
     const auto head = feed_.node_head();
@@ -84,7 +97,7 @@ peer_status::Rank Policy::own_rank() const {
     if (far_behind || (!health.healthy && health.fault == FaultClass::node_down)) rank.continuation = behind;
     if (const auto due = headless_deadline(); due && now_ >= *due) rank.continuation = behind;
     // A stop does not make a node that offers rivals drop its block.
-    if (s_.node.offers_rival || (start_failure_ && rules_out_node(start_failure_->why)))
+    if (s_.node.offers_rival || (reign_.start_failure && rules_out_node(reign_.start_failure->why)))
         rank.continuation = cannot;
     return rank;
 }
@@ -105,7 +118,7 @@ bool Policy::overrules_log() const {
 }
 
 Successors Policy::members_that_follow_l1() const {
-    if (!newest_ || !goes_by_ancestry() || (overrules_log() && !start_failure_)) return {};
+    if (!newest_ || !goes_by_ancestry() || (overrules_log() && !reign_.start_failure)) return {};
     const auto own = feed_.node_head() && !s_.node.forked_at ? OwnNode::keeps : OwnNode::undecided;
     return followers_of_l1(s_.peers, *newest_, settings_.witness ? OwnNode::none : own);
 }
@@ -113,10 +126,10 @@ Successors Policy::members_that_follow_l1() const {
 // Nothing shows that such a member is better. If this one was elected in its present state, the last leader has
 // probably had the same fault, so leadership moves on only slowly.
 bool Policy::tries_unknown(const peer_status::Rank& own) const {
-    const auto led_for = now_ - elected_at_;
+    const auto led_for = now_ - reign_.elected_at;
     if (!s_.health.healthy && s_.health.fault == FaultClass::node_down) return true;
     if (own.continuation == peer_status::Continuation::behind) return led_for >= settings_.catchup_timeout;
-    return !own.passes && (passed_checks_ || led_for >= settings_.recovery_grace);
+    return !own.passes && (reign_.passed_checks || led_for >= settings_.recovery_grace);
 }
 
 // A report can be outdated, so a member may hand over twice at once. From then on, until a block comes, it
@@ -124,7 +137,7 @@ bool Policy::tries_unknown(const peer_status::Rank& own) const {
 // either.
 Instant Policy::held_until() const {
     const auto pace = settings_.rules.go_table ? go_table_pace : watch_.turn();
-    const auto paced = hand_overs_ >= 2 ? elected_at_ + pace : Instant::min();
+    const auto paced = at_head_.hand_overs >= 2 ? reign_.elected_at + pace : Instant::min();
     if (!s_.health.only_faults || !fault_transfer_at_ ||
         (watch_.deadline(false) && now_ >= *watch_.deadline(false)))
         return paced;
@@ -136,8 +149,8 @@ Instant Policy::held_until() const {
 bool Policy::expects_blocks() const {
     if (!s_.leads || paused_or_not_ready() || s_.stopping || !newest_) return false;
     if (s_.overridden || s_.node.unstored || feed_.node_head() > newest_->number) return false;
-    return !start_failure_ || start_failure_->why == StartRefusal::head_unreadable ||
-           start_failure_->why == StartRefusal::start_failed || rules_out_node(start_failure_->why);
+    return !reign_.start_failure || reign_.start_failure->why == StartRefusal::head_unreadable ||
+           reign_.start_failure->why == StartRefusal::start_failed || rules_out_node(reign_.start_failure->why);
 }
 
 // The wait does not follow the observed block time, which is far too short after a catch-up. A transfer that
@@ -168,11 +181,23 @@ void Policy::on(const TransferRequest& event) {
 // If the transfer fails, the sequencer is started again after `settle_limit`.
 void Policy::release_transfers() {
     if (transfers_.empty() || (node_ && std::holds_alternative<StopSequencer>(node_->task))) return;
-    if (s_.leads) settle_until_ = now_ + settings_.settle_limit;
+    if (s_.leads) reign_.settle_until = now_ + settings_.settle_limit;
     for (const auto request : std::exchange(transfers_, {})) out_.replies.push_back({request, {}});
 }
 
 // ---- handing over -------------------------------------------------------------------------------------------
+
+// This leader can go on itself, so a better member that the strategy leaves out is no reason to stop.
+void Policy::consulted(const Answer& answer) {
+    plan_ = Plan::none;
+    if (verdict_.motive != Motive::planned) return;
+    if (const auto* ranked = std::get_if<Ranked>(&answer))
+        for (auto& group : verdict_.successors)
+            std::erase_if(group,
+                          [&](const ServerId& id) { return std::ranges::count(ranked->targets, id) == 0; });
+    std::erase_if(verdict_.successors, [](const auto& group) { return group.empty(); });
+    verdict_.successors.empty() ? reign_.succession.reset() : step_aside();
+}
 
 void Policy::step_aside() {
     explain_hand_over();
@@ -182,11 +207,14 @@ void Policy::step_aside() {
     if (s_.health.only_faults) fault_transfer_at_ = now_;
     HandOverRequest request{s_.health.healthy ? Cause::policy : Cause::unhealthy, s_.active != Active::no,
                             verdict_.successors};
-    // Raft's choice is as good as any if no member reports, and better than a node that is down.
+    // Raft takes the first of equal voters, so two broken members would keep leadership between them. Its
+    // choice is only the last resort, if no member reports or this node is down.
     const bool blind = std::ranges::none_of(s_.peers.rows, &peer_status::PeerEntry::known);
-    if (blind) request.successors.clear();
+    if (blind && settings_.rules.go_table) request.successors.clear();
+    for (const auto& row : s_.peers.rows)
+        if (motive == Motive::overdue && row.status.gave_up) request.had_turns.push_back(row.member.id);
     request.raft_may_choose =
-        request.successors.empty() || (!s_.health.healthy && s_.health.fault == FaultClass::node_down);
+        blind || request.successors.empty() || (!s_.health.healthy && s_.health.fault == FaultClass::node_down);
     request.after_commit = motive == Motive::planned && commit_wait();
     begin_hand_over(
         Plan::hand_over, std::move(request),
@@ -218,14 +246,14 @@ void Policy::explain_hand_over() {
         log(Level::warn, "another voter should lead", "lead_handed_on",
             {{"why", std::string{"overruled"}}, {"err", why}});
         mark(Milestone::start_given_up, why);
-    } else if (start_failure_ && motive == Motive::unable) {
+    } else if (reign_.start_failure && motive == Motive::unable) {
         log(Level::warn, "another voter should lead", "lead_handed_on",
-            {{"why", std::string{name_of(start_failure_->why)}}, {"err", start_failure_->text}});
-        mark(Milestone::start_given_up, start_failure_->text);
-    } else if (start_failure_ && !s_.health.healthy) {
+            {{"why", std::string{name_of(reign_.start_failure->why)}}, {"err", reign_.start_failure->text}});
+        mark(Milestone::start_given_up, reign_.start_failure->text);
+    } else if (reign_.start_failure && !s_.health.healthy) {
         log(Level::error, "failed to start sequencer, transferring leadership instead", "seq_start_failed",
-            {{"server", settings_.self.text()}, {"err", start_failure_->text}});
-        mark(Milestone::start_given_up, start_failure_->text);
+            {{"server", settings_.self.text()}, {"err", reign_.start_failure->text}});
+        mark(Milestone::start_given_up, reign_.start_failure->text);
     } else if (s_.health.healthy) {
         const auto better = verdict_.successors.front().front().text();
         log(Level::info, "a better member is ready, handing over", "outranked", {{"peer", better}});
@@ -239,6 +267,7 @@ void Policy::explain_hand_over() {
 void Policy::begin_hand_over(Plan plan, HandOverRequest request, Duration stop_wait) {
     plan_ = plan;
     request.failed = failed_targets();
+    request.strategy_binds = settings_.strategy_binds;
     run_.emplace(settings_.self, std::move(request), stop_wait);
     carry_out(run_->begin(now_));
 }
@@ -269,7 +298,7 @@ void Policy::hand_over_answered(const Task& task, const Answer& answer) {
 void Policy::conclude_hand_over() {
     const auto run = *std::exchange(run_, std::nullopt);
     const bool yielding = std::exchange(plan_, Plan::none) == Plan::yield;
-    if (run.transferred() && s_.leads) settle_until_ = now_ + settings_.settle_limit;
+    if (run.transferred() && s_.leads) reign_.settle_until = now_ + settings_.settle_limit;
     const auto error = run.error();
     if (s_.stopping) {
         // Leadership may end during the wait for a commit. The stop is still due then.
@@ -282,7 +311,7 @@ void Policy::conclude_hand_over() {
         // No member has taken over, so this member's own node gets another try.
         for (const auto& group : verdict_.successors)
             for (const auto& id : group) failed_targets_[id] = now_;
-        if (start_failure_ && !start_failure_->hold) start_failure_.reset();
+        if (reign_.start_failure && !reign_.start_failure->hold) reign_.start_failure.reset();
     }
     if (error.empty()) return action_succeeded();
     action_failed(error, run.stop_failed() ? "stop" : "transfer", "failed");
@@ -296,18 +325,24 @@ void Policy::consider_yield() {
     // Scripts for op-conductor add all voters at the founder, and start its sequencer, before they resume it.
     if (founder_ && !settings_.witness) return;
     const bool idle = s_.active == Active::no || (!s_.ready && s_.active != Active::yes);
-    if (!settings_.witness && !(settings_.yield_when_idle && elected_idle_ && idle && !yielded_)) return;
+    if (!settings_.witness && !(settings_.yield_when_idle && reign_.elected_idle && idle && !reign_.yielded))
+        return;
     auto successors = members_that_follow_l1();
-    if (successors.empty()) successors = best_members(s_.peers, settings_.witness ? behind : ready);
+    // A pause may be meant for the whole cluster. But a member without its node, once it has had time to meet
+    // it, is worse than any unknown one.
+    const bool lacks_node =
+        !s_.paused && s_.node_silent && newest_ && now_ >= s_.grace_from + settings_.settle_limit;
+    const auto least = lacks_node ? unknown : ready;
+    if (successors.empty()) successors = best_members(s_.peers, settings_.witness ? behind : least);
     if (successors.empty()) {
-        if (!settings_.witness && !std::exchange(warned_no_successor_, true))
+        if (!settings_.witness && !std::exchange(reign_.warned_no_successor, true))
             log(Level::warn, "leading while paused, and no other member is known to be able to take over",
                 "leads_idle", {{"server", settings_.self.text()}});
         return;
     }
     // The successor may fail and return leadership at once. The next round of health checks tries again.
     if (now_ < held_until()) return;
-    yielded_ = true;
+    reign_.yielded = true;
     if (settings_.witness) retry_at_ = now_ + settings_.settle_limit;
     begin_hand_over(Plan::yield, {Cause::policy, false, successors}, Duration::zero());
 }

@@ -8,6 +8,8 @@ namespace conductor::control {
 
 namespace {
 
+using peer_status::Bar;
+using peer_status::Candidate;
 using peer_status::Continuation;
 using peer_status::PeerEntry;
 using peer_status::Rank;
@@ -16,20 +18,15 @@ using peer_status::Tristate;
 // It is longer than a report counts, so the reports from before a reset cause no transfer.
 constexpr Duration time_to_notice_l1 = std::chrono::seconds{3};
 
-// A report is up to two seconds old, so a member that has just died still looks fine. Raft knows better.
-bool may_be_given_leadership(const PeerEntry& row) {
-    return row.member.voter && row.in_raft != Tristate::no && row.status.paused != Tristate::yes &&
-           row.status.overridden != Tristate::yes && row.status.ready != Tristate::no;
-}
-
 // `order` maps a member to its key, where the greater is better, or to nothing if it is no candidate.
 template <class Order>
 Successors grouped(const peer_status::View& peers, const Order& order) {
-    using Key = typename std::invoke_result_t<Order, const PeerEntry&, const Rank&>::value_type;
+    using Key = typename std::invoke_result_t<Order, const Candidate&>::value_type;
     std::map<Key, std::vector<ServerId>, std::greater<>> groups;
-    for (const auto& row : peers.rows)
-        if (const auto key = order(row, rank_of(row.status)); key && may_be_given_leadership(row))
-            groups[*key].push_back(row.member.id);
+    for (const auto& member : candidates(peers)) {
+        if (member.bar != Bar::none) break;
+        if (const auto key = order(member)) groups[*key].push_back(member.id());
+    }
     Successors out;
     for (auto& [key, ids] : groups) out.push_back(std::move(ids));
     return out;
@@ -39,10 +36,26 @@ bool has_failed(const LeaderFacts& facts, const PeerEntry& row) {
     return std::ranges::count(facts.failed, row.member.id, &FailedTarget::id) > 0;
 }
 
+// If a member does not tell, this leader's own wait stands in: leadership has then gone round once already.
+bool has_rested(const LeaderFacts& facts, const Candidate& member) {
+    return member.row->status.relapse_wait ? member.rested : !facts.relapsed;
+}
+
+// A report from before this leader's failure cannot show that the cause has hit that member too. A member
+// without any report waits for those of the others, which may be better.
+bool awaits_report(const LeaderFacts& facts, const Candidate& member) {
+    const auto outdated = [&](const PeerEntry& row) {
+        return row.known && row.asked_at && row.asked_at < facts.failing_since;
+    };
+    return member.row->known ? outdated(*member.row) : std::ranges::any_of(facts.peers.rows, outdated);
+}
+
 // The member whose last turn is longest ago comes first, whatever its rank. Otherwise the two best would take
 // turns for ever, while only a third one can produce.
 Successors next_in_turn(const LeaderFacts& facts, Continuation least) {
-    return grouped(facts.peers, [&](const PeerEntry& row, const Rank& rank) {
+    return grouped(facts.peers, [&](const Candidate& member) {
+        const auto& row = *member.row;
+        const auto& rank = member.rank;
         const bool tried_in_vain = !row.known && has_failed(facts, row);
         const std::tuple key{!tried_in_vain, rank.trusted, UINT64_MAX - row.status.gave_up_in.value(), rank};
         return rank.continuation >= least ? std::optional{key} : std::nullopt;
@@ -51,9 +64,11 @@ Successors next_in_turn(const LeaderFacts& facts, Continuation least) {
 
 // If a member reports a running sequencer, the report is probably from its time as leader, and lacks the fault
 // that made it hand over. Such a member would only hand over again, so the others that pass come first.
-using Preference = std::tuple<Continuation, bool, bool, Rank>;
-Preference preference(const PeerEntry& row, const Rank& rank) {
-    return {rank.continuation, rank.passes, row.status.active != Tristate::yes, rank};
+using Preference = std::tuple<Continuation, bool, bool, decltype(Candidate{}.order())>;
+
+Preference preference(const Candidate& member) {
+    return {member.rank.continuation, member.rank.passes, member.row->status.active != Tristate::yes,
+            member.order()};
 }
 
 // A sequencer that this leader cannot reach may still reach a member that cannot produce, such as a witness.
@@ -88,47 +103,59 @@ Verdict while_stuck(const LeaderFacts& facts) {
 Verdict while_impaired(const LeaderFacts& facts) {
     const bool slow = facts.overdue == Overdue::slow || facts.overdue == Overdue::slowed;
     const bool is_new = facts.overdue == Overdue::gossip_ended || facts.overdue == Overdue::slowed;
-    auto successors = grouped(facts.peers, [&](const PeerEntry& row, const Rank& rank) {
+    auto successors = grouped(facts.peers, [&](const Candidate& member) {
+        const auto& row = *member.row;
+        const auto& rank = member.rank;
         const bool fit = rank.continuation == Continuation::ready && rank.passes && (rank.trusted || is_new);
         // Beside an old head, op-conductor's report says nothing about its node.
         const bool worth_a_try = facts.overdue == Overdue::slowed && rank.continuation == Continuation::unknown;
         const std::tuple key{fit, UINT64_MAX - row.status.gave_up_in.value(), rank};
-        return (fit || worth_a_try) && !has_failed(facts, row) ? std::optional{key} : std::nullopt;
+        return (fit || worth_a_try) && has_rested(facts, member) && !has_failed(facts, row) ? std::optional{key}
+                                                                                            : std::nullopt;
     });
     return {slow ? Motive::slow : Motive::gossip, std::move(successors)};
 }
 
 }  // namespace
 
+void mark_contacts(peer_status::View& peers, const std::vector<Contact>& contacts) {
+    for (auto& row : peers.rows) {
+        const auto found = std::ranges::find(contacts, row.member.id, &Contact::id);
+        row.in_raft = peer_status::tristate(found != contacts.end());
+        row.log_lags = found != contacts.end() && found->log_lags;
+    }
+}
+
 Successors best_members(const peer_status::View& peers, Continuation least) {
-    return grouped(peers, [&](const PeerEntry&, const Rank& rank) {
-        return rank.continuation >= least ? std::optional{rank} : std::nullopt;
+    return grouped(peers, [&](const Candidate& member) {
+        return member.rank.continuation >= least ? std::optional{member.order()} : std::nullopt;
     });
 }
 
 Successors followers_of_l1(const peer_status::View& peers, const Head& replicated, OwnNode own) {
-    return grouped(peers, [&](const PeerEntry& row, const Rank& rank) {
-        const auto& first = row.status.first_left;
-        return first && protocol_overrules(peers, *first, replicated, own) ? std::optional{rank} : std::nullopt;
+    return grouped(peers, [&](const Candidate& member) {
+        const auto& first = member.row->status.first_left;
+        return first && protocol_overrules(peers, *first, replicated, own) ? std::optional{member.order()}
+                                                                           : std::nullopt;
     });
 }
 
 std::size_t members_with_turns(const peer_status::View& peers) {
     // A relay may return leadership on an outdated report, so it counts beside the member behind it.
     const std::size_t by_relay = relays(peers).empty() ? 0 : 2;
-    return by_relay + static_cast<std::size_t>(std::ranges::count_if(peers.rows, [](const PeerEntry& row) {
-               return may_be_given_leadership(row) && rank_of(row.status).continuation != Continuation::cannot;
+    return by_relay +
+           static_cast<std::size_t>(std::ranges::count_if(candidates(peers), [](const Candidate& member) {
+               return member.bar == Bar::none && member.rank.continuation != Continuation::cannot;
            }));
 }
 
 std::vector<ServerId> known_successors(const peer_status::View& peers) {
     std::vector<ServerId> ids;
-    for (auto row : peers.rows) {
-        row.in_raft = Tristate::unknown;  // a follower has no contact with the others
-        if (row.known && may_be_given_leadership(row) &&
-            rank_of(row.status).continuation != Continuation::cannot)
-            ids.push_back(row.member.id);
-    }
+    // A follower has no contact with the others in Raft.
+    for (const auto& member : candidates(peers))
+        if (member.row->known && (member.bar == Bar::none || member.bar == Bar::out_of_reach) &&
+            member.rank.continuation != Continuation::cannot)
+            ids.push_back(member.id());
     return ids;
 }
 
@@ -155,29 +182,37 @@ Verdict Succession::while_producing(Instant now, const LeaderFacts& facts) {
     const auto before = std::exchange(better_since_, {});
     Verdict verdict;
     bool urgent = false;
-    verdict.successors =
-        grouped(facts.peers, [&](const PeerEntry& row, const Rank& rank) -> std::optional<Preference> {
-            if (!may_be_given_leadership(row) || has_failed(facts, row)) return std::nullopt;
-            // Such a member passes by its report, even where the same fault fails this leader's gate.
-            const bool same_fault = facts.lacks_builder && row.status.health == peer_status::Health::degraded;
-            if (same_fault && own.continuation == Continuation::ready) return std::nullopt;
-            // A member that has led in vain must not take away the turn of the only node that may build.
-            if (!rank.trusted && !facts.has_produced && own.continuation == Continuation::ready)
-                return std::nullopt;
-            const bool unknown = rank.continuation == Continuation::unknown;
-            if (unknown ? !facts.tries_unknown : rank.continuation != Continuation::ready || rank <= own)
-                return std::nullopt;
-            if (unknown || own.continuation != Continuation::ready || rank.passes != own.passes) {
-                urgent = true;
-                return preference(row, rank);
-            }
-            const auto& id = row.member.id;
-            const auto since = better_since_[id] = before.contains(id) ? before.at(id) : now;
-            const auto due = since + (rank.complete != own.complete ? rules_.settle : rules_.priority_wait);
-            if (now >= due) return preference(row, rank);
-            verdict.recheck_at = std::min(due, verdict.recheck_at.value_or(due));
+    verdict.successors = grouped(facts.peers, [&](const Candidate& member) -> std::optional<Preference> {
+        const auto& row = *member.row;
+        const auto& rank = member.rank;
+        if (has_failed(facts, row)) return std::nullopt;
+        // Such a member passes by its report, even where the same fault fails this leader's gate.
+        const bool same_fault = facts.lacks_builder && row.status.health == peer_status::Health::degraded;
+        if (same_fault && own.continuation == Continuation::ready) return std::nullopt;
+        // A member that has led in vain must not take away the turn of the only node that may build.
+        if (!rank.trusted && !facts.has_produced && own.continuation == Continuation::ready)
             return std::nullopt;
-        });
+        const bool unknown = rank.continuation == Continuation::unknown;
+        if (unknown ? !facts.tries_unknown : rank.continuation != Continuation::ready || rank <= own)
+            return std::nullopt;
+        if (unknown || own.continuation != Continuation::ready || rank.passes != own.passes) {
+            if (own.continuation == Continuation::ready &&
+                (awaits_report(facts, member) || !has_rested(facts, member)))
+                return std::nullopt;
+            urgent = true;
+            return preference(member);
+        }
+        const auto& id = row.member.id;
+        const auto since = better_since_[id] = before.contains(id) ? before.at(id) : now;
+        // A member that was ready at the election has only lost a race, and need not prove that it is stable.
+        const bool lost_race = facts.won_at && since <= *facts.won_at + rules_.settle;
+        const auto due =
+            since + (rank.complete != own.complete || lost_race ? rules_.settle : rules_.priority_wait);
+        if (!has_rested(facts, member)) return std::nullopt;
+        if (now >= due) return preference(member);
+        verdict.recheck_at = std::min(due, verdict.recheck_at.value_or(due));
+        return std::nullopt;
+    });
     if (!verdict.successors.empty()) verdict.motive = urgent ? Motive::outranked : Motive::planned;
     return verdict;
 }

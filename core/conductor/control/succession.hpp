@@ -17,6 +17,13 @@ namespace conductor::control {
 /// Groups of members that are equally good, the best group first.
 using Successors = std::vector<std::vector<ServerId>>;
 
+/// A member that answers this leader in Raft.
+struct Contact {
+    ServerId id;
+    bool log_lags{false};
+};
+void mark_contacts(peer_status::View& peers, const std::vector<Contact>& contacts);
+
 enum class Motive : std::uint8_t {
     none,
     unable,     ///< its node cannot continue the chain
@@ -49,7 +56,10 @@ struct LeaderFacts {
     std::vector<FailedTarget> failed{};
     bool lacks_builder{false};  ///< and has no other fault
     Successors followers_of_l1{};
-    bool has_produced{true};  ///< in this term
+    bool has_produced{true};                 ///< in this term
+    bool relapsed{false};                    ///< its own wait after a failure as leader has not ended
+    std::optional<Instant> failing_since{};  ///< of its checks
+    std::optional<Instant> won_at{};         ///< set if no leader has chosen it, so that chance has
 };
 
 /// The members that could take over from a leader that produces nothing. `least` is what their nodes must
@@ -71,7 +81,7 @@ public:
 
     /// Call it after every event while this member leads.
     [[nodiscard]] Verdict decide(Instant now, const LeaderFacts& facts);
-    /// Call it when a term begins.
+    /// The members that are better wait anew.
     void reset() { *this = Succession{rules_}; }
     /// See Policy::fingerprint().
     [[nodiscard]] std::string fingerprint(Instant now) const;

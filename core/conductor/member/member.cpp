@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/conductor/member/relapses.hpp"
 #include "core/conductor/member/saved_state.hpp"
 #include "core/conductor/peer_status/status_json.hpp"
 #include "core/lib/raft/consensus/describe.hpp"
@@ -12,6 +13,7 @@ namespace {
 
 constexpr Duration tick_period = std::chrono::seconds{1};
 constexpr Duration contact_lasts = std::chrono::seconds{2};  // several heartbeats, also on a slow link
+constexpr Duration shortest_poll_pause = std::chrono::milliseconds{250};
 constexpr const char* founding_pause{"it has founded the cluster"};
 
 std::optional<std::string> marker(bool set) {
@@ -45,15 +47,19 @@ control::ControlLoop::Dependencies Member::loop_dependencies() {
             [this](const control::Eligibility& eligibility) { ports_.raft.set_eligibility(eligibility); },
             ports_.request_exit,
             [this] { return open_ ? ports_.raft.leader_contact() : std::nullopt; },
-            [this] { return members_in_contact(); }};
+            [this] { return contacts_within(contact_lasts); },
+            [this] {
+                if (!stopped_) ports_.peers.poll_again();
+            }};
 }
 
-std::vector<ServerId> Member::members_in_contact() const {
-    std::vector<ServerId> ids;
-    if (!raft_runs()) return ids;
+std::vector<control::Contact> Member::contacts_within(Duration time) const {
+    std::vector<control::Contact> out;
+    if (!raft_runs()) return out;
     for (const auto& contact : raft().contacts())
-        if (contact.at > now() - contact_lasts) ids.push_back(contact.id);
-    return ids;
+        if (contact.at > now() - time)
+            out.push_back({contact.id, contact.match > LogIndex{} && contact.match < committed_before_});
+    return out;
 }
 
 OrderKeeper::Dependencies Member::order_dependencies() {
@@ -66,9 +72,7 @@ OrderKeeper::Dependencies Member::order_dependencies() {
             [this](std::function<void(bool)> done) {
                 loop_.stopped() ? done(false) : ports_.node.probe_override(std::move(done));
             },
-            [this](const ServerId& target) {
-                if (!loop_.stopped()) ports_.raft.hand_over(target);
-            },
+            std::bind_front(&Member::hand_over, this),
             [this] {
                 table_.waive_overrides(now());
                 peers_polled();
@@ -152,6 +156,7 @@ void Member::shut_down(std::function<void()> finished) {
 
 void Member::stop() {
     stopped_ = true;
+    moves_.stop();
     rejoin_.stop();
     sole_voter_.stop();
     save_history();
@@ -161,7 +166,8 @@ void Member::stop() {
 
 void Member::elected(Term term) {
     history_.elected(raft().elected_by_transfer());
-    loop_.elected(term);
+    loop_.elected(term, !raft().elected_by_transfer(),
+                  wait_after_relapses(history_.events(), event_stamp().unix_ms, long_first_wait));
 }
 
 void Member::stepped_down(const consensus::SteppedDown& down) {
@@ -184,6 +190,7 @@ void Member::head_moved(const payload::Envelope& block) {
     const control::Head head{block.number, block.hash};
     loop_.head_moved(head, block.timestamp_s);
     watch_.stored_moved(head);
+    block_time_.block_stored(block.number.value(), block.timestamp_s);
 }
 
 // Posted, because the caller is inside a Raft step, and membership() changes only when the step ends.
@@ -215,6 +222,19 @@ void Member::peers_polled() {
     if (settings_.fast_failover) update_fast_failover(view);
     loop_.peers_seen(std::move(view));
     follower_.consider();
+    poll_sooner();
+}
+
+// A standby looks at its node when it is polled, and it takes four looks to see that gossip is lost.
+void Member::poll_sooner() {
+    const auto pause = std::max(settings_.policy.block_timeout / 4, shortest_poll_pause);
+    const auto& policy = loop_.policy();
+    if (settings_.policy.block_timeout == Duration::zero() || pause >= settings_.peers.poll_interval ||
+        !policy.situation().leads || !policy.goes_by_ancestry())
+        return;
+    after(pause, [this, poll = ++polls_] {
+        if (poll == polls_) ports_.peers.poll_again();
+    });
 }
 
 // A fast failover relies on the end of the old leader's lease, so that must be as long as this member's. A
@@ -302,6 +322,7 @@ void Member::tick() {
     after(tick_period, [this] { tick(); });
     save_history();
     check_catch_up();
+    if (raft_runs()) committed_before_ = std::exchange(committed_at_last_tick_, raft().commit_index());
     const auto& policy = loop_.policy();
     const bool paced = policy.situation().sequencing() && !settings_.orders.compat_go;
     if (raft_runs())

@@ -12,8 +12,10 @@
 
 #include "core/conductor/control/control_loop.hpp"
 #include "core/conductor/control/reminders.hpp"
+#include "core/conductor/member/block_time.hpp"
 #include "core/conductor/member/commit_judge.hpp"
 #include "core/conductor/member/leadership_history.hpp"
+#include "core/conductor/member/operator_moves.hpp"
 #include "core/conductor/member/order_keeper.hpp"
 #include "core/conductor/member/readiness.hpp"
 #include "core/conductor/member/rejoin.hpp"
@@ -44,6 +46,7 @@ struct Ports {
     control::ControlObserver& observer;
     std::vector<control::HealthCheck*> checks;  ///< as Settings::health names them
     std::function<void()> request_exit;         ///< an operator asks the process to stop
+    std::function<bool()> relays;               ///< flashblocks are being relayed
 };
 
 class Member final : public control::Committer, private MembershipPorts, private control::ControlObserver {
@@ -93,10 +96,7 @@ public:
 
     // ---- calls of operators ----
     [[nodiscard]] OrderKeeper& orders() { return orders_; }
-    /// As in control::ControlLoop. An operator's transfer begins with it.
-    void prepare_transfer(bool relays, std::function<void()> then) {
-        loop_.prepare_transfer(relays, std::move(then));
-    }
+    [[nodiscard]] OperatorMoves& moves() { return moves_; }
     void replace_checks(const std::vector<control::CheckPlan>& plans,
                         std::vector<control::HealthCheck*> checks) {
         loop_.replace_checks(plans, std::move(checks));
@@ -124,7 +124,12 @@ private:
     [[nodiscard]] ReorganisationFollower::Dependencies follower_dependencies();
     [[nodiscard]] bool raft_runs() const { return open_ && ports_.raft.runs(); }
     [[nodiscard]] control::StoredChain applied_chain() const;
-    [[nodiscard]] std::vector<ServerId> members_in_contact() const;
+    [[nodiscard]] std::vector<control::Contact> contacts_within(Duration time) const;
+    [[nodiscard]] OperatorMoves::Dependencies move_dependencies();
+    void choose_successor(const OperatorMoves::Chosen& done);
+    void read_own_head(BlockHash hash, const NodeQueries::PayloadDone& done);
+    void hand_over(const ServerId& target);
+    void poll_sooner();
     void create_cluster(const control::OperatorDone& done);
     void enable_loop_if_ready();
     void stop_node(const NodeQueries::StopConfirmed& done);
@@ -137,8 +142,10 @@ private:
 
     [[nodiscard]] cluster_view::Event event_stamp() const;
     [[nodiscard]] peer_status::Health checked_health() const;
-    [[nodiscard]] peer_status::Status current_status() const;
-    [[nodiscard]] cluster_view::Report current_report() const;
+    [[nodiscard]] Duration relapse_wait() const;
+    void with_facts(std::function<void(const cluster_view::Facts&)> done);
+    [[nodiscard]] cluster_view::Facts current_facts() const;
+    [[nodiscard]] cluster_view::Report full_report(const cluster_view::Facts& facts) const;
     void add_cluster(cluster_view::Report& report) const;
     void add_orders(cluster_view::Report& report) const;
 
@@ -180,10 +187,15 @@ private:
     Rejoin rejoin_{settings_.membership, *this};
     SoleVoterWatch sole_voter_{settings_.membership, *this};
     OrderKeeper orders_{order_dependencies(), settings_.orders};
+    OperatorMoves moves_{self_, settings_.policy.transfer_limit, move_dependencies()};
+    BlockTime block_time_;
 
     std::set<ServerId> fast_failover_peers_;
     std::vector<peer_status::SeenOverride> saved_overrides_;  ///< of other members, as last saved
     std::optional<control::Head> stored_at_last_tick_;
+    LogIndex committed_at_last_tick_;
+    LogIndex committed_before_;  ///< at the tick before that
+    std::uint64_t polls_{0};
     bool caught_up_{false};  ///< once since the start
     bool saved_by_hand_{false};
     bool looked_lately_{false};  ///< a report has asked the node since the last tick()

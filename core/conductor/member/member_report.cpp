@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "core/conductor/member/member.hpp"
+#include "core/conductor/member/relapses.hpp"
 #include "core/lib/base/text.hpp"
 
 namespace conductor::member {
@@ -51,16 +52,20 @@ std::optional<std::int64_t> unix_ms(const std::optional<control::OrderRecord::Wa
 
 }  // namespace
 
-void Member::own_status(std::function<void(peer_status::Status)> done) {
+void Member::with_facts(std::function<void(const cluster_view::Facts&)> done) {
     watch_.look([this, done = std::move(done)] {
         looked_lately_ = true;
         // The control loop takes the result of the look in its next turn.
-        ports_.clock.post([this, done] { done(current_status()); });
+        ports_.clock.post([this, done] { done(current_facts()); });
     });
 }
 
+void Member::own_status(std::function<void(peer_status::Status)> done) {
+    with_facts([done = std::move(done)](const cluster_view::Facts& facts) { done(status_of(facts)); });
+}
+
 void Member::report(std::function<void(cluster_view::Report)> done) {
-    own_status([this, done = std::move(done)](const peer_status::Status&) { done(current_report()); });
+    with_facts([this, done = std::move(done)](const cluster_view::Facts& facts) { done(full_report(facts)); });
 }
 
 control::OrderFacts Member::order_facts() const {
@@ -103,10 +108,10 @@ peer_status::Health Member::checked_health() const {
     return control::own_health(loop_.policy().situation().health, head, needed);
 }
 
-peer_status::Status Member::current_status() const {
+cluster_view::Facts Member::current_facts() const {
     const auto& policy = loop_.policy();
     const auto& situation = policy.situation();
-    peer_status::Status out;
+    cluster_view::Facts out;
     out.id = self_;
     out.protocol = peer_status::Protocol::conductord;
     out.version = settings_.version;
@@ -118,61 +123,54 @@ peer_status::Status Member::current_status() const {
     out.paused = peer_status::tristate(situation.paused);
     // The control loop learns of an override one turn later.
     const auto& record = orders_.orders().state().overridden;
-    out.overridden = peer_status::tristate(situation.overridden || record);
+    out.overridden = peer_status::tristate(situation.overridden || loop_.leader_overridden() || record);
     if (record) out.override_since_ms = static_cast<std::uint64_t>(unix_ms(record->since).value_or(0));
     out.seen_overrides = table_.seen_overrides();
 
     out.health = checked_health();
-    // Such a member outranks no healthy leader. It can still replace one that fails.
-    if (out.health == peer_status::Health::healthy && loop_.has_unproven_gate())
-        out.health = peer_status::Health::degraded;
+    out.unproven_gate = loop_.has_unproven_gate();
     if (situation.active == control::Active::no || situation.sequencing()) out.active = situation.active;
-    out.head = node().node_head();
-    policy.fill(now(), out);
+    const auto asked = policy.node_asked_since();
+    out.node_answers = !situation.node_silent && !(asked && now() - *asked >= node_hangs_after);
     out.witness = policy.witness();
-    if (policy.goes_by_ancestry()) node().fill(now(), out);
-    // "Unhealthy" means "cannot lead" to every transfer strategy, and to members of older versions.
-    if (out.witness || !control::may_lead(out)) out.health = peer_status::Health::unhealthy;
+    out.builder = peer_status::tristate(settings_.peers.builder);
+    out.compat_go = !policy.goes_by_ancestry();
+    out.relapse_wait = relapse_wait();
+    policy.fill(now(), out);
+    node().fill(now(), out);
     return out;
 }
 
-cluster_view::Report Member::current_report() const {
+Duration Member::relapse_wait() const {
+    const auto voters = raft_runs()
+                            ? std::ranges::count(raft().latest_configuration().servers,
+                                                 consensus::Suffrage::voter, &consensus::Server::suffrage)
+                            : 0;
+    return wait_after_relapses(history_.events(), event_stamp().unix_ms,
+                               voters <= 3 ? short_first_wait : long_first_wait);
+}
+
+cluster_view::Report Member::full_report(const cluster_view::Facts& facts) const {
     const auto& policy = loop_.policy();
     const auto& situation = policy.situation();
-    cluster_view::Report out;
-    out.id = self_.text();
-    out.version = settings_.version;
+    auto out = report_of(facts);
     out.unix_ms = event_stamp().unix_ms;
     out.events = history_.events();
     add_cluster(out);
     add_orders(out);
 
-    out.health = to_text(checked_health());
     for (const auto& check : loop_.health_report())
         out.checks.push_back(state_of(check, now(), out.unix_ms.value_or(0)));
     out.health_reason = failing_gates(out.checks);
-    out.witness = policy.witness();
-    out.has_builder = settings_.peers.builder;
-    if (const auto block_time = policy.block_watch().block_time())
-        out.block_time_ms = std::chrono::round<std::chrono::milliseconds>(*block_time).count();
-    const auto asked = policy.node_asked_since();
-    const bool hangs = asked && now() - *asked >= node_hangs_after;
-    if (situation.active != control::Active::unknown && !situation.node_silent && !hangs)
-        out.sequencing = situation.sequencing();
+    out.block_time_ms = block_time_.milliseconds();
     const bool refused = policy.start_refusal() && situation.active != control::Active::yes;
     if (const auto failure = refused ? policy.start_refusal() : policy.head_refusal()) {
         out.start_obstacle = reported_obstacle(*failure);
         out.start_error = start_error_text(*failure);
     }
-    node().fill(now(), out);
+    node().add_details(now(), out);
     out.publishes_unstored = publishes_unstored();
     out.stranded = stranded();
-    const auto status = current_status();
-    out.continues = to_text(status.continuation);
-    out.priority = status.priority;
-    out.gave_up = status.gave_up;
-    if (status.gossip_missing)
-        out.gossip_missing_ms = std::chrono::floor<std::chrono::milliseconds>(*status.gossip_missing).count();
     return out;
 }
 
@@ -190,10 +188,8 @@ void Member::add_cluster(cluster_view::Report& report) const {
     report.address = readiness_.advertised();
     report.address_moved = !loop_.stopped() && readiness_.address_moved();
     for (const auto& row : peers().rows)
-        if (!row.known && (row.asked || row.member.reach == peer_status::Reach::none))
-            report.unknown_peers.push_back(row.member.id.text());
+        if (!row.known && row.asked) report.unknown_peers.push_back(row.member.id.text());
     if (!open_) return;
-    report.cluster_id = cluster.cluster_id();
     report.refused_leader = cluster.refused_leader();
     report.awaited_peers = sole_voter_.awaited();
     if (!raft_runs()) return;
@@ -211,10 +207,8 @@ void Member::add_cluster(cluster_view::Report& report) const {
 
 void Member::add_orders(cluster_view::Report& report) const {
     const auto& state = orders_.orders().state();
-    report.paused = loop_.policy().situation().paused;
     if (const auto& pause = state.paused; pause && report.paused)
         report.pause = cluster_view::Pause{unix_ms(pause->since), pause->by, pause->reason, pause->drained};
-    report.overridden = loop_.leader_overridden();
     if (state.overridden) report.override_until_ms = unix_ms(state.overridden->until);
     report.override_ending = orders_.orders().ending();
     report.override_ended = state.ended.has_value();

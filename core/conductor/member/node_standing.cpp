@@ -268,29 +268,24 @@ control::Standing NodeStanding::standing(Instant now) const {
     return out;
 }
 
-void NodeStanding::fill(Instant now, peer_status::Status& status) const {
-    status.head = node_head();
-    if (branch() != Branch::unknown) status.forked = peer_status::tristate(branch() == Branch::forked);
-    status.contains = contained();
-    status.offers_rival = peer_status::tristate(offers_rival(now));
-    status.unstored = peer_status::tristate(unstored_);
+void NodeStanding::fill(Instant now, cluster_view::Facts& facts) const {
+    facts.head = node_head();
+    if (branch() != Branch::unknown) facts.forked = peer_status::tristate(branch() == Branch::forked);
+    facts.contains = contained();
+    facts.offers_rival = peer_status::tristate(offers_rival(now));
+    facts.unstored = peer_status::tristate(unstored_);
+    facts.departed = answers_ && departure_;
     if (const auto departure = proven_departure()) {
-        status.left = stored_;
-        status.first_left = departure->first();
+        facts.left = stored_;
+        facts.first_left = departure->first();
     }
-    status.follows_reorganisations = of_protocol_;
-    status.receives_blocks = receives_blocks(now);
+    facts.follows_reorganisations = of_protocol_;
+    facts.receives_blocks = receives_blocks(now);
 }
 
-void NodeStanding::fill(Instant now, cluster_view::Report& report) const {
-    report.head = reported_block(node_head());
+void NodeStanding::add_details(Instant now, cluster_view::Report& report) const {
     report.stored_head = reported_block(stored_);
-    report.branch = branch();
-    report.offers_rival = offers_rival(now);
     if (answers_ && !testifies_) report.node_obstacle = obstacle_;
-    report.left = answers_ && departure_;
-    report.follows_reorganisations = of_protocol_;
-    report.receives_blocks = receives_blocks(now);
     report.head_age_ms = reported_age(now, node_moved_at_);
     report.stored_head_age_ms = reported_age(now, stored_moved_at_);
     report.watched_ms = reported_age(now, began_);

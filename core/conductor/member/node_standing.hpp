@@ -10,7 +10,7 @@
 #include "core/conductor/control/ancestry.hpp"
 #include "core/conductor/control/state_table.hpp"
 #include "core/conductor/member/ports.hpp"
-#include "core/conductor/report/report.hpp"
+#include "core/conductor/report/facts.hpp"
 
 namespace conductor::member {
 
@@ -69,9 +69,9 @@ public:
     /// For how long the replicated head has not moved, as far as this process has seen.
     [[nodiscard]] Duration standstill(Instant now) const { return now - stored_moved_at_.value_or(began_); }
     /// Sets `head` and the member's judgement of its node.
-    void fill(Instant now, peer_status::Status& status) const;
+    void fill(Instant now, cluster_view::Facts& facts) const;
     /// Sets the two heads, their ages, `watched_ms` and the same judgement.
-    void fill(Instant now, cluster_view::Report& report) const;
+    void add_details(Instant now, cluster_view::Report& report) const;
 
 private:
     /// Rivals that were offered without a long gap, and without a good block between them.

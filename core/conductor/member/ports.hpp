@@ -52,8 +52,12 @@ public:
     virtual void bootstrap(const std::string& address,
                            std::function<void(std::optional<consensus::RejectReason>)> done) = 0;
     virtual void found_cluster() = 0;
-    /// Transfers leadership as an operator's request does.
-    virtual void hand_over(const ServerId& target) = 0;
+    struct TransferResult {
+        std::string error;  ///< empty: this member has stepped down
+        std::optional<consensus::RejectReason> why;
+    };
+    /// With an empty `target` Raft chooses. If Raft refuses at once, `done` runs before this returns.
+    virtual void transfer(const ServerId& target, std::function<void(const TransferResult&)> done) = 0;
     virtual void set_vote_hold(consensus::VoteHoldChanged change) = 0;
     virtual void set_campaign_bar(consensus::CampaignBarChanged change) = 0;
     virtual void set_fast_failover_peers(std::set<ServerId> peers) = 0;

@@ -2,6 +2,10 @@
 
 #include <algorithm>
 
+#include <boost/asio/ip/address.hpp>
+
+#include "core/lib/base/text.hpp"
+
 namespace conductor::peer_status {
 
 namespace {
@@ -13,6 +17,16 @@ std::string host_of(const std::string& address) {
     auto host = address.substr(0, colon);
     if (host.size() > 1 && host.front() == '[' && host.back() == ']') host = host.substr(1, host.size() - 2);
     return host;
+}
+
+bool is_loopback_host(const std::string& host) {
+    boost::system::error_code error;
+    return host == "localhost" || boost::asio::ip::make_address(host, error).is_loopback();
+}
+
+// Whether a server on `raft_host` that listens at `address` is closed to a client on `own_host`.
+bool is_private(const std::string& address, const std::string& raft_host, const std::string& own_host) {
+    return is_loopback_host(host_of(address)) && !is_loopback_host(raft_host) && raft_host != own_host;
 }
 
 }  // namespace
@@ -28,9 +42,32 @@ http::RpcCall Contact::query(std::string method, Duration limit, std::size_t ans
     return call;
 }
 
-std::vector<Contact> AddressBook::contacts(const std::vector<consensus::Server>& servers) const {
+bool AddressBook::learn(const ServerId& id, const std::string& address) {
+    const std::lock_guard lock{told_->mutex};
+    return !address.empty() && std::exchange(told_->addresses[id], address) != address;
+}
+
+std::string AddressBook::told_by(const ServerId& id) const {
+    const std::lock_guard lock{told_->mutex};
+    const auto found = told_->addresses.find(id);
+    return found == told_->addresses.end() ? "" : found->second;
+}
+
+std::string AddressBook::own_host_in(const std::vector<consensus::Server>& servers) const {
     const auto own = std::ranges::find(servers, self_, &consensus::Server::id);
-    const auto own_host = own == servers.end() ? std::string{} : host_of(own->address);
+    return own == servers.end() ? std::string{} : host_of(own->address);
+}
+
+std::vector<std::string> AddressBook::on_loopback(const std::vector<consensus::Server>& servers) const {
+    std::vector<std::string> ids;
+    for (const auto& server : servers)
+        if (is_private(told_by(server.id), host_of(server.address), own_host_in(servers)))
+            ids.push_back(server.id.text());
+    return ids;
+}
+
+std::vector<Contact> AddressBook::contacts(const std::vector<consensus::Server>& servers) const {
+    const auto own_host = own_host_in(servers);
     std::vector<Contact> out;
     for (const auto& server : servers)
         if (server.id != self_) out.push_back(contact(server, own_host));
@@ -64,12 +101,20 @@ Contact AddressBook::contact(const consensus::Server& server, const std::string&
     out.member = {server.id, server.suffrage == consensus::Suffrage::voter, Reach::none};
     const auto named = std::ranges::find(listed_, server.id, &Listed::id);
     if (named != listed_.end()) return contact(*named, out.member.voter);
-    const auto host = host_of(server.address);
-    if (rpc_port_ == 0 || host.empty() || host == own_host) return out;
+    auto host = host_of(server.address);
+    auto port = std::to_string(rpc_port_);
+    // Only the port is taken from a member on another host: it may be behind NAT, and must not direct calls to
+    // a third.
+    if (const auto told = told_by(server.id); !told.empty()) {
+        port = told.substr(told.rfind(':') + 1);
+        if (is_loopback_host(host_of(told)) && !is_private(told, host, own_host)) host = host_of(told);
+    } else if (rpc_port_ == 0 || host == own_host) {
+        return out;
+    }
+    if (host.empty() || !text::to_integer<std::uint16_t>(port)) return out;
     // The URL parser decides whether the host is valid.
     const bool bare_ipv6 = host.find(':') != std::string::npos;
-    const auto url =
-        http::read_url("http://" + (bare_ipv6 ? "[" + host + "]" : host) + ":" + std::to_string(rpc_port_));
+    const auto url = http::read_url("http://" + (bare_ipv6 ? "[" + host + "]" : host) + ":" + port);
     if (!url) return out;
     out.member.reach = Reach::guessed;
     out.url = *url;

@@ -1,5 +1,5 @@
-// The RPC address of each member: its entry in `peers.rpc`, or else a guess from its Raft host and this
-// member's RPC port. Pure; core thread.
+// The RPC address of each member: its entry in `peers.rpc`, or else the address that it has told, or else a
+// guess from its Raft host and this member's RPC port. Copies share what was told; any thread.
 #pragma once
 
 #include <cstdint>
@@ -7,6 +7,9 @@
 #include <optional>
 #include <string>
 #include <vector>
+
+#include <map>
+#include <mutex>
 
 #include "core/conductor/peer_status/table.hpp"
 #include "core/lib/http/jsonrpc_client.hpp"
@@ -45,6 +48,10 @@ public:
     /// Every contact from now on carries these credentials of this member.
     void present(std::shared_ptr<const Live<http::OwnCredentials>> own) { own_ = std::move(own); }
 
+    /// That member listens at `address`. Returns true if this is news.
+    bool learn(const ServerId& id, const std::string& address);
+    /// The members of `servers` that have told an address which only their own host can use.
+    [[nodiscard]] std::vector<std::string> on_loopback(const std::vector<consensus::Server>& servers) const;
     /// All other members, in the order of `servers`. No address is guessed on this member's own host, because
     /// it would lead back here. A guessed address gets a token only after its certificate has proved the
     /// member.
@@ -60,6 +67,14 @@ private:
     [[nodiscard]] Contact contact(const Listed& entry, bool voter) const;
     [[nodiscard]] Contact contact(const consensus::Server& server, const std::string& own_host) const;
 
+    [[nodiscard]] std::string told_by(const ServerId& id) const;
+    [[nodiscard]] std::string own_host_in(const std::vector<consensus::Server>& servers) const;
+
+    struct Told {
+        std::mutex mutex;
+        std::map<ServerId, std::string> addresses;
+    };
+    std::shared_ptr<Told> told_{std::make_shared<Told>()};
     ServerId self_;
     std::uint16_t rpc_port_;
     std::vector<Listed> listed_;

@@ -42,6 +42,15 @@ struct Poller::PollResult {
     bool found_go{false};  ///< this poll has shown that the member lacks `conductor_peerStatus`
 };
 
+/// One poll of one member, through one port or both. The first status counts, or else the last failure.
+struct Poller::Poll {
+    Contact contact;
+    Instant asked;
+    int open_calls{0};
+    bool answered{false};
+    std::string why{};
+};
+
 Poller::Poller(asio::io_context& core, ServerId self, PollerSettings settings, Table& table,
                Callbacks callbacks)
     : core_{core},
@@ -63,8 +72,7 @@ void Poller::set_contacts(std::vector<Contact> contacts) {
     }
     known_ = std::move(known);
     update_members();
-    poll_now_ = true;
-    timer_.cancel();
+    poll_now();
     if (!std::exchange(running_, true)) tasks_.spawn(core_.get_executor(), run());
 }
 
@@ -108,13 +116,43 @@ asio::awaitable<void> Poller::run() {
 void Poller::begin_round(Instant began) {
     round_began_ = began;
     for (auto& peer : known_) {
-        peer.awaited = peer.contact.member.reach != Reach::none;
-        if (!peer.awaited || peer.open_polls >= max_open_polls) continue;
+        peer.awaited = true;
+        begin_poll(peer, began);
+    }
+}
+
+// Each port has its own limit, so that one which hangs does not keep the other from being asked.
+void Poller::begin_poll(Known& peer, Instant began) {
+    const bool by_raft =
+        callbacks_.ask_raft_port && peer.rpc_rounds == 0 && peer.open_questions < max_open_polls;
+    const bool reported = std::exchange(peer.reported, false);
+    const bool by_rpc =
+        !(by_raft && reported) && peer.contact.member.reach != Reach::none && peer.open_polls < max_open_polls;
+    peer.rpc_rounds = std::max(peer.rpc_rounds - 1, 0);
+    const auto poll = std::make_shared<Poll>(Poll{peer.contact, began, int{by_raft} + int{by_rpc}});
+    if (by_rpc) {
         ++peer.open_polls;
         const bool known_as_go = peer.go_rounds > 0;
         if (known_as_go) --peer.go_rounds;
-        tasks_.spawn(core_.get_executor(), ask(peer.contact, began, known_as_go));
+        tasks_.spawn(core_.get_executor(), ask(poll, known_as_go));
     }
+    if (!by_raft) return;
+    ++peer.open_questions;
+    callbacks_.ask_raft_port(peer.contact.member.id,
+                             [this, poll](const auto& text) { take_report(*poll, text); });
+}
+
+void Poller::take_report(Poll& poll, const Result<std::string, ErrorText>& text) {
+    auto* const peer = find(poll.contact);
+    if (peer == nullptr) return;
+    peer->open_questions = std::max(peer->open_questions - 1, 0);
+    PollResult result{text && text->size() <= max_status_bytes ? read_status(*text) : std::nullopt, {}};
+    peer->reported = result.status.has_value();
+    if (result.status && result.status->id == poll.contact.member.id && callbacks_.reported)
+        callbacks_.reported(*result.status);
+    if (text && !result.status) peer->rpc_rounds = rounds_taken_for_go;
+    if (poll.why.empty()) poll.why = text ? "its Raft port gives no report" : text.error().text;
+    settle(poll, std::move(result));
 }
 
 bool Poller::awaits_response() const {
@@ -130,7 +168,8 @@ void Poller::end_round() {
     callbacks_.round_ended();
 }
 
-asio::awaitable<void> Poller::ask(Contact contact, Instant asked, bool known_as_go) {
+asio::awaitable<void> Poller::ask(std::shared_ptr<Poll> poll, bool known_as_go) {
+    const auto& contact = poll->contact;
     const auto limit = http::member_call_limit(settings_.limit);
     PollResult result;
     if (!known_as_go) {
@@ -140,13 +179,24 @@ asio::awaitable<void> Poller::ask(Contact contact, Instant asked, bool known_as_
         result.found_go = !answer && does_not_know(answer.error());
         if (!answer && !result.found_go) result.why = answer.error().message;
     }
-    if (known_as_go || result.found_go) result.status = co_await poll_op_conductor(contact, asked + limit);
-
+    if (known_as_go || result.found_go)
+        result.status = co_await poll_op_conductor(contact, poll->asked + limit);
     auto* const peer = find(contact);
     if (peer == nullptr) co_return;                        // the member was removed, or its address has changed
     peer->open_polls = std::max(peer->open_polls - 1, 0);  // it may have been removed and added again
-    if (asked < peer->settled) co_return;                  // a later poll has overtaken this one
+    if (!result.why.empty()) poll->why = result.why;
+    settle(*poll, std::move(result));
+}
+
+void Poller::settle(Poll& poll, PollResult result) {
+    auto* const peer = find(poll.contact);
+    const auto asked = poll.asked;
     const bool responded = result.status.has_value();
+    const bool is_last = --poll.open_calls == 0;
+    if (asked < peer->settled) return;  // a later poll has overtaken this one
+    if (poll.answered || (!responded && !is_last)) return;
+    poll.answered = responded;
+    result.why = poll.why;
     if (asked == round_began_) peer->awaited = false;
     record_result(*peer, asked, std::move(result));
     if (round_began_ && !awaits_response()) timer_.cancel();
@@ -158,7 +208,7 @@ void Poller::record_result(Known& peer, Instant asked, PollResult result) {
     const auto& id = peer.contact.member.id;
     peer.settled = asked;
     if (!result.status) {
-        peer.go_rounds = 0;
+        peer.go_rounds = peer.rpc_rounds = 0;
         return report(peer, table_.silent(now(), id, result.why), result.why);
     }
     if (result.found_go) peer.go_rounds = rounds_taken_for_go;

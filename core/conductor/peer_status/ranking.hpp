@@ -1,9 +1,12 @@
-// The one ranking of members (docs/design/control-loop.md#who-leads). A leader, a witness, a shutdown and
-// conductorctl all choose a successor by it. Pure.
+// Who may lead, why not, and in which order (docs/design/control-loop.md#who-leads). A failover, a shutdown,
+// the end of an override, an operator's transfer and conductorctl all take their successor from candidates().
+// Pure.
 #pragma once
 
 #include <compare>
 #include <cstdint>
+
+#include <tuple>
 
 #include "core/conductor/peer_status/table.hpp"
 
@@ -22,5 +25,27 @@ struct Rank {
 
 /// From what the member reports. Whether it may lead at all, as a paused one may not, is not considered.
 [[nodiscard]] Rank rank_of(const Status& status);
+
+/// Why a member may not be given leadership, however good its node is.
+enum class Bar : std::uint8_t { none, witness, nonvoter, overridden, paused, unready, out_of_reach };
+
+struct Candidate {
+    const PeerEntry* row{nullptr};  ///< in the view
+    Bar bar{Bar::none};
+    Rank rank;
+    bool rested{true};  ///< it has not failed as leader, or its wait after that has ended
+
+    [[nodiscard]] const ServerId& id() const { return row->member.id; }
+    /// The greater one leads first.
+    [[nodiscard]] auto order() const {
+        return std::tuple{bar == Bar::none, rank.continuation, rank.passes, rested, rank};
+    }
+    /// It has reported that it would produce at once. An op-conductor cannot report all of that.
+    [[nodiscard]] bool eligible() const;
+};
+
+/// All members of the view, the best first.
+[[nodiscard]] std::vector<Candidate> candidates(const View& view);
+std::vector<Candidate> candidates(View&&) = delete;
 
 }  // namespace conductor::peer_status

@@ -53,8 +53,7 @@ Continuation continuation_of(std::string_view text) noexcept {
 }
 
 bool View::first_poll_ended() const {
-    return std::ranges::all_of(
-        rows, [](const PeerEntry& row) { return row.asked || row.member.reach == Reach::none; });
+    return std::ranges::all_of(rows, &PeerEntry::asked);
 }
 
 bool View::all_voters_known() const {
@@ -83,17 +82,8 @@ bool fit(const PeerEntry& row) {
                          row.status.health == Health::stalled);
 }
 
-bool candidate(const PeerEntry& row) {
-    return row.member.voter && fit(row) && row.status.paused == Tristate::no &&
-           row.status.overridden != Tristate::yes && row.status.ready != Tristate::no;
-}
-
-bool eligible(const PeerEntry& row) {
-    return candidate(row) && row.status.ready == Tristate::yes;
-}
-
-bool healthy_candidate(const PeerEntry& row) {
-    return candidate(row) && row.status.health == Health::healthy;
+void degrade_without_builder(Status& status) {
+    if (status.builder == Tristate::no && status.health == Health::healthy) status.health = Health::degraded;
 }
 
 void Table::set_members(const std::vector<Member>& members) {
@@ -101,7 +91,9 @@ void Table::set_members(const std::vector<Member>& members) {
     for (const auto& member : members) {
         if (member.id == settings_.self) continue;
         const auto* before = find(member.id);
-        records.push_back(before != nullptr && before->member.reach == member.reach ? *before : Record{});
+        const bool stays =
+            before != nullptr && (before->member.reach == member.reach || before->member.reach == Reach::none);
+        records.push_back(stays ? *before : Record{});
         records.back().member = member;
     }
     for (const auto& before : std::exchange(records_, std::move(records)))
@@ -179,9 +171,8 @@ View Table::view(Instant now) const {
         row.known = known(now, record);
         if (!row.known) continue;
         row.status = record.status;
-        // Where other members have a builder, one without is no better than one whose builder is down.
-        if (builders && row.status.builder == Tristate::no && row.status.health == Health::healthy)
-            row.status.health = Health::degraded;
+        row.asked_at = record.heard;
+        if (builders) degrade_without_builder(row.status);
         row.expires = *record.heard + periods_an_answer_counts * settings_.poll_interval;
     }
     // Silence is no denial: the node of that member may go on publishing without its conductor.

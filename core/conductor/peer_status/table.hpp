@@ -101,13 +101,17 @@ struct Status {
     /// With `left`: the first stored block that the node has dropped. The hash is zero if the log ends there,
     /// so that the first one may be lower. Version 0.3 does not send it.
     std::optional<Head> first_left{};
+    /// What is left of its wait after a failure as leader. Versions up to 0.3 do not tell.
+    std::optional<Duration> relapse_wait{};
+    std::string
+        rpc_address{};  ///< `host:port` at which its RPC server listens; only in a report by the Raft port
     friend bool operator==(const Status&, const Status&) = default;
 };
 
 /// How a member's RPC is found.
 enum class Reach : std::uint8_t {
-    none,        ///< it has no address, so it stays unknown
-    guessed,     ///< derived from its raft address
+    none,        ///< it has no address, so only its Raft port is asked
+    guessed,     ///< told by the member, or derived from its Raft address
     configured,  ///< named in `peers.rpc`
 };
 
@@ -132,13 +136,15 @@ struct PeerEntry {
     bool witness{false};
     bool blind_to_reorganisations{false};
     Tristate in_raft{Tristate::unknown};  ///< it answers this leader in Raft; the control loop sets it
+    bool log_lags{false};  ///< it lacks entries that were committed over a second ago; set with `in_raft`
+    std::optional<Instant> asked_at{};  ///< `status` is no older than this
 };
 
 /// The table at one moment, without this node itself, in the order of the membership.
 struct View {
     std::vector<PeerEntry> rows;
 
-    /// Every member with an address has been polled at least once since this process started.
+    /// Every member has been polled at least once since this process started.
     [[nodiscard]] bool first_poll_ended() const;
     /// Every other voter responds. True if there is no other voter.
     [[nodiscard]] bool all_voters_known() const;
@@ -149,13 +155,8 @@ struct View {
 
 /// The member reports to be healthy, degraded or stalled. Pause and readiness are not considered.
 [[nodiscard]] bool fit(const PeerEntry& row);
-/// A possible target of a leadership transfer: a voter that reports to be fit and not paused, and does not
-/// report to be overridden or unready. An op-conductor cannot report readiness.
-[[nodiscard]] bool candidate(const PeerEntry& row);
-/// A candidate that reports to be ready. A paused member may decline leadership in its favour.
-[[nodiscard]] bool eligible(const PeerEntry& row);
-/// A candidate that is neither degraded nor stalled.
-[[nodiscard]] bool healthy_candidate(const PeerEntry& row);
+/// Where other members have a builder, one without is no better than one whose builder is down.
+void degrade_without_builder(Status& status);
 
 enum class NoteKind : std::uint8_t {
     silent,         ///< warn: a voter has become unknown
@@ -183,7 +184,7 @@ public:
     explicit Table(Settings settings) : settings_{std::move(settings)} {}
 
     /// Sets the members of the latest configuration, without this member itself. A remaining member keeps its
-    /// last response unless its `reach` has changed.
+    /// last response unless that may have come from an address which is no longer used.
     void set_members(const std::vector<Member>& members);
     /// From now on a response with another cluster id counts as that of another server.
     void set_cluster(std::string id) { cluster_id_ = std::move(id); }

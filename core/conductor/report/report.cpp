@@ -261,6 +261,8 @@ std::string to_json(const Report& report) {
         .add("checks", checks_json(report.checks))
         .add("pluginFaults", faults_json(report.plugin_faults))
         .add("observers", observers_json(report.observers))
+        .add("relapseWaitMs", report.relapse_wait_ms)
+        .add("loopbackPeers", report.loopback_peers)
         .text();
 }
 
@@ -336,6 +338,8 @@ std::optional<Report> read_report(std::string_view text) {
         report.contacts.push_back({string_at(contact, "id"), contact["ageMs"].i64(), contact["lag"].u64()});
     report.unreachable_peers = strings_at(in, "unreachablePeers");
     report.unknown_peers = strings_at(in, "unknownPeers");
+    report.relapse_wait_ms = in["relapseWaitMs"].i64();
+    report.loopback_peers = strings_at(in, "loopbackPeers");
     report.tls_mode = string_at(in, "tlsMode");
     report.certificate_left_ms = in["certificateLeftMs"].i64();
     report.certificate_hosts = strings_at(in, "certificateHosts");

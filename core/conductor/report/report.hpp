@@ -124,7 +124,7 @@ struct Report {
     /// It is the only voter in its own data, and does not lead until these conductors of `peers.rpc` respond.
     std::vector<std::string> awaited_peers{};
 
-    std::string health{};         ///< healthy, degraded, stalled or unhealthy, as in `conductor_peerStatus`
+    std::string health{};         ///< healthy, degraded, stalled or unhealthy, by its checks alone
     std::string health_reason{};  ///< the failing checks, each with its reason
     std::vector<CheckState> checks{};
     std::vector<PluginFault> plugin_faults{};
@@ -162,12 +162,13 @@ struct Report {
     std::optional<std::int64_t> head_age_ms{};
     std::optional<std::int64_t> stored_head_age_ms{};
     std::optional<std::int64_t> watched_ms{};     ///< for how long it has been watching the heads
-    std::optional<std::int64_t> block_time_ms{};  ///< as it has observed lately
+    std::optional<std::int64_t> block_time_ms{};  ///< by the timestamps of the latest blocks
 
     // What its rank consists of, apart from `health`; as in `conductor_peerStatus`.
     std::string continues{};  ///< ready, behind or cannot
     std::uint64_t priority{0};
     bool gave_up{false};
+    std::optional<std::int64_t> relapse_wait_ms{};
     std::optional<std::int64_t>
         gossip_missing_ms{};  ///< for how long its node has had new blocks only from its log
 
@@ -177,6 +178,7 @@ struct Report {
     std::vector<RaftContact> contacts{};
     std::vector<std::string> unreachable_peers{};  ///< other followers whose Raft port it cannot reach
     std::vector<std::string> unknown_peers{};      ///< members from which it gets no status
+    std::vector<std::string> loopback_peers{};     ///< members whose RPC port only their own host can reach
 
     std::string tls_mode{};
     /// Until its certificate or that of its authority expires; negative afterwards. Empty without TLS.

@@ -7,7 +7,6 @@
 #include <boost/asio/use_awaitable.hpp>
 #include <memory>
 
-#include "core/conductor/member/head_reset.hpp"
 #include "core/conductor/rpc/pending.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/lib/raft/transport/dial.hpp"
@@ -31,7 +30,6 @@ constexpr auto redial_interval = 50ms;
 constexpr auto first_status_limit = 1s;
 constexpr auto condition_poll_interval = 5ms;
 const char* const not_leader = control::not_leader_error;
-const char* const shut_down = "raft is already shutdown";
 
 using RaftOutcome = raft_node::RequestError;  // an empty text means success
 
@@ -145,14 +143,14 @@ asio::awaitable<void> ClusterAdmin::change_members(control::ChangeRequest reques
 
 // New members usually start paused. If the operator forgets to resume them, a failover stops the chain.
 asio::awaitable<void> ClusterAdmin::warn_if_paused(const control::ChangeRequest& request) {
-    if (!deps_.peers || request.id == self_) co_return;
+    if (request.id == self_) co_return;
     auto paused = peer_status::Tristate::unknown;
     std::function<bool()> polled = [&] {
-        const auto view = deps_.peers();
+        const auto view = peers_();
         const auto* row = view.find(request.id);
         if (row == nullptr) return false;
         paused = row->status.paused;
-        return row->known || row->asked || row->member.reach == peer_status::Reach::none;
+        return row->known || row->asked;
     };
     const bool running = co_await wait_until(std::move(polled), now() + first_status_limit);
     if (!running || paused == peer_status::Tristate::no) co_return;
@@ -182,33 +180,8 @@ asio::awaitable<std::string> ClusterAdmin::duplicate_address_error(ServerId id, 
     co_return std::string{};
 }
 
-// Checked before and after the payload is fetched, because membership and leadership can change meanwhile.
-std::string ClusterAdmin::reason_not_to_reset() const {
-    if (raft_node_ == nullptr || !raft_node_->holds_lease()) return not_leader;
-    return member::reason_not_to_reset(*raft_node_, self_, deps_.peers(), deps_.stranded && deps_.stranded());
-}
-
 void ClusterAdmin::reset_head(BlockHash hash, control::OperatorDone done) {
-    asio::post(core_, [this, hash, done = std::move(done)] {
-        if (auto reason = reason_not_to_reset(); !reason.empty()) return done(std::move(reason));
-        if (std::exchange(resetting_, true)) return done("cannot reset: another reset is under way");
-        deps_.newest_payload(hash, [this, done](const Result<payload::Envelope, ErrorText>& head) {
-            resetting_ = false;
-            if (!head) return done("cannot reset: " + head.error().text);
-            commit_reset(*head, done);
-        });
-    });
-}
-
-void ClusterAdmin::commit_reset(const payload::Envelope& head, control::OperatorDone done) {
-    if (auto reason = reason_not_to_reset(); !reason.empty()) return done(std::move(reason));
-    raft_node_->reset_head(head, [number = head.number, hash = head.hash,
-                                  done = std::move(done)](const Result<void, control::CommitError>& committed) {
-        if (!committed) return done("failed to apply payload envelope: " + committed.error().text);
-        logging::warn("the unsafe head was reset by an operator",
-                      {{"number", number}, {"hash", hash}, {"event", "head_reset"}});
-        done({});
-    });
+    asio::post(core_, [this, hash, done = std::move(done)] { moves_.reset_head(hash, done); });
 }
 
 // op-conductor sends TimeoutNow to any given address; this node dials the one in the membership. That may be a
@@ -227,63 +200,19 @@ asio::awaitable<std::string> ClusterAdmin::wrong_address_error(ServerId target, 
 asio::awaitable<void> ClusterAdmin::transfer_leadership(std::optional<ServerId> requested_target,
                                                         std::string address, std::string by,
                                                         control::OperatorDone done) {
-    if (requested_target == self_) co_return done("cannot transfer leadership to itself");
-    if (raft_node_ == nullptr || !raft_node_->is_raft_leader()) co_return done(not_leader);
-    const auto target = requested_target.value_or(ServerId{});
-    auto error = co_await wrong_address_error(target, address);
-    // An empty id would let consensus choose the target. An unset variable in a script must not do that.
-    if (requested_target && target.empty()) error = "cannot find replication state for \"\"";
-    if (error.empty() && deps_.prepare_transfer) {
-        const rpc::Pending<bool> prepared{core_.get_executor()};
-        deps_.prepare_transfer([prepared] { prepared.give(true); });
-        const auto arrived = co_await prepared.wait();
-        if (!arrived) error = shut_down;
-    }
-    if (error.empty()) error = co_await transfer_to(target, by);
-    if (error.empty()) {
-        const auto successor = raft_node_->leader();
-        logging::info("leadership was handed over",
-                      {{"leader_id", successor.id}, {"addr", successor.address}, {"event", "handed_over"}});
-    } else if (requested_target) {
-        failures_.log(logging::Level::error, "failed to transfer leadership to server",
-                      {{"id", target}, {"addr", address}, {"err", error}});
-    } else {
-        failures_.log(logging::Level::error, "failed to transfer leadership", {{"err", error}});
-    }
-    done(std::move(error));
-}
-
-// Consensus reports success when this node steps down, but any member may win the election. After a timeout the
-// target may still win, until this node holds its lease again. So the result depends on the next leader.
-asio::awaitable<std::string> ClusterAdmin::transfer_to(ServerId target, std::string by) {
-    using consensus::RejectReason;
-    const auto until = now() + transfer_limit_;
-    const auto last = raft_node_->raft().last().index;
-    const rpc::Pending<RaftOutcome> pending{core_.get_executor()};
-    const auto ended = std::make_shared<bool>(false);
-    raft_node_->transfer(target, [ended, give = completion_for(pending)](const auto& result) {
-        *ended = true;
-        give(result);
-    });
-    if (!*ended) on_transfer_(target, by);
-    const auto outcome = co_await pending.wait();
-    if (!outcome) co_return shut_down;
-    const bool began = outcome->text.empty() || outcome->why == RejectReason::transfer_timeout ||
-                       outcome->why == RejectReason::timeout_now_failed ||
-                       outcome->why == RejectReason::leadership_lost;
-    if (!began) co_return outcome->text;
-
-    std::function<bool()> decided = [this, last] {
-        if (raft_node_->is_raft_leader()) return raft_node_->holds_lease();
-        return !raft_node_->leader().id.empty() && raft_node_->raft().commit_index() > last;
+    if (auto refusal = moves_.transfer_refusal(requested_target); !refusal.empty())
+        co_return done(std::move(refusal));
+    const control::OperatorDone ended = [this, requested_target, address, done](const std::string& error) {
+        if (!error.empty() && requested_target)
+            failures_.log(logging::Level::error, "failed to transfer leadership to server",
+                          {{"id", *requested_target}, {"addr", address}, {"err", error}});
+        else if (!error.empty())
+            failures_.log(logging::Level::error, "failed to transfer leadership", {{"err", error}});
+        done(error);
     };
-    const bool running = co_await wait_until(std::move(decided), until);
-    if (!running) co_return shut_down;
-    const auto leader = raft_node_->leader().id;
-    const auto error = outcome->text.empty() ? "leadership transfer failed" : outcome->text;
-    if (leader.empty()) co_return error + ": no leader is known";
-    if (leader == target || (target.empty() && leader != self_)) co_return std::string{};
-    co_return error + ": the leader is " + leader.text();
+    const auto target = requested_target.value_or(ServerId{});
+    const auto error = co_await wrong_address_error(target, address);
+    error.empty() ? moves_.transfer(requested_target, by, ended) : ended(error);
 }
 
 asio::awaitable<bool> ClusterAdmin::wait_until(std::function<bool()> settled, Instant until) {

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include <boost/asio/post.hpp>
+
 #include "core/conductor/config/load.hpp"
 #include "core/lib/base/go_text.hpp"
 #include "core/lib/base/masked_url.hpp"
@@ -45,21 +47,34 @@ PeerWatch::PeerWatch(boost::asio::io_context& core, const config::Settings& sett
     : core_{core}, settings_{settings}, book_{std::move(book)} {}
 
 void PeerWatch::fill(peer_status::Table& table, std::function<void()> polled) {
-    poller_.emplace(core_, ServerId{settings_.raft.server_id},
-                    peer_status::PollerSettings{settings_.peers.poll_interval, settings_.peers.poll_timeout},
-                    table,
-                    peer_status::Poller::Callbacks{[this](const peer_status::Note& note) { log(note); },
-                                                   std::move(polled)});
+    poller_.emplace(
+        core_, ServerId{settings_.raft.server_id},
+        peer_status::PollerSettings{settings_.peers.poll_interval, settings_.peers.poll_timeout}, table,
+        peer_status::Poller::Callbacks{[this](const peer_status::Note& note) { log(note); }, std::move(polled),
+                                       [this](const ServerId& id, transport::ReportDone done) {
+                                           links_->ask_for_report(id, std::move(done));
+                                       },
+                                       [this](const peer_status::Status& status) { learn(status); }});
+}
+
+// Posted, because the poller is still working on that report.
+void PeerWatch::learn(const peer_status::Status& status) {
+    if (!book_.learn(status.id, status.rpc_address)) return;
+    boost::asio::post(core_, [this] {
+        if (links_ != nullptr) poller_->set_contacts(contacts_ = book_.contacts(servers_));
+    });
 }
 
 boost::asio::awaitable<void> PeerWatch::stop() {
+    links_ = nullptr;
     co_await poller_->stop();
     co_await queries_.stop();
     co_await allowed_.stop();
 }
 
 void PeerWatch::poll(const control::MembershipView& membership) {
-    contacts_ = book_.contacts(membership.servers);
+    servers_ = membership.servers;
+    contacts_ = book_.contacts(servers_);
     poller_->set_contacts(contacts_);
     allowed_.set_members(membership.servers);
 }
@@ -78,7 +93,7 @@ std::string PeerWatch::rpc_url(const ServerId& id) const {
 void PeerWatch::log(const peer_status::Note& note) const {
     std::string rpc;
     for (const auto& contact : contacts_)
-        if (contact.member.id == note.id)
+        if (contact.member.id == note.id && contact.member.reach != Reach::none)
             rpc = contact.url.place() + (contact.member.reach == Reach::guessed ? " (guessed)" : "");
     switch (note.kind) {
         case NoteKind::silent:

@@ -13,6 +13,7 @@
 #include "core/conductor/peer_status/poller.hpp"
 #include "core/daemon/cluster/allow_check.hpp"
 #include "core/daemon/cluster/membership_queries.hpp"
+#include "core/lib/raft/node/raft_links.hpp"
 
 namespace conductor::daemon {
 
@@ -27,8 +28,10 @@ public:
     /// The polls fill `table`, which outlives stop(). `polled` follows each round.
     void fill(peer_status::Table& table, std::function<void()> polled);
 
+    /// Call it before the first poll. `links` outlives stop().
+    void open(raft_node::RaftLinks& links) { links_ = &links; }
     void poll(const control::MembershipView& membership) override;
-    void poll_again() override { poller_->set_contacts(contacts_); }
+    void poll_again() override { poller_->poll_now(); }
     [[nodiscard]] std::string rpc_url(const ServerId& id) const override;
     void ask(member::MembershipPorts::Purpose purpose, Answered done) override {
         queries_.ask(purpose, std::move(done));
@@ -43,11 +46,14 @@ public:
     boost::asio::awaitable<void> stop();
 
 private:
+    void learn(const peer_status::Status& status);
     void log(const peer_status::Note& note) const;
 
     boost::asio::io_context& core_;
     const config::Settings& settings_;
     peer_status::AddressBook book_;
+    raft_node::RaftLinks* links_{nullptr};
+    std::vector<consensus::Server> servers_;
     std::vector<peer_status::Contact> contacts_;
     std::optional<peer_status::Poller> poller_;
     MembershipQueries queries_{core_, settings_, book_};

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "core/conductor/member/ports.hpp"
-#include "core/daemon/cluster/cluster_admin.hpp"
 #include "core/daemon/cluster/cluster_port.hpp"
 #include "core/lib/raft/node/identity_guard.hpp"
 
@@ -13,13 +12,12 @@ namespace conductor::daemon {
 class RaftNodePort final : public member::RaftPort {
 public:
     /// The references outlive this object, and so do those of open().
-    RaftNodePort(ServerId self, const control::RaftView& view, ClusterPort& calls, ClusterAdmin& admin)
-        : self_{std::move(self)}, view_{view}, calls_{calls}, admin_{admin} {}
-    void open(chain_log::ChainLog& node, raft_node::IdentityGuard& identity) {
+    RaftNodePort(ServerId self, const control::RaftView& view, ClusterPort& calls)
+        : self_{std::move(self)}, view_{view}, calls_{calls} {}
+    void open(chain_log::ChainLog& node, raft_node::IdentityGuard* identity) {
         node_ = &node;
-        identity_ = &identity;
+        identity_ = identity;
         calls_.open(node);
-        admin_.open(node);
     }
 
     [[nodiscard]] bool holds_lease() const override { return view_.holds_lease(); }
@@ -53,8 +51,10 @@ public:
         node_->bootstrap({{{self_, address, consensus::Suffrage::voter}}}, std::move(done));
     }
     void found_cluster() override { identity_->found(); }
-    void hand_over(const ServerId& target) override {
-        admin_.transfer(target, {}, {}, [](const std::string&) {});
+    void transfer(const ServerId& target, std::function<void(const TransferResult&)> done) override {
+        node_->transfer(target, [done = std::move(done)](const Result<void, raft_node::RequestError>& result) {
+            done(result ? TransferResult{} : TransferResult{result.error().text, result.error().why});
+        });
     }
     void set_vote_hold(consensus::VoteHoldChanged change) override { node_->set_vote_hold(change); }
     void set_campaign_bar(consensus::CampaignBarChanged change) override { node_->set_campaign_bar(change); }
@@ -69,7 +69,6 @@ private:
     const ServerId self_;
     const control::RaftView& view_;
     ClusterPort& calls_;
-    ClusterAdmin& admin_;
     chain_log::ChainLog* node_{nullptr};
     raft_node::IdentityGuard* identity_{nullptr};
 };

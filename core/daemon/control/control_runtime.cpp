@@ -3,6 +3,7 @@
 #include <random>
 #include <utility>
 
+#include "core/conductor/peer_status/status_json.hpp"
 #include "core/daemon/control/control_settings.hpp"
 #include "core/lib/runtime/clock.hpp"
 #include "core/lib/runtime/logging.hpp"
@@ -14,21 +15,13 @@ ControlRuntime::ControlRuntime(const config::Settings& settings, Dependencies de
       deps_{std::move(deps)},
       member_{
           member_settings(settings, deps_.version, std::random_device{}(), deps_.chain, deps_.plugins.plans()),
-          {clock_, raft_, node_queries_, peers_, saved_, log_, deps_.plugins.checks(), deps_.request_exit}} {
+          {clock_, raft_, node_queries_, peers_, saved_, log_, deps_.plugins.checks(), deps_.request_exit,
+           deps_.relays}} {
     peers_.fill(member_.table(), [this] { member_.peers_polled(); });
-    cluster_admin_.on_transfer([this](const ServerId& target, const std::string& by) {
-        member_.history().operator_transfer(target, by);
-    });
     if (auto* strategy = deps_.plugins.transfer())
         cluster_port_.set_strategy(*strategy, [this] { return member_.peers(); });
     deps_.plugins.on_checks_changed(
         [this] { member_.replace_checks(deps_.plugins.plans(), deps_.plugins.checks()); });
-}
-
-ClusterAdmin::Dependencies ControlRuntime::admin_dependencies() {
-    return {[this] { return member_.peers(); }, std::bind_front(&ControlRuntime::read_own_head, this),
-            [this] { return member_.stranded(); },
-            [this](std::function<void()> then) { member_.prepare_transfer(deps_.relays(), std::move(then)); }};
 }
 
 std::unique_ptr<NodePort> ControlRuntime::make_node_port() {
@@ -42,11 +35,15 @@ std::unique_ptr<NodePort> ControlRuntime::make_node_port() {
         NodePort::Dependencies{clock_, *driver, fetched_payload_, stored_payload, deps_.worker});
 }
 
-// The head of a node that has dropped blocks is not the newest block of its execution client.
-void ControlRuntime::read_own_head(BlockHash hash, ClusterAdmin::PayloadDone done) {
-    if (const auto head = member_.node().node_head(); !node_ || (head && head->hash == hash))
-        return node_queries_.read_payload(head.value_or(control::Head{}), std::move(done));
-    node_->newest_payload(hash, settings_.node.timeout, std::move(done));
+void ControlRuntime::exchange_reports(raft_node::RaftLinks& links) {
+    peers_.open(links);
+    links.serve_reports([this](const std::function<void(const std::string&)>& send) {
+        if (stopping_) return;
+        member_.own_status([this, send](peer_status::Status status) {
+            status.rpc_address = rpc_address_;
+            send(peer_status::status_json(status));
+        });
+    });
 }
 
 void ControlRuntime::listen_to(chain_log::Events& events) {
@@ -89,7 +86,8 @@ void ControlRuntime::listen_to(chain_log::Events& events) {
 
 void ControlRuntime::open(chain_log::ChainLog& raft_node, raft_node::IdentityGuard& identity) {
     raft_node_ = &raft_node;
-    raft_.open(raft_node, identity);
+    raft_.open(raft_node, &identity);
+    cluster_admin_.open(raft_node);
     deps_.plugins.set_role(CONDUCTOR_FOLLOWER);
     member_.open();
     tick();

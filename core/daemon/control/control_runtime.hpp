@@ -13,6 +13,7 @@
 #include "core/conductor/control/status_provider.hpp"
 #include "core/conductor/member/member.hpp"
 #include "core/conductor/metrics/metrics.hpp"
+#include "core/daemon/cluster/cluster_admin.hpp"
 #include "core/daemon/cluster/link_watch.hpp"
 #include "core/daemon/cluster/outage_watch.hpp"
 #include "core/daemon/cluster/peer_watch.hpp"
@@ -62,6 +63,10 @@ public:
 
     /// Forwards Raft's events to the member and to the metrics.
     void listen_to(chain_log::Events& events);
+    /// The port of the RPC server, which the other members are told.
+    void rpc_bound(std::uint16_t port) { rpc_address_ = settings_.rpc.addr + ":" + std::to_string(port); }
+    /// The members give each other their reports through `links`, which outlives stop().
+    void exchange_reports(raft_node::RaftLinks& links);
     /// The arguments outlive this object.
     void open(chain_log::ChainLog& raft_node, raft_node::IdentityGuard& identity);
     /// Probes the node; the driver must be open. `done` receives a fatal error or an empty text.
@@ -74,8 +79,6 @@ private:
     [[nodiscard]] control::HealthReport health_report() const;
     [[nodiscard]] std::vector<control::PluginRow> plugin_rows() const;
     [[nodiscard]] std::unique_ptr<NodePort> make_node_port();
-    [[nodiscard]] ClusterAdmin::Dependencies admin_dependencies();
-    void read_own_head(BlockHash hash, ClusterAdmin::PayloadDone done);
     void check_links();
     void tick();
     void update_raft_gauges();
@@ -84,6 +87,7 @@ private:
     const ServerId self_{settings_.raft.server_id};
     Dependencies deps_;
     chain_log::ChainLog* raft_node_{nullptr};
+    std::string rpc_address_;
     bool stopping_{false};
     bool probe_succeeded_{false};
     AsioLoop clock_{deps_.core};
@@ -97,10 +101,10 @@ private:
                                    node_ ? static_cast<plugin::DriverTurns&>(*node_) : no_node_, settings_};
     DriverQueries node_queries_{node_calls_, node_.get(), deps_.node_probes, settings_};
     ClusterPort cluster_port_{self_, fetched_payload_};
-    ClusterAdmin cluster_admin_{deps_.core, self_, settings_.raft.transfer_timeout, admin_dependencies()};
-    RaftNodePort raft_{self_, deps_.cluster, cluster_port_, cluster_admin_};
+    RaftNodePort raft_{self_, deps_.cluster, cluster_port_};
     PeerWatch peers_{deps_.core, settings_, deps_.peers};
     member::Member member_;
+    ClusterAdmin cluster_admin_{deps_.core, self_, member_.moves(), [this] { return member_.peers(); }};
     LinkWatch links_{deps_.core, self_, !settings_.compat_go};
     std::optional<NodeProbe> probe_;
     ChainCheck chain_{node_calls_, settings_, deps_.chain};

@@ -33,6 +33,7 @@ control::PolicySettings policy_settings(const config::Settings& settings, std::u
     out.turn = std::min(out.turn, std::max<Duration>(settings.health.unsafe_interval, 1s));
     out.priority = values.count("priority");
     out.builder = opstack::checks_builder(settings);
+    out.strategy_binds = settings.plugins.transfer.has_value();
     out.stop_before_transfer = opstack::drives_kona(settings);
     out.depth = values.count("unsafe-repair-depth");
     out.depth_by_block_time = !values.given("unsafe-repair-depth") && !settings.compat_go;

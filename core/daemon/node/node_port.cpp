@@ -112,24 +112,13 @@ void NodePort::probe(Duration limit, Done done) {
     enqueue({Kind::probe, control::Call{}, begin, deps_.core.now() + limit, std::move(done), true});
 }
 
-void NodePort::newest_payload(BlockHash hash, Duration limit, PayloadDone done) {
-    const auto begin = [this, hash] {
-        driver_.unsafe_head(time_left(),
-                            while_alive([this, hash](const auto& head) { fetch_newest(head, hash); }));
-    };
-    enqueue_fetch(begin, limit, std::move(done));
-}
-
 void NodePort::payload_of(const peer_status::Head& block, Duration limit, PayloadDone done) {
-    enqueue_fetch([this, block] { fetch(block); }, limit, std::move(done));
-}
-
-void NodePort::enqueue_fetch(std::function<void()> begin, Duration limit, PayloadDone done) {
     const auto answered = [this, done = std::move(done)](const Answer& answer) {
         if (const auto* failed = std::get_if<control::Failed>(&answer)) return done(ErrorText{failed->text});
         done(std::exchange(newest_payload_, {}));
     };
-    enqueue({Kind::newest, control::Call{}, std::move(begin), deps_.core.now() + limit, answered});
+    enqueue(
+        {Kind::newest, control::Call{}, [this, block] { fetch(block); }, deps_.core.now() + limit, answered});
 }
 
 bool NodePort::take_turn(plugin::DriverTurn turn) {
@@ -273,14 +262,6 @@ void NodePort::perform(const control::Task& task) {
         return driver_.start(start->head, time_left(), end_with(std::identity{}));
     CONDUCTOR_CHECK(std::holds_alternative<control::StopSequencer>(task));  // all other tasks go to Raft
     driver_.stop(time_left(), end_with(std::identity{}));
-}
-
-void NodePort::fetch_newest(const Result<plugin::Block, plugin::CallError>& newest, const BlockHash& hash) {
-    if (!newest) return ended(failure_of(newest.error()));
-    if (newest->hash != hash)
-        return ended(control::Failed{FailureKind::refused, "the newest block of the execution layer is " +
-                                                               to_hex(newest->hash) + ", not " + to_hex(hash)});
-    fetch({newest->number, newest->hash});
 }
 
 void NodePort::fetch(const peer_status::Head& block) {

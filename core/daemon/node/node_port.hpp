@@ -47,10 +47,7 @@ public:
     /// Asks whether the node has its conductor enabled. `done` gets ActiveIs, or Failed, with the kind
     /// `unsupported` if the node lacks the method. Queued like other calls; at most one probe at a time.
     void probe(Duration limit, std::function<void(control::Answer)> done);
-    /// Fetches and verifies the payload of the node's latest block, which must be `hash`. Queued like other
-    /// calls; the caller limits their number.
-    void newest_payload(BlockHash hash, Duration limit, PayloadDone done);
-    /// The same for any block on the node's chain.
+    /// Fetches and verifies the payload of a block. Queued like other calls; the caller limits their number.
     void payload_of(const peer_status::Head& block, Duration limit, PayloadDone done);
 
 private:
@@ -86,7 +83,6 @@ private:
     void begin_in_lane(std::size_t lane);
     void queue_turn(const Turn& turn);
     void enqueue(QueuedCall queued);
-    void enqueue_fetch(std::function<void()> begin, Duration limit, PayloadDone done);
     /// Moves the waiting calls that yield to the end, and cancels the current one if it yields.
     void go_before(bool (*yields)(const QueuedCall&));
     void go_before_queries();
@@ -98,7 +94,6 @@ private:
     void post_payload(BlockNumber number);
     void posted(const Result<control::Done, plugin::CallError>& result,
                 std::shared_ptr<const std::string> json);
-    void fetch_newest(const Result<plugin::Block, plugin::CallError>& newest, const BlockHash& hash);
     void fetch(const peer_status::Head& block);
     void fetched(Result<std::string, plugin::CallError> json, peer_status::Head block);
 
@@ -112,7 +107,7 @@ private:
     bool interrupted_{false};           ///< the current call was cancelled in favour of another
     std::uint64_t reads_{0};            ///< counts log reads, to recognise an outdated result
     bool reading_{false};               ///< the current call waits for the log or a hash, not for the node
-    payload::Envelope newest_payload_;  ///< result of newest_payload()
+    payload::Envelope newest_payload_;  ///< result of payload_of()
     std::shared_ptr<void> alive_ = std::make_shared<char>();
 };
 

@@ -1,9 +1,11 @@
 #include "core/tools/cluster_view/fitness.hpp"
 
 #include <algorithm>
+#include <span>
 #include <tuple>
 
 #include "core/conductor/peer_status/ranking.hpp"
+#include "core/conductor/report/facts.hpp"
 #include "core/tools/cluster_view/progress.hpp"
 
 namespace conductor::cluster_view {
@@ -19,14 +21,22 @@ bool follows(const Report& follower, const Report& producer, std::uint64_t toler
     return low == high ? follower.head->hash == producer.head->hash : high - low <= tolerated_lag;
 }
 
-peer_status::Rank rank_of(const Member& member) {
-    if (!member.report) return {.continuation = peer_status::Continuation::cannot};
-    peer_status::Status status;
-    status.health = peer_status::health_of(member.report->health);
-    status.continuation = peer_status::continuation_of(member.report->continues);
-    status.gave_up = member.report->gave_up;
-    status.priority = member.report->priority;
-    return peer_status::rank_of(status);
+/// The members as a leader sees them.
+peer_status::View view_of(const Cluster& cluster, std::span<const Member> members) {
+    const bool builders = std::ranges::any_of(
+        cluster.members, [](const Member& member) { return member.report && member.report->has_builder; });
+    peer_status::View view;
+    for (const auto& member : members) {
+        auto& row = view.rows.emplace_back();
+        row.member = {ServerId{member.id}, member.voter};
+        row.witness = member.voter && member.is_witness();
+        row.known = member.report.has_value();
+        row.in_raft = peer_status::tristate(row.known);
+        row.log_lags = cluster.raft_contact(member).lag > cluster.tolerated_lag();
+        if (member.report) row.status = status_of(facts_of(*member.report));
+        if (builders) degrade_without_builder(row.status);
+    }
+    return view;
 }
 
 }  // namespace
@@ -62,32 +72,37 @@ std::optional<Hindrance> why_not_leader(const Cluster& cluster, const Member& me
     if (!member.listed)
         return Hindrance{id + " is not a member",
                          {Action::decide, {id}, {}, command_for("member add", id) + " RAFT_ADDRESS"}};
-    if (!member.voter) return Hindrance{id + " is not a voter", run_command({"member", "promote", id})};
-    if (member.is_witness())
-        return Hindrance{id + " is a witness, and has no node",
-                         {Action::decide, {id}, {}, "Name a member that has a node."}};
-    if (member.report && member.report->overridden)
-        return Hindrance{id + " is overridden", run_command({"override", "off", id})};
-    if (member.report && member.report->paused) return Hindrance{id + " is paused", advice_for_pause(member)};
-    return why_unfit(cluster, member);
+    const auto view = view_of(cluster, {&member, 1});
+    switch (candidates(view).front().bar) {
+        case peer_status::Bar::nonvoter:
+            return Hindrance{id + " is not a voter", run_command({"member", "promote", id})};
+        case peer_status::Bar::witness:
+            return Hindrance{id + " is a witness, and has no node",
+                             {Action::decide, {id}, {}, "Name a member that has a node."}};
+        case peer_status::Bar::overridden:
+            return Hindrance{id + " is overridden", run_command({"override", "off", id})};
+        case peer_status::Bar::paused:
+            return Hindrance{id + " is paused", advice_for_pause(member)};
+        default:
+            return why_unfit(cluster, member);
+    }
 }
 
 const Member* best_successor(const Cluster& cluster, const std::string& leaving) {
-    // Among the members that may lead, the leader's own ranking decides. The lag is not compared: below the
-    // tolerated one it only reflects the order of the responses.
-    const auto rank = [&](const Member& member) {
-        return std::tuple{!why_not_leader(cluster, member),
-                          !why_unfit(cluster, member),
+    // If no member could lead now, the one that an operator can mend with the least effort is named.
+    const auto ease = [&](const Member& member) {
+        return std::tuple{!why_unfit(cluster, member),
                           member.report && !cluster.forked(member) && !member.report->offers_rival,
-                          member.report && !node_is_silent(member),
-                          !is_drained(member),
-                          rank_of(member)};
+                          member.report && !node_is_silent(member), !is_drained(member)};
     };
+    const auto view = view_of(cluster, cluster.members);
     const Member* best = nullptr;
-    for (const auto& member : cluster.members)
-        if (member.voter && !member.is_witness() && member.id != leaving &&
-            (best == nullptr || rank(member) > rank(*best)))
-            best = &member;
+    for (const auto& candidate : candidates(view)) {
+        const auto& member = *cluster.find(candidate.id().text());
+        if (!member.voter || member.is_witness() || member.id == leaving) continue;
+        if (!why_not_leader(cluster, member)) return &member;
+        if (best == nullptr || ease(member) > ease(*best)) best = &member;
+    }
     return best;
 }
 
@@ -123,10 +138,12 @@ bool node_is_silent(const Member& member) {
     return member.conductord && member.report && !member.report->witness && !member.report->sequencing;
 }
 
-// A node that gets its blocks from the log lags by the wait for gossip, and is ready all the same.
+// A node that gets its blocks from the log lags by the wait for gossip, and is ready all the same. But no log
+// has the blocks of an override.
 bool is_behind(const Cluster& cluster, const Member& member) {
     const auto& report = member.report;
-    if (report && report->gossip_missing_ms && report->continues == "ready" && !report->leader_id.empty())
+    if (report && report->gossip_missing_ms && report->continues == "ready" && !report->leader_id.empty() &&
+        cluster.override_producer() == nullptr)
         return false;
     return cluster.lag(member).value_or(0) > cluster.tolerated_lag();
 }

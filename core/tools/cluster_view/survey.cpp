@@ -102,6 +102,20 @@ Member& add_row(Survey& out, const Query& query) {
     return member;
 }
 
+// Such a member looks dead from another host, and the advice for a lost majority would fork the chain.
+void explain_loopback(Member& member, const Queries& queries) {
+    const auto hears_it = [&](const Query& query) {
+        const auto& report = query.member.report;
+        return report && std::ranges::count(report->loopback_peers, member.id) > 0 &&
+               std::ranges::count(report->unknown_peers, member.id) == 0;
+    };
+    if (member.report || member.locked() || std::ranges::none_of(queries, hears_it)) return;
+    member.cause = NoReport::locked;
+    member.error = "its RPC port listens on loopback only";
+    member.unlock =
+        "Failover does not need that port. To see and command all members from one host, set rpc.addr.";
+}
+
 Survey assemble(Queries& queries) {
     Survey out;
     if (const auto* best = best_informed(queries)) {
@@ -118,6 +132,7 @@ Survey assemble(Queries& queries) {
             member.address = server.address;
             member.listed = true;
             member.voter = server.voter;
+            explain_loopback(member, queries);
         }
     }
     const bool any_listed_responds = out.cluster.responding_voters() > 0;

@@ -259,7 +259,7 @@ typedef struct conductor_transfer {
     int32_t (*emit)(void* list, uint32_t index); /* best first; 0: non-voter, the leader, or duplicate */
 } conductor_transfer;
 
-typedef struct conductor_leader_transfer { /* no I/O; if it emits no member, Raft chooses */
+typedef struct conductor_leader_transfer { /* no I/O; a member that it omits is the last resort */
     uint32_t size, reserved;
     conductor_status (*rank)(void* self, const conductor_call*, const conductor_transfer*);
 } conductor_leader_transfer;

@@ -5,7 +5,6 @@ include(../cluster/mutations/plant.cmake)
 include(faults.cmake)
 list(REMOVE_DUPLICATES planted_names)  # a fault may have several places
 planted_library(sim_hosts_planted LINK conductor_ctl conductor_daemon)
-target_compile_options(sim_hosts_planted PRIVATE ${CONDUCTOR_NOT_OPTIMISED})
 
 set(world actors.cpp chain.cpp conductor.cpp conductor_rpc.cpp driver.cpp liveness_judge.cpp node.cpp peer_calls.cpp raft_loop.cpp
   world.cpp ../cluster/block.cpp)
@@ -19,10 +18,14 @@ foreach(group IN ITEMS world stories with_asio)
   set_source_files_properties(${${group}} PROPERTIES UNITY_GROUP ${group})
 endforeach()
 target_link_libraries(sim_hosts PRIVATE $<LINK_LIBRARY:WHOLE_ARCHIVE,sim_hosts_planted> conductor_test_ledger)
+# Their copies of the standard library's templates serve the whole program.
+target_compile_options(sim_hosts_planted PRIVATE -O1)
+target_compile_options(sim_hosts PRIVATE -O1)
+add_dependencies(sim_hosts profile-superchain)
 target_link_options(sim_hosts PRIVATE LINKER:--allow-multiple-definition)
 
 # The stage `hosts` of .ci/full runs all cases of the advice, and many more seeds.
-add_test(NAME sim_hosts COMMAND sim_hosts --seeds 100)
+add_test(NAME sim_hosts COMMAND sim_hosts --seeds 400)
 # Each of these pairs of faults has once led to a fork or to advice that did not work.
 foreach(case IN ITEMS
     "follower 1: left overridden + follower 1: disk lost"
@@ -39,6 +42,10 @@ foreach(case IN ITEMS
 endforeach()
 add_test(NAME sim_hosts_advice COMMAND sim_hosts --advice --seeds 45)  # every single fault
 add_test(NAME sim_hosts_relay COMMAND sim_hosts --story storm --seed 20490)  # a relay returns leadership
+foreach(case IN ITEMS 816 1920)  # an override beside a node that is fed, and beside a reorganisation without evidence
+  add_test(NAME sim_hosts_advice_${case} COMMAND sim_hosts --advice --seed ${case})
+  set_tests_properties(sim_hosts_advice_${case} PROPERTIES TIMEOUT 900 LABELS sim)
+endforeach()
 add_test(NAME sim_hosts_replay COMMAND sim_hosts --first 100 --seeds 25 --twice)
 add_test(NAME sim_hosts_ledger COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check_ledger.sh $<TARGET_FILE:ledger>)
 set_tests_properties(sim_hosts sim_hosts_advice sim_hosts_relay sim_hosts_replay sim_hosts_ledger PROPERTIES TIMEOUT 900 LABELS sim)

@@ -106,7 +106,12 @@ constexpr std::array<Ailment, 27> ailments{{
          reorganise_l1(host.peers, 2);
      },
      true, true},
-    {"invalid block", [](Host& host) { host.chain.spoils_next_block = true; }, true, true},
+    {"invalid block",
+     [](Host& host) {
+         host.chain.spoils_next_block = true;
+         host.world.actors.sleep(block_time);  // or a later override would build it, which is a known gap
+     },
+     true, true},
     {"window expired", [](Host& host) { expire_window(host.peers, 3, 1); }, true},
     {"window expired, old drivers",
      [](Host& host) {

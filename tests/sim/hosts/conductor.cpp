@@ -30,7 +30,7 @@ Conductor::Conductor(Host& its_host)
     : Process{its_host},
       raft_{*this, seeded(settings_.raft, world), raft_events()},
       member_{seeded(settings_.member, world),
-              {*this, raft_, driver_, peers_, saved_, *this, {&driver_}, [] {}}} {}
+              {*this, raft_, driver_, peers_, saved_, *this, {&driver_}, [] {}, [] { return false; }}} {}
 
 RaftLoop::Events Conductor::raft_events() {
     const auto stepped = [this](const consensus::Output& out) {
@@ -46,10 +46,7 @@ RaftLoop::Events Conductor::raft_events() {
         member_.elected(out.elected->term);
     };
     return {stepped, [this](const payload::Envelope& head) { member_.head_moved(head); },
-            [this] { member_.members_changed(); }, [this] { return member_.peers(); },
-            [this](const ServerId& target) {
-                post([this, target] { transfer(target, [](const std::string&) {}); });
-            }};
+            [this] { member_.members_changed(); }, [this] { return member_.peers(); }};
 }
 
 void Conductor::begin() {

@@ -79,12 +79,9 @@ private:
 
     // ---- conductor_rpc.cpp: the methods that conductorctl calls ----
     void change_members(consensus::Change change, const std::vector<json::View>& params, const Done& done);
-    void transfer(const ServerId& target, const Done& done);
-    void await_successor(const ServerId& target, LogIndex last, Instant until, const Done& done);
-    void reset_head(const std::string& hash, const Respond<RpcAnswer>& respond);
+    void reset_head(const std::string& hash, const Done& done, const Respond<RpcAnswer>& respond);
     void call_node(const std::string& method, const std::string& argument, const Respond<RpcAnswer>& respond);
 
-    const ServerId self_{host.id};
     const HostSettings& settings_{settings_of(host)};
     RaftLoop raft_;
     Driver driver_{*this, raft_, settings_.daemon};

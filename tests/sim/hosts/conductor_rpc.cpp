@@ -1,6 +1,5 @@
 // The RPC server of a simulated conductor: the methods that conductorctl calls.
 #include "conductor.hpp"
-#include "core/conductor/member/head_reset.hpp"
 #include "core/conductor/peer_status/status_json.hpp"
 #include "core/lib/base/json_write.hpp"
 #include "core/lib/base/text.hpp"
@@ -73,10 +72,11 @@ void Conductor::serve(const RpcRequest& request, const Respond<RpcAnswer>& respo
     if (method == "conductor_bootstrap") return member_.bootstrap(done);
     if (const auto change = changes.find(method); change != changes.end())
         return change_members(change->second, params, done);
-    if (method.starts_with("conductor_transferLeader"))
-        return member_.prepare_transfer(
-            false, [this, target = ServerId{param(0).string().value_or("")}, done] { transfer(target, done); });
-    if (method == "conductor_resetUnsafeHead") return reset_head(param(0).string().value_or(""), respond);
+    if (method == "conductor_transferLeader")
+        return member_.moves().transfer(std::nullopt, request.caller, done);
+    if (method == "conductor_transferLeaderToServer")
+        return member_.moves().transfer(ServerId{param(0).string().value_or("")}, request.caller, done);
+    if (method == "conductor_resetUnsafeHead") return reset_head(param(0).string().value_or(""), done, respond);
     if (method == "conductor_callNode")
         return call_node(param(0).string().value_or(""), param(1).string().value_or(""), respond);
     respond({"the method " + method + " does not exist/is not available", method_not_found});
@@ -98,44 +98,14 @@ void Conductor::change_members(consensus::Change change, const std::vector<json:
                  });
 }
 
-void Conductor::transfer(const ServerId& target, const Done& done) {
-    if (target == self_) return done("cannot transfer leadership to itself");
-    const auto until = now() + settings_.member.policy.transfer_limit;
-    raft_.submit(consensus::TransferLeadershipRequest{{}, target},
-                 [this, target, done, until,
-                  last = raft_.raft().last().index](const std::optional<consensus::Refused>& refused) {
-                     using consensus::RejectReason;
-                     if (refused && refused->why != RejectReason::transfer_timeout &&
-                         refused->why != RejectReason::timeout_now_failed &&
-                         refused->why != RejectReason::leadership_lost)
-                         return done(consensus::client_text(*refused));
-                     await_successor(target, last, until, done);
-                 });
-}
-
-void Conductor::await_successor(const ServerId& target, LogIndex last, Instant until, const Done& done) {
-    const auto& leader = raft_.raft().leader().id;
-    const bool decided = raft_.raft().role() == consensus::Role::leader
-                             ? raft_.holds_lease()
-                             : !leader.empty() && raft_.raft().commit_index() > last;
-    if (!decided && now() < until)
-        return later(5ms, [this, target, last, until, done] { await_successor(target, last, until, done); });
-    done(leader == target ? "" : "leadership transfer failed: the leader is " + leader.text());
-}
-
-void Conductor::reset_head(const std::string& hash, const Respond<RpcAnswer>& respond) {
+void Conductor::reset_head(const std::string& hash, const Done& done, const Respond<RpcAnswer>& respond) {
     world.reset_asked_at = now();
-    member_.report([this, hash, respond](const cluster_view::Report& state) {
+    member_.report([this, hash, done, respond](const cluster_view::Report& state) {
         if (!serves_reset(state))
             return respond(
                 {"the method conductor_resetUnsafeHead does not exist/is not available", method_not_found});
-        auto refusal = member::reason_not_to_reset(raft_, self_, member_.peers(), member_.stranded());
-        if (refusal.empty() && (!host.node.up() || to_hex(host.node.head().hash) != hash))
-            refusal = "cannot reset: the head of the node is another block";
-        if (!refusal.empty()) return respond({refusal, application_error});
-        raft_.reset_head(host.node.head(), [respond](const Result<void, control::CommitError>& stored) {
-            respond(stored ? RpcAnswer{} : RpcAnswer{stored.error().text, application_error});
-        });
+        const auto* block = host.chain.find(hash);
+        member_.moves().reset_head(block == nullptr ? BlockHash{} : block->hash, done);
     });
 }
 

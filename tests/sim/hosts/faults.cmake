@@ -147,3 +147,9 @@ plant(slow_leader_stays conductor/control/policy_transfer.cpp
   [[    const bool too_old = ]] [[    const bool too_old = !PLANTED && ]])
 plant(leader_without_a_head_stays conductor/control/policy_transfer.cpp
   [[    if (!headless_since_ ||]] [[    if (PLANTED || !headless_since_ ||]])
+
+plant(relapses_are_not_damped conductor/control/succession.cpp
+  [[    return member.row->status.relapse_wait ?]] [[    if (PLANTED) return true;
+    return member.row->status.relapse_wait ?]])
+plant(late_import_looks_like_lost_gossip conductor/control/feed.cpp
+  [[starved_ >= grace_ * 2 / 5]] [[(PLANTED || starved_ >= grace_ * 2 / 5)]])

@@ -28,9 +28,9 @@ std::string PeerCalls::rpc_url(const ServerId& id) const {
 
 Host* PeerCalls::reporter(const consensus::Server& server) const {
     const auto& world = process_.world;
-    auto* other = world.at(rpc_host(server.id));
+    auto* other = world.at(server.address);
     if (other == nullptr || other->mute || process_.host.mute || world.loses_reports) return nullptr;
-    return world.setup == Setup::drop_in && other->chain.last_published() != nullptr ? nullptr : other;
+    return other;
 }
 
 void PeerCalls::poll(const control::MembershipView& membership) {
@@ -53,6 +53,7 @@ void PeerCalls::poll_again() {
     process_.later(settings_.peers.poll_interval, [this, round = ++round_] {
         if (round == round_) poll_again();
     });
+    const auto asked = world.schedule.now();
     const auto awaited = std::make_shared<std::set<ServerId>>();
     for (const auto& server : others_) {
         awaited->insert(server.id);
@@ -61,13 +62,13 @@ void PeerCalls::poll_again() {
             [](Conductor& other, const Respond<peer_status::Status>& respond) {
                 other.member().own_status(respond);
             },
-            [this, &world, awaited, id = server.id](Result<peer_status::Status, Loss> status) {
+            [this, &world, asked, awaited, id = server.id](Result<peer_status::Status, Loss> status) {
                 auto& host = process_.host;
                 auto& table = member().table();
                 table.set_cluster(to_text(host.conductor->identity().cluster));
                 if (status) host.chain.status_arrived(status->id.text(), host.id);
                 const auto now = world.schedule.now();
-                (void)(status ? table.answered(now, id, std::move(*status)) : table.silent(now, id));
+                (void)(status ? table.answered(asked, id, std::move(*status)) : table.silent(now, id));
                 awaited->erase(id);
                 if (awaited->empty()) member().peers_polled();
             });

@@ -49,6 +49,8 @@ namespace conductor::sim::hosts {
         {"slow_blocks_are_forgotten", "slow_nodes"},
         {"slow_leader_stays", "slow_nodes"},
         {"leader_without_a_head_stays", "slow_nodes"},
+        {"relapses_are_not_damped", "gate_of_load"},
+        {"late_import_looks_like_lost_gossip", "late_imports"},
         {"priority_is_ignored", "preferred_member"},
         {"stall_causes_an_election", "conductors_stall"}};
     return stories.at(fault);

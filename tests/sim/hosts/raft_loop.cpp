@@ -41,10 +41,8 @@ control::Failed failure_of(const consensus::Refused& refused) {
 // In place of the transfer strategy, which is a plugin.
 control::Ranked by_health(const peer_status::View& view) {
     control::Ranked ranked;
-    for (const bool healthy : {true, false})
-        for (const auto& row : view.rows)
-            if (peer_status::candidate(row) && peer_status::healthy_candidate(row) == healthy)
-                ranked.targets.push_back(row.member.id);
+    for (const auto& member : candidates(view))
+        if (member.eligible()) ranked.targets.push_back(member.id());
     return ranked;
 }
 
@@ -223,7 +221,8 @@ void RaftLoop::propose(const Bytes& command, const control::CommitDone& done) {
 
 void RaftLoop::make(const control::Action& action, TakeAnswer done) {
     const auto& task = action.task;
-    if (std::holds_alternative<control::RankTargets>(task)) return done(by_health(events_.peers()));
+    if (std::holds_alternative<control::RankTargets>(task))
+        return done(process_.world.setup == Setup::compat_go ? control::Ranked{} : by_health(events_.peers()));
     if (std::holds_alternative<control::ConfirmLeadership>(task)) return confirm(done);
     if (const auto* handover = std::get_if<control::TransferLeadership>(&task))
         return submit(consensus::TransferLeadershipRequest{{}, handover->target},
@@ -237,6 +236,14 @@ void RaftLoop::make(const control::Action& action, TakeAnswer done) {
         stored ? done(control::Done{})
                : done(control::Failed{control::FailureKind::other, stored.error().text});
     });
+}
+
+void RaftLoop::transfer(const ServerId& target, std::function<void(const TransferResult&)> done) {
+    submit(
+        consensus::TransferLeadershipRequest{{}, target},
+        [done = std::move(done)](const std::optional<consensus::Refused>& refused) {
+            done(refused ? TransferResult{consensus::client_text(*refused), refused->why} : TransferResult{});
+        });
 }
 
 void RaftLoop::confirm(const TakeAnswer& done) {

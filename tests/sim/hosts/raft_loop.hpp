@@ -21,7 +21,6 @@ public:
         std::function<void(const payload::Envelope&)> head_moved;
         std::function<void()> members_changed;
         std::function<peer_status::View()> peers;  ///< for the transfer strategy
-        std::function<void(const ServerId&)> hand_over;
     };
     /// Gets the reason if the request has failed.
     using Done = std::function<void(const std::optional<consensus::Refused>&)>;
@@ -66,7 +65,7 @@ public:
     void bootstrap(const std::string& address,
                    std::function<void(std::optional<consensus::RejectReason>)> done) override;
     void found_cluster() override;
-    void hand_over(const ServerId& target) override { events_.hand_over(target); }
+    void transfer(const ServerId& target, std::function<void(const TransferResult&)> done) override;
     void set_vote_hold(consensus::VoteHoldChanged change) override { step(change); }
     void set_campaign_bar(consensus::CampaignBarChanged change) override { step(change); }
     void set_fast_failover_peers(std::set<ServerId> peers) override {

@@ -462,7 +462,7 @@ void two_operators(World& world, Twists& /*twists*/) {
 }
 
 constexpr std::array<Story, 39> all_stories{
-    {{"storm", 5, storm, Setup::drop_in},
+    {{"storm", 5, storm, Setup::no_reports},
      {"override", 6, overridden, Setup::drop_in},
      {"override_ended", 2, override_ended, Setup::drop_in},
      {"override_outgrown", 1, override_outgrown, Setup::drop_in},
@@ -471,7 +471,7 @@ constexpr std::array<Story, 39> all_stories{
      {"standby", 1, standby, Setup::priorities},
      {"addresses", 1, wrong_addresses, Setup::drop_in},
      {"founder_restored", 1, founder_restored, Setup::priorities},
-     {"directory_copied", 1, directory_copied, Setup::drop_in},
+     {"directory_copied", 1, directory_copied, Setup::priorities},
      {"bootstrap", 2, bootstrap_everywhere, Setup::priorities},
      {"recover", 1, recovered, Setup::priorities},
      {"killed_commands", 1, killed_commands, Setup::readme},

@@ -111,6 +111,15 @@ TEST_CASE("a builder or a priority counts after its wait, unless that member has
     CHECK(leader.after(wait).motive == Motive::planned);
 }
 
+TEST_CASE("a preferred member whose log stands still does not get leadership", "[control][succession]") {
+    Incumbent leader{{standby(peer_b, Continuation::ready)}};
+    leader.view.rows[0].status.priority = 9;
+    const bool lags = GENERATE(true, false);
+    mark_contacts(leader.view, {{peer_b, lags}});
+    CHECK(leader.after().motive == Motive::none);
+    CHECK(leader.after(1h).motive == (lags ? Motive::none : Motive::planned));
+}
+
 TEST_CASE("a priority does not outweigh a builder", "[control][succession]") {
     Incumbent leader{{peer(peer_b, peer_status::Health::degraded)}};
     leader.view.rows[0].status.priority = 9;
@@ -127,13 +136,17 @@ TEST_CASE("a member of unknown state is tried only when the leader asks for it, 
     CHECK(leader.after().successors == one_by_one({peer_c, peer_b}));
 }
 
-TEST_CASE("a leader that turns unhealthy among unknown members lets the strategy and Raft choose",
+TEST_CASE("a leader that turns unhealthy among unknown members goes round them, and then lets Raft choose",
           "[control][succession][S-39]") {
     PolicyDriver loop{settings(), {silent_peer(peer_b), silent_peer(peer_c)}};
     loop.sequence();
     loop.report_health(unhealthy_status(FaultClass::hard));
     loop.answer("stop", Done{});
     loop.answer("rank", Ranked{});
+    for (const auto& id : {peer_b, peer_c}) {
+        CHECK(ServerId{loop.target()} == id);
+        loop.fail("transfer");
+    }
     CHECK(loop.target().empty());
     loop.fail("transfer");
     loop.pass(50ms);

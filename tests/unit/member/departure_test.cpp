@@ -37,13 +37,11 @@ struct WatchedMember {
     }
     /// As another member reads it.
     [[nodiscard]] peer_status::Status status() const {
-        peer_status::Status out{.id = self,
-                                .protocol = peer_status::Protocol::conductord,
-                                .version = {},
-                                .lease_timeout = {},
-                                .head = {}};
+        cluster_view::Facts out;
+        out.id = self;
+        out.protocol = peer_status::Protocol::conductord;
         node.fill(now, out);
-        return peer_status::read_status(peer_status::status_json(out)).value();
+        return peer_status::read_status(peer_status::status_json(status_of(out))).value();
     }
     Instant now{start_of_time};
     BlockNumber lowest{5};

@@ -24,8 +24,10 @@ struct JudgedMember {
         return node.node_seen(now, control::Link{head, parent}, {block(10), hash_at});
     }
     [[nodiscard]] cluster_view::Report report() const {
-        cluster_view::Report out;
-        node.fill(now, out);
+        cluster_view::Facts facts;
+        node.fill(now, facts);
+        auto out = report_of(facts);
+        node.add_details(now, out);
         return out;
     }
     Instant now{start_of_time};
@@ -58,13 +60,13 @@ TEST_CASE("a node above the replicated head is asked, and a fork counts until it
     CHECK(member.node.standing(member.now).forked_at == block(21));
     member.node.block_read(block(10), control::HeadIs{block(10)});
 
-    peer_status::Status status;
+    cluster_view::Facts status;
     status.id = self;
     status.protocol = peer_status::Protocol::conductord;
     member.node.fill(member.now, status);
     CHECK(status.forked == peer_status::Tristate::no);
     CHECK(status.contains == block(10));
-    CHECK(peer_status::read_status(peer_status::status_json(status)) == status);
+    CHECK(peer_status::read_status(peer_status::status_json(status)) == status_of(status));
 }
 
 TEST_CASE("rivals count only while they keep coming", "[member][ancestry]") {

@@ -140,7 +140,8 @@ TEST_CASE("a conductord reports its whole status in one call", "[peers][poller]"
     const auto row = watch.row();
     CHECK(row.known);
     CHECK(row.asked);
-    CHECK(eligible(row));
+    CHECK(fit(row));
+    CHECK(row.status.ready == Tristate::yes);
     CHECK(row.status.active == Tristate::yes);
     REQUIRE(row.status.head);
     CHECK(row.status.head->number == BlockNumber{7});
@@ -190,7 +191,6 @@ TEST_CASE("a method that an older op-conductor lacks leaves only that fact unkno
     CHECK(row.status.health == Health::unhealthy);
     CHECK(row.status.paused == Tristate::unknown);
     CHECK(row.status.overridden == Tristate::unknown);
-    CHECK_FALSE(candidate(row));
 }
 
 TEST_CASE("a server with none of the methods is unknown", "[peers][poller][S-63]") {

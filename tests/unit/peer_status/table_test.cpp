@@ -104,12 +104,6 @@ TEST_CASE("the first poll has ended when each member that can be asked was asked
     CHECK_FALSE(table.view(start).all_voters_known());
 }
 
-TEST_CASE("a member that cannot be asked stays unknown and does not keep the first poll open", "[peers]") {
-    auto table = table_of({{a}, {b, true, Reach::none}});
-    CHECK(table.view(start).first_poll_ended());
-    CHECK_FALSE(table.view(start).all_voters_known());
-}
-
 TEST_CASE("a sole voter knows all other voters", "[peers]") {
     CHECK(table_of({{a}}).view(start).all_voters_known());
     CHECK(table_of({{a}}).view(start).first_poll_ended());
@@ -136,8 +130,8 @@ TEST_CASE("the response of an op-conductor counts although it has no id", "[peer
     CHECK(row.known);
     CHECK(row.status.active == Tristate::unknown);
     CHECK_FALSE(row.status.head.has_value());
-    CHECK(candidate(row));
-    CHECK_FALSE(eligible(row));  // it cannot report readiness
+    CHECK(candidates(view).front().bar == Bar::none);
+    CHECK_FALSE(candidates(view).front().eligible());  // it cannot report readiness
 }
 
 TEST_CASE("a different lease timeout causes one warning for each value", "[peers]") {
@@ -164,42 +158,32 @@ TEST_CASE("a change of membership keeps the status of the remaining members", "[
     CHECK_FALSE(table.view(start).find(b)->known);  // asked elsewhere from now on
 }
 
-TEST_CASE("a candidate for leadership is a voter that is known to be fit and not paused", "[peers]") {
+TEST_CASE("candidates() says who may lead, why not, and in which order", "[peers]") {
     auto table = three();
-    auto status = well(b);
-    const auto row_of = [&](Status reported) {
-        (void)table.answered(start, b, std::move(reported));
-        return *table.view(start).find(b);
-    };
-    CHECK(candidate(row_of(status)));
-    CHECK(eligible(row_of(status)));
-    CHECK(healthy_candidate(row_of(status)));
-
-    SECTION("a stalled or degraded voter is a candidate, but not a healthy one") {
-        status.health = GENERATE(Health::stalled, Health::degraded);
-        CHECK(candidate(row_of(status)));
-        CHECK_FALSE(healthy_candidate(row_of(status)));
-    }
-    SECTION("unhealthy or unknown health is not") {
-        status.health = GENERATE(Health::unhealthy, Health::unknown);
-        CHECK_FALSE(candidate(row_of(status)));
-    }
-    SECTION("paused or silent about pause is not") {
-        status.paused = GENERATE(Tristate::yes, Tristate::unknown);
-        CHECK_FALSE(candidate(row_of(status)));
-    }
-    SECTION("overridden is not") {
-        status.overridden = Tristate::yes;
-        CHECK_FALSE(candidate(row_of(status)));
-    }
-    SECTION("unready is not") {
-        status.ready = Tristate::no;
-        CHECK_FALSE(candidate(row_of(status)));
-    }
-    SECTION("a non-voter is not") {
-        table = table_of({{a}, {b, false, Reach::configured}});
-        CHECK_FALSE(candidate(row_of(status)));
-    }
+    (void)table.answered(start, b, well(b));
+    (void)table.answered(start, c, well(c));
+    auto view = table.view(start);
+    REQUIRE(candidates(view).front().id() == b);
+    const auto [spoil, bar, eligible] = GENERATE(Catch::Generators::table<void (*)(PeerEntry&), Bar, bool>({
+        {[](PeerEntry& row) { row.status.health = Health::stalled; }, Bar::none, true},
+        {[](PeerEntry& row) { row.status.health = Health::degraded; }, Bar::none, true},
+        {[](PeerEntry& row) { row.status.health = Health::unhealthy; }, Bar::none, false},
+        {[](PeerEntry& row) { row.status.health = Health::unknown; }, Bar::none, false},
+        {[](PeerEntry& row) { row.status.relapse_wait = 1s; }, Bar::none, true},
+        {[](PeerEntry& row) { row.log_lags = true; }, Bar::none, true},
+        {[](PeerEntry& row) { row.status.paused = Tristate::yes; }, Bar::paused, false},
+        {[](PeerEntry& row) { row.status.overridden = Tristate::yes; }, Bar::overridden, false},
+        {[](PeerEntry& row) { row.status.ready = Tristate::no; }, Bar::unready, false},
+        {[](PeerEntry& row) { row.member.voter = false; }, Bar::nonvoter, false},
+        {[](PeerEntry& row) { row.witness = true; }, Bar::witness, false},
+        {[](PeerEntry& row) { row.in_raft = Tristate::no; }, Bar::out_of_reach, true},
+    }));
+    view.rows.front().status.priority = 9;
+    spoil(view.rows.front());
+    const auto last = candidates(view).back();
+    CHECK(last.id() == b);
+    CHECK(last.bar == bar);
+    CHECK(last.eligible() == eligible);
 }
 
 TEST_CASE("health values have the names of conductor_peerStatus", "[peers]") {

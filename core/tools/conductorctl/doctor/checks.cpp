@@ -307,7 +307,7 @@ private:
         const auto* leader = cluster_.leader();
         const auto block_ms = cluster_.block_time_ms();
         if (leader == nullptr || !block_ms || !leader->report->settings.contains("control.block-timeout"))
-            return add(Grade::ok, "no advice on control.block-timeout before five blocks");
+            return add(Grade::ok, "no advice on control.block-timeout before the first blocks");
         const milliseconds block_time{(std::clamp<std::int64_t>(*block_ms, 25, 3'600'000) + 25) / 50 * 50};
         const auto advised = go_duration(std::max(2 * block_time, milliseconds{1000}));
         const auto& written = leader->report->settings.at("control.block-timeout");

@@ -4,6 +4,8 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/ip/tcp.hpp>
 
+#include "core/daemon/cluster/raft_node_port.hpp"
+#include "core/daemon/control/asio_loop.hpp"
 #include "core/lib/raft/transport/dial_errors.hpp"
 #include "core/lib/runtime/logging.hpp"
 #include "tests/unit/raft/node/one_node.hpp"
@@ -29,6 +31,38 @@ public:
 
 private:
     boost::asio::ip::tcp::acceptor acceptor_;
+};
+
+/// The part of a member that ClusterAdmin calls.
+struct MemberPart {
+    MemberPart(boost::asio::io_context& core, chain_log::ChainLog& log, Duration limit)
+        : clock{core}, raft{ServerId{"a"}, log, calls}, moves{ServerId{"a"}, limit, dependencies()} {
+        raft.open(log, nullptr);
+    }
+    member::OperatorMoves::Dependencies dependencies() {
+        return {clock,
+                raft,
+                [this] { return view; },
+                [](const auto& then) { then(); },
+                [](const auto& chosen) { chosen({}); },
+                [](const auto&...) {},
+                [this](BlockHash hash, const auto& done) {
+                    fetched.push_back(hash);
+                    if (newest) done(*newest);
+                },
+                [] { return false; },
+                [this](const control::Line& line) { last_event = line.event; }};
+    }
+    peer_status::View view;
+    std::vector<BlockHash> fetched;
+    /// The sequencer node's newest payload. While this is empty, the node does not respond.
+    std::optional<Result<payload::Envelope, ErrorText>> newest;
+    std::string last_event;
+    AsioLoop clock;
+    FetchedPayload payload;
+    ClusterPort calls{ServerId{"a"}, payload};
+    RaftNodePort raft;
+    member::OperatorMoves moves;
 };
 
 class AdminFixture {
@@ -76,18 +110,8 @@ private:
 public:
     MemoryDisk disk;
     Node node{disk};
-    peer_status::View view;
-    std::vector<BlockHash> fetched;
-    /// The sequencer node's newest payload. While this is empty, the node does not respond.
-    std::optional<Result<payload::Envelope, ErrorText>> newest;
-    ClusterAdmin cluster_admin{node.core,
-                               ServerId{"a"},
-                               5s,
-                               {[this] { return view; },
-                                [this](BlockHash hash, const ClusterAdmin::PayloadDone& done) {
-                                    fetched.push_back(hash);
-                                    if (newest) done(*newest);
-                                }}};
+    MemberPart part{node.core, *node.raft_node, 5s};
+    ClusterAdmin cluster_admin{node.core, ServerId{"a"}, part.moves, [this] { return part.view; }};
 };
 
 peer_status::PeerEntry peer_row(const std::string& id, peer_status::Protocol protocol) {
@@ -221,7 +245,8 @@ TEST_CASE("a second transfer is rejected, also after TimeoutNow was sent", "[dae
     const logging::Capture quiet;
     MemoryDisk disk;
     raft_node::test::ScriptedCluster cluster{disk};
-    ClusterAdmin cluster_admin{cluster.core, ServerId{"a"}, 5s, {}};
+    MemberPart part{cluster.core, *cluster.raft_node, 5s};
+    ClusterAdmin cluster_admin{cluster.core, ServerId{"a"}, part.moves, {}};
     cluster.lead();
     cluster_admin.open(*cluster.raft_node);
     cluster_admin.transfer(ServerId{"b"}, {}, {}, [](const std::string&) {});
@@ -252,7 +277,8 @@ TEST_CASE("a transfer succeeds only if the named member leads, also after a time
     options.raft.heartbeat_timeout = 200ms;
     options.raft.election_timeout = late ? 200ms : 20s;
     raft_node::test::ScriptedCluster cluster{disk, options};
-    ClusterAdmin cluster_admin{cluster.core, ServerId{"a"}, 20s, {}};
+    MemberPart part{cluster.core, *cluster.raft_node, 20s};
+    ClusterAdmin cluster_admin{cluster.core, ServerId{"a"}, part.moves, {}};
     cluster.lead();
     cluster_admin.open(*cluster.raft_node);
     const auto last = cluster.raft_node->raft().last();
@@ -274,7 +300,7 @@ TEST_CASE("a transfer succeeds only if the named member leads, also after a time
     }
     REQUIRE(cluster.until([&] { return reply.has_value(); }));
     CHECK(*reply == expected);
-    CHECK(log.contains("leader_id=b addr=b:50050 event=handed_over") == expected.empty());
+    CHECK((part.last_event == "handed_over") == expected.empty());
     bool stopped = false;
     boost::asio::co_spawn(cluster.core, cluster_admin.stop(),
                           [&](const std::exception_ptr&) { stopped = true; });
@@ -287,7 +313,8 @@ TEST_CASE("a transfer to a member that does not catch up fails without further w
     chain_log::Options options;
     options.raft.heartbeat_timeout = options.raft.election_timeout = 200ms;
     raft_node::test::ScriptedCluster cluster{disk, options};
-    ClusterAdmin cluster_admin{cluster.core, ServerId{"a"}, 30s, {}};
+    MemberPart part{cluster.core, *cluster.raft_node, 30s};
+    ClusterAdmin cluster_admin{cluster.core, ServerId{"a"}, part.moves, {}};
     cluster.lead();
     cluster_admin.open(*cluster.raft_node);
     cluster.lagging.insert(ServerId{"b"});
@@ -307,7 +334,7 @@ TEST_CASE("a reset sets the head to the node's newest block, only if all members
           "[daemon][admin]") {
     AdminFixture admin;
     const auto wanted = raft_node::test::block(7);
-    admin.newest = wanted;
+    admin.part.newest = wanted;
     CHECK(admin.reset(wanted.hash) == "node is not the leader");
     admin.lead();
     REQUIRE(admin.node.committed(raft_node::test::block(10)) == "ok");
@@ -315,7 +342,7 @@ TEST_CASE("a reset sets the head to the node's newest block, only if all members
     CHECK(admin.node.head() == 10);  // a commit never lowers the head
 
     CHECK(admin.reset(wanted.hash).empty());
-    CHECK(admin.fetched == std::vector<BlockHash>{wanted.hash});
+    CHECK(admin.part.fetched == std::vector<BlockHash>{wanted.hash});
     CHECK(admin.node.head() == 7);
     CHECK(admin.node.committed(raft_node::test::block(8)) == "ok");
     CHECK(admin.node.head() == 8);
@@ -324,12 +351,12 @@ TEST_CASE("a reset sets the head to the node's newest block, only if all members
     REQUIRE(admin.change(MemberChange::add_nonvoter, "b", listener.address()).empty());
     const std::string refusal{"cannot reset: not every member is known to be conductord: b"};
     CHECK(admin.reset(wanted.hash) == refusal);
-    admin.view.rows = {peer_row("b", peer_status::Protocol::go)};
+    admin.part.view.rows = {peer_row("b", peer_status::Protocol::go)};
     CHECK(admin.reset(wanted.hash) == refusal);
-    admin.view.rows = {peer_row("b", peer_status::Protocol::conductord)};
-    admin.view.rows[0].known = false;
+    admin.part.view.rows = {peer_row("b", peer_status::Protocol::conductord)};
+    admin.part.view.rows[0].known = false;
     CHECK(admin.reset(wanted.hash) == refusal);
-    CHECK(admin.fetched.size() == 1);  // nothing was asked of the node
+    CHECK(admin.part.fetched.size() == 1);  // nothing was asked of the node
     CHECK(admin.node.head() == 8);
 }
 
@@ -337,9 +364,9 @@ TEST_CASE("a reset without the payload changes nothing, and only one runs at a t
     AdminFixture admin;
     admin.lead();
     REQUIRE(admin.node.committed(raft_node::test::block(10)) == "ok");
-    admin.newest = ErrorText{"context deadline exceeded"};
+    admin.part.newest = ErrorText{"context deadline exceeded"};
     CHECK(admin.reset(raft_node::test::block(7).hash) == "cannot reset: context deadline exceeded");
-    admin.newest.reset();
+    admin.part.newest.reset();
     admin.cluster_admin.reset_head(raft_node::test::block(7).hash,
                                    [](const std::string&) { FAIL("the node is silent"); });
     CHECK(admin.reset(raft_node::test::block(7).hash) == "cannot reset: another reset is under way");

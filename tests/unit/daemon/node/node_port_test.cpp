@@ -62,9 +62,9 @@ public:
         return outcome;
     }
     using Newest = std::optional<Result<payload::Envelope, ErrorText>>;
-    std::shared_ptr<Newest> newest(const BlockHash& hash) {
+    std::shared_ptr<Newest> payload_of(const peer_status::Head& block) {
         auto outcome = std::make_shared<Newest>();
-        port_->newest_payload(hash, 5s, [outcome](const auto& payload) { *outcome = payload; });
+        port_->payload_of(block, 5s, [outcome](const auto& payload) { *outcome = payload; });
         return outcome;
     }
     void abandon_last() { port_->abandon(control::Call{calls_}); }
@@ -301,27 +301,25 @@ TEST_CASE("a payload of another block, or one that does not hash to its block, i
     CHECK_FALSE(forged.fetched_payload.take(changed.head).has_value());
 }
 
-TEST_CASE("newest_payload returns the latest block if the hash matches, also while the control loop calls",
+TEST_CASE("payload_of returns the block if the hash matches, also while the control loop calls",
           "[daemon][node]") {
     NodePortFixture fixture;
     RecordedBlock block;
     block.serve_from(fixture.nodes);
     fixture.nodes.result("admin_sequencerActive", "true");
     const auto active = fixture.make(control::AskActive{});
-    const auto newest = fixture.newest(block.head.hash);
+    const auto newest = fixture.payload_of(block.head);
     REQUIRE(fixture.until([&] { return newest->has_value() && active.arrived(); }));
     REQUIRE((*newest)->has_value());
     CHECK((**newest)->hash == block.head.hash);
     CHECK((**newest)->number == block.head.number);
     CHECK_FALSE(fixture.fetched_payload.take(block.head).has_value());  // only for the control loop
 
-    const auto other = fixture.newest(filled(9));
+    const auto other = fixture.payload_of({block.head.number, filled(9)});
     REQUIRE(fixture.until([&] { return other->has_value(); }));
     REQUIRE((*other)->has_error());
-    CHECK((*other)->error().text == "the newest block of the execution layer is " + to_hex(block.head.hash) +
-                                        ", not " + to_hex(filled(9)));
     NodePortFixture silent;
-    const auto nothing = silent.newest(filled(9));
+    const auto nothing = silent.payload_of(block.head);
     REQUIRE(silent.until([&] { return nothing->has_value(); }));
     CHECK((*nothing)->has_error());
 }
