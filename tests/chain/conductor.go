@@ -18,7 +18,7 @@ func (h *Host) conductorURL() string {
 }
 
 func (h *Host) plainConductorURL() string {
-	return fmt.Sprintf("http://%s:%d", h.ip, h.testbed.rpcPort)
+	return fmt.Sprintf("http://%s:%d", h.ip, h.rpcPort)
 }
 
 func (h *Host) raftAddress() string { return fmt.Sprintf("%s:%d", h.ip, h.testbed.raftPort) }

@@ -14,6 +14,7 @@ type Host struct {
 	persists       bool   // whether its conductord keeps a pause across a restart
 	testbed        *Testbed
 	ip             string   // of its conductor
+	rpcPort        int      // of its conductor; no other member could guess it
 	nodeFlags      []string // further flags of its op-node
 	peers          string   // where each conductor answers
 	proxyURL       string   // the URL that its op-node uses for the conductor; empty if it has none
@@ -25,7 +26,7 @@ type Host struct {
 
 // host returns the host with that number, from 1 on.
 func (s *Testbed) host(role string, number int) *Host {
-	return &Host{id: fmt.Sprintf("%s-%d", role, number), ip: fmt.Sprintf("127.0.9.%d", number), testbed: s,
+	return &Host{id: fmt.Sprintf("%s-%d", role, number), ip: fmt.Sprintf("127.0.9.%d", number), testbed: s, rpcPort: s.port(),
 		engineRPC: s.port(), engineAuth: s.port(), engineP2P: s.port(), nodeRPC: s.port(), nodeP2P: s.port()}
 }
 

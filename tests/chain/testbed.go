@@ -19,7 +19,7 @@ type Testbed struct {
 	locks     *Locks // nil without --locked
 	guard     func() // if not nil, it runs during every wait and may fail
 
-	rpcPort, raftPort, metricsPort int // of every conductor, each on its own address
+	raftPort, metricsPort int // of every conductor, each on its own address
 }
 
 func (s *Testbed) open() {
@@ -33,7 +33,7 @@ func (s *Testbed) open() {
 		fail("%v", err)
 	}
 	s.Ports = claimPorts()
-	s.rpcPort, s.raftPort, s.metricsPort = s.port(), s.port(), s.port()
+	s.raftPort, s.metricsPort = s.port(), s.port()
 }
 
 // close ends everything; later output is discarded.

@@ -23,7 +23,7 @@ func (h *Host) commonVariables() []string {
 		"OP_CONDUCTOR_CONSENSUS_ADDR=" + h.ip,
 		fmt.Sprintf("OP_CONDUCTOR_CONSENSUS_PORT=%d", h.testbed.raftPort),
 		"OP_CONDUCTOR_RPC_ADDR=" + h.ip,
-		fmt.Sprintf("OP_CONDUCTOR_RPC_PORT=%d", h.testbed.rpcPort),
+		fmt.Sprintf("OP_CONDUCTOR_RPC_PORT=%d", h.rpcPort),
 		"OP_CONDUCTOR_RAFT_SERVER_ID=" + h.id,
 		"OP_CONDUCTOR_RAFT_STORAGE_DIR=" + h.raftFolder(),
 		"OP_CONDUCTOR_NODE_RPC=" + h.nodeURL(),

@@ -102,6 +102,7 @@ class IdentityTest(HostsTest):
         ours, theirs = self.make_hosts().bootstrap(), self.make_hosts(genesis_seed=8).bootstrap()
         host = follower(ours)
         other = next(peer for peer in ours.all if peer is not host)
+        other.stop()  # or its Raft port would give the right report
         host.stop()
         pairs = zip(ours.all, theirs.all, strict=True)
         host.set(PEERS_RPC=",".join(f"{a.id}={(b if a is other else a).url}" for a, b in pairs))

@@ -1,5 +1,6 @@
 """`status` and `log` in states that look well, and in incidents."""
 import json
+import time
 import unittest
 
 from hosts import HostsTest, eventually
@@ -35,11 +36,13 @@ class Status(HostsTest):
 
     def test_followers_that_cannot_reach_each_other_are_not_ok(self):
         hosts = self.make_hosts(network=True).bootstrap()
-        for ports, code in (("raft", "peer_unreachable"), ("rpc", "peer_unknown")):
-            self.ok(hosts[1])
-            hosts.cut(hosts[2], hosts[3], ports)
-            self.assertIn(self.problem(hosts[1], code)["member"], ("seq-2", "seq-3"))
-            hosts.heal()
+        hosts.cut(hosts[2], hosts[3], "rpc")  # the reports take the Raft port
+        time.sleep(4)
+        self.ok(hosts[1])
+        hosts.heal()
+        hosts.cut(hosts[2], hosts[3], "raft")
+        self.assertIn(self.problem(hosts[1], "peer_unreachable")["member"], ("seq-2", "seq-3"))
+        eventually(lambda: not hosts[2].call("conductor_status")["unknownPeers"])  # and now the RPC port
 
     def test_a_hang_a_firewall_and_a_stop_get_different_advice(self):
         hosts = self.make_hosts(network=True).bootstrap()

@@ -56,7 +56,7 @@ class DoctorTest(Case):
         time.sleep(2)  # the other members reuse their last result for this long
         self.assertEqual(self.doctor(local(first.rpc)), 3)
         self.expect("ports seq-1 error: The Raft port of seq-3 .* -> Add 127.0.0.1 to raft.allow-cidr on seq-3",
-                    "ports seq-3 error: seq-3 expects seq-1 .* seq-2 responds", "ports seq-3 warning: .* RPC address of seq-2",
+                    "ports seq-3 error: seq-3 expects seq-1 .* seq-2 responds",
                     "clock seq-3 error: .* is (29|30).* ahead", "clock seq-1 ok", "disk seq-3 .* -> .*storage.retain-bytes",
                     "settings  warning: raft.heartbeat-timeout differs: .* 3s on seq-3",
                     "network seq-3 error: .* different genesis blocks", "network  error: The nodes differ in genesis_l2_hash")

@@ -1,0 +1,105 @@
+"""The cluster behaves as well with the README's settings, and with RPC ports that the members cannot guess or reach."""
+import json
+import re
+import socket
+import time
+import unittest
+
+from harness import ROOT, fetch, reserve_port
+from hosts import PATIENT, HostsTest, assignments, eventually
+from raft_tls_test import place_of, text
+
+SECOND_BLOCK = assignments((ROOT / "packaging/etc/conductord.env").read_text().split("# ---- ")[2])
+
+
+def knows_all(host):
+    return all(row["health"] for row in host.call("conductor_peers"))
+
+
+class WithoutPeersRpc(HostsTest):
+    def with_different_ports(self, **variables):
+        hosts = self.make_hosts(PEERS_RPC="", **variables)
+        for host in hosts.all:
+            port = reserve_port(self.enterContext)
+            host.url = f"http://{host.ip}:{port}"
+            host.set(RPC_PORT=str(port))
+            host.sim("conductor", host.url)
+            host.start()
+        hosts[1].ctl(f"bootstrap --cluster {hosts.cluster_file()}")
+        eventually(lambda: all(map(knows_all, hosts.all)))
+        return hosts
+
+    def test_the_tool_and_the_page_find_the_cluster_from_one_member(self):
+        hosts = self.with_different_ports()
+        eventually(lambda: hosts[2].ctl("status", None).returncode == 0)
+        members = json.loads(hosts[2].ctl("status -o json").stdout)["members"]
+        self.assertEqual([member["rpc"] for member in members], [host.url for host in hosts.all])
+        self.assertIn("The cluster is healthy", fetch(hosts[3].url, "/status"))
+        self.assertNotIn("cannot reach", hosts[2].ctl("doctor", None).text)
+
+    def test_leadership_does_not_visit_a_dead_node(self):
+        hosts = self.with_different_ports(**PATIENT | {"HEALTHCHECK_FAILURES_TO_UNHEALTHY": "1"})
+        for host in hosts.all:
+            host.sim("peerCount", 1)
+        hosts[2].node.kill()
+        eventually(lambda: all(host.call("conductor_peers")[place]["continues"] == "cannot" for host, place in ((hosts[1], 0), (hosts[3], 1))))
+        for leader, successor in ((hosts[1], hosts[3]), (hosts[3], hosts[1])):
+            leader.call("conductor_transferLeader")
+            self.await_block_from(successor)
+        hosts[1].node.kill()
+        self.await_block_from(hosts[3])
+        self.assertNotIn("elected", [event["kind"] for event in hosts[2].call("conductor_status")["events"]])
+        self.assert_one_chain()
+
+    def test_only_a_member_gets_a_report(self):
+        hosts = self.with_different_ports()
+
+        def answer(sender, mark):
+            with socket.create_connection(place_of(hosts[1]), 10) as connection:
+                connection.sendall(b"\x01\x84" + text("Addr") + text("elsewhere:1") + text("Candidate") + text(mark) + text("ID") + text(sender)
+                                   + text("ProtocolVersion") + b"\xcd\x03\xe9")
+                return connection.recv(65536)
+        own = "conductord/" + hosts[1].call("conductor_status")["clusterId"]
+        self.assertIn(b'"rpcAddress"', answer("seq-2", own))
+        self.assertIn(b"operation not supported", answer("stranger", own))
+        self.assertIn(b"operation not supported", answer("seq-2", own[:-1] + ("1" if own[-1] == "0" else "0")))
+
+    def test_a_member_whose_rpc_port_is_on_loopback_is_known_and_not_taken_for_dead(self):
+        hosts = self.make_hosts(network=True).bootstrap()
+        hosts[3].stop()
+        hosts[3].set(RPC_ADDR="127.0.0.1")
+        hosts[3].start()
+        self.assertIn("loopback only", self.problem(hosts[1], "locked")["text"])
+        time.sleep(3)
+        self.assertTrue(knows_all(hosts[1]))
+
+
+class ReadmeSteps(HostsTest):
+    def first_block_only(self, **variables):
+        hosts = self.make_hosts(block_ms=2000, NETWORK="op-mainnet", **variables)
+        for host in hosts.all:
+            host.variables = {name: value for name, value in host.variables.items() if name not in SECOND_BLOCK}
+            host.set()
+        return hosts
+
+    def test_a_node_that_builds_nothing_is_replaced_after_two_block_times(self):
+        hosts = self.first_block_only().bootstrap()
+        self.await_block_from(hosts[1])
+        hosts[1].sim("stall", True)
+        self.await_block_from(hosts[2], hosts[3])
+        self.assertRegex(hosts[1].log(), r"timeout=4s .*event=block_overdue")
+
+    def test_compat_go_and_kona_get_a_block_timeout_only_from_the_operator(self):
+        hosts = self.first_block_only()
+        kona = hosts.folder / "kona.toml"
+        kona.write_text(re.search(r"```toml\n([^`]*io\.conductord\.kona.*?)```", (ROOT / "docs/nodes.md").read_text(), re.S)[1])
+        hosts[1].set(COMPAT="go")
+        hosts[2].set(CONFIG=str(kona))
+        hosts[3].set(CONFIG=str(kona), CONTROL_BLOCK_TIMEOUT="9s")
+        for host, timeout in zip(hosts.all, ("0s", "0s", "9s"), strict=True):
+            host.start()
+            self.assertEqual(host.call("conductor_status")["settings"]["control.block-timeout"], timeout)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,34 @@
+"""A transfer strategy of ABI 0.1 can leave a member out."""
+import subprocess
+import time
+import unittest
+
+from harness import ROOT
+from hosts import PATIENT, eventually
+from plugin_hosts import PluginHostsTest
+
+
+class Omission(PluginHostsTest):
+    def test_the_omitted_member_leads_only_if_no_other_can(self):
+        hosts = self.prepare(3, '[transfer]\nplugin = "org.example.preferred"\noptions = { order = ["seq-1", "seq-3"] }\n',
+                             **PATIENT | {"HEALTHCHECK_FAILURES_TO_UNHEALTHY": "1"})
+        subprocess.run(["tar", "xf", ROOT / "tests/released/0.1/sdk-sources.tar.gz"], cwd=hosts.folder, check=True)
+        subprocess.run(["g++", "-std=c++17", "-fno-gnu-unique", "-shared", "-fPIC", "-fvisibility=hidden", "-Iinclude", "examples/preferred.cpp",
+                        "-Wl,-z,now,-z,relro,-z,nodelete,--version-script=plugin.map", "-o", self.libraries / "preferred.so"],
+                       cwd=hosts.folder, check=True)
+        hosts[2].set(PRIORITY="10")
+        hosts.bootstrap()
+        time.sleep(35)  # a preferred member would get leadership after 30 s
+        self.assertNotIn("event=seq_stop", hosts[1].log())
+        hosts[1].call("conductor_transferLeader")
+        self.await_block_from(hosts[3])
+        hosts[3].sim("peerCount", 0)
+        eventually(lambda: hosts.active() == [hosts[1]])
+        self.assertEqual(hosts[2].sim("produced", 0), [])
+        hosts[1].sim("peerCount", 0)
+        self.await_block_from(hosts[2])
+        self.assert_one_chain()
+
+
+if __name__ == "__main__":
+    unittest.main()
