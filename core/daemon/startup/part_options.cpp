@@ -1,5 +1,7 @@
 #include "core/daemon/startup/part_options.hpp"
 
+#include <bit>
+
 #include <sys/resource.h>
 #include <chrono>
 
@@ -50,6 +52,10 @@ storage::StoreOptions store_options(const config::Settings& settings) {
     storage::StoreOptions options;
     options.directory = settings.raft.data_directory();
     options.retain_bytes = settings.values.count("storage.retain-bytes");
+    // The spare files of a small log must not be many times its size.
+    constexpr std::uint64_t smallest_segment = 8U << 20U;
+    options.segment_bytes =
+        std::clamp(std::bit_floor(options.retain_bytes / 2), smallest_segment, options.segment_bytes);
     return options;
 }
 
