@@ -224,9 +224,10 @@ class Hosts:
 
     With `network`, each host and the laptop have a network namespace, so that cut() can part them. The test and the
     nodes then reach every host, but no host reaches the test's 127.0.0.1.
+    `place` is the subnet, the Raft port and the RPC port, if they must not be random.
     """
 
-    def __init__(self, count=3, block_ms=250, network=False, node="op-node", genesis_seed=7, node_flags=(), **variables):
+    def __init__(self, count=3, block_ms=250, network=False, node="op-node", genesis_seed=7, node_flags=(), place=None, **variables):
         self.router = Router() if network else None
         self.resources = contextlib.ExitStack()
         self.folder = Path(self.resources.enter_context(tempfile.TemporaryDirectory(prefix="conductorctl-")))
@@ -235,6 +236,8 @@ class Hosts:
         self.gossip_cuts = set()
         self.witnesses = []
         self.raft_port, self.rpc_port = (reserve_port(self.resources.enter_context) for _ in range(2))
+        if place:
+            self.subnet, self.raft_port, self.rpc_port = place
         self.node_flags = [f"--block-time-ms={block_ms}", f"--genesis-seed={genesis_seed}", f"--like={node}",
                            f"--genesis-time={int(time.time()) - 3600}", f"--journal={self.ledger.path}", *node_flags]
         if network:

@@ -75,10 +75,10 @@ class Runbook(HostsTest):
         return json.loads(host.ctl("status -o json", None).stdout)
 
     def test_every_section_with_commands_is_followed(self):
-        # A script in bash starts processes of its own on fixed ports, so it cannot run beside other tests.
+        # tests/play takes the tour of the playground, which is a block of text.
         # tests/sdk/drop_in_test.py runs the blocks of text, which are about profiles.
         written = {title for page in PAGES for title, blocks in sections(page).items()
-                   if any(language not in ("bash", "text") for language, _ in blocks)}
+                   if any(language != "text" for language, _ in blocks)}
         self.assertEqual(written, set(re.findall(r'self\.follow\("([^"]+)"\)', Path(__file__).read_text())))
 
     def test_three_empty_hosts_become_a_cluster_that_survives_the_death_of_each(self):

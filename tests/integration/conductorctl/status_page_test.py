@@ -1,12 +1,9 @@
 """The page /status of real daemons, in headless Chromium. SCREENSHOTS=FOLDER keeps a picture of each state."""
 import http.client
 import os
-import shutil
 import unittest
 
-from selenium import webdriver
-from selenium.webdriver.chrome.service import Service
-
+from browser import start_browser
 from hosts import HostsTest, eventually
 
 ROWS = "return [...document.querySelectorAll('tr')].map(row => [...row.cells].map(cell => cell.textContent))"
@@ -14,17 +11,7 @@ ROWS = "return [...document.querySelectorAll('tr')].map(row => [...row.cells].ma
 
 class StatusPage(HostsTest):
     def open(self, host, scripts=True):
-        options = webdriver.ChromeOptions()
-        options.binary_location = shutil.which("chromium")
-        for flag in ("--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking",
-                     "--disable-component-update", "--disable-sync", "--disable-dev-shm-usage", "--no-proxy-server",
-                     "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.*", "--window-size=1280,860"):
-            options.add_argument(flag)
-        if os.geteuid() == 0:
-            options.add_argument("--no-sandbox")
-        if not scripts:
-            options.add_experimental_option("prefs", {"profile.managed_default_content_settings.javascript": 2})
-        self.browser = webdriver.Chrome(service=Service(shutil.which("chromedriver")), options=options)
+        self.browser = start_browser(scripts)
         self.addCleanup(self.browser.quit)
         self.browser.get(f"{host.url}/status")
 

@@ -1,0 +1,197 @@
+"""./dev play: three conductors with simulated nodes, and a prompt to break them (docs/cluster.md#try-it-on-one-machine)."""
+import argparse
+import cmd
+import concurrent.futures
+import contextlib
+import http.server
+import json
+import os
+import re
+import shlex
+import signal
+import socket
+import subprocess
+import sys
+import tempfile
+import threading
+from pathlib import Path
+
+from faults import Victim
+from harness import ROOT, RpcError, rpc
+from hosts import ENVIRONMENT, Hosts
+
+SUBNET = "127.0.0."
+ENDING_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
+HELP = """\
+  conductorctl status         or any other command of conductorctl or of the shell
+  kill seq-1                  also: freeze, slow; add "node" to strike its node, as in: freeze seq-2 node
+  revive seq-1                ends all faults of that member and its node
+  reorg 3                     L1 drops the origin of the newest 3 blocks
+  build synced.cpp            builds the README's health check into plugins/
+  cp synced.toml conf.d/      names that check in the configuration
+  reload                      reloads all members
+Ctrl-C ends everything, and deletes the folder."""
+
+
+class Chat(http.server.BaseHTTPRequestHandler):
+    def do_POST(self) -> None:
+        post = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        sys.stdout.write(f"\r[chat] {post['text']}\n")
+        self.send_response(200)
+        self.end_headers()
+
+    def log_message(self, format: str, *args: object) -> None:
+        pass
+
+
+def block_of(page: str, language: str, beginning: str) -> str:
+    """The manual's own example, so that the playground runs what the reader has seen."""
+    return re.findall(rf"```{language}\n({re.escape(beginning)}.*?)```", (ROOT / page).read_text(), re.S)[0]
+
+
+def require_free_ports(port: int) -> None:
+    for address in ((f"{SUBNET}{number}", port + offset) for number in (1, 2, 3) for offset in (0, 1)):
+        with socket.socket() as probe:
+            probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+            try:
+                probe.bind(address)
+            except OSError as error:
+                sys.exit(f"play: cannot use {address[0]}:{address[1]}: {error.strerror}. Choose another port with --port.")
+
+
+def furnish(hosts: Hosts, chat_url: str) -> dict[str, str]:
+    """Writes the configuration that all members share. Returns the variables for the user's commands."""
+    folder = hosts.folder
+    for name in ("conf.d", "plugins"):
+        (folder / name).mkdir()
+    config = folder / "conductord.toml"
+    config.write_text(f'plugins.trust = "user"\nplugins.directories = {json.dumps([str(folder / "plugins")])}\n')
+    (folder / "conf.d/chat.toml").write_text(block_of("docs/plugins.md", "toml", "[endpoints.chat]").replace("https://chat.example.org", chat_url))
+    (folder / "synced.cpp").write_text(block_of("README.md", "cpp", "#include"))
+    (folder / "synced.toml").write_text(block_of("README.md", "toml", "[[health]]"))
+    for host in hosts.all:
+        host.set(CONFIG=str(config))
+    variables = {"PATH": ENVIRONMENT["PATH"], "OP_CONDUCTOR_CONFIG": str(config), "CONDUCTORCTL_ENV_FILE": str(hosts[1].env_file)}
+    (folder / "env").write_text("".join(f"export {name}={shlex.quote(value)}\n" for name, value in variables.items()))
+    return variables
+
+
+class Prompt(cmd.Cmd):
+    prompt = "play> "
+
+    def __init__(self, hosts: Hosts, variables: dict[str, str]) -> None:
+        super().__init__()
+        self.hosts = hosts
+        # The variables of a real cluster must not direct these commands to it.
+        self.environment = {name: value for name, value in os.environ.items() if not name.startswith(("OP_", "CONDUCTORCTL_"))} | variables
+        self.victims = {host.id: Victim(host) for host in hosts.all}
+
+    def onecmd(self, line: str) -> bool:
+        try:
+            return bool(line.strip() and super().onecmd(line))
+        except (OSError, RpcError, AssertionError, ValueError) as error:
+            print(f"play: {last_line(error)}")
+            return False
+
+    def default(self, line: str) -> None:
+        subprocess.run(["bash", "-c", line], cwd=self.hosts.folder, env=self.environment, check=False,
+                       stdin=None if sys.stdin.isatty() else subprocess.DEVNULL)
+
+    def target(self, words: str) -> tuple[Victim, bool]:
+        member, *rest = words.split() or [""]
+        if member not in self.victims or rest not in ([], ["node"]):
+            raise ValueError(f'"{words}" names no member. Use seq-1, seq-2 or seq-3, and add "node" for its node.')
+        return self.victims[member], bool(rest)
+
+    def do_kill(self, words: str) -> None:
+        Victim.kill(*self.target(words))
+
+    def do_freeze(self, words: str) -> None:
+        Victim.freeze(*self.target(words))
+
+    def do_slow(self, words: str) -> None:
+        Victim.slow(*self.target(words))
+
+    def do_revive(self, words: str) -> None:
+        self.target(words)[0].revive()
+
+    def do_reorg(self, words: str) -> None:
+        if not re.fullmatch(r"([1-9]\d*)?", words):
+            raise ValueError(f'"{words}" is no number of blocks.')
+        if not all(victim.node_runs() for victim in self.victims.values()):
+            raise ValueError("revive all nodes first, because each has its own copy of the simulated L1.")
+        height = min(host.sim("status")["head"]["number"] for host in self.hosts.all)
+        first = height + 1 - int(words or 1)
+        if first < 2:
+            raise ValueError(f"a node has only {height} blocks yet.")
+        dropped = rpc(self.hosts[1].variables["OP_CONDUCTOR_EXECUTION_RPC"], "eth_getBlockByNumber", hex(first), False)["hash"]
+        for host in self.hosts.all:
+            host.sim("dropByL1", dropped, "now")
+
+    def do_build(self, source: str) -> None:
+        if not (self.hosts.folder / source).is_file():
+            raise ValueError(f'"{source}" is no file. Try: build synced.cpp')
+        self.default(shlex.join(["g++", "-std=c++17", "-shared", "-fPIC", "-fvisibility=hidden", "-fno-gnu-unique", f"-I{ROOT}/sdk/include", source,
+                                 f"-Wl,-z,now,-z,relro,-z,nodelete,--version-script={ROOT}/sdk/plugin.map", "-o", f"plugins/{Path(source).stem}.so"]))
+
+    def do_reload(self, _: str) -> None:
+        for member in self.victims:
+            self.default(f"conductorctl reload --yes {member} | sed -n 's/^Done/{member}/p'")
+
+    def do_help(self, arg: str) -> None:
+        print(HELP)
+
+    def do_exit(self, _: str) -> bool:
+        return True
+
+    do_quit = do_exit
+
+    def do_EOF(self, _: str) -> bool:
+        if not sys.stdin.isatty():  # it was started in the background
+            threading.Event().wait()
+        return True
+
+
+def last_line(error: Exception) -> str:
+    """A failed start has the daemon's whole log as its text."""
+    return str(error).strip().rpartition("\n")[2]
+
+
+def end(*_: object) -> None:
+    for number in ENDING_SIGNALS:  # a second Ctrl-C must not interrupt the cleaning up
+        signal.signal(number, signal.SIG_IGN)
+    raise KeyboardInterrupt
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(prog="./dev play", description=__doc__)
+    parser.add_argument("--port", type=int, default=8547, help="of RPC and the status page; Raft takes the next one")
+    port = parser.parse_args().port
+    if not 0 < port < 65535:
+        parser.error(f"--port: {port} is not between 1 and 65534")
+    require_free_ports(port)
+    os.umask(0o022)  # the daemon trusts no library that others may write
+    tempfile.tempdir = os.environ.get("TMPDIR", "/var/tmp")  # /tmp may be in memory
+    for number in ENDING_SIGNALS:
+        signal.signal(number, end)
+    chat = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Chat)
+    threading.Thread(target=chat.serve_forever, daemon=True).start()
+    with contextlib.closing(Hosts(block_ms=1000, place=(SUBNET, port + 1, port), RPC_ENABLE_ADMIN="true", STORAGE_RETAIN_BYTES="16MiB",
+                                  CONTROL_BLOCK_TIMEOUT="2s")) as hosts:
+        prompt = Prompt(hosts, furnish(hosts, f"http://127.0.0.1:{chat.server_port}"))
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            list(pool.map(lambda host: host.start(), hosts.all))
+        hosts[1].ctl("bootstrap")
+        print(f"Three conductors run, and {hosts.leader().id} produces a block each second.\n"
+              f"Status page: {hosts[3].url}/status (of seq-3; the others are at .1 and .2)\n"
+              f"Folder:      {hosts.folder} (in another terminal, source its file env)\n\nTry:\n{HELP}")
+        prompt.cmdloop()
+
+
+if __name__ == "__main__":
+    try:
+        main()
+    except KeyboardInterrupt:
+        print()
+    except AssertionError as failure:
+        sys.exit(f"play: the cluster does not start: {last_line(failure)}")

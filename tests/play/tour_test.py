@@ -1,0 +1,81 @@
+"""Types the tour of docs/cluster.md into the playground, and watches its status page in a browser."""
+import contextlib
+import os
+import re
+import signal
+import socket
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+from browser import start_browser
+from harness import ROOT, reserve_port, until
+
+TOUR = re.search(r"```text\n(play> .*?)```", (ROOT / "docs/cluster.md").read_text(), re.S)[1]
+PLAY = [sys.executable, "-Bu", ROOT / "tests/play/play.py", "--port"]
+
+
+def group_is_empty(group):
+    return subprocess.run(["pgrep", "-g", str(group), "-r", "RSDT"], capture_output=True, check=False).returncode == 1
+
+
+class Playground(unittest.TestCase):
+    def start(self):
+        file = self.enterContext(tempfile.NamedTemporaryFile("a"))
+        self.output = Path(file.name).read_text
+        self.process = self.enterContext(subprocess.Popen([*PLAY, str(reserve_port(self.enterContext))], stdin=subprocess.PIPE, stdout=file,
+                                                          stderr=file, text=True, bufsize=1, start_new_session=True))
+        self.addCleanup(self.process.terminate)
+        self.addCleanup(lambda: print(self.output()))
+        until(lambda: "play> " in self.output() or self.process.poll(), 60)
+        self.folder = Path(re.search(r"Folder: +(\S+)", self.output())[1])
+
+    def type(self, command, *expected):
+        earlier = len(self.output())
+        self.process.stdin.write(command + "\n")
+        for line in ("play> ", *expected):
+            pattern = ".*".join(map(re.escape, line.split("…")))
+            until(lambda pattern=pattern: re.search(pattern, self.output()[earlier:]), 90)
+        return self.output()[earlier:]
+
+    def interrupt(self):
+        os.killpg(self.process.pid, signal.SIGINT)
+        self.assertEqual(self.process.wait(30), 0)
+        until(lambda: group_is_empty(self.process.pid))
+        self.assertFalse(self.folder.exists())
+
+    def test_the_tour(self):
+        browser = start_browser()
+        self.addCleanup(browser.quit)
+        self.start()
+        browser.get(re.search(r"Status page: (\S+)", self.output())[1])
+        for step in TOUR.split("play> ")[1:]:
+            self.type(*step.splitlines())
+            if step.startswith("kill"):
+                until(lambda: "seq-1 was lost as leader" in browser.execute_script("return document.body.innerText"))
+        self.assertLess(sum(file.stat().st_blocks * 512 for file in self.folder.rglob("*")), 200e6)
+        self.interrupt()
+
+    def test_each_fault_moves_leadership_and_can_be_ended(self):
+        self.start()
+        for wrong, complaint in (("kill seq-9", "names no member"), ("reorg x", "no number"), ("reorg 999", "has only"), ("build", "no file")):
+            self.type(wrong, complaint)
+        for fault in ("kill {} node", "freeze {} node", "slow {} node", "freeze {}", "slow {}"):
+            leader = until(lambda: re.search(r"OK  (\S+) leads", self.type("sleep 1; conductorctl status")), 90)[1]
+            self.type(fault.format(leader), "[chat] …elected")
+            self.type(f"revive {leader}")
+        self.type("freeze seq-2")
+        self.interrupt()
+
+    def test_a_taken_port_is_named(self):
+        with contextlib.closing(socket.create_server(("127.0.0.1", 0))) as other:
+            port = other.getsockname()[1]
+            done = subprocess.run([*PLAY, str(port)], capture_output=True, text=True, timeout=60, check=False)
+        self.assertEqual(done.returncode, 1)
+        self.assertIn(f"127.0.0.1:{port}: Address already in use. Choose another port with --port.", done.stderr)
+
+
+if __name__ == "__main__":
+    unittest.main()
