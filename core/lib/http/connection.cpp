@@ -22,6 +22,10 @@ namespace {
 // A head is in memory as it arrived, and its target twice more after parsing.
 constexpr std::size_t head_copies = 3;
 
+HttpResponse no_longer_trusted() {
+    return {403, {{"Connection", "close"}}, "the certificate is no longer trusted\n"};
+}
+
 HttpResponse expectation_failed() {
     return {417, {{"Connection", "close"}}, {}};
 }
@@ -216,6 +220,8 @@ asio::awaitable<HttpResponse> HttpConnection::respond(const RequestHead& head, s
                                                       BodyEnd& end) {
     auto body = in_lane_ ? port_.lane_buffers.take() : Body{};
     end = co_await read_body(head, body, limit);
+    // A client can hold its body back until its certificate's authority has been dropped.
+    if (!check_certificate()) co_return no_longer_trusted();
     if (evicted_ || end == BodyEnd::no_room || !begin_work()) {
         port_.observer.body_refused(head.content_length, 0);
         co_return overloaded();

@@ -10,7 +10,7 @@ import subprocess
 import time
 import unittest
 
-from certificates import Authority, client_context
+from certificates import Authority, bundle, client_context
 from harness import ROOT, fetch
 from hosts import PRODUCT, eventually, run_tool
 from locked import CREDENTIALS, DAY, TOKENS, LockedTest
@@ -118,6 +118,22 @@ class Renewal(LockedTest):
                 with listener.accept()[0] as connection:
                     connection.settimeout(60)
                     self.assertEqual(connection.recv(1), b"P" if is_plain else b"\x16")  # POST, or a TLS handshake
+
+    def test_a_request_does_not_run_if_its_authority_is_dropped_while_its_body_arrives(self):
+        host, other = self.prepare(1, PEERS_RPC="")[1], Authority(self.work, "other")
+        bundle(host.folder / "ca.pem", self.authority, other)
+        self.modes(host, "require", "off")
+        host.start()
+        client = http.client.HTTPSConnection(host.ip, self.hosts.rpc_port, timeout=60, context=client_context(self.authority.cert, other.client("eve")))
+        self.addCleanup(client.close)
+        body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": "conductor_pause", "params": []}).encode()
+        client.request("POST", "/", None, {"Content-Type": "application/json", "Content-Length": len(body), "Expect": "100-continue"})
+        self.assertIn(b"100 Continue", client.sock.recv(100))
+        bundle(host.folder / "ca.pem", self.authority)
+        self.reload(host)
+        client.send(body)
+        self.assertEqual(client.getresponse().status, 403)
+        self.assertIn('"result":false', self.request(host, method="conductor_paused")[1])
 
     def test_an_unusable_set_is_refused_shown_and_tried_again(self):
         host = self.prepare(1)[1]
