@@ -181,6 +181,30 @@ Result<Verified, ErrorText> verify(X509_STORE* authorities, X509* certificate, S
     return outcome;
 }
 
+namespace {
+
+// A bundle may hold an authority beside its renewal, which has the same name and key. OpenSSL takes the first
+// one that is valid, so the chain is traced again for the time after that one's end.
+Verified with_renewals(Verified found, X509_STORE* authorities, X509* certificate, STACK_OF(X509) * chain) {
+    while (true) {
+        const Owned<X509_STORE_CTX, ::X509_STORE_CTX_free> check{::X509_STORE_CTX_new()};
+        if (!check || ::X509_STORE_CTX_init(check.get(), authorities, certificate, chain) != 1) return found;
+        ::X509_STORE_CTX_set_time(check.get(), 0,
+                                  std::chrono::system_clock::to_time_t(found.authority_expires) + 1);
+        ::X509_STORE_CTX_set_verify_cb(check.get(), [](int good, X509_STORE_CTX* state) {
+            const bool holder_has_expired = ::X509_STORE_CTX_get_error_depth(state) == 0 &&
+                                            ::X509_STORE_CTX_get_error(state) == X509_V_ERR_CERT_HAS_EXPIRED;
+            return holder_has_expired ? 1 : good;
+        });
+        const auto later = verify(check.get());
+        ::ERR_clear_error();
+        if (!later || later->authority_expires <= found.authority_expires) return found;
+        found = *later;
+    }
+}
+
+}  // namespace
+
 std::optional<Verified> trace_to_authority(X509_STORE* authorities, X509* certificate, STACK_OF(X509) * chain) {
     // The first pass prefers an authority that is valid now, as a handshake does.
     for (const unsigned long flags : {0UL, static_cast<unsigned long>(X509_V_FLAG_NO_CHECK_TIME)}) {
@@ -189,7 +213,7 @@ std::optional<Verified> trace_to_authority(X509_STORE* authorities, X509* certif
         ::X509_STORE_CTX_set_flags(check.get(), flags);
         const auto verified = verify(check.get());
         ::ERR_clear_error();
-        if (verified) return *verified;
+        if (verified) return with_renewals(*verified, authorities, certificate, chain);
     }
     return std::nullopt;
 }

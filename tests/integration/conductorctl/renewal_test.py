@@ -135,6 +135,18 @@ class Renewal(LockedTest):
         self.assertEqual(client.getresponse().status, 403)
         self.assertIn('"result":false', self.request(host, method="conductor_paused")[1])
 
+    def test_an_authority_does_not_count_as_expiring_beside_its_renewal(self):
+        self.authority = Authority(self.work, days=0.01)
+        host = self.prepare(1, PEERS_RPC="")[1]
+        self.modes(host, "prefer", "off")
+        host.start()
+        warning = r"\w+ seq-1 (warning|error): .*authority.*expires"
+        self.doctor(warning)
+        renewed = subprocess.check_output(["openssl", "x509", "-in", self.authority.cert, "-signkey", self.authority.key, "-days", "3650"], text=True)
+        self.write(host, "ca.pem", self.authority.cert.read_text() + renewed)
+        self.reload(host)
+        self.doctor(r"\w+ seq-1 ok", absent=[warning])
+
     def test_an_unusable_set_is_refused_shown_and_tried_again(self):
         host = self.prepare(1)[1]
         host.start()
