@@ -54,6 +54,12 @@ void LeadershipHistory::operator_transfer(const ServerId& target, std::string by
     event.by = std::move(by);
 }
 
+void LeadershipHistory::members_changed(std::set<std::string> ids, bool leads) {
+    for (const auto& id : members_)
+        if (leads && !ids.contains(id)) removed_.insert(id);
+    members_ = std::move(ids);
+}
+
 void LeadershipHistory::operator_call(std::string_view method, std::string_view params, std::string by) {
     static const std::map<std::string_view, const char*> own_changes{
         {"conductor_pause", "paused"},          {"conductor_resume", "resumed"},
@@ -72,8 +78,11 @@ void LeadershipHistory::operator_call(std::string_view method, std::string_view 
         event = &add(order["drain"].boolean() == true ? "drained" : own->second,
                      order.string().value_or(order["reason"].string().value_or("")));
     } else if (const auto other = changes_of_members.find(method); other != changes_of_members.end()) {
-        event =
-            &add(other->second, argument(1).string().value_or(""), ServerId{argument(0).string().value_or("")});
+        // As in op-conductor, these two calls also succeed for an id that is no member.
+        const auto id = argument(0).string().value_or("");
+        if (method == "conductor_removeServer" && removed_.erase(id) == 0) return;
+        if (method == "conductor_demoteVoter" && !members_.contains(id)) return;
+        event = &add(other->second, argument(1).string().value_or(""), ServerId{id});
     }
     if (event == nullptr) return;
     event->by = std::move(by);

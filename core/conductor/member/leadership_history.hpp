@@ -10,6 +10,8 @@
 #include <utility>
 #include <vector>
 
+#include <set>
+
 #include "core/conductor/control/state_table.hpp"
 #include "core/conductor/report/report.hpp"
 
@@ -29,11 +31,13 @@ public:
     /// An empty `leader` means that no leader is known. The loss is dated back by `silence`, to the beginning
     /// of the outage.
     void leader_changed(const ServerId& leader, Duration silence = {});
-    /// An empty `target` means that Raft chooses.
+    /// `target` is empty if the operator has named none.
     void operator_transfer(const ServerId& target, std::string by = {});
     void plugin_crashed(std::string what) { add("plugin_crashed", std::move(what)); }
     /// Records the milestone of a log line of the control loop, if it has one.
     void observe(const control::Line& line, const control::Situation& situation);
+    /// `leads`: this member has made that change.
+    void members_changed(std::set<std::string> ids, bool leads);
     /// Records a call that has succeeded, if it changes the cluster. `params` is JSON.
     void operator_call(std::string_view method, std::string_view params, std::string by);
 
@@ -59,6 +63,8 @@ private:
     ServerId previous_leader_;  ///< the last other member that led
     std::string start_error_;   ///< the reason for the transfer that follows
     bool outranked_{false};     ///< that reason is no fault
+    std::set<std::string> members_;
+    std::set<std::string> removed_;  ///< by this leader, and not recorded yet
     bool unsaved_{false};
     std::function<void()> added_;
     std::ptrdiff_t untaken_{0};

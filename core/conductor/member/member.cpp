@@ -198,7 +198,11 @@ void Member::members_changed() {
     ports_.clock.post([this] {
         if (stopped_) return;
         loop_.membership_changed(readiness_.listed().has_value());
-        ports_.peers.poll(ports_.raft.membership());
+        const auto membership = ports_.raft.membership();
+        std::set<std::string> ids;
+        for (const auto& server : membership.servers) ids.insert(server.id.text());
+        history_.members_changed(std::move(ids), loop_.policy().situation().leads);
+        ports_.peers.poll(membership);
         peers_polled();
         rejoin_.members_changed();
         sole_voter_.members_changed();

@@ -147,6 +147,12 @@ class Renewal(LockedTest):
         self.reload(host)
         self.doctor(r"\w+ seq-1 ok", absent=[warning])
 
+    def test_only_the_removal_of_a_member_is_recorded(self):
+        leader = self.prepare(3).bootstrap().leader()
+        for member in ("nobody", "seq-3", "seq-3"):
+            leader.call("conductor_removeServer", member, 0)
+        self.assertEqual([event["member"] for event in leader.call("conductor_status")["events"] if event["kind"] == "removed"], ["seq-3"])
+
     def test_an_unusable_set_is_refused_shown_and_tried_again(self):
         host = self.prepare(1)[1]
         host.start()
