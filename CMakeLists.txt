@@ -1,5 +1,9 @@
 cmake_minimum_required(VERSION 3.25)
-project(conductord VERSION 0.4.0 LANGUAGES C CXX)
+set(version_file ${CMAKE_CURRENT_SOURCE_DIR}/packaging/chart/Chart.yaml)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${version_file})
+file(STRINGS ${version_file} version_line REGEX "^version:")
+string(REGEX MATCH "[0-9.]+$" version "${version_line}")
+project(conductord VERSION ${version} LANGUAGES C CXX)
 
 # As a dependency of a plugin's project (FetchContent, add_subdirectory), this tree provides only the SDK.
 if(NOT PROJECT_IS_TOP_LEVEL)

@@ -1,5 +1,6 @@
 apiVersion: v2
 name: conductord
 description: Keeps the sequencer of an OP Stack rollup highly available
-version: 0.4.0
-appVersion: 0.4.0
+# The version of the whole project. It stands here because Helm can read no other file, while CMake can.
+version: &version 0.4.0
+appVersion: *version

@@ -4,8 +4,8 @@
 # HEALTHCHECK_INTERVAL 1, HEALTHCHECK_UNSAFE_INTERVAL 12, HEALTHCHECK_MIN_PEER_COUNT 1, CONTROL_BLOCK_TIMEOUT 4s.
 network: ""
 
-# Build it from packaging/container/Containerfile.
-image: conductord:0.4.0
+# Build it from packaging/container/Containerfile. Empty: conductord with the chart's version as its tag.
+image: ""
 imagePullPolicy: IfNotPresent
 imagePullSecrets: []
 replicas: 3

@@ -8,7 +8,7 @@ using conductor::Outcome;
 
 class Kona final : public admin::Driver {
 public:
-    static constexpr conductor::About about{"io.conductord.kona", "kona driver", "0.4.0",
+    static constexpr conductor::About about{"io.conductord.kona", "kona driver", CONDUCTOR_VERSION,
                                             "Controls a sequencer of kona-node and an execution engine"};
     static constexpr auto options = admin::options;
     static constexpr std::uint32_t driver_flags = Driver::driver_flags | CONDUCTOR_NEEDS_NO_HEAD;

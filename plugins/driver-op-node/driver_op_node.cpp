@@ -13,7 +13,7 @@ using conductor::Outcome;
 
 class OpNode final : public admin::Driver {
 public:
-    static constexpr conductor::About about{"io.conductord.op-node", "op-node driver", "0.4.0",
+    static constexpr conductor::About about{"io.conductord.op-node", "op-node driver", CONDUCTOR_VERSION,
                                             "Controls a sequencer of op-node and an execution engine"};
     static constexpr auto options = conductor::together(
         admin::options, std::array{conductor::live(conductor::option_choice(

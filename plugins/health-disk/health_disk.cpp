@@ -10,7 +10,7 @@ using conductor::Finding;
 /// Unhealthy when one of `paths` has less than `min_free` or `min_inodes` left, degraded below `warn_free`.
 class Disk final : public conductor::HealthCheck {
 public:
-    static constexpr conductor::About about{"io.conductord.disk", "Disk", "0.4.0",
+    static constexpr conductor::About about{"io.conductord.disk", "Disk", CONDUCTOR_VERSION,
                                             "The file systems of some paths have room left"};
     static constexpr std::array options{
         conductor::live(conductor::required(

@@ -7,8 +7,8 @@ using conductor::Finding;
 /// Unhealthy when the execution layer has fewer than `min` peers, or does not answer.
 class ElPeers final : public conductor::HealthCheck {
 public:
-    static constexpr conductor::About about{"io.conductord.el-peers", "Execution layer peers", "0.4.0",
-                                            "The execution layer has enough peers"};
+    static constexpr conductor::About about{"io.conductord.el-peers", "Execution layer peers",
+                                            CONDUCTOR_VERSION, "The execution layer has enough peers"};
     static constexpr std::array options{
         conductor::execution_layer,
         conductor::live(

@@ -8,7 +8,7 @@ using conductor::Finding;
 
 class Exec final : public conductor::HealthCheck {
 public:
-    static constexpr conductor::About about{"io.conductord.exec", "Program", "0.4.0",
+    static constexpr conductor::About about{"io.conductord.exec", "Program", CONDUCTOR_VERSION,
                                             "Runs a program and checks its exit code"};
     static constexpr auto options = Program::options;
     static constexpr std::array<const char*, 4> reasons{"exec.degraded", "exec.unhealthy", "exec.unknown",

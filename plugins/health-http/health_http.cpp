@@ -9,7 +9,7 @@ using conductor::Finding;
 /// Unhealthy if there is no response, the status is unexpected, or the body lacks the configured text.
 class Http final : public conductor::HealthCheck {
 public:
-    static constexpr conductor::About about{"io.conductord.http", "HTTP page", "0.4.0",
+    static constexpr conductor::About about{"io.conductord.http", "HTTP page", CONDUCTOR_VERSION,
                                             "An HTTP page answers with the right status and text"};
     static constexpr std::array options{
         conductor::required(conductor::option_endpoint("endpoint", nullptr, "the endpoint to query")),

@@ -63,7 +63,8 @@ bool too_old(std::uint64_t age, std::int64_t interval_ns) {
 /// Unhealthy when op-node does not answer, or a head is older than its interval.
 class OpNodeSync final : public conductor::HealthCheck {
 public:
-    static constexpr conductor::About about{"io.conductord.op-node-sync", "op-node sync status", "0.4.0",
+    static constexpr conductor::About about{"io.conductord.op-node-sync", "op-node sync status",
+                                            CONDUCTOR_VERSION,
                                             "op-node answers, and its unsafe and safe heads are recent"};
     static constexpr std::array options{
         conductor::consensus_node,
@@ -181,7 +182,7 @@ private:
 /// Unhealthy when op-node has fewer than `min` connected peers, or does not answer.
 class OpNodePeers final : public conductor::HealthCheck {
 public:
-    static constexpr conductor::About about{"io.conductord.op-node-peers", "op-node peers", "0.4.0",
+    static constexpr conductor::About about{"io.conductord.op-node-peers", "op-node peers", CONDUCTOR_VERSION,
                                             "op-node has enough connected peers"};
     static constexpr std::array options{conductor::consensus_node, conductor::option_minimum("min", "1")};
     static constexpr std::array<const char*, 3> reasons{"node.down", "peers.few", nullptr};

@@ -19,7 +19,7 @@ enum class Boost : std::uint8_t { healthy, partial, down };
 /// Unhealthy if rollup-boost does not respond, builder and fallback are down, or the builder is down too often.
 class RollupBoost final : public conductor::HealthCheck {
 public:
-    static constexpr conductor::About about{"io.conductord.rollup-boost", "rollup-boost", "0.4.0",
+    static constexpr conductor::About about{"io.conductord.rollup-boost", "rollup-boost", CONDUCTOR_VERSION,
                                             "rollup-boost reaches its builder and its execution engine"};
     static constexpr std::array options{
         conductor::option_endpoint("boost", "execution", "rollup-boost"),

@@ -27,7 +27,7 @@ bool selects(const std::vector<std::string>& kinds, const conductor_event& event
 
 class Webhook final : public conductor::Observer {
 public:
-    static constexpr conductor::About about{"io.conductord.webhook", "Webhook", "0.4.0",
+    static constexpr conductor::About about{"io.conductord.webhook", "Webhook", CONDUCTOR_VERSION,
                                             "Posts each event as JSON"};
     static constexpr std::array options{
         conductor::live(conductor::required(conductor::option_endpoint("endpoint", nullptr, "where to post"))),
@@ -55,7 +55,7 @@ private:
 
 class EventProgram final : public conductor::Observer {
 public:
-    static constexpr conductor::About about{"io.conductord.program", "Program", "0.4.0",
+    static constexpr conductor::About about{"io.conductord.program", "Program", CONDUCTOR_VERSION,
                                             "Runs a program for each event"};
     static constexpr auto options = conductor::together(Program::options, std::array{events_option});
 

@@ -66,7 +66,7 @@ std::string read(const fs::path& file) {
 
 class ProfileFiles final : public conductor::NetworkProfile {
 public:
-    static constexpr conductor::About about{"io.conductord.profile-files", "Network files", "0.4.0",
+    static constexpr conductor::About about{"io.conductord.profile-files", "Network files", CONDUCTOR_VERSION,
                                             "Network profiles from one file per network"};
     static constexpr std::array options{
         conductor::option_string("directory", "/etc/conductord/networks.d", "searched first"),

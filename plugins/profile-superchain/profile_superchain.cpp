@@ -6,7 +6,7 @@
 class Superchain final : public conductor::NetworkProfile {
 public:
     static constexpr conductor::About about{
-        "io.conductord.superchain", "Superchain networks", "0.4.0",
+        "io.conductord.superchain", "Superchain networks", CONDUCTOR_VERSION,
         "Facts and starting limits of the networks in the superchain registry"};
 
     explicit Superchain(conductor::Host) : catalogue_{networks_text} {}

@@ -38,7 +38,7 @@ struct Candidate {
 
 class HealthAware final : public conductor::LeaderTransfer {
 public:
-    static constexpr conductor::About about{"io.conductord.health-aware", "Health-aware", "0.4.0",
+    static constexpr conductor::About about{"io.conductord.health-aware", "Health-aware", CONDUCTOR_VERSION,
                                             "Fit members, the fittest first; unknown ones never"};
     static constexpr std::array options{
         conductor::live(conductor::option_integer("max_lag", "320", 0, INT64_MAX,

@@ -4,7 +4,7 @@
 
 class RoundRobin final : public conductor::LeaderTransfer {
 public:
-    static constexpr conductor::About about{"io.conductord.round-robin", "Round-robin", "0.4.0",
+    static constexpr conductor::About about{"io.conductord.round-robin", "Round-robin", CONDUCTOR_VERSION,
                                             "Each other voter once, by id, starting after the leader"};
 
     explicit RoundRobin(conductor::Host) {}

@@ -23,6 +23,7 @@ conductor_test(sequencing
   LINK conductor_test_support conductor_test_blocks conductor_test_recordings conductor_storage
   LABELS integration)
 target_compile_definitions(test_sequencing PRIVATE
+  CONDUCTOR_VERSION="${PROJECT_VERSION}"
   CONDUCTOR_TEST_PLUGINS="${PROJECT_BINARY_DIR}/tests/unit/plugin/libraries"
   CONDUCTOR_DISK_FAULTS_LIBRARY="$<TARGET_FILE:disk_faults>")
 add_dependencies(test_sequencing conductord simnode disk_faults sample crash-in-constructor hangs-in-describe other-abi unlike-note throws-in-create

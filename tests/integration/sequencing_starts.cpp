@@ -276,7 +276,8 @@ TEST_CASE("running plugins are listed with their state", "[sequencing][plugins]"
     const auto list = host->ask("conductor_plugins");
     INFO(list);
     CHECK(list.find("{\"instance\":\"op-node-sync\",\"id\":\"io.conductord.op-node-sync\",\"kind\":\"conductor."
-                    "health-check/1\",\"version\":\"0.4.0\",\"abi\":\"0.3\",") != std::string::npos);
+                    "health-check/1\",\"version\":\"" CONDUCTOR_VERSION
+                    "\",\"abi\":\"0.3\",") != std::string::npos);
     const std::string state{"sample.so\",\"state\":\"degraded, "};
     const auto at = list.find(state);
     REQUIRE(at != std::string::npos);

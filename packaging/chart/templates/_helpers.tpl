@@ -5,6 +5,10 @@
 {{ (first .).Release.Name }}-{{ last . }}.{{ (first .).Release.Name }}
 {{- end }}
 
+{{- define "conductord.image" -}}
+{{ .Values.image | default (print "conductord:" .Chart.AppVersion) | quote }}
+{{- end }}
+
 {{/* Takes (list ROOT COMPONENT). */}}
 {{- define "conductord.labels" -}}
 {app.kubernetes.io/name: conductord, app.kubernetes.io/instance: {{ quote (first .).Release.Name }}, app.kubernetes.io/component: {{ last . }}}
@@ -46,7 +50,7 @@ spec:
   restartPolicy: Never
   containers:
     - name: {{ index . 1 }}
-      image: {{ quote $root.Values.image }}
+      image: {{ include "conductord.image" $root }}
       imagePullPolicy: {{ $root.Values.imagePullPolicy }}
       {{- include "conductord.confined" $root | nindent 6 }}
       command: [/bin/bash, -c, {{ $root.Files.Get (index . 2) | quote }}, {{ index . 1 }}]

@@ -66,7 +66,7 @@ spec:
       {{- end }}
       containers:
         - name: conductord
-          image: {{ quote .Values.image }}
+          image: {{ include "conductord.image" . }}
           imagePullPolicy: {{ .Values.imagePullPolicy }}
           {{- include "conductord.confined" . | nindent 10 }}
           env:
