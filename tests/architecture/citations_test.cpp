@@ -23,8 +23,9 @@ bool is_foreign(const std::string& path) {
 }
 
 std::vector<SourceFile> all_texts() {
-    auto files = files_under({"core", "plugins", "sdk", "docs", "tests", "README.md", "CONTRIBUTING.md"},
-                             {".cpp", ".hpp", ".h", ".c", ".md", ".txt"});
+    auto files =
+        files_under({"core", "plugins", "sdk", "docs", "tests", "README.md", "CONTRIBUTING.md", "RELEASING.md"},
+                    {".cpp", ".hpp", ".h", ".c", ".md", ".txt"});
     std::erase_if(files, [](const SourceFile& file) { return is_foreign(file.path); });
     return files;
 }
@@ -86,9 +87,9 @@ struct Pages {
     std::map<std::string, std::set<std::string>> anchors;
 
     Pages() {
-        for (const auto& page : files_under(
-                 {"core", "plugins", "sdk", "docs", "tests", "README.md", "CONTRIBUTING.md", "CHANGELOG.md"},
-                 {".md"})) {
+        for (const auto& page : files_under({"core", "plugins", "sdk", "docs", "tests", "README.md",
+                                             "CONTRIBUTING.md", "RELEASING.md", "CHANGELOG.md"},
+                                            {".md"})) {
             auto& known = anchors[page.path];
             bool in_code = false;
             for (const auto& line : page.lines) {
@@ -187,7 +188,7 @@ TEST_CASE("every source file that a page names exists", "[architecture][citation
     namespace fs = std::filesystem;
     const fs::path root{conductor::checkout::sources()};
     std::vector<std::string> missing;
-    for (const auto& file : files_under({"docs", "README.md", "CONTRIBUTING.md"}, {".md"}))
+    for (const auto& file : files_under({"docs", "README.md", "CONTRIBUTING.md", "RELEASING.md"}, {".md"}))
         for (const auto& line : file.lines) {
             if (line.starts_with("| `core/")) continue;  // the table of modules; modules_test.cpp reads it
             for (const auto& named : matches(line, "`((?:core|plugins|sdk|tests)/[\\w./-]+)`")) {
