@@ -13,3 +13,4 @@ endif()
 add_test(NAME abi_tripwire COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tripwire.sh ${PROJECT_SOURCE_DIR}/sdk
   ${CMAKE_CURRENT_SOURCE_DIR}/types.c)
 set_tests_properties(abi_headers PROPERTIES TIMEOUT 900)
+set_tests_properties(abi_tripwire PROPERTIES SKIP_REGULAR_EXPRESSION "^skipped: ")

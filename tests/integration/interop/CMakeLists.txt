@@ -8,4 +8,4 @@ target_compile_definitions(test_interop PRIVATE
   CONDUCTOR_GO_PEER_SOURCES="${CMAKE_CURRENT_SOURCE_DIR}/gopeer"
   CONDUCTOR_GO_PEER_PROGRAM="${CMAKE_CURRENT_BINARY_DIR}/gopeer")
 add_dependencies(test_interop conductord simnode)
-set_tests_properties(interop PROPERTIES COST 300)
+set_tests_properties(interop PROPERTIES COST 300 SKIP_REGULAR_EXPRESSION "\n  skipped: ")
