@@ -12,7 +12,7 @@ const (
 	slownessDiscovery = 30 * time.Second
 )
 
-// Exception allows conductord a longer gap than op-conductor's. docs/divergence.md must give the same reason.
+// Exception allows conductord a longer gap than op-conductor's. docs/design/comparison.md must give the same reason.
 type Exception struct {
 	events []string
 	longer time.Duration // in place of gapTolerance

@@ -1,5 +1,5 @@
 // Divides the process's file descriptors among the ports, so that no client can take those of the store, of the
-// plugins that stop a sequencer, or of Raft (docs/limits.md#descriptors). Pure.
+// plugins that stop a sequencer, or of Raft (docs/design/load.md#descriptors). Pure.
 #pragma once
 
 #include <algorithm>

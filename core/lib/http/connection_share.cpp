@@ -1,5 +1,5 @@
 // A connection's share of the server's memory and side threads: it waits for them, and gives way to others
-// (docs/limits.md#memory).
+// (docs/design/load.md#memory).
 #include <algorithm>
 #include <boost/asio/as_tuple.hpp>
 #include <boost/asio/post.hpp>

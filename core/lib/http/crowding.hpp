@@ -1,4 +1,4 @@
-// Chooses the connection that a full server closes for a new one (docs/limits.md#connections). Pure.
+// Chooses the connection that a full server closes for a new one (docs/design/load.md#connections). Pure.
 #pragma once
 
 #include <cstddef>

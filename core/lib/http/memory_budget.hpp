@@ -1,5 +1,5 @@
 // A total for one kind of buffer, shared by many holders, and the rule for who gives way when it is reached
-// (docs/limits.md#memory). Any thread.
+// (docs/design/load.md#memory). Any thread.
 #pragma once
 
 #include <cstddef>

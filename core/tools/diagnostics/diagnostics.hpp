@@ -1,6 +1,6 @@
-// `conductor_diagnostics` (docs/doctor.md#the-rpc-method): the facts for `conductorctl doctor` that only this
-// member can measure. The method has no parameters and contacts only configured addresses. Its probes run on
-// threads of their own, one of each kind at a time, and their results are reused, so callers cannot load the
+// `conductor_diagnostics` (docs/design/doctor.md#the-rpc-method): the facts for `conductorctl doctor` that only
+// this member can measure. The method has no parameters and contacts only configured addresses. Its probes run
+// on threads of their own, one of each kind at a time, and their results are reused, so callers cannot load the
 // disk or the other members.
 #pragma once
 

@@ -12,7 +12,7 @@
 namespace conductor::diagnostics {
 
 struct PortState {
-    const char* result{"ok"};  ///< `ok`, `failed`, `closed` or `locked` (docs/doctor.md#the-rpc-method)
+    const char* result{"ok"};  ///< `ok`, `failed`, `closed` or `locked` (docs/design/doctor.md#the-rpc-method)
     std::string detail{};
     /// Why the handshake has failed; empty after a good one. Not set if the port was not asked for TLS.
     std::optional<std::string> tls_error{};

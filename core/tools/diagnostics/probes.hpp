@@ -1,5 +1,5 @@
 // The measurements behind `conductor_diagnostics`. Each blocks its thread and returns a JSON object
-// (docs/doctor.md#the-rpc-method). They only report facts; conductorctl applies the thresholds.
+// (docs/design/doctor.md#the-rpc-method). They only report facts; conductorctl applies the thresholds.
 #pragma once
 
 #include <functional>

@@ -380,7 +380,7 @@ class HostsTest(unittest.TestCase):
     def assert_shape(self, name, done):
         """Compares the keys of a JSON output with the table in the manual, and returns the document."""
         document = json.loads(done.stdout)
-        table = (ROOT / "docs/conductorctl.md").read_text().split("\n## JSON")[1].split("\n## ")[0]
+        table = (ROOT / "docs/formats/conductorctl.md").read_text().split("\n## JSON")[1].split("\n## ")[0]
         rows = re.findall(rf"^\| `{name}((?:\.[^`]+)?)` \|(.*)\|$", table, re.M)
         self.assertTrue(rows)
         for path, keys in rows:

@@ -14,7 +14,7 @@ namespace conductor::conductorctl {
 [[nodiscard]] std::string member_table(const Context& context, const Cluster& cluster);
 [[nodiscard]] std::string problem_list(const Context& context,
                                        const std::vector<cluster_view::Problem>& problems);
-/// The shape is documented in docs/conductorctl.md#json.
+/// The shape is documented in docs/formats/conductorctl.md#json.
 [[nodiscard]] std::string status_json(const Session& session);
 
 [[nodiscard]] Color health_color(const std::string& health);
