@@ -200,6 +200,8 @@ void Policy::on(const HeadMoved& event) {
 }
 
 void Policy::block_offered(Instant at, BlockNumber number) {
+    // The node repeats a commit whose answer came too late, and can begin its next block only now.
+    if (newest_ && number == newest_->number) watch_.begin_anew(at);
     if (std::exchange(at_head_.offered, std::max(at_head_.offered, number)) < number) watch_.node_worked(at);
 }
 
