@@ -34,6 +34,7 @@ class Changes(HostsTest):
         ctl("pause")
         hosts[1].sim("peerCount", 0)
         eventually(lambda: not hosts[1].call("conductor_sequencerHealthy"))
+        eventually(lambda: hosts[3].call("conductor_status")["continues"] != "ready")
         ctl("resume")  # no better member is ready, so the leader goes on
         self.await_block_from(hosts[1])
         hosts[3].sim("clearFaults")
