@@ -30,11 +30,11 @@ Duration wait_after_relapses(const std::vector<cluster_view::Event>& history, st
                              std::chrono::milliseconds first) {
     std::int64_t wait_ms = 0, failed_ms = 0;
     for (const auto at : failures_in(history)) {
+        // Negative if it has led for want of a better member, as in the turns of an outage. That is no relapse.
         const auto trusted_for = at - std::exchange(failed_ms, at) - wait_ms;
         if (wait_ms == 0 || trusted_for > longest_wait_ms)
             wait_ms = first.count();
-        else if (trusted_for >=
-                 0)  // otherwise it has led for want of a better one, as in the turns of an outage
+        else if (trusted_for >= 0)
             wait_ms = std::min(2 * wait_ms, longest_wait_ms);
     }
     if (now_ms < failed_ms) return {};  // the clock was set back
