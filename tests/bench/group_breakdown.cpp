@@ -1,4 +1,4 @@
-// Where the time of one JSON commit goes, on the leader and on the faster follower. The phases are derived from
+// Where the time of one commit goes, on the leader and on the faster follower. The phases are derived from
 // the system calls that call_trace.c records.
 #include <fcntl.h>
 #include <sys/mman.h>
@@ -88,14 +88,15 @@ std::vector<Phase> phases_of(const Timeline& leader, const Timeline& fast, const
             {"leader    total", {leader.receive.begin, leader.answer.begin}}};
 }
 
-void print_breakdown(Cluster& cluster, CallTrace& trace, std::size_t ssz, int commits) {
+void print_breakdown(Cluster& cluster, CallTrace& trace, std::size_t ssz, bool binary, int commits) {
     const auto leader = cluster.leader();
     const auto block = block_of(ssz);
     const std::atomic_ref count{trace.count};
     std::vector<std::vector<Phase>> samples;
     for (int i = 0; i < commits; ++i) {
         count.store(0);
-        if (cluster.commit(leader, block) < 0) fail("a commit failed");
+        const auto took = binary ? cluster.commit_binary(leader, block) : cluster.commit(leader, block);
+        if (took < 0) fail("a commit failed");
         rest_after(block);
         const std::span calls{&trace.calls[0], std::min<std::size_t>(count.load(), trace_capacity)};
         std::array<Timeline, 3> lines;
@@ -109,8 +110,9 @@ void print_breakdown(Cluster& cluster, CallTrace& trace, std::size_t ssz, int co
         };
         if (std::ranges::all_of(phases, observed)) samples.push_back(std::move(phases));
     }
-    std::printf("\n%.1f MB: %zu of %d commits fully traced; ms, phases overlap\n%-40s %8s %8s %8s\n",
-                static_cast<double>(ssz) / 1e6, samples.size(), commits, "phase", "starts", "p50", "p99");
+    std::printf("\n%.1f MB, %s: %zu of %d commits fully traced; ms, phases overlap\n%-40s %8s %8s %8s\n",
+                static_cast<double>(ssz) / 1e6, binary ? "binary" : "JSON", samples.size(), commits, "phase",
+                "starts", "p50", "p99");
     if (samples.empty()) fail("no commit was fully traced");
     for (std::size_t phase = 0; phase < samples.front().size(); ++phase) {
         std::vector<double> starts;
@@ -141,8 +143,9 @@ void breakdown_case(const CaseOptions& options, Results& /*results*/) {
     ::shm_unlink(name.c_str());
     cluster.warm_up(options.scale);
     for (const std::size_t ssz : {500'000U, 1'300'000U, 2'000'000U, 10'000'000U})
-        print_breakdown(cluster, *static_cast<CallTrace*>(trace), ssz,
-                        options.repetitions > 0 ? options.repetitions : 50);
+        for (const bool binary : {false, true})
+            print_breakdown(cluster, *static_cast<CallTrace*>(trace), ssz, binary,
+                            options.repetitions > 0 ? options.repetitions : 50);
     ::munmap(trace, sizeof(CallTrace));
 }
 
