@@ -325,13 +325,15 @@ void Policy::consider_yield() {
     // Scripts for op-conductor add all voters at the founder, and start its sequencer, before they resume it.
     if (founder_ && !settings_.witness) return;
     const bool idle = s_.active == Active::no || (!s_.ready && s_.active != Active::yes);
-    if (!settings_.witness && !(settings_.yield_when_idle && reign_.elected_idle && idle && !reign_.yielded))
-        return;
-    auto successors = members_that_follow_l1();
+    if (!settings_.witness && !(settings_.yield_when_idle && reign_.elected_idle && idle)) return;
     // A pause may be meant for the whole cluster. But a member without its node, once it has had time to meet
     // it, is worse than any unknown one.
     const bool lacks_node =
         !s_.paused && s_.node_silent && newest_ && now_ >= s_.grace_from + settings_.settle_limit;
+    // No operator has asked such a member to stop the chain, so it repeats a transfer that has failed.
+    const bool insists = settings_.witness || lacks_node;
+    if (reign_.yielded && !insists) return;
+    auto successors = members_that_follow_l1();
     const auto least = lacks_node ? unknown : ready;
     if (successors.empty()) successors = best_members(s_.peers, settings_.witness ? behind : least);
     if (successors.empty()) {
@@ -343,7 +345,7 @@ void Policy::consider_yield() {
     // The successor may fail and return leadership at once. The next round of health checks tries again.
     if (now_ < held_until()) return;
     reign_.yielded = true;
-    if (settings_.witness) retry_at_ = now_ + settings_.settle_limit;
+    if (insists) retry_at_ = now_ + settings_.settle_limit;
     begin_hand_over(Plan::yield, {Cause::policy, false, successors}, Duration::zero());
 }
 

@@ -87,6 +87,24 @@ TEST_CASE("a leader elected while paused yields once, to a member known healthy 
     CHECK(loop.counted(Counter::transfers, true) == 1);
 }
 
+TEST_CASE("a leader that has never met its node yields until a transfer succeeds", "[control][policy]") {
+    auto with = settings();
+    with.ready = false;
+    with.active = Active::unknown;
+    PolicyDriver loop{with, {silent_peer(peer_b)}};
+    loop.send(HeadMoved{block(10)});
+    loop.lead();
+    loop.fail("active", FailureKind::unreachable);
+    for (int attempt = 0; attempt < 3; ++attempt) {
+        loop.pass(999ms);
+        CHECK_FALSE(loop.is_pending("rank"));
+        loop.pass(1ms);
+        loop.answer("rank", Ranked{});
+        CHECK(loop.target() == peer_b);
+        loop.fail("transfer");
+    }
+}
+
 TEST_CASE("a leader elected while paused stays leader with a warning if no successor is known",
           "[control][policy][S-25]") {
     auto paused_b = peer(peer_b);
