@@ -205,6 +205,7 @@ void Raft::State::handle(const Input& input) {
                           [&](const StoreChanged& change) { store_changed(change.condition); },
                           [&](const Unreadable& entry) { unreadable(entry.index); },
                           [&](const LeaderGone&) { leader_is_gone(); },
+                          [&](const SignOfLife& sign) { contact_now(sign.member); },
                           [&](const EligibilityChanged& change) { eligibility_changed(change); },
                           [&](const VoteHoldChanged& change) { vote_hold_changed(change); },
                           [&](const CampaignBarChanged& change) { campaign_bar_changed(change.barred); }},

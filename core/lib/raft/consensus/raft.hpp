@@ -114,6 +114,10 @@ struct Unreadable {
 /// this node uses a short election timeout, and rejects other candidates for `lease_timeout` after the last
 /// contact instead of `heartbeat_timeout`. See docs/design/raft.md#fast-failover.
 struct LeaderGone {};
+/// A member has connected outside the protocol, as it does when it starts. A leader contacts it at once.
+struct SignOfLife {
+    ServerId member;
+};
 /// Whether this node should lead. An ineligible node waits longer before it starts an election. It also
 /// declines TimeoutNow once if another member is known to be eligible.
 struct EligibilityChanged {
@@ -141,7 +145,7 @@ struct CampaignBarChanged {
 
 using Input = std::variant<Tick, Received, Unanswered, Bootstrap, Proposed, ReadIndexRequest, ConfChangeRequest,
                            TransferLeadershipRequest, Persisted, Applied, StoreChanged, Unreadable, LeaderGone,
-                           EligibilityChanged, VoteHoldChanged, CampaignBarChanged>;
+                           SignOfLife, EligibilityChanged, VoteHoldChanged, CampaignBarChanged>;
 
 // ---- outputs --------------------------------------------------------------------------------------------
 

@@ -166,6 +166,12 @@ void Raft::State::bulk_failed(Progress& peer) {
     peer.bulk_at = now + back_off(peer.failures, 2, settings.heartbeat_timeout / 2);
 }
 
+// A restarted member would otherwise wait for up to T/2, which is longer than its start takes. The failures
+// still count, because only a response shows that requests reach the member.
+void Raft::State::contact_now(const ServerId& member) {
+    if (auto* const found = peer(member)) found->heartbeat_at = found->bulk_at = now;
+}
+
 // Responses to requests on the old connection are ignored from now on.
 void Raft::State::reconnect(Progress& peer) {
     out.reconnect.push_back(peer.id);

@@ -288,6 +288,7 @@ struct Raft::State {  // NOLINT(clang-analyzer-optin.performance.Padding): one e
     void snapshot_answered(Progress& peer, const InFlight& request, const SnapshotReply& reply);
     void leader_answered(const Received& reply);
     void leader_unanswered(const Unanswered& lost);
+    void contact_now(const ServerId& member);
     void record_contact(Progress& peer, const InFlight& request);
     void detect_log_loss(Progress& peer, const InFlight& request, LogIndex last_log);
 

@@ -99,6 +99,7 @@ public:
     [[nodiscard]] std::optional<Instant> leader_contact() const { return leader_contact_; }
     /// The leader's host refuses connections (docs/design/raft.md#fast-failover).
     void leader_gone(const ServerId& leader);
+    void sign_of_life(const ServerId& member) { step(consensus::SignOfLife{member}); }
     /// Empty while the log is being read.
     [[nodiscard]] std::optional<consensus::VoteHold> vote_hold() const;
     /// See docs/design/rejoin-after-disk-loss.md. Only after start().

@@ -88,10 +88,11 @@ transport::AcceptorEvents RaftLinks::acceptor_events() {
             record_candidacy(from.id, *request);
         raft_node_->receive({exchange, from, std::move(message), connection});
     };
-    events.on_question = [this](consensus::Exchange exchange, const consensus::Sender& from) {
+    events.on_question = [this](consensus::Exchange exchange, const consensus::Sender& from, bool first) {
         if (!reporter_ || stopped_) return false;
         const auto own = guard_ != nullptr ? guard_->mark() : consensus::ClusterId{};
         if (!own.empty() && from.cluster && !from.cluster->empty() && from.cluster != own) return false;
+        if (first && raft_node_ != nullptr) raft_node_->sign_of_life(from.id);
         reporter_([this, exchange](const std::string& text) { acceptor_.send_report(exchange, text); });
         return true;
     };

@@ -270,7 +270,7 @@ void Acceptor::deliver(const Peer& peer, wire::Rpc rpc, wire::DecodedRequest dec
     peer->add_pending({exchange, rpc, bytes, std::nullopt});
     if (decoded.asks_for_report && !peer->unidentified && events_.on_question) {
         connection_of_.emplace(exchange, peer->id());
-        if (events_.on_question(exchange, decoded.from)) return;
+        if (events_.on_question(exchange, decoded.from, !std::exchange(peer->has_asked, true))) return;
         connection_of_.erase(exchange);
     }
     if (decoded.refusal) return peer->answer(exchange, wire::encode(*decoded.refusal));

@@ -63,7 +63,8 @@ struct AcceptorEvents {
     /// Optional. This server has connected with its certificate.
     std::function<void(const ServerId&)> on_certified;
     /// Optional. A member asks for this server's report. If this returns true, send_report() must follow.
-    std::function<bool(consensus::Exchange, const consensus::Sender&)> on_question{};
+    /// `first` marks the first question of a connection.
+    std::function<bool(consensus::Exchange, const consensus::Sender&, bool first)> on_question{};
 };
 
 struct AcceptorStats {

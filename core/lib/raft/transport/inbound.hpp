@@ -62,7 +62,8 @@ public:
     ServerId sender;       ///< of its last request
     bool admitted{false};  ///< it is plain, or its handshake is over
     bool unidentified{true};
-    bool ended{false};  ///< no further request will be read
+    bool has_asked{false};  ///< for a report
+    bool ended{false};      ///< no further request will be read
 
 private:
     boost::asio::awaitable<void> sleep(boost::asio::steady_timer& timer);

@@ -251,6 +251,24 @@ TEST_CASE("the pause between lost requests never exceeds T/2", "[consensus][lead
     CHECK(longest == 500ms);
 }
 
+TEST_CASE("a sign of life ends the pause after lost requests, and is no contact", "[consensus][leader]") {
+    Node node{'a', stored("abc")};
+    const auto first = win(node);
+    settle(node, first, "c");
+    node.step(Unanswered{id_of('b'), heartbeat_to(first, 'b').first.exchange});
+    node.step(Unanswered{id_of('b'), append_to(first, 'b').first.exchange});
+    const auto lease = node.raft.leading_until();
+    node.now += 1ms;
+    CHECK(node.step(SignOfLife{id_of('x')}).send_now.empty());
+
+    const auto out = node.step(SignOfLife{id_of('b')});
+    CHECK(sends_heartbeat_to(out, 'b'));
+    CHECK(sends_append_to(out, 'b'));
+    CHECK(node.raft.leading_until() == lease);
+    // A quick restart can fall between two heartbeats, so that none fails.
+    CHECK(sends_heartbeat_to(node.step(SignOfLife{id_of('c')}), 'c'));
+}
+
 TEST_CASE("a higher term in any response makes the leader step down", "[consensus][leader][C-53]") {
     const bool heartbeat = GENERATE(true, false);
     Node node{'a', stored("abc")};

@@ -98,6 +98,7 @@ struct RandomInputs {
             case 8:
                 return StoreChanged{below(4) == 0 ? StoreCondition::stalled : StoreCondition::working};
             case 9:
+                if (below(4) == 0) return SignOfLife{id_of('b')};
                 return Unanswered{
                     id_of('b'),
                     Exchange{last_exchange - below(std::min<std::uint64_t>(last_exchange, 6) + 1)},
