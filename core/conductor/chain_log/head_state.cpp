@@ -19,6 +19,7 @@ PayloadPosition position_in(ByteSpan ssz, LogIndex index) {
 }
 
 auto first_from(auto& payloads, LogIndex index) {
+    if (payloads.empty() || payloads.back().index < index) return payloads.end();  // every append
     return std::ranges::lower_bound(payloads, index, {}, &PayloadPosition::index);
 }
 

@@ -48,9 +48,9 @@ void RecordReader::forget(SegmentId segment) {
 }
 
 Result<StoredRecord, StoreError> RecordReader::fetch(const RecordPlace& place, std::size_t body_bytes) {
-    const auto path = path_of(place.segment);
     const auto file = open(place.segment);
-    if (!file) return read_error(file.error(), path, place);
+    if (!file) return read_error(file.error(), path_of(place.segment), place);
+    const auto& path = (*file)->path();
 
     // Not a vector: its bytes would be zeroed first, which at megabytes costs as much as a copy.
     const auto bytes = record_header_bytes + body_bytes;
