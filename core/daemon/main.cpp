@@ -1,4 +1,5 @@
 // The entry point of conductord: prepares the process, loads the configuration and runs the daemon.
+#include <fcntl.h>
 #include <malloc.h>
 #include <openssl/crypto.h>
 #include <signal.h>
@@ -52,6 +53,12 @@ void allow_more_descriptors() {
     if (::getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur >= enough) return;
     limit.rlim_cur = std::min(limit.rlim_max, enough);
     static_cast<void>(::setrlimit(RLIMIT_NOFILE, &limit));  // a failure keeps the old limit
+}
+
+/// Once a process has threads, each growth of its descriptor table blocks the caller for 10 to 20 ms.
+void grow_descriptor_table() {
+    const int high = ::fcntl(STDERR_FILENO, F_DUPFD, 1023);
+    if (high >= 0) ::close(high);
 }
 
 /// By default glibc would come to keep freed buffers of up to 32 MiB for each thread, beyond the totals of the
@@ -122,6 +129,7 @@ int main(int argc, char** argv) {
     keep_openssl_at_exit();
     if (argc == 2 && argv[0] == plugin::isolation::child_name) plugin::isolation::run_child(argv[1]);
     allow_more_descriptors();
+    grow_descriptor_table();
     return_large_buffers();
 
     auto service_socket = daemon::ServiceSocket::from_environment();
