@@ -56,7 +56,7 @@ void measure(const Shape& shape, const ClusterPlan& plan, const CaseOptions& opt
                 plan.op_conductor ? "op-conductor" : "conductord", entries, quantile(took, 0.5),
                 quantile(took, 0.99), memory_mb(cluster.pid(leader), "VmRSS:"),
                 memory_mb(cluster.pid(follower), "VmRSS:"));
-    std::vector<double> restarts(3);
+    std::vector<double> restarts(9);
     for (auto& one : restarts) one = restart_ms(cluster, follower);
     std::printf("%11.0f\n", quantile(restarts, 0.5));
     std::fflush(stdout);
