@@ -162,6 +162,7 @@ void measure_commits(Contenders& all, const std::string& log, const CaseOptions&
         const auto name = " commit " + (size.name + log);
         results.add({"JSON" + name + ", p50 against floor", "x", json.p50() / raw.p50(), 2.0, 1.4});
         results.add({"JSON" + name + ", p99 against own p50", "x", json.p99() / json.p50(), 2.5, 2});
+        results.add({"binary" + name + ", p50 against floor", "x", binary.p50() / raw.p50(), 2.0, 1.25});
         results.add({"binary" + name + ", p50 against JSON", "x", binary.p50() / json.p50(), 1, 1});
         for (std::size_t i = 0; i < other_json.size(); ++i)
             results.add({"JSON" + name + ", p50 against " + build_name(i), "x",
@@ -207,6 +208,17 @@ double commits_per_second(Cluster& cluster, int clients, double seconds) {
     return rate;
 }
 
+double floor_commits_per_second(const ClusterFloor& floor, double seconds) {
+    HttpClient client{"127.0.0.1", floor.port(), 10s};
+    const auto body = at_height(block_of(500'000), first_number).body;
+    const auto began = Clock::now();
+    for (int count = 1;; ++count) {
+        if (!client.post("/", "application/json", body)) fail("the floor does not answer");
+        const auto elapsed = std::chrono::duration<double>(Clock::now() - began).count();
+        if (elapsed >= seconds) return count / elapsed;
+    }
+}
+
 }  // namespace
 
 void commit_case(const CaseOptions& options, Results& results) {
@@ -227,20 +239,27 @@ void young_case(const CaseOptions& options, Results& results) {
 
 void throughput_case(const CaseOptions& options, Results& results) {
     Contenders all{options, short_log()};
+    const TempDir work{"bench-group-floor"};
+    const ClusterFloor floor{3, work.path()};
     all.warm_up(options.scale);
     for (const int clients : {1, 4}) {
-        Series ours, go;
+        Series ours, go, raw;
         std::vector<Series> others(all.others.size());
         for (int round = 0; round < 3; ++round) {
             ours.all.push_back(commits_per_second(all.ours, clients, 3 * options.scale));
+            // The floor serves one connection.
+            if (clients == 1) raw.all.push_back(floor_commits_per_second(floor, 3 * options.scale));
             for (std::size_t i = 0; i < others.size(); ++i)
                 others[i].all.push_back(commits_per_second(all.others[i], clients, 3 * options.scale));
             if (all.go) go.all.push_back(commits_per_second(*all.go, clients, 3 * options.scale));
         }
         const auto name = "0.5 MB, " + std::to_string(clients) + " client(s)";
         const auto report = [&name](const std::string& label, const Series& rates) {
-            std::printf("%s, %-14s %8.1f commits/s\n", name.c_str(), label.c_str(), rates.p50());
+            std::printf("%s, %-14s %8.1f commits/s; rounds:", name.c_str(), label.c_str(), rates.p50());
+            for (const auto rate : rates.all) std::printf(" %.0f", rate);
+            std::puts("");
         };
+        if (clients == 1) report("floor", raw);
         report("conductord", ours);
         for (std::size_t i = 0; i < others.size(); ++i) {
             report(build_name(i), others[i]);
