@@ -1,5 +1,6 @@
 """Changes that are refused, interrupted or made by two operators, and clusters with op-conductor."""
 import json
+import re
 import unittest
 
 from doubles import Terminal, as_op_conductor, serve
@@ -159,7 +160,9 @@ class Changes(HostsTest):
         self.assert_prints(run_tool(f"-c {file} override on seq-1 --for 1h", 1), "cannot expire")
 
         run_tool(f"-c {file} override on seq-2 --force")
-        self.assert_prints(run_tool(f"-c {file} override off"), "start the sequencer of seq-1")
+        # The standby with the higher head is chosen, and a block can arrive between their answers.
+        [chosen] = re.findall(r"\. start the sequencer of seq-([13])", run_tool(f"-c {file} override off").text)
+        self.assertEqual(hosts.active(), [hosts[int(chosen)]])
         hosts[2].sim("restart", 0)
         run_tool(f"-c {file} undrain seq-2")
         run_tool(f"-c {file} transfer --to seq-2")
