@@ -1,5 +1,6 @@
 """No check is assumed to pass, mistakes show early, and ordinary values work."""
 import json
+import os
 import subprocess
 import time
 import unittest
@@ -105,7 +106,8 @@ class Checks(PluginHostsTest):
         script.parent.chmod(0o2777)
         trial = f"plugin try io.conductord.exec --set command={script}"
         self.assert_prints(run_tool(trial, 1), "chmod go-w")
-        mounted = ["unshare", "-rm", "sh", "-c", f"mount --bind -o ro {script.parent} {script.parent} && {PRODUCT}/conductorctl {trial}"]
+        flags = "-rm" if os.getuid() else "-m"  # root needs no user namespace, and gets none in a chroot
+        mounted = ["unshare", flags, "sh", "-c", f"mount --bind -o ro {script.parent} {script.parent} && {PRODUCT}/conductorctl {trial}"]
         self.output_of(mounted, {}, 0)
         self.assertIn("chmod go-w", self.output_of(mounted, {"INVOCATION_ID": "under-systemd"}, 1))
 
