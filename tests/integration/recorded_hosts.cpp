@@ -123,6 +123,10 @@ SequencingHost& RecordedHosts::host_for(const Line& recorded) {
     if (phase(recorded) > 2) return host;
     set_state(host, contains(state, "paused") || state.starts_with("quorum lost"),
               contains(state, "overridden"));
+    // The follower has no vote, so the leader confirms a change of the members without waiting for it.
+    if (const std::string method{"conductor_clusterMembership"};
+        phase(recorded) == 0 && name.starts_with(method))
+        (void)host.returns(method, leader_->ask(method));
     if (const auto healthy = recorded_health(recorded)) {
         if (phase(recorded) != 1 && unhealthy_ == *healthy) host.make_head_stale(!*healthy);
         unhealthy_ = !*healthy;
