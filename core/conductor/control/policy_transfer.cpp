@@ -318,7 +318,8 @@ void Policy::conclude_hand_over() {
 }
 
 // A witness never produces, so any sequencer is better. A member that was elected while paused or not ready
-// hands over once per term, to one that is ready. It does not while an operator runs its sequencer by hand.
+// hands over to one that is ready, once per term unless it lacks its node. It does not while an operator runs
+// its sequencer by hand.
 void Policy::consider_yield() {
     using enum peer_status::Continuation;
     if (!s_.leads || plan_ != Plan::none || retry_at_ > now_) return;
