@@ -214,7 +214,7 @@ void reset_as_advised(Host& at, const Sight& sight) {
     // While the leader's node tries the head once more, only the command itself can learn the block.
     const auto fix = problem.fix.ends_with("reset-head") ? command(at, {"reset-head"}).output : problem.fix;
     const auto place = fix.rfind(named);
-    require(place != std::string::npos, "advice: it names no block: " + describe(problem));
+    require(place != std::string::npos, "advice: it names no block: " + describe(problem) + "\n" + fix);
     const auto hash = fix.substr(place + named.size(), to_hex(stored.hash).size());
     if (gives_up_sound_block(at.chain, stored, hash))
         at.chain.ledger.risk_accepted(test::Risk::reset_head_hash);

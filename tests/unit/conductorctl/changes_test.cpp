@@ -105,6 +105,41 @@ TEST_CASE_METHOD(Scripted, "a hash stands for its branch while the node derives 
     }
 }
 
+TEST_CASE_METHOD(Scripted, "reset-head waits while the leader tries the dropped blocks once more",
+                 "[reset_head]") {
+    strand();
+    hashes = {{96, "0x60"}, {97, "0x61"}, {98, "0x62"}, {99, "0x63"}};
+    a.stranded = GENERATE(false, true);
+    a.sequencing = GENERATE(false, true);
+    a.head = GENERATE(Block{98, "0x62"}, Block{100, "0x64"});
+    a.head_age_ms = 0;
+    a.stored_head_age_ms = GENERATE(500, 60'000);
+    on_survey = [this, surveys = 0]() mutable {
+        if (++surveys == 20) strand();
+        if (surveys == 25 && changes.empty()) a.head = a.stored_head;  // the next try
+    };
+    SECTION("with the hash that status has named") {
+        succeed("reset-head", {{"HASH", "0x60"}});
+        CHECK(changes == Calls{R"(a conductor_resetUnsafeHead ["0x60"])"});
+    }
+    SECTION("without a hash") {
+        CHECK_THAT(be_refused("reset-head"), Contains("conductorctl reset-head 0x60"));
+    }
+}
+
+TEST_CASE_METHOD(Scripted, "reset-head does not wait for a leader that produces or is paused", "[reset_head]") {
+    int surveys = 0;
+    a.paused = GENERATE(false, true);
+    a.sequencing = !a.paused;
+    a.stored_head_age_ms = 0;
+    on_survey = [&] {
+        ++surveys;
+        if (!a.paused) a.head.value().number = ++a.stored_head.value().number;
+    };
+    CHECK_THAT(run("reset-head").text, Contains(a.paused ? "Nothing to do" : "is producing blocks"));
+    CHECK(surveys < 10);
+}
+
 TEST_CASE_METHOD(Scripted, "reset-head asks op-node before it says that there is nothing to do",
                  "[reset_head]") {
     a.follows_reorganisations = false;

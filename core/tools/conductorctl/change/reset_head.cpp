@@ -1,4 +1,6 @@
 // `reset-head`: makes the head of the leader's node the replicated head.
+#include <utility>
+
 #include "core/lib/base/json_view.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/tools/cluster_view/lost_head.hpp"
@@ -75,26 +77,19 @@ std::string fix_by_another_leader(const Cluster& cluster, const std::string& id)
 
 // After a reorganisation the engine keeps its old head until it gets a block of the new branch. An older
 // conductord or driver knows only that head, and would take the state for a sound one.
-void check_report_has_own_head(Change& change, const std::string& id) {
-    std::optional<Block> own;
-    const auto hidden = [&] {
-        const auto report = change.report(id);
-        if (!report.head || report.left) return false;
-        if (report.follows_reorganisations && report.head != report.stored_head) return false;
-        own = own_head(change, id);
-        if (!own) return report.head == report.stored_head && (report.offers_rival || disowns_head(report));
-        return own->number <= report.head->number && own != report.head;
-    };
-    bool found = false;
-    change.settle([&] {  // a report can be a second old
-        found = hidden();
-        return !found;
-    });
-    if (found)
-        throw CommandError{"the node of " + id + " has gone back" + (own ? " to " + block_text(*own) : "") +
-                               ", but its conductor sees only the head of the execution client, and cannot "
-                               "reset the replicated head to another block",
-                           fix_by_another_leader(change.cluster(), id)};
+std::optional<CommandError> hidden_own_head(Change& change, const std::string& id) {
+    const auto report = change.report(id);
+    if (!change.session.member(id).conductord || !report.head || report.left) return std::nullopt;
+    if (report.follows_reorganisations && report.head != report.stored_head) return std::nullopt;
+    const auto own = own_head(change, id);
+    const bool hidden =
+        own ? own->number <= report.head->number && own != report.head
+            : report.head == report.stored_head && (report.offers_rival || disowns_head(report));
+    if (!hidden) return std::nullopt;
+    return CommandError{"the node of " + id + " has gone back" + (own ? " to " + block_text(*own) : "") +
+                            ", but its conductor sees only the head of the execution client, and cannot "
+                            "reset the replicated head to another block",
+                        fix_by_another_leader(change.cluster(), id)};
 }
 
 // A silent member's node may have the replicated head, and an op-conductor ignores the reset. A stranded leader
@@ -163,7 +158,7 @@ void reset_to_branch(Change& change, std::string id, const Block& wanted) {
                        (leader->id != id || leader->report->head != head);
             };
             change.session.refresh();
-            change.settle(ready);
+            change.settle(ready, state_wait);
             if (!ready()) throw;
             id = change.leader();
             const auto report = change.report(id);
@@ -174,27 +169,45 @@ void reset_to_branch(Change& change, std::string id, const Block& wanted) {
     }
 }
 
-// After a restart of the node or an election, the leader needs a round of checks to know its state.
-bool knows_its_state(const Cluster& cluster) {
-    const auto* leader = cluster.leader();
-    if (leader == nullptr) return false;
-    const auto& report = *leader->report;
-    if (!leader->conductord) return true;
-    // A node that drops the replicated head has it for a moment whenever its leader tries again.
-    if (report.stranded) return report.head != report.stored_head;
-    if (!report.sequencing || (report.stored_head && report.branch == cluster_view::Branch::unknown))
+// Every leader that is not paused gives the stored blocks to its node again. A node that drops them climbs to
+// the replicated head first, and then looks sound for a moment. Only a newly stored block proves it sound.
+bool state_lasts(const Report& leader, const Report& earlier, const std::string& hash) {
+    if (leader.stranded) {
+        if (!leader.head || !is_being_repaired(leader)) return leader.head != leader.stored_head;
+        // The node has just moved, so it may be half way up.
+        const bool fell = earlier.head && leader.head->number < earlier.head->number;
+        return hash.empty() ? fell : leader.head->hash == hash;
+    }
+    // After a restart of the node or an election, the leader needs a round of checks to know its state.
+    if (!leader.sequencing || (leader.stored_head && leader.branch == cluster_view::Branch::unknown))
         return false;
-    return serves_reset(report) || report.head == report.stored_head || stores_blocks(report);
+    return serves_reset(leader) || leader.stored_head != earlier.stored_head ||
+           (leader.paused && leader.head == leader.stored_head);
+}
+
+/// Returns the leader. The plan must rest on this function's last survey, because the next may differ again.
+std::string await_lasting_state(Change& change, const std::string& hash) {
+    auto earlier = change.report(change.leader());
+    const auto lasts = [&] {
+        const auto* leader = change.cluster().leader();
+        if (leader == nullptr) return false;
+        return !leader->conductord ||
+               state_lasts(*leader->report, std::exchange(earlier, *leader->report), hash);
+    };
+    bool settled = false;
+    // A report can be a second old, so it may differ from the node's own head for that long.
+    change.settle([&] { return settled = lasts() && !hidden_own_head(change, change.leader()); }, state_wait);
+    if (!settled)
+        if (const auto error = hidden_own_head(change, change.leader())) throw CommandError{*error};
+    return change.leader();
 }
 
 void plan_head_reset(Change& change) {
-    (void)change.leader();
-    change.settle([&] { return knows_its_state(change.cluster()); }, state_wait);
-    const auto id = change.leader();
+    const auto hash = text::lower(change.context.value("HASH"));
+    const auto id = await_lasting_state(change, hash);
     if (!change.session.member(id).conductord)
         throw CommandError{"refused: the leader " + id + " runs op-conductor, which cannot reset the head",
                            fix_by_another_leader(change.cluster(), id)};
-    check_report_has_own_head(change, id);
     const auto report = change.report(id);
     check_members_follow(change, report);
     if (!report.head)
@@ -204,8 +217,7 @@ void plan_head_reset(Change& change) {
                                            : "the leader " + id + " is producing blocks",
                       "conductorctl pause --all; conductorctl sequencer stop");
     auto wanted = report.head;
-    if (const auto hash = text::lower(change.context.value("HASH"));
-        change.context.has("HASH") && hash != wanted->hash)
+    if (change.context.has("HASH") && hash != wanted->hash)
         wanted = report.stranded ? find_on_branch(change, id, *report.head, hash) : std::nullopt;
     if (!wanted)
         throw CommandError{"refused: the node of the leader " + id + " is at " + block_text(*report.head),
