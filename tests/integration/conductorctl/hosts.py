@@ -330,10 +330,11 @@ class HostsTest(unittest.TestCase):
     def run(self, result):
         """Prints the daemons' last events after a failure, because their logs are deleted with the hosts."""
         self.last_events = []
-        earlier = len(result.failures + result.errors)
+        earlier = result.failures + result.errors
         super().run(result)
-        if len(result.failures + result.errors) > earlier:
-            print(*self.last_events, sep="\n", flush=True)
+        if tracebacks := [text for test, text in result.failures + result.errors if (test, text) not in earlier]:
+            # unittest prints them only at its end, which a timeout or a shortened log cuts off.
+            print(*tracebacks, *self.last_events, sep="\n", flush=True)
         return result
 
     def keep_last_events(self, hosts):
