@@ -26,6 +26,13 @@ if(NOT CMAKE_BUILD_TYPE AND NOT CMAKE_CONFIGURATION_TYPES)
   set(CMAKE_BUILD_TYPE RelWithDebInfo CACHE STRING "type of the build" FORCE)
 endif()
 
+# Every build keeps the assertions of the libraries, as the tested ones do. toml++ needs its own to refuse a bad file.
+foreach(type IN ITEMS "" _RELEASE _RELWITHDEBINFO _MINSIZEREL)
+  foreach(flags IN ITEMS CMAKE_C_FLAGS${type} CMAKE_CXX_FLAGS${type})
+    string(REGEX REPLACE "-DNDEBUG(=1)?" "" ${flags} "${${flags}}")
+  endforeach()
+endforeach()
+
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL aarch64)
   # The presets name the flag of x86. And `char` is unsigned here, unlike on the machines that run the fuzzers.
   foreach(flags IN ITEMS CMAKE_C_FLAGS_RELWITHDEBINFO CMAKE_CXX_FLAGS_RELWITHDEBINFO)

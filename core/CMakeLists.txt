@@ -1,8 +1,10 @@
 # The compiler flags of all targets, and the function that declares a module.
 add_library(conductor_flags INTERFACE)
 
-# Only the compilers of this project's checks turn warnings into errors, so that a newer one breaks no user's build.
-if("${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^(GNU 12|Clang 19)\\.")
+# Warnings are errors only in the presets, and only with the compilers of this project's checks. Another compiler or
+# build type finds other warnings, which must not break a user's build.
+option(CONDUCTOR_STRICT "treat warnings as errors" OFF)
+if(CONDUCTOR_STRICT AND "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^(GNU 12|Clang 19)\\.")
   set(warnings_as_errors -Werror)
 endif()
 target_include_directories(conductor_flags INTERFACE ${PROJECT_SOURCE_DIR})
