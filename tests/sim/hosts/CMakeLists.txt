@@ -8,7 +8,7 @@ planted_library(sim_hosts_planted LINK conductor_ctl conductor_daemon)
 
 set(world actors.cpp chain.cpp conductor.cpp conductor_rpc.cpp driver.cpp liveness_judge.cpp node.cpp peer_calls.cpp raft_loop.cpp
   world.cpp ../cluster/block.cpp)
-set(stories advice_proof.cpp main.cpp override_stories.cpp progress_stories.cpp reorganisation_stories.cpp scene.cpp slow_stories.cpp stories.cpp
+set(stories advice_proof.cpp background_stories.cpp main.cpp override_stories.cpp progress_stories.cpp reorganisation_stories.cpp scene.cpp slow_stories.cpp stories.cpp
   succession_stories.cpp)
 set(with_asio operator.cpp settings.cpp)
 add_executable(sim_hosts ${world} ${stories} ${with_asio})

@@ -62,6 +62,11 @@ void Chain::publish(const std::string& node, const Block& block) {
     ledger.published({node, block.number.value(), to_hex(block.hash), to_hex(block.parent)});
 }
 
+void Chain::reaches_users(const Block& block) {
+    const auto now = schedule_.now();
+    audience = {now, std::max(audience.longest_gap, now - audience.last_block_at), now - block.built};
+}
+
 void Chain::status_arrived(const std::string& speaker, const std::string& listener) {
     for (auto& [member, told] : told_)
         if (told.contains(speaker)) told.insert(listener);

@@ -38,6 +38,15 @@ public:
     [[nodiscard]] const Block* find(const BlockHash& hash) const;
     [[nodiscard]] const Block* find(const std::string& hex) const;
     void publish(const std::string& node, const Block& block);
+    /// Gossip has carried a published block to the nodes outside the cluster.
+    void reaches_users(const Block& block);
+    /// What the users of the chain have seen.
+    struct Audience {
+        Instant last_block_at{};
+        Duration longest_gap{};  ///< between two blocks; a story resets it
+        Duration lag{};          ///< of the last block behind the clock
+    };
+    Audience audience;
     /// Whether a block was published in the last two block times.
     [[nodiscard]] bool runs() const { return schedule_.now() - published_at_ <= 2 * block_time; }
     [[nodiscard]] Instant published_at() const { return published_at_; }

@@ -8,9 +8,21 @@ constexpr Duration node_latency = std::chrono::microseconds{500};
 
 }  // namespace
 
+void Driver::call(const Program& program, Duration limit, const std::function<void(bool)>& then) {
+    const auto frozen_for = std::max(program.frozen_until - process_.world.schedule.now(), Duration::zero());
+    const auto takes = node_latency + (node_.up() ? frozen_for + program.delay : Duration{});
+    process_.later(std::min(takes, limit), [then, answered = takes <= limit] { then(answered); });
+}
+
 void Driver::ask(const control::Task& task, const TakeAnswer& done) {
-    const bool imports = std::holds_alternative<control::PostPayload>(task);
-    process_.later(node_latency + (imports ? node_.import_time : Duration{}), [this, task, done] {
+    const bool of_engine = std::holds_alternative<control::AskHead>(task) ||
+                           std::holds_alternative<control::AskBlock>(task) ||
+                           std::holds_alternative<control::FetchPayload>(task);
+    auto program = of_engine ? node_.engine : node_.op_node;
+    if (std::holds_alternative<control::PostPayload>(task)) program.delay += node_.import_time;
+    call(program, settings_.node.timeout, [this, task, done](bool answered) {
+        if (!answered)
+            return done(control::Failed{control::FailureKind::timed_out, "context deadline exceeded"});
         const bool changes = std::holds_alternative<control::StartSequencer>(task) ||
                              std::holds_alternative<control::StopSequencer>(task);
         if (changes && node_.committing())
@@ -51,17 +63,17 @@ control::Answer Driver::answer(const control::Task& task) {
     return control::Failed{FailureKind::not_found, "not found"};
 }
 
-void Driver::read_head(Duration /*limit*/, std::function<void(std::optional<control::Link>)> done) {
-    process_.later(node_latency, [this, done = std::move(done)] {
-        if (!node_.up() || node_.engine_down) return done(std::nullopt);
+void Driver::read_head(Duration limit, std::function<void(std::optional<control::Link>)> done) {
+    call(node_.engine, limit, [this, done = std::move(done)](bool answered) {
+        if (!answered || !node_.up() || node_.engine_down) return done(std::nullopt);
         done(control::Link{node_.newest().head(), node_.newest().parent});
     });
 }
 
 void Driver::read_evidence(const control::Link& newest,
                            std::function<void(std::optional<member::Evidence>)> done) {
-    process_.later(node_latency, [this, newest, done = std::move(done)] {
-        if (!node_.up() || node_.headless) return done(std::nullopt);
+    call(node_.op_node, std::chrono::seconds{1}, [this, newest, done = std::move(done)](bool answered) {
+        if (!answered || !node_.up() || node_.headless) return done(std::nullopt);
         member::Evidence evidence{.of_protocol = node_.gives_evidence};
         if (&node_.head() != &node_.newest() && node_.newest().head() == newest.block)
             evidence.own_head = node_.head().head();
@@ -99,13 +111,14 @@ void Driver::probe_override(std::function<void(bool)> done) {
 }
 
 void Driver::judge(Duration /*limit*/, std::function<void(std::optional<control::Finding>)> done) {
-    process_.later(node_latency, [this, done = std::move(done)] {
+    const auto limit = settings_.values.duration("healthcheck.timeout");
+    call(node_.op_node, limit, [this, done = std::move(done)](bool answered) {
         using control::FaultClass;
         const auto fails = [&](FaultClass fault) {
             done(control::Finding{control::CheckStatus::unhealthy, fault, {}, {}});
         };
         if (!process_.host.witness) {
-            if (!node_.up()) return fails(FaultClass::node_down);
+            if (!answered || !node_.up()) return fails(FaultClass::node_down);
             if (node_.unhealthy) return fails(FaultClass::hard);
             if (process_.world.schedule.now() - node_.head().built > settings_.health.unsafe_interval)
                 return fails(FaultClass::stale);

@@ -30,6 +30,8 @@ public:
 private:
     void make(const control::Action& action, TakeAnswer done) override { ask(action.task, done); }
     void abandon(control::Call /*call*/) override {}
+    /// Calls `then` when the program has answered, or with false after `limit`.
+    void call(const Program& program, Duration limit, const std::function<void(bool answered)>& then);
     [[nodiscard]] control::Answer answer(const control::Task& task);
 
     Process& process_;

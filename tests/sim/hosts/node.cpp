@@ -23,6 +23,7 @@ void Node::kill() {
     ++run_;
     up_ = active_ = overridden_ = committing_ = stalled = unhealthy = withholds_ = imports_nothing = false;
     failing_stops = 0;
+    op_node.frozen_until = engine.frozen_until = {};
     engine_down = headless = above_engine = false;
     sealed_ = rewound_to_ = nullptr;
     stop_waits_ = false;
@@ -93,7 +94,15 @@ void Node::resync(const Block& last) {
 // Base's node clings to a block whose commit has failed.
 bool Node::sound() const {
     const bool clings = kind == NodeKind::base && sealed_ != nullptr && !committing_;
-    return up_ && !stalled && !engine_down && !headless && !clings;
+    return up_ && !stalled && !engine_down && !headless && !clings && !frozen();
+}
+
+bool Node::frozen() const {
+    return host_.world.schedule.now() < std::max(op_node.frozen_until, engine.frozen_until);
+}
+
+Duration Node::next_build_time() const {
+    return has_heavy_blocks && head().number.value() % 6 == 5 ? 3 * block_time : build_time;
 }
 
 bool Node::builds() const {
@@ -145,7 +154,8 @@ control::Answer Node::stop() {
         return control::Failed{FailureKind::timed_out, "context deadline exceeded"};
     const bool was_active = std::exchange(active_, false);
     if (was_active) host_.say("its node stops");
-    if (was_active && building_since_ <= host_.world.schedule.now()) busy_until_ = building_since_ + build_time;
+    if (was_active && building_since_ <= host_.world.schedule.now())
+        busy_until_ = building_since_ + next_build_time();
     if (was_active && overridden_ && std::exchange(loses_last_gossip, false)) {
         withholds_ = true;
         publish(host_.chain.build_on(head()));
@@ -193,22 +203,23 @@ void Node::insert(const Block& block) {
 void Node::tick() {
     rebuilds_ = rebuilds_ && head().built + 2 * block_time < host_.world.schedule.now();
     host_.world.schedule.after(rebuilds_ && active_ ? block_time / 4 : block_time, [this] { tick(); });
-    if (!up_ || committing_) return;
+    rebuilds_ = rebuilds_ || (active_ && frozen());
+    if (!up_ || committing_ || frozen()) return;
     if (kind == NodeKind::base && sealed_ != nullptr) return commit();
     if (!active_) {
         for (const auto& other : host_.world.hosts)
             if (hears(other)) catch_up(other.node);
         return;
     }
-    const auto unfinished = building_since_ + build_time - host_.world.schedule.now();
+    const auto unfinished = building_since_ + next_build_time() - host_.world.schedule.now();
     if (unfinished <= Duration::zero()) return seal();
-    if (build_time < block_time) host_.world.schedule.after(unfinished, [this] { seal(); });
+    if (next_build_time() < block_time) host_.world.schedule.after(unfinished, [this] { seal(); });
 }
 
 void Node::seal() {
-    if (!active_ || committing_ || stalled || above_engine || engine_down || headless) return;
-    if (host_.world.schedule.now() < building_since_ + build_time) return;
-    rebuilds_ = rebuilds_ || build_time > block_time;
+    if (!active_ || committing_ || stalled || above_engine || engine_down || headless || frozen()) return;
+    if (host_.world.schedule.now() < building_since_ + next_build_time()) return;
+    rebuilds_ = rebuilds_ || next_build_time() > block_time;
     if (!allows(head())) return notice_l1();
     // After a failed commit op-node seals again, which may give another block.
     if (sealed_ == nullptr || sealed_->parent != head().hash || host_.world.one_in(4))
@@ -241,13 +252,15 @@ void Node::publish(const Block& block) {
     host_.say("publishes block " + std::to_string(block.number.value()) + " " +
               to_hex(block.hash).substr(0, 8));
     host_.chain.publish(host_.id, block);
+    if (gossips && !withholds_) host_.chain.reaches_users(block);
     building_since_ = host_.world.schedule.now();
     stop_waits_ = block.invalid || block.parent != head().hash;
     insert(block);
     // A sequencer is building its own block of that number already.
     host_.world.schedule.after(host_.world.random.between(1ms, 50ms) + import_time, [this, &block] {
         for (auto& other : host_.world.hosts)
-            if (other.node.hears(host_) && other.node.sealed_ == nullptr && !other.node.active_)
+            if (other.node.hears(host_) && other.node.sealed_ == nullptr && !other.node.active_ &&
+                other.node.gossip_delay == Duration::zero() && !other.node.frozen())
                 other.node.insert(block);
     });
 }
@@ -260,9 +273,11 @@ bool Node::hears(const Host& other) const {
 // A node fetches what it has missed, but never leaves its own branch.
 void Node::catch_up(const Node& other) {
     if (imports_nothing || above_engine || other.at(head().number) != &head()) return;
-    const auto last = std::ranges::find_if(
-        other.blocks_.rbegin(), other.blocks_.rend(),
-        [&](const Block* block) { return block->published && block->number <= other.head().number; });
+    const auto last =
+        std::ranges::find_if(other.blocks_.rbegin(), other.blocks_.rend(), [&](const Block* block) {
+            return block->published && block->number <= other.head().number &&
+                   block->built + gossip_delay <= host_.world.schedule.now();
+        });
     if (last == other.blocks_.rend() || (rewound_to_ != nullptr && !allows(**last))) return;
     for (auto next = head().number.next(); next <= (*last)->number; next = next.next()) insert(*other.at(next));
 }

@@ -19,6 +19,12 @@ enum class NodeKind : std::uint8_t {
     base,     ///< repeats a failed commit for ever, even when stopped; an override changes nothing in it
 };
 
+/// How op-node or the engine answers its conductor.
+struct Program {
+    Duration delay{};        ///< of each call
+    Instant frozen_until{};  ///< it neither answers nor works meanwhile
+};
+
 class Node {
 public:
     Node(Host& host, NodeKind node_kind);
@@ -77,6 +83,9 @@ public:
     bool engine_down{false};           ///< op-node responds, and its engine does not
     bool headless{false};              ///< op-node is in a reset that does not end
     bool imports_late{false};          ///< it needs 3 s for every tenth block of another node
+    bool has_heavy_blocks{false};      ///< every sixth block needs three block times
+    Duration gossip_delay{};           ///< blocks of other nodes reach it so much later
+    Program op_node, engine;
     const Duration import_time;
     Duration build_time;        ///< of each block; a stop discards the work
     bool above_engine{false};   ///< op-node neither builds nor imports until it is reset
@@ -86,6 +95,8 @@ public:
 private:
     void tick();
     void seal();
+    [[nodiscard]] bool frozen() const;
+    [[nodiscard]] Duration next_build_time() const;
     [[nodiscard]] bool is_busy_with(const Block& block);
     void commit();
     void committed(bool stored);

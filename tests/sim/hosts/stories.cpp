@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "background_stories.hpp"
 #include "conductor.hpp"
 #include "core/lib/base/json_write.hpp"
 #include "core/lib/base/text.hpp"
@@ -461,7 +462,7 @@ void two_operators(World& world, Twists& /*twists*/) {
     mend(hosts);
 }
 
-constexpr std::array<Story, 39> all_stories{
+constexpr std::array<Story, 40> all_stories{
     {{"storm", 5, storm, Setup::no_reports},
      {"override", 6, overridden, Setup::drop_in},
      {"override_ended", 2, override_ended, Setup::drop_in},
@@ -500,7 +501,8 @@ constexpr std::array<Story, 39> all_stories{
      {"preferred_relapses", 1, preferred_member_relapses, Setup::readme},
      {"late_imports", 1, late_imports, Setup::readme},
      {"best_successor", 1, best_successor_leads, Setup::drop_in},
-     {"shallow_reorganisation", 1, shallow_reorganisation, Setup::drop_in}}};
+     {"shallow_reorganisation", 1, shallow_reorganisation, Setup::drop_in},
+     {"pairs", 0, fault_on_a_background, Setup::drop_in}}};
 
 }  // namespace
 
