@@ -125,7 +125,6 @@ Result<ProfileContent, ErrorText> merge_profiles(const std::vector<ProfileText>&
         }
         for (const auto& [option, value] : read->policy) {
             merged.policy[option] = value;
-            if (option == "control.block-timeout") merged.built_in_timeout = text->provider == superchain_id;
             if (text->configured) merged.plugin_of[option] = text->provider;
         }
     }

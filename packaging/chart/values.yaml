@@ -1,7 +1,7 @@
 # docs/kubernetes.md explains the chart.
 
 # The name of your network. Its profile supplies the health limits. Without a name these `options` are preset:
-# HEALTHCHECK_INTERVAL 1, HEALTHCHECK_UNSAFE_INTERVAL 12, HEALTHCHECK_MIN_PEER_COUNT 1, CONTROL_BLOCK_TIMEOUT 4s.
+# HEALTHCHECK_INTERVAL 1, HEALTHCHECK_UNSAFE_INTERVAL 12, HEALTHCHECK_MIN_PEER_COUNT 1.
 network: ""
 
 # Build it from packaging/container/Containerfile. Empty: conductord with the chart's version as its tag.

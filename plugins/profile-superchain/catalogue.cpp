@@ -59,9 +59,7 @@ std::string policy(std::uint64_t block_time_s) {
            std::to_string(4 * block_time_s + 4) +
            "\n"
            "healthcheck.safe-enabled = false\n"
-           "healthcheck.min-peer-count = 1\n"
-           "control.block-timeout = \"" +
-           std::to_string(std::max<std::uint64_t>(2 * block_time_s, 1)) + "s\"\n";
+           "healthcheck.min-peer-count = 1\n";
 }
 
 }  // namespace

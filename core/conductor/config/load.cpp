@@ -187,11 +187,7 @@ private:
         const auto profile = deps_.profile(network);
         if (!profile) return profile_failed(network, profile.error().text);
         facts_ = profile->facts;
-        // op-conductor has no block timeout. And kona-node publishes a late block after the timeout has deposed
-        // its leader, which can fork the chain.
-        const bool only_if_chosen = is_compat_go() || (file_.driver && file_.driver->plugin == kona_driver_id);
         for (const auto& [name, written] : profile->policy) {
-            if (name == "control.block-timeout" && profile->built_in_timeout && only_if_chosen) continue;
             const auto plugin = profile->plugin_of.find(name);
             const auto from =
                 plugin == profile->plugin_of.end() ? "" : " of plugin " + go_quote(plugin->second);

@@ -24,11 +24,7 @@ struct ProfileContent {
     Profile facts{};      ///< `chain_id`, `forks.canyon`, … as text
     Profile policy{};     ///< option name → value in flag syntax
     Profile plugin_of{};  ///< option name → id, if a plugin of `plugins.profiles` has set the option
-    bool built_in_timeout{
-        false};  ///< `control.block-timeout` is from a built-in profile, not the operator's choice
 };
-
-inline constexpr const char* kona_driver_id = "io.conductord.kona";
 
 struct FileText {
     std::string text;

@@ -39,8 +39,11 @@ constexpr Option conductord_table[]{
            "be absent. Empty: read no file.",
            {.in_file = false}),
     Option("control.block-timeout", Type::duration, "0s",
-           "If the leader gets no block for this long, or no other node receives one, it hands over to a ready "
-           "member. 0: only the health checks decide.",
+           "If the leader gets no block for this long, or no other node receives one, it hands over. This "
+           "repairs a "
+           "silent stall or lost gossip within seconds. But it discards a block that is merely slow, so it "
+           "suits only "
+           "chains whose blocks are never slow. 0: the health checks decide, as in op-conductor.",
            {.least = "0s"}),
     Option("control.catchup-timeout", Type::duration_or_auto, "auto",
            "How long a leader repairs a node that is far behind before it tries a member of unknown state. "

@@ -7,7 +7,7 @@
       "RAFT_SERVER_ID" "$(POD_NAME)" "RAFT_STORAGE_DIR" "/var/lib/conductord" "PEERS_RPC" (join "," $peers)
       "CONSENSUS_ADDR" "0.0.0.0" "CONSENSUS_PORT" "50050" "CONSENSUS_ADVERTISED" (printf "$(POD_NAME).%s:50050" .Release.Name)
       "RPC_ADDR" "0.0.0.0" "RPC_PORT" "8547" "METRICS_ENABLED" "true" "PAUSED_PERSIST" "true" "CONFIG" "/etc/conductord/conductord.toml" }}
-{{- $limits := dict "HEALTHCHECK_INTERVAL" "1" "HEALTHCHECK_UNSAFE_INTERVAL" "12" "HEALTHCHECK_MIN_PEER_COUNT" "1" "CONTROL_BLOCK_TIMEOUT" "4s" }}
+{{- $limits := dict "HEALTHCHECK_INTERVAL" "1" "HEALTHCHECK_UNSAFE_INTERVAL" "12" "HEALTHCHECK_MIN_PEER_COUNT" "1" }}
 {{- $options = merge $options (empty .Values.network | ternary $limits (dict "NETWORK" .Values.network)) }}
 {{- if .Values.locks.secret }}
 {{- $options = merge $options (dict

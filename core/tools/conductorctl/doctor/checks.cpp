@@ -307,20 +307,20 @@ private:
         const auto* leader = cluster_.leader();
         const auto block_ms = cluster_.block_time_ms();
         if (leader == nullptr || !block_ms || !leader->report->settings.contains("control.block-timeout"))
-            return add(Grade::ok, "no advice on control.block-timeout before the first blocks");
+            return add(Grade::ok, "the block time is not known yet");
         const milliseconds block_time{(std::clamp<std::int64_t>(*block_ms, 25, 3'600'000) + 25) / 50 * 50};
         const auto advised = go_duration(std::max(2 * block_time, milliseconds{1000}));
         const auto& written = leader->report->settings.at("control.block-timeout");
         const auto set = parse_go_duration(written);
         if (set && *set > Duration::zero() && *set < block_time * 3 / 2)
-            return add(
-                Grade::warning,
-                "Blocks come every " + go_duration(block_time) + ", and control.block-timeout is only " +
-                    written + ".",
-                "Set control.block-timeout=" + advised + " on all members, and restart them one at a time.");
-        add(Grade::ok, go_duration(block_time) + " blocks: " +
-                           (written == advised ? "control.block-timeout fits"
-                                               : "set control.block-timeout=" + advised + ", not " + written));
+            return add(Grade::warning,
+                       "Blocks come every " + go_duration(block_time) + ", and control.block-timeout is only " +
+                           written + ".",
+                       "On all members, remove it or set control.block-timeout=" + advised +
+                           " or more. Restart them one at a time.");
+        add(Grade::ok,
+            go_duration(block_time) + " blocks" +
+                (set && *set > Duration::zero() ? ": control.block-timeout fits" : ", no block timeout"));
     }
 
     void check_certificate(const std::string& server, const cluster_view::CertificateState& state,
