@@ -1,7 +1,7 @@
 conductor_module(plugin
   SOURCES child.cpp crash.cpp crash_report.cpp descriptor.cpp health_check.cpp instance.cpp json_select.cpp leader_transfer.cpp
     library.cpp library_copy.cpp network_profile.cpp note.cpp observer.cpp options.cpp process_guard.cpp registry.cpp rpc_client.cpp
-    sequencer_driver.cpp services.cpp text.cpp timer_thread.cpp trust.cpp worker.cpp
+    sequencer_driver.cpp services.cpp stored_blocks.cpp text.cpp timer_thread.cpp trust.cpp worker.cpp
   LINK conductor_base conductor_config conductor_sdk Boost::headers OpenSSL::Crypto Threads::Threads ${CMAKE_DL_LIBS})
 # Without this definition Boost.DLL requires Boost.Filesystem.
 target_compile_definitions(conductor_plugin PRIVATE BOOST_DLL_USE_STD_FS)

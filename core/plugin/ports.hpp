@@ -20,6 +20,7 @@
 #include "core/conductor/metrics/metrics.hpp"
 #include "core/lib/base/log_line.hpp"
 #include "core/lib/base/result.hpp"
+#include "core/plugin/stored_blocks.hpp"
 
 namespace conductor::plugin {
 
@@ -114,6 +115,7 @@ struct Ports {
     std::shared_ptr<PluginHttp> http{std::make_shared<PluginHttp>()};
     /// As `conductor_role` tells it.
     std::shared_ptr<std::atomic<std::uint32_t>> role{std::make_shared<std::atomic<std::uint32_t>>()};
+    std::shared_ptr<StoredBlocks> stored_blocks{std::make_shared<StoredBlocks>()};
 };
 
 }  // namespace conductor::plugin

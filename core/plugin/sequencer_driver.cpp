@@ -38,8 +38,8 @@ Result<Reorganisation, CallError> to_reorganisation(const conductor_reorganisati
     Reorganisation found;
     if (const auto head = to_block(from.head)) found.head = *head;
     if (const auto settled = to_block(from.settled)) found.settled = *settled;
-    if (found.head && found.head->number >= newest)
-        return malformed("the head " + std::to_string(from.head.number) + " is not below the dropped block " +
+    if (found.head && found.head->number > newest)
+        return malformed("the head " + std::to_string(from.head.number) + " is above the newest block " +
                          std::to_string(newest.value()));
     return found;
 }

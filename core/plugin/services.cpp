@@ -1,5 +1,6 @@
 #include "core/plugin/services.hpp"
 
+#include <conductor/draft/stored_blocks.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 
@@ -39,6 +40,8 @@ struct ServiceTables {
         const bool has_network = services.descriptor_.kind != CONDUCTOR_LEADER_TRANSFER;
         if (wanted == CONDUCTOR_RPC && has_network) return &rpc;
         if (wanted == CONDUCTOR_RPC_BATCH && has_network) return &rpc_batch;
+        if (wanted == CONDUCTOR_STORED_BLOCKS && services.descriptor_.kind == CONDUCTOR_SEQUENCER_DRIVER)
+            return &stored;
         return nullptr;
     }
 
@@ -161,6 +164,20 @@ struct ServiceTables {
         return json_select(json, pointer, out);
     }
 
+    static conductor_status read_stored(const conductor_host* host, const conductor_call* call,
+                                        std::uint64_t number, std::uint8_t* hash,
+                                        conductor_sink envelope) noexcept try {
+        if (call == nullptr || hash == nullptr) return CONDUCTOR_BAD_CONFIG;
+        const bool wanted = envelope.append != nullptr;
+        const auto found = of(host).ports_.stored_blocks->read(*call, BlockNumber{number}, wanted);
+        std::ranges::copy(found.hash.bytes, hash);
+        if (wanted && found.status == CONDUCTOR_OK) envelope.append(envelope.self, as_slice(found.envelope));
+        return found.status;
+    } catch (const std::exception&) {
+        return CONDUCTOR_UNREACHABLE;
+    }
+
+    static constexpr conductor_stored_blocks stored{sizeof(conductor_stored_blocks), 0, &read_stored};
     static constexpr conductor_log log{sizeof(conductor_log), 0, &write};
     static constexpr conductor_clock clock{sizeof(conductor_clock), 0, &monotonic_ns, &unix_ns};
     static constexpr conductor_config config{sizeof(conductor_config), 0,      &count_of, &number<std::int64_t>,

@@ -16,6 +16,7 @@ using conductor::Outcome;
 namespace {
 
 constexpr std::int64_t http_too_large = 413;
+constexpr std::chrono::milliseconds short_status_wait{250};
 
 SyncStatus with_head(SyncStatus status) {
     if (!status.has_head())
@@ -102,10 +103,13 @@ conductor_block Driver::engine_head(const conductor_call& call) try {
 conductor_block Driver::unsafe_head(const conductor_call& call) {
     const auto newest = engine_head(call);
     try {
-        const PartialCall brief{host_, call, 2, longest_status_wait};
-        const auto status = with_head(sync_status(brief));
-        return status.unsafe.number < newest.number && !has_dropped(brief, newest, status) ? status.unsafe
-                                                                                           : newest;
+        // A slow status must not delay every start. reorganisation() asks the same question without this limit,
+        // and if that answer matters here, the next call waits for it.
+        const PartialCall half{host_, call, 2};
+        const PartialCall brief{host_, call, 2, short_status_wait};
+        const auto status = with_head(sync_status(trails_ ? half : brief));
+        return status.unsafe.number < newest.number && !has_dropped(half, newest, status) ? status.unsafe
+                                                                                          : newest;
     } catch (const Failure&) {
         return newest;  // the other members must still learn which blocks this engine has published
     }
@@ -156,20 +160,26 @@ conductor_reorganisation Driver::evidence_in(const conductor_call& call, const c
                                              const SyncStatus& status) {
     conductor_reorganisation found{};
     if (has_dropped(call, newest, with_head(status))) found.head = status.unsafe;
+    // A node that moves on has dropped nothing, so the log is not read for it.
+    const bool stands = judged_head_.exchange(status.unsafe.number) >= status.unsafe.number;
+    if (stands && hash_of(status.unsafe) == hash_of(newest) && has_dropped_stored(call, status))
+        found.head = newest;
     // A head that falls onto a derived block tells the host that the later ones were replaced. That is not so
     // while the engine still has them.
-    const bool trails = status.safe.number == newest.number && evidence_.engine_is_above(newest.number);
+    const bool trails = status.safe.number == newest.number && evidence_.engine_head() > newest.number;
     if (status.safe.number <= newest.number && !trails) found.settled = status.safe;
     return found;
 }
 
 SyncStatus Driver::sync_status(const conductor_call& call) {
     const auto asked = now();
+    const auto engine = evidence_.engine_head();
     const auto answer = ask(call, "optimism_syncStatus");
     if (!answer.ok() && answer.code() == method_not_found) throw Failure(CONDUCTOR_UNSUPPORTED, answer.why());
     if (!answer.ok()) fail(answer, "optimism_syncStatus");
     auto status = read_sync_status(answer);
     evidence_.status_seen(asked, now(), status);
+    trails_ = status.has_head() && status.unsafe.number < engine;
     return status;
 }
 
@@ -183,6 +193,16 @@ bool Driver::has_dropped(const conductor_call& call, const conductor_block& newe
         throw Failure(CONDUCTOR_REMOTE_ERROR, "the consensus node's head " + std::to_string(own) +
                                                   " is not on the chain of the execution engine");
     return evidence_.overrules(status, next, origin_of(call, next));
+}
+
+// Other engines go back at once, and then only the log still has the dropped blocks.
+bool Driver::has_dropped_stored(const conductor_call& call, const SyncStatus& status) try {
+    const auto next = stored_.block_at(call, status.unsafe.number + 1);
+    if (!next || !next->origin || parent_of(next->header) != hash_of(status.unsafe)) return false;
+    const auto left = evidence_.left_with_engine();
+    return evidence_.overrules(status, next->header, next->origin, left && stored_.has(call, *left));
+} catch (const Failure&) {
+    return false;
 }
 
 // An engine port refuses this method. A silence is no refusal, and must not hide an origin that L1 still has.

@@ -5,16 +5,16 @@
 
 #include <conductor/cpp/sequencer_driver.hpp>
 
+#include <atomic>
 #include <string>
 
 #include "plugins/driver-op-node/l1_evidence.hpp"
+#include "plugins/driver-op-node/stored_chain.hpp"
 
 namespace admin {
 
 inline constexpr std::int64_t method_not_found = -32601;
 inline constexpr std::int64_t invalid_params = -32602;
-/// op-node answers from memory, so one that takes longer hangs.
-inline constexpr std::chrono::milliseconds longest_status_wait{500};
 
 [[nodiscard]] bool contains(const std::string& text, std::string_view part);
 /// An Ethereum quantity such as `0x1f`.
@@ -78,11 +78,14 @@ protected:
 
     conductor::Host host_;
     L1Evidence evidence_;
+    StoredChain stored_{host_};
 
 private:
     /// Whether L1 has made the consensus node drop the blocks between its head and the engine's `newest`.
     [[nodiscard]] bool has_dropped(const conductor_call& call, const conductor_block& newest,
                                    const SyncStatus& status);
+    /// The same for the stored blocks above the head, if the engine does not have them.
+    [[nodiscard]] bool has_dropped_stored(const conductor_call& call, const SyncStatus& status);
     [[nodiscard]] std::optional<L1Id> origin_of(const conductor_call& call, const conductor_block& block) const;
     /// The block on which a start would build.
     [[nodiscard]] conductor_block own_head(const conductor_call& call);
@@ -90,6 +93,8 @@ private:
     [[nodiscard]] conductor::Answer existing_block(const conductor_call& call, std::uint64_t number) const;
     std::string node_;
     std::string execution_;
+    std::atomic<bool> trails_{false};  ///< the last status has shown the consensus node below its engine
+    std::atomic<std::uint64_t> judged_head_{0};  ///< at the last call of evidence_in()
 };
 
 }  // namespace admin

@@ -1,6 +1,7 @@
 // The driver for op-node and compatible nodes. It passes the hash of the block to build on to
 // admin_startSequencer. If the node rejects the parameter, the driver compares the head itself and starts
 // without it. It resets an op-node that can neither build nor take a posted block.
+#include <algorithm>
 #include <utility>
 
 #include "plugins/driver-op-node/admin_driver.hpp"
@@ -32,12 +33,12 @@ public:
 
         const auto answer = ask(call, "admin_startSequencer", "[\"" + conductor::hash_to_hex(*head) + "\"]");
         if (answer.ok()) {
-            // The start has succeeded however this request ends, and a stop must not wait long behind it.
-            const admin::PartialCall brief{host_, call, 2, std::chrono::milliseconds{100}};
             // op-node resets itself only after it has built a block on a replaced origin. If L1 no longer
             // serves that origin, it retries for ever, never confirms the reorganisation, and the chain stops.
-            if (evidence_.is_orphaned(*head)) reset_derivation(brief, "L1 has replaced the origin of the head");
-            wake_event_loop(brief);
+            if (evidence_.is_orphaned(*head))
+                reset_derivation(admin::PartialCall{host_, call, 2}, "L1 has replaced the origin of the head");
+            // The start has succeeded however this request ends, and a stop must not wait long behind it.
+            wake_event_loop(admin::PartialCall{host_, call, 2, std::chrono::milliseconds{100}});
             return Outcome::done;
         }
         if (admin::contains(answer.why(), "sequencer already running")) return Outcome::already;
@@ -74,7 +75,7 @@ public:
         if (resets_.node_is_headless())
             throw Failure(CONDUCTOR_REMOTE_ERROR, "op-node gets no block until it has found its head");
         const auto outcome = Driver::post_payload(call, envelope);
-        if (heads) retry_queue(admin::PartialCall{host_, call, 2, longest_retry}, *heads);
+        if (heads) retry_queue(admin::PartialCall{host_, call, 2}, *heads);
         return outcome;
     }
 
@@ -82,13 +83,14 @@ public:
                                             const conductor_block& newest) override {
         const auto status = status_or_cause_of_exit(call, newest.number);
         check_reset(status, newest);
+        refuse_unstored_blocks(call, status, newest);
         if (const auto obstacle = resets_.obstacle(now()); !obstacle.empty())
             throw Failure(CONDUCTOR_BAD_CONFIG, obstacle);
         return evidence_in(call, newest, status);
     }
 
 private:
-    static constexpr std::chrono::seconds longest_retry{1};
+    static constexpr std::chrono::seconds retry_pause{1};
 
     struct Heads {
         conductor_block node, engine;
@@ -96,7 +98,7 @@ private:
 
     // The status is read first, because a block reaches the engine before it shows there.
     std::optional<Heads> read_heads(const conductor_call& call) try {
-        const auto status = sync_status(admin::PartialCall{host_, call, 2, admin::longest_status_wait});
+        const auto status = sync_status(admin::PartialCall{host_, call, 2});
         const auto engine = engine_head(admin::PartialCall{host_, call, 2});
         check_reset(status, engine);
         return Heads{status.unsafe, engine};
@@ -111,19 +113,69 @@ private:
         const bool repeated =
             std::exchange(posted_on_, admin::hash_of(heads.node)) == admin::hash_of(heads.node);
         if ((!repeated && heads.node.number == heads.engine.number) || now() < next_retry_) return;
-        next_retry_ = now() + longest_retry;
+        next_retry_ = now() + retry_pause;
         Driver::post_payload(call, payload_at(call, heads.node.number));
     } catch (const Failure& failure) {
         host_.log(CONDUCTOR_LOG_DEBUG, "failed to make op-node retry its queue", {{"err", failure.what()}});
     }
 
     // After a power failure op-geth has blocks above its head without their state. It calls them known, and
-    // never executes them again. They can go, because the host posts only if its log has all blocks from here
-    // on.
-    // An engine that is syncing has such blocks too, but not op-node's head.
+    // never executes them again. debug_setHead erases them all, so the log must have each of them: it lacks
+    // those of an override, and they may exist nowhere else.
+    enum class Stateless : std::uint8_t { none, stored, unstored };
+
+    /// `sample` is a number above `head`. Throws if the engine or the log cannot tell.
+    Stateless blocks_without_state(const conductor_call& call, std::uint64_t head, std::uint64_t sample) {
+        auto top = find_block(call, sample);
+        if (!top || engine_head(call).number != head) return Stateless::none;
+        for (std::uint64_t step = 1; step > 0;) {
+            const auto higher = find_block(call, top->number + step);
+            if (higher) top = higher;
+            step = higher ? 2 * step : step / 2;
+        }
+        return stored_.hash_at(call, head + 1) && stored_.has(call, *top) ? Stateless::stored
+                                                                          : Stateless::unstored;
+    }
+
+    std::optional<conductor_block> find_block(const conductor_call& call, std::uint64_t number) try {
+        return block_at(call, number);
+    } catch (const Failure& failure) {
+        if (failure.status != CONDUCTOR_NOT_FOUND) throw;
+        return std::nullopt;
+    }
+
+    static std::string unstored_obstacle(std::uint64_t head) {
+        return lost_state(head) +
+               ", and the log lacks some of them; save them with admin_exportChain, call debug_setHead with " +
+               admin::quantity(head) + ", execute them again with admin_importChain, and restart op-node";
+    }
+
+    // Neither leader nor standby may get as far as a post, so this is asked whenever the node stands outside of
+    // the log or above its engine. An op-node without a head lets its engine sync, which also has such blocks.
+    void refuse_unstored_blocks(const conductor_call& call, const admin::SyncStatus& status,
+                                const conductor_block& engine) {
+        const auto head = engine.number;
+        const auto heads = head + status.unsafe.number;
+        if (last_heads_.exchange(heads) != heads || !status.has_head() || status.unsafe.number < head) return;
+        try {
+            if (status.unsafe.number == head &&
+                (stored_.hash_at(call, head) || stored_.hash_at(call, head + 1)))
+                return;
+            if (blocks_without_state(call, head, std::max(status.unsafe.number, head + 1)) !=
+                Stateless::unstored)
+                return;
+        } catch (const Failure&) {
+            return;
+        }
+        throw Failure(CONDUCTOR_BAD_CONFIG, unstored_obstacle(head));
+    }
+
+    // An engine that is syncing has blocks above its head too, but not op-node's head.
     void discard_blocks_without_state(const conductor_call& call, const Heads& heads) {
         const auto head = heads.engine.number;
-        if (!has_block_above_head(call, heads.node.number, head)) return;
+        const auto blocks = blocks_without_state(call, head, heads.node.number);
+        if (blocks == Stateless::none) return;
+        if (blocks == Stateless::unstored) throw Failure(CONDUCTOR_REMOTE_ERROR, unstored_obstacle(head));
         const auto answer = ask_engine(call, "debug_setHead", "[\"" + admin::quantity(head) + "\"]");
         host_.log(CONDUCTOR_LOG_WARN, "asked the execution client to discard its blocks without state",
                   {{"head", std::to_string(head)},
@@ -131,20 +183,13 @@ private:
                    {"event", "engine_rewind"}});
         if (answer.status == CONDUCTOR_REMOTE_ERROR)
             resets_.engine_stuck(head, lost_state(head) +
-                                           ", and refuses debug_setHead; restart that client with debug in "
+                                           ", and refuses debug_setHead; restart op-geth with debug in "
                                            "--http.api. The log has the blocks");
         // An op-geth that starts at genesis switches to snap sync, and then takes no block from op-node.
         else if (head == 0)
             resets_.engine_stuck(
                 head, lost_state(head) +
                           ", and waits for a snap sync; restart that client once more. The log has the blocks");
-    }
-
-    bool has_block_above_head(const conductor_call& call, std::uint64_t number, std::uint64_t head) try {
-        (void)block_at(call, number);
-        return engine_head(call).number == head;
-    } catch (const Failure&) {
-        return false;
     }
 
     static std::string lost_state(std::uint64_t head) {
@@ -155,7 +200,14 @@ private:
     admin::SyncStatus status_or_cause_of_exit(const conductor_call& call, std::uint64_t head) try {
         return sync_status(call);
     } catch (const Failure& failure) {
-        if (failure.status != CONDUCTOR_UNREACHABLE || !has_block_above_head(call, head + 1, head)) throw;
+        auto blocks = Stateless::none;
+        try {
+            if (failure.status == CONDUCTOR_UNREACHABLE) blocks = blocks_without_state(call, head, head + 1);
+        } catch (const Failure&) {
+            throw failure;
+        }
+        if (blocks == Stateless::none) throw;
+        if (blocks == Stateless::unstored) throw Failure(CONDUCTOR_BAD_CONFIG, unstored_obstacle(head));
         throw Failure(CONDUCTOR_BAD_CONFIG,
                       lost_state(head) + ", which makes op-node exit; call debug_setHead with " +
                           admin::quantity(head) +
@@ -195,7 +247,8 @@ private:
     }
 
     admin::ResetWatch resets_;
-    Hash posted_on_{};  ///< op-node's head at the last post
+    std::atomic<std::uint64_t> last_heads_{0};  ///< the sum of both numbers, at the last query
+    Hash posted_on_{};                          ///< op-node's head at the last post
     admin::ResetWatch::Time next_retry_{};
     bool with_hash_{true};
     bool may_switch_{false};

@@ -21,6 +21,23 @@ void L1Evidence::engine_seen(Time now, std::optional<std::uint64_t> newest) {
     engine_at_ = now;
     reached_ = std::min(reached_, kept);
     if (kept <= fell_to_.number) falls_ = 0;
+    if (kept == 0) shared_ = left_ = std::nullopt;
+}
+
+// A crashed engine falls too. But it is down meanwhile, and op-node stays above it until it is reset.
+void L1Evidence::follow_shared_head(const conductor_block& head) {
+    if (shared_ && head.number > shared_->number) left_.reset();
+    if (head.number > engine_) {
+        if (shared_ && engine_ < shared_->number) shared_ = left_ = std::nullopt;
+        return;
+    }
+    if (shared_ && head.number < shared_->number) left_ = shared_;
+    shared_ = head;
+}
+
+std::optional<conductor_block> L1Evidence::left_with_engine() const {
+    const std::scoped_lock lock{mutex_};
+    return left_;
 }
 
 void L1Evidence::status_seen(Time asked, Time now, const SyncStatus& status) {
@@ -35,6 +52,7 @@ void L1Evidence::status_seen(Time asked, Time now, const SyncStatus& status) {
         fell_to_ = status.unsafe;
     }
     reached_ = std::min(status.unsafe.number, engine_);
+    follow_shared_head(status.unsafe);
 
     // The contradiction may show only while derivation passes the origin's height, so it is remembered.
     if (const auto canonical = status.origin ? is_canonical(*status.origin) : std::nullopt)
@@ -47,11 +65,11 @@ void L1Evidence::status_seen(Time asked, Time now, const SyncStatus& status) {
 // however long it lasts: op-node fills a gap by letting its engine sync, and follows only when something
 // prompts it.
 bool L1Evidence::overrules(const SyncStatus& status, const conductor_block& next,
-                           const std::optional<L1Id>& origin) {
+                           const std::optional<L1Id>& origin, bool had_it) {
     const std::scoped_lock lock{mutex_};
     // A replaced origin drops whole epochs, so a node that stands inside one is behind.
     if (origin && status.origin && origin->number != status.origin->number + 1) return false;
-    const auto falls = hash_of(status.unsafe) == hash_of(fell_to_) ? falls_ : 0;
+    const auto falls = std::max(hash_of(status.unsafe) == hash_of(fell_to_) ? falls_ : 0U, had_it ? 1U : 0U);
     if (const auto canonical = origin ? is_canonical(*origin) : std::nullopt) {
         overruled_ = *canonical ? std::nullopt : std::optional{hash_of(next)};
     } else if (falls >= (origin && forks_from(origin->number) ? 1U : 2U)) {
@@ -68,9 +86,9 @@ bool L1Evidence::is_orphaned(const conductor::Hash& head) const {
     return orphaned_head_ == head;
 }
 
-bool L1Evidence::engine_is_above(std::uint64_t number) const {
+std::uint64_t L1Evidence::engine_head() const {
     const std::scoped_lock lock{mutex_};
-    return engine_ > number;
+    return engine_;
 }
 
 void L1Evidence::remember_l1(const SyncStatus& status) {

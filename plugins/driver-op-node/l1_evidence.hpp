@@ -19,16 +19,19 @@ public:
     void engine_seen(Time now, std::optional<std::uint64_t> newest);
     void status_seen(Time asked, Time now, const SyncStatus& status);
 
-    /// Whether L1 has overruled `next`, the engine's child of the node's head. `origin` is empty if that
-    /// block's origin cannot be read.
+    /// Whether L1 has overruled `next`, the child of the node's head. `origin` is empty if that
+    /// block's origin cannot be read. `had_it`: the node has left that block together with its engine.
     [[nodiscard]] bool overrules(const SyncStatus& status, const conductor_block& next,
-                                 const std::optional<L1Id>& origin);
+                                 const std::optional<L1Id>& origin, bool had_it = false);
+    /// The block from which the node and its running engine have fallen to their present head.
+    [[nodiscard]] std::optional<conductor_block> left_with_engine() const;
     /// The node is still at `head`, although its own L1 has replaced that block's origin.
     [[nodiscard]] bool is_orphaned(const conductor::Hash& head) const;
-    /// The engine had a higher block when it was last seen.
-    [[nodiscard]] bool engine_is_above(std::uint64_t number) const;
+    /// As last seen; 0 if the engine was down.
+    [[nodiscard]] std::uint64_t engine_head() const;
 
 private:
+    void follow_shared_head(const conductor_block& head);
     void remember_l1(const SyncStatus& status);
     /// Whether the node's L1 has `block` now. Empty if the known parents do not lead down to its height.
     [[nodiscard]] std::optional<bool> is_canonical(const L1Id& block) const;
@@ -44,6 +47,8 @@ private:
     std::uint64_t reached_{0};   ///< the node was last seen at this block, and the engine has had it since
     conductor_block fell_to_{};  ///< from a block that the engine has kept
     unsigned falls_{0};          ///< to that block
+    std::optional<conductor_block> shared_;  ///< the last head of the node that its engine had too
+    std::optional<conductor_block> left_;    ///< the one before it, if that was higher
     std::optional<conductor::Hash> overruled_;
     std::optional<L1Id> replaced_origin_;
     std::optional<conductor::Hash> orphaned_head_;

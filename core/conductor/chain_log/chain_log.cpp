@@ -83,6 +83,11 @@ std::optional<PayloadPosition> ChainLog::former_head(BlockNumber number) const {
     return started() ? HeadState::former_head(number) : std::nullopt;
 }
 
+std::optional<BlockHash> ChainLog::postable_hash(BlockNumber number) const {
+    const auto oldest = started() ? oldest_ancestor() : std::nullopt;
+    return oldest && *oldest <= number ? applied_chain().hash_at(number) : std::nullopt;
+}
+
 void ChainLog::payload_json(BlockNumber number, std::function<void(JsonText)> done) {
     auto place = head_position();
     const bool is_head = place && place->number == number;

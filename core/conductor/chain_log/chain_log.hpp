@@ -58,6 +58,9 @@ public:
     [[nodiscard]] control::StoredChain logged_chain() const;
     [[nodiscard]] std::optional<PayloadPosition> former_head(BlockNumber number) const;
 
+    /// Empty unless the log has this block and each later one up to the head.
+    [[nodiscard]] std::optional<BlockHash> postable_hash(BlockNumber number) const;
+
     using HeadState::applied_chain;
     using HeadState::head;
     using HeadState::head_position;

@@ -35,6 +35,17 @@ std::unique_ptr<NodePort> ControlRuntime::make_node_port() {
         NodePort::Dependencies{clock_, *driver, fetched_payload_, stored_payload, deps_.worker});
 }
 
+void ControlRuntime::read_stored(BlockNumber number, bool with_envelope,
+                                 const std::function<void(plugin::StoredBlocks::Found)>& done) {
+    if (stopping_ || !raft_node_->head_position()) return done({});
+    const auto hash = raft_node_->postable_hash(number);
+    if (!hash) return done({CONDUCTOR_NOT_FOUND});
+    if (!with_envelope) return done({CONDUCTOR_OK, *hash});
+    raft_node_->payload_json(number, [hash, done](Result<std::string, ErrorText> json) {
+        json ? done({CONDUCTOR_OK, *hash, std::move(*json)}) : done({});
+    });
+}
+
 void ControlRuntime::exchange_reports(raft_node::RaftLinks& links) {
     peers_.open(links);
     links.serve_reports([this](const std::function<void(const std::string&)>& send) {
@@ -86,6 +97,9 @@ void ControlRuntime::listen_to(chain_log::Events& events) {
 
 void ControlRuntime::open(chain_log::ChainLog& raft_node, raft_node::IdentityGuard& identity) {
     raft_node_ = &raft_node;
+    deps_.plugins.stored_blocks().serve([this](BlockNumber number, bool with_envelope, auto done) {
+        clock_.post([this, number, with_envelope, done] { read_stored(number, with_envelope, done); });
+    });
     raft_.open(raft_node, &identity);
     cluster_admin_.open(raft_node);
     deps_.plugins.set_role(CONDUCTOR_FOLLOWER);
@@ -179,6 +193,7 @@ void ControlRuntime::update_raft_gauges() {
 }
 
 boost::asio::awaitable<void> ControlRuntime::stop() {
+    deps_.plugins.stored_blocks().serve({});
     stopping_ = true;
     probe_.reset();
     member_.stop();

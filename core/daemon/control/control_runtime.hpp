@@ -79,6 +79,8 @@ private:
     [[nodiscard]] control::HealthReport health_report() const;
     [[nodiscard]] std::vector<control::PluginRow> plugin_rows() const;
     [[nodiscard]] std::unique_ptr<NodePort> make_node_port();
+    void read_stored(BlockNumber number, bool with_envelope,
+                     const std::function<void(plugin::StoredBlocks::Found)>& done);
     void check_links();
     void tick();
     void update_raft_gauges();

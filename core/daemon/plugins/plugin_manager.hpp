@@ -58,6 +58,7 @@ public:
     void tell(const plugin::ObservedEvent& event, std::string_view observer = {});
     /// CONDUCTOR_LEADER or CONDUCTOR_FOLLOWER.
     void set_role(std::uint32_t role) { *ports_.role = role; }
+    [[nodiscard]] plugin::StoredBlocks& stored_blocks() { return *ports_.stored_blocks; }
 
     /// Null on a witness, which has only observers.
     [[nodiscard]] plugin::Instance* driver() { return driver_; }

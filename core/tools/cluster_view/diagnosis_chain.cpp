@@ -395,6 +395,12 @@ void check_chain(Diagnosis& d) {
     if (d.leader != nullptr && !d.leader->report->paused && stands_still(*d.leader->report) &&
         d.cluster.override_producer() == nullptr && check_node_obstacle(d, *d.leader, Severity::stopped))
         return check_sequencers(d);
+    // A stuck node may hold the blocks that the others lack, and `reset-head` would give them up for good.
+    const auto is_stuck = [&](const Member* member) {
+        return check_node_obstacle(d, *member, Severity::stopped);
+    };
+    if (d.leader != nullptr && d.leader->report->stranded && std::ranges::any_of(d.responding, is_stuck))
+        return check_sequencers(d);
     const bool head_is_lost = check_lost_head(d);
     check_sequencers(d);
     if (head_is_lost) return;

@@ -171,7 +171,8 @@ enum {
 typedef struct conductor_reorganisation {
     uint32_t size, reserved;
     /* Set only if the chain's protocol has made the node drop its newest block: the ancestor of that block on
-     * which the node would build. A node that has lost blocks, or has not reached them, sets nothing. */
+     * which the node would build. It is the newest block itself if the node has already forgotten the dropped
+     * ones. A node that has lost blocks, or has not reached them, sets nothing. */
     conductor_block head;
     /* The newest block that the protocol itself has derived, if it is known and not above the newest block. */
     conductor_block settled;

@@ -137,6 +137,8 @@ public:
     using Pair = std::pair<std::string_view, std::string_view>;
 
     explicit Host(const conductor_host* host) noexcept : host_{host} {}
+    /// For a service that this layer does not wrap.
+    [[nodiscard]] const conductor_host* raw() const noexcept { return host_; }
 
     [[nodiscard]] std::string instance() const { return std::string(view(host_->instance)); }
 
