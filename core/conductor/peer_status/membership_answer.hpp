@@ -27,6 +27,8 @@ struct PeerAnswer {
     ServerId answers_as{};
     std::string cluster_id{};
     bool founding{false};
+
+    bool raft_port_silent{false};  ///< only a candidate is asked there
 };
 
 }  // namespace conductor::peer_status

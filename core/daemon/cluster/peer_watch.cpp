@@ -79,6 +79,17 @@ void PeerWatch::poll(const control::MembershipView& membership) {
     allowed_.set_members(membership.servers);
 }
 
+// A conductord reports only to the members that it lists. op-conductor and older versions refuse the question.
+void PeerWatch::ask_host_of(const consensus::Sender& candidate, Answered done) {
+    if (links_ == nullptr) return;
+    links_->ask_stranger(
+        candidate, [this, candidate, done = std::move(done)](const Result<std::string, ErrorText>& report) {
+            if (!report) return done({{.id = candidate.id, .raft_port_silent = true}});
+            if (!report->empty()) return done({{candidate.id, peer_status::MembershipAnswer::listed}});
+            if (links_ != nullptr) queries_.ask_host_of(candidate, done);
+        });
+}
+
 std::string PeerWatch::rpc_url(const ServerId& id) const {
     for (const auto& contact : contacts_) {
         if (contact.member.id != id || contact.member.reach == Reach::none) continue;

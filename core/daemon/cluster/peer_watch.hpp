@@ -36,9 +36,7 @@ public:
     void ask(member::MembershipPorts::Purpose purpose, Answered done) override {
         queries_.ask(purpose, std::move(done));
     }
-    void ask_host_of(const consensus::Sender& candidate, Answered done) override {
-        queries_.ask_host_of(candidate, std::move(done));
-    }
+    void ask_host_of(const consensus::Sender& candidate, Answered done) override;
 
     [[nodiscard]] MembershipQueries& queries() { return queries_; }
     [[nodiscard]] const peer_status::AddressBook& book() const { return book_; }

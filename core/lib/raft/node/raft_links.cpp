@@ -150,22 +150,21 @@ LeaderWatch::Dependencies RaftLinks::watch_deps() {
 
 // ---- outgoing requests ----
 
+void RaftLinks::link_to(const ServerId& id, const std::string& address) {
+    auto& peer = peers_[id];
+    const bool returns = std::exchange(peer.removal, std::nullopt).has_value();
+    if (returns || (peer.link && peer.link->address() != address)) peer.misplaced = false;
+    if (peer.link) return peer.link->set_address(address);
+    peer.link =
+        std::make_unique<transport::PeerLink>(core_.get_executor(), self_, consensus::Sender{id, address},
+                                              options_.connections, link_events(id), options_.tls);
+}
+
 void RaftLinks::set_members(const consensus::Configuration& members) {
     if (stopped_) return;
     members_ = members;
-    for (const auto& server : members.servers) {
-        if (server.id == self_.id) continue;
-        auto& peer = peers_[server.id];
-        const bool returns = std::exchange(peer.removal, std::nullopt).has_value();
-        if (returns || (peer.link && peer.link->address() != server.address)) peer.misplaced = false;
-        if (peer.link) {
-            peer.link->set_address(server.address);
-        } else {
-            peer.link = std::make_unique<transport::PeerLink>(
-                core_.get_executor(), self_, consensus::Sender{server.id, server.address}, options_.connections,
-                link_events(server.id), options_.tls);
-        }
-    }
+    for (const auto& server : members.servers)
+        if (server.id != self_.id) link_to(server.id, server.address);
     for (auto& [id, peer] : peers_) {
         const bool member =
             std::ranges::find(members.servers, id, &consensus::Server::id) != members.servers.end();
@@ -214,6 +213,14 @@ void RaftLinks::ask_for_report(const ServerId& member, transport::ReportDone don
     if (stopped_ || peer == peers_.end()) return done(ErrorText{"not a member"});
     update_mark();
     peer->second.link->ask_for_report(std::move(done));
+}
+
+// The link closes like that of a removed member: at the next question, or with the next configuration.
+void RaftLinks::ask_stranger(const consensus::Sender& server, transport::ReportDone done) {
+    set_members(members_);
+    if (!stopped_ && std::ranges::count(members_.servers, server.id, &consensus::Server::id) == 0)
+        link_to(server.id, server.address);
+    ask_for_report(server.id, std::move(done));
 }
 
 void RaftLinks::reopen_bulk(const ServerId& member) {

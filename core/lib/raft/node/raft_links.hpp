@@ -68,6 +68,8 @@ public:
     void serve_reports(Reporter reporter) { reporter_ = std::move(reporter); }
     /// As in PeerLink, but for a server that is no member `done` runs at once.
     void ask_for_report(const ServerId& member, transport::ReportDone done);
+    /// The same for a server that this one does not know yet. One such question at a time.
+    void ask_stranger(const consensus::Sender& server, transport::ReportDone done);
 
     void set_members(const consensus::Configuration& members) override;
     void post(consensus::OutgoingMessage outgoing, RequestBody body) override;
@@ -102,6 +104,7 @@ private:
                                                           const consensus::Sender& from,
                                                           const consensus::Message& answer);
     void update_mark();
+    void link_to(const ServerId& id, const std::string& address);
     [[nodiscard]] LeaderWatch::Dependencies watch_deps();
     [[nodiscard]] std::optional<Suspect> suspect(const ServerId& id) const;
     boost::asio::awaitable<void> close_removed(ServerId peer, std::uint64_t removal);
