@@ -77,6 +77,24 @@ int status_code(const Session& session) {
     return problems.empty() ? exit_ok : exit_degraded;
 }
 
+// That is no problem, because the chain is sound meanwhile.
+std::string held_back_text(const Context& context, const cluster_view::Cluster& cluster) {
+    const auto* leader = cluster.leader();
+    std::string text;
+    for (const auto& member : cluster.members) {
+        if (leader == nullptr || !member.report || member.report->priority <= leader->report->priority)
+            continue;
+        const auto wait_ms = member.report->relapse_wait_ms.value_or(0);
+        if (wait_ms > 0)
+            text += '\n' + wrapped(cluster_view::printable(member.id) +
+                                       " has a higher priority, but has failed as leader. " +
+                                       "It gets leadership back in " + std::to_string(wait_ms / 1000 + 1) +
+                                       " s at the earliest, or by a transfer.",
+                                   0, context.line_width());
+    }
+    return text;
+}
+
 std::string status_text(const Context& context, const Session& session) {
     if (context.json()) return status_json(session) + '\n';
     const auto& cluster = session.cluster();
@@ -87,6 +105,7 @@ std::string status_text(const Context& context, const Session& session) {
     const auto head = context.paint(wrapped(production_text(cluster, state), 0, context.line_width()),
                                     state == cluster_view::ChainState::running ? Color::green : Color::red) +
                       (reorganisation.empty() ? "" : '\n' + wrapped(reorganisation, 0, context.line_width())) +
+                      held_back_text(context, cluster) +
                       (network.empty() ? "" : "\nNetwork: " + cluster_view::printable(network)) + "\n\n" +
                       member_table(context, cluster) + '\n';
     if (!problems.empty() || cluster.leader() == nullptr) return head + problem_list(context, problems);
