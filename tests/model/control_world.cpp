@@ -18,16 +18,14 @@ PolicySettings settings(const InitialState& initial) {
     made.paused = initial.paused;
     made.active = peer_status::tristate(initial.producing);
     made.rules.startup_grace_span = 2s;
-    made.succession = {.settle = 1s, .priority_wait = 1s};
+    made.succession = {.settle = 1s, .priority_wait = 1s, .pace = 2s};
     made.recovery_grace = made.catchup_timeout = made.turn = 2s;
     made.long_turn = 3s;
-    made.fault_cooldown = 4s;
     made.start.insert_limit = 2s;
     made.start.poll_period = 1s;
     made.backoff = {.min = least_wait, .max = 2s, .tolerable_min = 1s, .tolerable_max = 2s, .jitter = false};
     made.stop_soft_timeout = 1s;
     made.node_limit = 2s;
-    made.refresh_limit = 1s;
     made.confirm_limit = 1s;
     made.transfer_limit = 1s;
     made.rank_limit = 1s;
@@ -46,10 +44,8 @@ PolicySettings settings(const InitialState& initial) {
             made.confirm_limit = 1h;
             break;
         case Planted::ignores_override:
-            made.start.waits_for_peers = false;
-            break;
         case Planted::ignores_silence:
-            made.start.starts_on_empty_log = false;
+            made.start.waits_for_peers = false;
             break;
         case Planted::no_repair:
             made.start.repairs = false;
@@ -121,7 +117,7 @@ World::World(const InitialState& initial)
             break;
     }
     see_peers(initial.peers);
-    if (!empty_) send(HeadMoved{fsm()});
+    if (!empty_) send(HeadMoved{fsm(), fsm().number.value()});
     if (!initial.fed) return;
     carry_out(CallTarget::node, true, true);
     send(NodeSeen{el().number});
@@ -247,7 +243,7 @@ void World::take(const Turn& turn) {
             el_number_ = ++fsm_number_;
             empty_ = forked_ = false;
             forget_failures();
-            return send(HeadMoved{fsm()});
+            return send(HeadMoved{fsm(), fsm().number.value()});
         case Kind::sibling:
             return send(SiblingRefused{});
         case Kind::pause:
@@ -334,7 +330,7 @@ void World::carry_out(CallTarget callee, bool effect, bool respond) {
         forget_failures();
         send(RoleChanged{false, term_, true});
     }
-    if (fsm_number_ != head_before) send(HeadMoved{fsm()});
+    if (fsm_number_ != head_before) send(HeadMoved{fsm(), fsm().number.value()});
     send(Answered{action.call, answer});
 }
 

@@ -41,11 +41,10 @@ std::string Policy::fingerprint(Instant now) const {
                             s_.sibling,
                             s_.node_silent,
                             at_head_.started,
-                            s_.leads && reign_.passed_checks,
+                            s_.leads && reign_.healthy_at,
                             finished_,
                             s_.hears_leader,
                             refresh_due_,
-                            awaits_active_,
                             stop_denied_,
                             reign_.waived,
                             prev_presumed_,
@@ -65,9 +64,11 @@ std::string Policy::fingerprint(Instant now) const {
     if (!s_.leader_known) since(s_.grace_from, rules.startup_grace_span);
     if (s_.leads)
         since(reign_.elected_at,
-              std::max({settings_.recovery_grace, settings_.catchup_timeout, watch_.turn()}));
-    since(fault_transfer_at_, s_.health.fault_cooldown.value_or(settings_.fault_cooldown));
-    put(at_head_.hand_overs);
+              std::max({settings_.recovery_grace, settings_.catchup_timeout, settings_.succession.pace}));
+    since(fault_transfer_at_, s_.health.fault_cooldown);
+    // The times of the elections are left out, because a search covers less than a minute.
+    put(handed_over_at_ ? elections_.size() : 0);
+    if (s_.leads) text += std::string{reign_.paced ? "p" : ""} + (fitness() == Fitness::aged ? "a" : "");
     put(std::min(at_head_.futile_starts, 2U));
     if (at_head_.futile_starts >= 2) since(at_head_.futile_at, settings_.target_memory);
     if (reign_.start_failure) text += name_of(reign_.start_failure->why);
@@ -77,7 +78,7 @@ std::string Policy::fingerprint(Instant now) const {
         until((*pending)->deadline);
     }
     until(start_wait_);
-    until(headless_deadline());
+    until(dead_at());
     until(retry_at_);
     until(recheck_at_);
     until(reign_.settle_until);
@@ -124,7 +125,6 @@ std::string SequencerStart::fingerprint(Instant now) const {
         head(node_);
         text += number(posting_.value());
     }
-    if (too_large_) text += "L" + number(too_large_->value());
     if (phase_ == Phase::inserting) text += std::to_string((insert_until_ - now).count());
     return text;
 }
@@ -136,14 +136,15 @@ std::string Succession::fingerprint(Instant now) const {
     return text;
 }
 
-// The rest of the 5 minutes of distrust, the count of turns and the single gaps are left out. They would
+// The rest of the 5 minutes of distrust, the count of turns and the single timestamps are left out. They would
 // multiply the states, and act only after more time and more blocks than a search has.
 std::string BlockWatch::fingerprint(Instant now) const {
     std::string text = now < distrusted_until_ ? "Wd" : "W";
     if (begun_anew_) text += "s";
-    if (expected_since_ && limit() > turn_) text += "l";
-    if (expected_since_) text += capped(now - *expected_since_, timeout_) + capped(now - worked_at_, limit());
-    if (block_time_) text += std::to_string(block_time_->count());
+    if (expected_since_ && limit(Fitness::aged) > turn_) text += "l";
+    if (expected_since_)
+        text += capped(now - *expected_since_, timeout_) + capped(now - worked_at_, limit(Fitness::unhealthy));
+    if (block_time()) text += std::to_string(block_time()->count());
     return text;
 }
 
@@ -156,7 +157,7 @@ std::string Feed::fingerprint(Instant now) const {
             std::to_string(due(grace_, true).value()) + "," + capped(wait_until_ - now, Duration::max());
     for (const auto& [number, at] : recent_)
         if (number > last_seen_) text += capped(now - at, grace_);
-    if (posted_) text += "p" + capped(posted_->until - now, Duration::max());
+    if (posted_) text += "p" + capped(std::min(posted_->until, now + grace_ * 10) - now, Duration::max());
     return text;
 }
 

@@ -26,6 +26,9 @@ struct StoredChain {
 /// A head that has not moved for this long is not being built on. It is more than two blocks of any chain.
 inline constexpr Duration quiet_span = std::chrono::seconds{5};
 
+/// A busy program answers within this time.
+inline constexpr Duration silence_limit = std::chrono::seconds{2};
+
 /// The node builds on `own`, although its execution client still has the descendant `newest` as its head.
 struct Rewind {
     Head newest;
@@ -51,6 +54,8 @@ struct Standing {
     std::optional<Sighting> seen{};       ///< empty if nobody watches the node
     std::optional<Head> first_left{};     ///< as in peer_status::Status
     bool headless{false};                 ///< the consensus node has not told its own head at the last look
+    /// Set if a program refuses connections, or has told no head for `silence_limit`: since when.
+    std::optional<Instant> silent_since{};
     /// The block on which the node would build, if `newest` is that of its execution client.
     [[nodiscard]] Head own_head(const Head& newest) const {
         return rewind && rewind->newest == newest ? rewind->own : newest;

@@ -1,17 +1,15 @@
 #include "core/conductor/control/block_watch.hpp"
 
 #include <utility>
-#include <vector>
 
 namespace conductor::control {
 
 namespace {
 
-constexpr std::size_t fewest_gaps = 5;
-constexpr std::size_t most_gaps = 15;
 // A member whose sequencer fails unnoticed by its checks would otherwise outrank its successor again at once.
 constexpr Duration distrust_span = std::chrono::minutes{5};
-constexpr unsigned blocks_that_end_slowness = 5;
+// Heavy blocks recur, such as the first one of each epoch. Each would cost a round of short turns again.
+constexpr Duration slowness_lasts = std::chrono::minutes{10};
 
 }  // namespace
 
@@ -26,9 +24,8 @@ void BlockWatch::expect(Instant now, bool blocks) {
 // Each member times the reigns itself, so the turns need no report. One that ends at once was no turn.
 void BlockWatch::leader_changed(Instant now, bool was_led) {
     const auto reign = now - std::exchange(block_begun_at_, now);
-    if (was_led && reign >= shortest_turn() * 3 / 4)
-        vain_turns_ = reign >= long_turn_ * 3 / 4 ? 1 : vain_turns_ + 1;
-    if (stored_at_ && now - *stored_at_ >= long_turn_) slow_for_ = 0;
+    if (was_led && reign >= timeout_ * 3 / 4) vain_turns_ = reign >= long_turn_ * 3 / 4 ? 1 : vain_turns_ + 1;
+    if (now - stored_at_ >= long_turn_) slow_until_ = {};
 }
 
 void BlockWatch::begin_anew(Instant now) {
@@ -36,19 +33,10 @@ void BlockWatch::begin_anew(Instant now) {
     begun_anew_ = true;
 }
 
-void BlockWatch::block_stored(Instant now, BlockNumber number, bool own) {
-    if (stored_at_ && number == stored_.next()) gaps_.push_back(now - *stored_at_);
-    if (gaps_.size() > most_gaps) gaps_.pop_front();
-    if (gaps_.size() >= fewest_gaps) {
-        std::vector sorted(gaps_.begin(), gaps_.end());
-        std::ranges::sort(sorted);
-        block_time_ = sorted[sorted.size() / 2];
-    }
+void BlockWatch::block_stored(Instant now, BlockNumber number, std::uint64_t timestamp_s, bool own) {
+    block_time_.block_stored(number.value(), timestamp_s);
     const auto took = now - std::exchange(block_begun_at_, now);
-    if (stored_at_ && took > shortest_turn() && took <= long_turn_)
-        slow_for_ = blocks_that_end_slowness;
-    else if (slow_for_ > 0)
-        --slow_for_;
+    if (vain_turns_ > 0 && took > timeout_ && took <= long_turn_) slow_until_ = now + slowness_lasts;
     vain_turns_ = 0;
     stored_ = number;
     begun_anew_ = false;
@@ -57,33 +45,34 @@ void BlockWatch::block_stored(Instant now, BlockNumber number, bool own) {
 }
 
 void BlockWatch::give_up(Instant now, Term term) {
-    slow_for_ = 0;
+    slow_until_ = {};
     gave_up_in_ = term;
     distrusted_until_ = now + distrust_span;
     worked_at_ = now;
     begun_anew_ = false;
 }
 
-// The timeout fits a sequencer that is running. If all have had that, the cause is common, and the first block
-// after it may be slow.
-Duration BlockWatch::limit() const {
+Duration BlockWatch::limit(Fitness fitness) const {
+    // op-conductor gives up a leader whose head grows too old, and lets the next one build for ever.
+    if (timeout_ == Duration::zero()) return fitness == Fitness::aged ? turn_ : long_turn_;
     // The end of a turn discards the block in progress, so short turns alone would stop a chain whose nodes are
     // all slow. As many turns are long as is possible if no member is to wait for two of them. The first goes
     // to a node that has not been tried, because op-node stays busy with a discarded block.
     const bool tries_long = vain_turns_ >= std::max<std::size_t>(others_, 1);
-    if (tries_long || slow_for_ > 0) return long_turn_;
-    return timeout_ > Duration::zero() && worked_at_ >= distrusted_until_ ? timeout_ : turn_;
+    if (tries_long || worked_at_ < slow_until_) return long_turn_;
+    // The timeout fits a sequencer that is running. After a common fault, the first block may be slow.
+    return worked_at_ >= distrusted_until_ ? timeout_ : turn_;
 }
 
-std::optional<Instant> BlockWatch::deadline(bool healthy) const {
-    if (!expected_since_ || (healthy && timeout_ == Duration::zero())) return std::nullopt;
-    return worked_at_ + limit();
+std::optional<Instant> BlockWatch::deadline(Fitness fitness) const {
+    if (!expected_since_ || (fitness == Fitness::healthy && timeout_ == Duration::zero())) return std::nullopt;
+    return worked_at_ + limit(fitness);
 }
 
 // op-node publishes no old block, so an unhealthy leader's gossip may be fine.
-Overdue BlockWatch::overdue(Instant now, bool healthy, const peer_status::View& peers) const {
-    if (const auto due = deadline(healthy); due && now >= *due) return Overdue::commit;
-    return healthy ? gossip_lost(now, peers) : Overdue::nothing;
+Overdue BlockWatch::overdue(Instant now, Fitness fitness, const peer_status::View& peers) const {
+    if (const auto due = deadline(fitness); due && now >= *due) return Overdue::commit;
+    return fitness == Fitness::healthy ? gossip_lost(now, peers) : Overdue::nothing;
 }
 
 // One node may be deaf itself, so it takes two. And one of them must take the blocks from its log, because a

@@ -1,13 +1,13 @@
-// Notices that a leader's blocks do not come, or reach no other node (docs/design/control-loop.md#turns). It
-// also measures how often blocks arrive. All times are of the steady clock. Pure.
+// Notices that a leader's blocks do not come, or reach no other node (docs/design/control-loop.md#turns).
+// All times are of the steady clock. Pure.
 #pragma once
 
 #include <algorithm>
 #include <cstdint>
-#include <deque>
 #include <optional>
 #include <string>
 
+#include "core/conductor/control/block_time.hpp"
 #include "core/conductor/peer_status/table.hpp"
 #include "core/lib/base/clock.hpp"
 
@@ -20,6 +20,12 @@ enum class Overdue : std::uint8_t {
     gossip_ended,  ///< its earlier blocks have
     slow,          ///< its blocks come, but fall ever further behind the clock
     slowed,        ///< the same, and another member may well be faster
+};
+
+enum class Fitness : std::uint8_t {
+    healthy,
+    aged,  ///< it was healthy until its head grew too old in the wait for this block
+    unhealthy,
 };
 
 class BlockWatch {
@@ -40,35 +46,28 @@ public:
     /// node that keeps restarting would keep leadership.
     void begin_anew(Instant now);
     /// `own`: this member has produced it, and goes on leading.
-    void block_stored(Instant now, BlockNumber number, bool own);
+    void block_stored(Instant now, BlockNumber number, std::uint64_t timestamp_s, bool own);
     /// Ends the turn. If this member goes on leading, its next one begins.
     void give_up(Instant now, Term term);
 
-    /// Without a timeout, only a leader that is not `healthy` can be overdue.
-    [[nodiscard]] Overdue overdue(Instant now, bool healthy, const peer_status::View& peers) const;
-    /// When a commit will be overdue.
-    [[nodiscard]] std::optional<Instant> deadline(bool healthy) const;
+    [[nodiscard]] Overdue overdue(Instant now, Fitness fitness, const peer_status::View& peers) const;
+    /// When a commit will be overdue. Without a timeout, that never happens to a healthy leader.
+    [[nodiscard]] std::optional<Instant> deadline(Fitness fitness) const;
     /// The term in which this member has lately given up; zero if it has not.
     [[nodiscard]] Term gave_up_in(Instant now) const { return now < distrusted_until_ ? gave_up_in_ : Term{}; }
     /// The time that the present turn may last without a sign of work.
-    [[nodiscard]] Duration limit() const;
-    [[nodiscard]] Duration turn() const { return turn_; }
+    [[nodiscard]] Duration limit(Fitness fitness) const;
     /// Since when a block has been expected without a sign of work.
     [[nodiscard]] std::optional<Instant> idle_since() const {
         return expected_since_ ? std::optional{worked_at_} : std::nullopt;
     }
-    /// The median of the latest times between two blocks; empty until there are five.
-    [[nodiscard]] std::optional<Duration> block_time() const { return block_time_; }
-    [[nodiscard]] std::optional<Instant> next_block_at() const {
-        return stored_at_ && block_time_ ? std::optional{*stored_at_ + *block_time_} : std::nullopt;
-    }
+    [[nodiscard]] std::optional<Duration> block_time() const { return block_time_.median(); }
+    [[nodiscard]] Instant next_block_at() const { return stored_at_ + block_time().value_or(Duration{}); }
     /// See Policy::fingerprint().
     [[nodiscard]] std::string fingerprint(Instant now) const;
 
 private:
     [[nodiscard]] Overdue gossip_lost(Instant now, const peer_status::View& peers) const;
-
-    [[nodiscard]] Duration shortest_turn() const { return timeout_ > Duration::zero() ? timeout_ : turn_; }
 
     Duration timeout_;
     Duration turn_;
@@ -77,13 +76,12 @@ private:
     Instant worked_at_{};
     bool begun_anew_{false};
     BlockNumber stored_;
-    std::optional<Instant> stored_at_;
-    std::deque<Duration> gaps_;
-    std::optional<Duration> block_time_;
+    Instant stored_at_{};
+    BlockTime block_time_;
     Term gave_up_in_;
     Instant distrusted_until_{};
     Instant block_begun_at_{};
-    unsigned slow_for_{0};  ///< all turns are long until so many blocks have come in time
+    Instant slow_until_{};  ///< all turns are long until then
     std::size_t others_{0};
     std::size_t vain_turns_{0};  ///< of any leader, since the last block or from the last long turn on
 };

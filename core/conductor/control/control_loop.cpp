@@ -34,13 +34,9 @@ ControlLoop::~ControlLoop() {
 
 // ---- events -------------------------------------------------------------------------------------------------
 
-void ControlLoop::elected(Term term, bool by_chance, Duration relapse_wait) {
+void ControlLoop::elected(Term term, bool by_chance) {
     leaves_office_.store(false);
-    role_ = {.leads = true,
-             .term = term,
-             .leader_known = true,
-             .by_chance = by_chance,
-             .relapse_wait = relapse_wait};
+    role_ = {.leads = true, .term = term, .leader_known = true, .by_chance = by_chance};
     enqueue(role_);
 }
 

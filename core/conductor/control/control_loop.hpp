@@ -47,8 +47,7 @@ public:
 
     // Events from Raft. Report them in Raft's order, so that a loss of leadership arrives before the result of
     // the transfer that caused it.
-    /// The further arguments are as in RoleChanged.
-    void elected(Term term, bool by_chance = false, Duration relapse_wait = {});
+    void elected(Term term, bool by_chance = false);  ///< as in RoleChanged
     void stepped_down(Term term);
     void leader_changed(bool known);
     void head_moved(Head head, std::uint64_t timestamp_s = 0);
@@ -62,9 +61,7 @@ public:
     // Other events.
     void peers_seen(peer_status::View view) { enqueue(PeersSeen{std::move(view)}); }
     void node_judged(const Standing& standing) { enqueue(NodeJudged{standing}); }
-    void node_seen(const std::optional<Head>& head) {
-        enqueue(NodeSeen{head ? std::optional{head->number} : std::nullopt});
-    }
+    void node_seen(const NodeSeen& seen) { enqueue(seen); }
     void membership_changed(bool in_cluster) { enqueue(MembershipChanged{in_cluster}); }
     void founded() { enqueue(Founded{}); }
     void started_by_hand() { enqueue(StartedByHand{}); }

@@ -56,7 +56,7 @@ struct Line {
     Level level{Level::info};
     const char* message{""};
     const char* event{""};
-    std::vector<LogField> fields;
+    std::vector<LogField> fields{};
     Milestone milestone{Milestone::none};
     std::string
         cause{};  ///< why leadership or blocks are given up, or the caller that has changed the override

@@ -22,15 +22,22 @@ BlockNumber parent_of(BlockNumber number) {
 
 void Feed::block_stored(Instant now, BlockNumber number) {
     if (number != stored_.next()) recent_.clear();  // the blocks that were skipped count as old
-    while (!recent_.empty() && recent_.front().second < seen_at_ - grace_ - tolerated_lag) recent_.pop_front();
+    while (!recent_.empty() &&
+           recent_.front().second < std::max(seen_at_, now - refusal_counts_for) - grace_ - tolerated_lag)
+        recent_.pop_front();
     recent_.emplace_back(number, now);
     stored_ = number;
     fell_ = was_away_ = false;
 }
 
-void Feed::node_seen(Instant now, const std::optional<BlockNumber>& head) {
+void Feed::node_seen(Instant now, const NodeSeen& seen) {
+    const auto& head = seen.head;
+    // An answer that another one has overtaken would look like a fall.
+    if (head && *head < last_seen_ && now - seen.took < answered_at_) return;
     node_ = head;
-    seen_at_ = now;
+    silent_ = seen.silent;
+    seen_at_ = now - seen.took;
+    if (head) answered_at_ = now;
     was_away_ = !head || (was_away_ && *head < stored_);
     if (!head) return;
     const auto before = std::exchange(last_seen_, *head);
@@ -47,6 +54,10 @@ void Feed::node_seen(Instant now, const std::optional<BlockNumber>& head) {
     }
     posted_.reset();
     wait_until_ = {};
+}
+
+void Feed::post_accepted(Instant now) {
+    if (posted_) posted_->until = std::min(posted_->until, now + import_limit);
 }
 
 void Feed::refused(Instant now) {
@@ -66,7 +77,7 @@ BlockNumber Feed::due(Duration delay, bool published) const {
 }
 
 std::optional<Task> Feed::next(Instant now, bool published) {
-    if (posted_ && now >= posted_->until) refused(now);
+    if (posted_ && seen_at_ >= posted_->until) refused(now);
     if (now < wait_until_) return std::nullopt;
     if (posted_) {
         wait_until_ = now + import_poll;
@@ -76,13 +87,14 @@ std::optional<Task> Feed::next(Instant now, bool published) {
     // with its engine; a new block shows that the chain still has them.
     if (!node_ || fell_ || seen_at_ < moved_at_ + grace_ || *node_ >= due(grace_, published))
         return std::nullopt;
-    posted_ = {node_->next(), now + import_limit, now - fed_at_};
+    posted_ = {node_->next(), Instant::max(), now - fed_at_};
     return PostPayload{posted_->number};
 }
 
 peer_status::Continuation Feed::continuation(Instant now, bool published) const {
     using enum peer_status::Continuation;
-    if (!node_ || (*node_ < stored_ && now < refuses_until_)) return cannot;
+    if (!node_) return silent_ ? behind : cannot;
+    if (*node_ < stored_ && now < refuses_until_) return cannot;
     return *node_ < due(grace_ + tolerated_lag, published) ? behind : ready;
 }
 

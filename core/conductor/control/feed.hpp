@@ -12,14 +12,22 @@
 
 namespace conductor::control {
 
+/// The result of a question for the block on which the node would build.
+struct NodeSeen {
+    std::optional<BlockNumber> head;  ///< empty if the node does not tell
+    Duration took{};                  ///< the answer may be so old
+    bool silent{false};               ///< it may still answer
+};
+
 class Feed {
 public:
     /// Gossip gets `grace` to deliver a block.
     explicit Feed(Duration grace) : grace_{grace} {}
 
     void block_stored(Instant now, BlockNumber number);
-    /// The block on which the node would build; empty if it does not respond.
-    void node_seen(Instant now, const std::optional<BlockNumber>& head);
+    void node_seen(Instant now, const NodeSeen& seen);
+    /// The node has accepted the last post, and gets time to import it.
+    void post_accepted(Instant now);
     /// The node did not take a block, from this class or from a leader's start.
     void refused(Instant now);
 
@@ -56,7 +64,9 @@ private:
     std::deque<std::pair<BlockNumber, Instant>> recent_;  ///< when the newest blocks were stored
     std::optional<BlockNumber> node_;
     BlockNumber last_seen_;  ///< the same, but it outlasts a silence
-    Instant seen_at_{};
+    bool silent_{true};      ///< as in the last NodeSeen
+    Instant seen_at_{};      ///< when the node was asked
+    Instant answered_at_{};
     Instant moved_at_{};    ///< last, by a block that was not posted
     bool fell_{false};      ///< the head has fallen, and no block was stored since
     bool was_away_{false};  ///< since it last had the replicated head, or a block was stored

@@ -136,8 +136,7 @@ HealthStatus HealthAggregator::health(Instant now) const {
         stale = stale && fault == FaultClass::stale;
         partial = partial && fault == FaultClass::builder_partial;
         faults = faults && state.fault;
-        health.fault_cooldown =
-            std::max(health.fault_cooldown.value_or(Duration::zero()), check.settings.fault_cooldown);
+        health.fault_cooldown = std::max(health.fault_cooldown, check.settings.fault_cooldown);
         if (!std::exchange(health.healthy, false)) continue;  // the first failing gate gives the text
 
         health.fault = fault;

@@ -55,8 +55,8 @@ struct HealthStatus {
     bool unproven{false};      ///< a gate has had no result yet
     bool unreliable{false};    ///< a run of a gate has had no result within its `fault_cooldown`
     /// The minimum time between two transfers that are caused by `only_faults`: the largest value among the
-    /// failing gates. Empty: the default.
-    std::optional<Duration> fault_cooldown;
+    /// failing gates.
+    Duration fault_cooldown{};
     friend bool operator==(const HealthStatus&, const HealthStatus&) = default;
 };
 

@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "core/conductor/control/block_watch.hpp"
+#include "core/lib/base/clock.hpp"
 
 namespace conductor::control {
 
@@ -14,8 +14,7 @@ public:
     /// This leader has produced a block with that timestamp.
     void block_stored(Instant now, std::uint64_t timestamp_s);
     [[nodiscard]] bool has_seen_a_block() const { return mark_.has_value(); }
-    /// `nothing`, `slow` or `slowed`.
-    [[nodiscard]] Overdue verdict() const;
+    [[nodiscard]] bool falls_behind() const;
 
 private:
     struct Mark {
@@ -24,9 +23,7 @@ private:
     };
     std::optional<Mark> mark_;  ///< the block at which the lag last changed by a step
     std::uint64_t newest_s_{0};
-    Instant first_at_{};
     unsigned steps_lost_{0};  ///< since the lag last shrank
-    bool kept_pace_{false};   ///< at some time
 };
 
 }  // namespace conductor::control

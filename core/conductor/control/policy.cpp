@@ -13,6 +13,8 @@ namespace {
 
 constexpr Duration shortest_gossip_grace = std::chrono::milliseconds{500};
 constexpr Duration longest_gossip_grace = std::chrono::seconds{2};
+// A fault that comes with leading then costs 10 elections in the first minute, and 6 in each later one.
+constexpr std::size_t unpaced_elections = 4;
 
 }  // namespace
 
@@ -21,9 +23,8 @@ void apply_go_compat(PolicySettings& settings) {
     settings.rules.go_table = true;
     settings.rules.hold_partial = false;
     settings.transfer_at_shutdown = false;
-    settings.rules.startup_grace = false;
+    settings.rules.startup_grace_span = {};
     settings.start.repairs = false;
-    settings.start.starts_on_empty_log = false;
     settings.start.waits_for_peers = false;
 }
 
@@ -67,7 +68,6 @@ void Policy::check_invariants() const {
     CONDUCTOR_CHECK(s_.leads || (plan_ != Plan::start && plan_ != Plan::consult && plan_ != Plan::yield));
     CONDUCTOR_CHECK(!reign_.start_failure || reign_.start_failing_since);
     CONDUCTOR_CHECK(!newest_ || at_head_.offered >= newest_->number);
-    CONDUCTOR_CHECK(at_head_.hand_overs <= 2);
     // Every run, wait and call to Raft has its plan.
     CONDUCTOR_CHECK(run_.has_value() == (plan_ == Plan::hand_over || plan_ == Plan::yield));
     CONDUCTOR_CHECK(!start_wait_ || plan_ == Plan::start);
@@ -78,6 +78,8 @@ void Policy::check_invariants() const {
 
 void Policy::on(const RoleChanged& event) {
     watch_.leader_changed(now_, s_.hears_leader);
+    if (event.leader_known) elections_.push_back(now_);
+    if (elections_.size() > unpaced_elections + 1) elections_.pop_front();
     s_.hears_leader = event.leader_known || event.leads;
     s_.leader_known = s_.leader_known || s_.hears_leader;
     // A new term means that leadership was lost and regained between two events.
@@ -93,8 +95,7 @@ void Policy::leadership_lost() {
     s_.leads = false;
     watch_.expect(now_, false);
     // A transfer is counted here and not at its response, after which this member may still lead.
-    if (reign_.settle_until || (run_ && run_->transfer_begun()))
-        at_head_.hand_overs = std::min(at_head_.hand_overs + 1, 2U);
+    if (reign_.settle_until || (run_ && run_->transfer_begun())) handed_over_at_ = now_;
     reset_backoff();
     log(Level::info, "Leadership status changed", "leader_lost",
         {{"server", settings_.self.text()}, {"leader", false}, {"term", s_.term.value()}});
@@ -127,10 +128,12 @@ void Policy::leadership_gained(const RoleChanged& event) {
     reset_backoff();
     log(Level::info, "Leadership status changed", "leader_gained",
         {{"server", settings_.self.text()}, {"leader", true}, {"term", s_.term.value()}});
+    const auto minute_ago = now_ - std::chrono::minutes{1};
     reign_ = {.succession = Succession{settings_.succession},
               .elected_at = now_,
-              .rested_at = now_ + event.relapse_wait,
               .by_chance = event.by_chance,
+              .paced = handed_over_at_ > minute_ago && elections_.size() > unpaced_elections &&
+                       elections_.front() > minute_ago,
               .elected_idle = paused_or_not_ready()};
     // A plugin that keeps crashing on all members has results in between, so each member looks better at times.
     if (s_.health.unreliable) fault_transfer_at_ = now_;
@@ -191,10 +194,11 @@ void Policy::on(const HeadMoved& event) {
     }
     at_head_ = {.offered = event.head.number};
     if (!s_.leads) last_target_ = {};
+    if (paused_or_not_ready()) handed_over_at_.reset();  // its successor works, so leadership does not circle
     founder_ = founder_ && s_.leads;
     newest_ = event.head;
     const bool goes_on = s_.leads && s_.active == Active::yes && plan_ == Plan::none && !reign_.settle_until;
-    watch_.block_stored(now_, event.head.number, goes_on);
+    watch_.block_stored(now_, event.head.number, event.timestamp_s, goes_on);
     if (goes_on) reign_.lag.block_stored(now_, event.timestamp_s);
     feed_.block_stored(now_, event.head.number);
 }
@@ -206,8 +210,7 @@ void Policy::block_offered(Instant at, BlockNumber number) {
 }
 
 void Policy::on(const NodeSeen& event) {
-    engine_silent_ = !event.head;
-    feed_.node_seen(now_, event.head);
+    feed_.node_seen(now_, event);
     // An op-node whose engine has come back short stays active, and builds nothing. It is repaired as after a
     // rival.
     const bool controls =
@@ -216,8 +219,6 @@ void Policy::on(const NodeSeen& event) {
 }
 
 void Policy::on(const NodeReady&) {
-    // Earlier queries may have failed only because the driver or the node was still starting.
-    awaits_active_ = !s_.ready && s_.active == Active::unknown;
     s_.ready = true;
     s_.grace_from = now_;  // the startup grace period begins now
     refresh_due_ = true;
@@ -295,13 +296,13 @@ void Policy::on(const Answered& event) {
     for (auto* pending : {&node_, &raft_}) {
         if (!*pending || (*pending)->call != event.call) continue;
         const auto task = (*pending)->task;
+        const auto took = now_ + limit_of(task) - (*pending)->deadline;
         pending->reset();
-        if (pending == &node_ && !std::holds_alternative<Failed>(event.answer)) node_asked_since_.reset();
         if (const auto* head = std::get_if<HeadIs>(&event.answer);
             head && std::holds_alternative<AskHead>(task)) {
             const auto number = s_.node.own_head(head->head).number;
             if (feed_.node_head() && number > feed_.node_head()) watch_.node_worked(now_);
-            feed_.node_seen(now_, number);
+            feed_.node_seen(now_, {number, took});
         }
         deliver(task, event.answer);
         return;
@@ -375,8 +376,8 @@ std::optional<Instant> Policy::next_deadline() const {
     consider(reign_.settle_until ? reign_.settle_until
                                  : retry_at_);  // no retry begins while a transfer settles
     consider(recheck_at_);
-    if (const auto due = watch_.deadline(s_.health.healthy); due > now_) consider(due);
-    if (const auto due = headless_deadline(); due > now_) consider(due);
+    if (const auto due = watch_.deadline(fitness()); due > now_) consider(due);
+    if (const auto due = dead_at(); due > now_) consider(due);
     if (const auto due = feed_.deadline(); due > now_) consider(due);
     return next;
 }
@@ -386,8 +387,6 @@ std::optional<Instant> Policy::next_deadline() const {
 void Policy::advance() {
     if (finished_) return;
     watch_.expect(now_, expects_blocks());
-    headless_since_ =
-        engine_silent_ || s_.node.headless ? std::optional{headless_since_.value_or(now_)} : std::nullopt;
     if (s_.stopping) {
         // During shutdown only a failed stop is retried.
         if (plan_ == Plan::none && (!retry_at_ || now_ >= *retry_at_)) begin_stop(LoopAction::stop);
@@ -396,10 +395,6 @@ void Policy::advance() {
     if (paused_or_not_ready()) return while_idle();
     reign_.elected_idle = false;
     if (s_.leads) s_.started_by = StartedBy::loop;
-    if (s_.leads && awaits_active_) {
-        if (!node_) issue(AskActive{});
-        return;
-    }
 
     judge_succession();
     const auto choice = next_action(now_, s_, settings_.rules);

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <optional>
 #include <string>
@@ -54,10 +55,8 @@ struct PolicySettings {
     Duration long_turn{std::chrono::seconds{23}};
     Duration catchup_timeout{std::chrono::seconds{9}};    ///< `control.catchup-timeout`
     Duration recovery_grace{std::chrono::seconds{30}};    ///< `control.recovery-grace`
-    Duration fault_cooldown{std::chrono::seconds{60}};    ///< if the health status has none
     Duration stop_soft_timeout{std::chrono::seconds{1}};  ///< `control.stop-soft-timeout`
     Duration node_limit{std::chrono::seconds{10}};        ///< `node.rpc-timeout`: one call to the node
-    Duration refresh_limit{std::chrono::seconds{5}};      ///< for AskActive
     Duration confirm_limit{std::chrono::seconds{5}};      ///< `raft.apply-timeout`
     Duration transfer_limit{std::chrono::seconds{5}};     ///< `raft.transfer-timeout`
     Duration rank_limit{std::chrono::milliseconds{500}};
@@ -77,7 +76,6 @@ struct RoleChanged {
     Term term;
     bool leader_known{false};  ///< this member or another is known to lead now
     bool by_chance{false};     ///< it has won an election that no leader has asked for
-    Duration relapse_wait{};   ///< its own, at the election
 };
 /// The health status after a round of checks, changed or not. It also makes the policy ask whether the node
 /// sequences.
@@ -97,9 +95,6 @@ struct NodeReady {};
 struct SiblingRefused {};  ///< this leader refused a conflicting payload at the head
 struct NodeJudged {
     Standing standing;
-};
-struct NodeSeen {
-    std::optional<BlockNumber> head;  ///< empty if the node does not respond
 };
 struct MembershipChanged {
     bool in_cluster{true};
@@ -174,8 +169,6 @@ public:
     /// The same for an operator's transfer while no flashblocks are relayed; empty unless a seal is near.
     [[nodiscard]] std::optional<Duration> seal_wait(Instant now) const;
     [[nodiscard]] bool witness() const { return settings_.witness; }
-    /// The time of the first call to the node that no success has followed.
-    [[nodiscard]] std::optional<Instant> node_asked_since() const { return node_asked_since_; }
     [[nodiscard]] const Situation& situation() const { return s_; }
     /// The failure of the last start; empty if it succeeded or there was none in this term.
     [[nodiscard]] const std::optional<StartFailure>& start_refusal() const { return reign_.start_failure; }
@@ -211,17 +204,17 @@ private:
         Succession succession;
         LagWatch lag{};
         Instant elected_at{};
-        Instant rested_at{};                     ///< the end of its own wait after a relapse
+        std::optional<Instant> healthy_at{};     ///< last; the checks lag, so the first seconds do not count
         std::optional<Instant> failing_since{};  ///< of its checks
         std::optional<Instant> settle_until{};
         std::optional<StartFailure> start_failure{};
         std::optional<Instant> start_failing_since{};
         bool by_chance{false};
+        bool paced{false};  ///< see held_until()
         bool waived{false};
         bool elected_idle{false};  ///< paused or not ready ever since the election
         bool yielded{false};       ///< has tried to yield
         bool warned_no_successor{false};
-        bool passed_checks{false};  ///< at some time
     };
     /// What holds until the replicated head moves, whoever leads.
     struct AtHead {
@@ -229,7 +222,6 @@ private:
         bool started{false};        ///< on this head, and the node has offered no rival since
         unsigned futile_starts{0};  ///< each was followed by a rival
         Instant futile_at{};
-        unsigned hand_overs{0};
         std::optional<StartFailure> refusal{};  ///< the last one that the node gave
     };
 
@@ -281,8 +273,10 @@ private:
     void refused(const StartFailure& refusal);
     void judge_succession();
     [[nodiscard]] peer_status::Rank own_rank() const;
-    /// From when on a node that shows no head counts as failed; empty if it shows one.
-    [[nodiscard]] std::optional<Instant> headless_deadline() const;
+    [[nodiscard]] Fitness fitness() const;
+    /// From when on a silent node counts as dead; empty if it answers.
+    [[nodiscard]] std::optional<Instant> dead_at() const;
+    [[nodiscard]] bool node_is_dead() const { return dead_at().value_or(Instant::max()) <= now_; }
     [[nodiscard]] bool tries_unknown(const peer_status::Rank& own) const;
     [[nodiscard]] Successors members_that_follow_l1() const;
     void step_aside();
@@ -341,16 +335,15 @@ private:
     Feed feed_;
     Verdict verdict_;
     std::optional<std::vector<Contact>> contacts_;  ///< empty until set_contacts()
-    std::optional<Instant> node_asked_since_;
-    bool engine_silent_{false};  ///< at the last look
-    std::optional<Instant> headless_since_;
+    bool node_refuses_{false};                      ///< the last AskActive got an error, and not only silence
+    std::deque<Instant> elections_;                 ///< the latest ones, of any member
+    std::optional<Instant> handed_over_at_;
     std::optional<Instant> retry_at_;
     std::optional<Instant> recheck_at_;
     std::optional<Instant> shutdown_deadline_;
     bool finished_{false};
     bool refresh_due_{true};
-    bool awaits_active_{false};  ///< a leader does not act until the first query after NodeReady has ended
-    bool stop_denied_{false};    ///< the node confirmed a stop but kept sequencing
+    bool stop_denied_{false};  ///< the node confirmed a stop but kept sequencing
     bool health_is_new_{false};
     std::vector<OperatorRequestId> resumes_;
     std::vector<OperatorRequestId> transfers_;  ///< they wait for the stop

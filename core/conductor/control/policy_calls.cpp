@@ -17,7 +17,6 @@ void Policy::issue(Task task) {
     if (starts || stops) CONDUCTOR_CHECK(!paused_or_not_ready());  // invariant "quiet pause"
     if (starts) CONDUCTOR_CHECK(s_.leads);                         // invariant "confirmed start"
     if (std::holds_alternative<AskActive>(task)) refresh_due_ = false;
-    if (target == CallTarget::node && !node_asked_since_) node_asked_since_ = now_;
     if (starts) log_step("starting sequencer", "seq_start");
     if (stops) log_step("stopping sequencer", "seq_stop");
     if (std::holds_alternative<PostPayload>(task)) log(Level::debug, "posting unsafe head to op-node", "", {});
@@ -27,8 +26,7 @@ void Policy::issue(Task task) {
 }
 
 Duration Policy::limit_of(const Task& task) const {
-    if (target_of(task) == CallTarget::node)
-        return std::holds_alternative<AskActive>(task) ? settings_.refresh_limit : settings_.node_limit;
+    if (target_of(task) == CallTarget::node) return settings_.node_limit;
     if (std::holds_alternative<AwaitCommit>(task)) return commit_wait().value_or(Duration::zero());
     if (std::holds_alternative<RankTargets>(task)) return settings_.rank_limit;
     if (std::holds_alternative<TransferLeadership>(task)) return settings_.transfer_limit;

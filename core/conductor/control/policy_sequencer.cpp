@@ -54,16 +54,16 @@ void Policy::follow() {
         log(Level::error, "server (follower) is not healthy", "follower_unhealthy",
             {{"server", settings_.self.text()}});
     action_succeeded();
-    refresh_if_due();
     // op-node would take the blocks of a dropped branch again, and then stay on it.
     const bool doomed = std::ranges::any_of(s_.peers.rows, [this](const auto& row) {
         return row.status.first_left && feed_.node_head() < row.status.first_left->number;
     });
     const bool feeds = goes_by_ancestry() && settings_.depth > 1 && !s_.overridden && !s_.node_silent &&
                        s_.node.may_lead() && !doomed && !drops_posted(now_);
-    if (!feeds) return feed_.abandon();
-    auto task = node_ ? std::nullopt : feed_.next(now_, head_is_published());
-    if (!task) return;
+    if (!feeds) feed_.abandon();
+    // The post goes first, because on a slow node the next query is always due.
+    auto task = node_ || !feeds ? std::nullopt : feed_.next(now_, head_is_published());
+    if (!task) return refresh_if_due();
     if (const auto* post = std::get_if<PostPayload>(&*task)) {
         out_.counts.push_back({Counter::fed, true});
         if (feed_lines_.pass(now_, "posted"))
@@ -76,7 +76,9 @@ void Policy::follow() {
 
 void Policy::feed_answered(const Answer& answer) {
     plan_ = Plan::none;
-    if (std::holds_alternative<Failed>(answer)) feed_.refused(now_);
+    const auto* failed = std::get_if<Failed>(&answer);
+    if (!failed) return feed_.post_accepted(now_);
+    failed->kind == FailureKind::timed_out ? feed_.abandon() : feed_.refused(now_);
 }
 
 bool Policy::head_is_published() const {
@@ -106,13 +108,13 @@ void Policy::fill(Instant now, peer_status::Status& status) const {
     status.priority = settings_.priority;
     status.drops_head = at_head_.refusal && at_head_.refusal->why == StartRefusal::left;
     const bool lacks_head = status.drops_head || (newest_ && feed_.node_head() < newest_->number);
-    const bool unusable = s_.active == Active::unknown || s_.node_silent || !s_.node.may_lead() ||
-                          (drops_posted(now) && lacks_head) ||
-                          (!s_.health.healthy && s_.health.fault == FaultClass::node_down);
+    using enum peer_status::Continuation;
+    const bool unusable =
+        (s_.node_silent && node_refuses_) || !s_.node.may_lead() || (drops_posted(now) && lacks_head);
+    // Silence excludes no member. It may be the only one that is left, and merely slow.
+    const bool doubtful = s_.active == Active::unknown || s_.node_silent || s_.node.headless;
     status.continuation =
-        unusable ? peer_status::Continuation::cannot : feed_.continuation(now, head_is_published());
-    if (s_.node.headless)
-        status.continuation = std::min(status.continuation, peer_status::Continuation::behind);
+        unusable ? cannot : std::min(feed_.continuation(now, head_is_published()), doubtful ? behind : ready);
     if (!s_.leads) status.gossip_missing = feed_.gossip_missing(now);
 }
 
@@ -195,8 +197,8 @@ void Policy::refused(const StartFailure& refusal) {
 }
 
 void Policy::active_reported(const Answer& answer) {
-    awaits_active_ = false;
     s_.node_silent = std::holds_alternative<Failed>(answer);
+    node_refuses_ = s_.node_silent && std::get<Failed>(answer).kind != FailureKind::timed_out;
     if (const auto* failed = std::get_if<Failed>(&answer)) {
         answer_resumes("cannot resume because failed to get sequencer active status: " + failed->text);
         if (!paused_or_not_ready() && plan_ == Plan::none && action_ == LoopAction::ask_active &&

@@ -37,14 +37,21 @@ void Policy::judge_succession() {
     if (!s_.leads) return;
     watch_.set_others(members_with_turns(s_.peers));
     const auto own = own_rank();
-    reign_.passed_checks = reign_.passed_checks || own.passes;
-    out_.poll = !own.passes && !reign_.failing_since;
-    reign_.failing_since = own.passes ? std::nullopt : std::optional{reign_.failing_since.value_or(now_)};
-    auto overdue = watch_.overdue(now_, s_.health.healthy, s_.peers);
-    // The standbys have the same old head, so no rank shows that they are better than a slow leader.
+    if (s_.health.healthy && now_ >= reign_.elected_at + settings_.succession.settle) reign_.healthy_at = now_;
+    const bool fails = !own.passes || node_is_dead();
+    out_.poll = fails && !reign_.failing_since;
+    reign_.failing_since = fails ? std::optional{reign_.failing_since.value_or(now_)} : std::nullopt;
+    auto overdue = watch_.overdue(now_, fitness(), s_.peers);
+    // The standbys have the same old head, so no rank shows that they are better than a slow leader. One that
+    // was never healthy probably shares the fault of the last leader.
     const bool too_old = !s_.health.healthy && s_.health.fault == FaultClass::stale;
-    if (overdue == Overdue::nothing && too_old && expects_blocks() && !settings_.rules.go_table)
-        overdue = reign_.lag.verdict();
+    if (overdue == Overdue::nothing && too_old && expects_blocks() && !settings_.rules.go_table &&
+        reign_.lag.falls_behind())
+        overdue = reign_.healthy_at ? Overdue::slowed : Overdue::slow;
+    std::vector<ServerId> failed;
+    for (const auto& [id, age] : failed_targets())  // a new report outdates the failure sooner
+        if (const auto* row = s_.peers.find(id); age < settings_.succession.pace || !row || !row->known)
+            failed.push_back(id);
     // The blocks of a node above the log are lost unless this member stores them. And op-conductor's table
     // leaves only one question open: how long an unhealthy sequencer may run.
     const bool keeps_blocks = s_.node.unstored || (newest_ && feed_.node_head() > newest_->number);
@@ -58,18 +65,17 @@ void Policy::judge_succession() {
             now_, {.peers = s_.peers,
                    .own = own,
                    .overdue = overdue,
-                   .had_a_turn = watch_.gave_up_in(now_) != Term{},
                    .tries_unknown = tries_unknown(own),
-                   .failed = failed_targets(),
+                   .failed = std::move(failed),
                    .lacks_builder = !own.passes && s_.health.only_partial,
                    .followers_of_l1 = members_that_follow_l1(),
                    .has_produced = reign_.lag.has_seen_a_block(),
-                   .relapsed = now_ < reign_.rested_at,
+                   .dead_since = node_is_dead() ? s_.node.silent_since : std::nullopt,
                    .failing_since = reign_.failing_since,
                    .won_at = reign_.by_chance ? std::optional{reign_.elected_at} : std::nullopt});
     s_.has_successor = verdict_.motive != Motive::none;
     s_.may_hand_over = now_ >= held_until();
-    recheck_at_ = s_.may_hand_over ? verdict_.recheck_at : held_until();
+    if (!s_.may_hand_over) recheck_at_ = held_until();
     if (overdue == Overdue::commit && !s_.has_successor) watch_.give_up(now_, s_.term);
 }
 
@@ -85,9 +91,8 @@ peer_status::Rank Policy::own_rank() const {
         .priority = settings_.priority};
     constexpr Duration usual = std::chrono::seconds{2};
     const auto block_time = settings_.depth_by_block_time ? watch_.block_time().value_or(usual) : usual;
-    // So many blocks come in the usual time. The tenth more keeps jitter from rounding that down.
-    const auto factor =
-        std::min<Duration::rep>(usual * 11 / 10 / std::clamp(block_time, usual / 10, usual), 10);
+    // So many blocks come in the usual time.
+    const auto factor = usual / std::clamp(block_time, usual / 10, usual);
     const auto head = feed_.node_head();
     const bool far_behind =
         head && newest_ && !s_.node.left_since && s_.active != Active::yes &&
@@ -95,21 +100,25 @@ peer_status::Rank Policy::own_rank() const {
     // A node that does not answer its conductor may still build, so it is not ruled out before a block is
     // overdue.
     if (far_behind || (!health.healthy && health.fault == FaultClass::node_down)) rank.continuation = behind;
-    if (const auto due = headless_deadline(); due && now_ >= *due) rank.continuation = behind;
     // A stop does not make a node that offers rivals drop its block.
-    if (s_.node.offers_rival || (reign_.start_failure && rules_out_node(reign_.start_failure->why)))
+    if (node_is_dead() || s_.node.offers_rival ||
+        (reign_.start_failure && rules_out_node(reign_.start_failure->why)))
         rank.continuation = cannot;
     return rank;
 }
 
-// The health checks ask only op-node, and excuse an empty head for a while. A busy engine misses a look too,
-// and a reset takes a moment, so the node must also have offered no block for longer than the usual block time.
-std::optional<Instant> Policy::headless_deadline() const {
-    constexpr Duration without_head = std::chrono::milliseconds{1200};  // two looks
-    constexpr Duration without_block = std::chrono::milliseconds{2250};
+Fitness Policy::fitness() const {
+    if (s_.health.healthy) return Fitness::healthy;
+    const bool aged = s_.health.fault == FaultClass::stale && reign_.healthy_at >= watch_.idle_since();
+    return aged ? Fitness::aged : Fitness::unhealthy;
+}
+
+// The health checks ask only op-node, and wait long for it. A node that does not answer its conductor may still
+// build, so it must also have offered no block for longer than the usual block time.
+std::optional<Instant> Policy::dead_at() const {
     const auto idle_since = watch_.idle_since();
-    if (!headless_since_ || !idle_since) return std::nullopt;
-    return std::max(*headless_since_ + without_head, *idle_since + without_block);
+    if (!s_.node.silent_since || !idle_since) return std::nullopt;
+    return *idle_since + silence_limit * 9 / 8;
 }
 
 bool Policy::overrules_log() const {
@@ -129,19 +138,19 @@ bool Policy::tries_unknown(const peer_status::Rank& own) const {
     const auto led_for = now_ - reign_.elected_at;
     if (!s_.health.healthy && s_.health.fault == FaultClass::node_down) return true;
     if (own.continuation == peer_status::Continuation::behind) return led_for >= settings_.catchup_timeout;
-    return !own.passes && (reign_.passed_checks || led_for >= settings_.recovery_grace);
+    return !own.passes && (reign_.healthy_at || led_for >= settings_.recovery_grace);
 }
 
-// A report can be outdated, so a member may hand over twice at once. From then on, until a block comes, it
-// leads for a whole turn first. A check that is broken on all members must not move leadership in circles
-// either.
+// Some faults come with leading, so a member looks sound again as soon as it has handed over. If leadership
+// circles, such a member first leads for a while. A turn without any block has its own length. A check that is
+// broken on all members must not move leadership in circles either.
 Instant Policy::held_until() const {
-    const auto pace = settings_.rules.go_table ? go_table_pace : watch_.turn();
-    const auto paced = at_head_.hand_overs >= 2 ? reign_.elected_at + pace : Instant::min();
-    if (!s_.health.only_faults || !fault_transfer_at_ ||
-        (watch_.deadline(false) && now_ >= *watch_.deadline(false)))
-        return paced;
-    return std::max(paced, *fault_transfer_at_ + s_.health.fault_cooldown.value_or(settings_.fault_cooldown));
+    const bool turn_ended = watch_.deadline(fitness()).value_or(Instant::max()) <= now_;
+    const auto pace = settings_.rules.go_table ? go_table_pace : settings_.succession.pace;
+    const bool holds = reign_.paced && (!turn_ended || reign_.lag.has_seen_a_block());
+    const auto paced = holds ? reign_.elected_at + pace : Instant::min();
+    if (!s_.health.only_faults || !fault_transfer_at_ || turn_ended) return paced;
+    return std::max(paced, *fault_transfer_at_ + s_.health.fault_cooldown);
 }
 
 // The blocks of an override are published without a commit. A transfer would stop that chain or fork it. And an
@@ -153,8 +162,7 @@ bool Policy::expects_blocks() const {
            reign_.start_failure->why == StartRefusal::start_failed || rules_out_node(reign_.start_failure->why);
 }
 
-// The wait does not follow the observed block time, which is far too short after a catch-up. A transfer that
-// begins too early meets the seal of the next block, and kona-node publishes that block without a commit.
+// An early transfer meets the seal of the next block, which kona-node publishes without a commit.
 std::optional<Duration> Policy::commit_wait() const {
     if (!s_.leads || !s_.sequencing() || !watch_.block_time() || settings_.rules.go_table) return std::nullopt;
     return longest_commit_wait;
@@ -216,16 +224,21 @@ void Policy::step_aside() {
     request.raft_may_choose =
         blind || request.successors.empty() || (!s_.health.healthy && s_.health.fault == FaultClass::node_down);
     request.after_commit = motive == Motive::planned && commit_wait();
-    begin_hand_over(
-        Plan::hand_over, std::move(request),
-        gives_up ? std::min(settings_.stop_soft_timeout, overdue_stop_wait) : settings_.stop_soft_timeout);
+    begin_hand_over(Plan::hand_over, std::move(request),
+                    gives_up || node_is_dead() ? std::min(settings_.stop_soft_timeout, overdue_stop_wait)
+                                               : settings_.stop_soft_timeout);
 }
 
 void Policy::explain_hand_over() {
     const auto motive = verdict_.motive;
+    const auto hands_on = [this](std::string why, const std::string& error) {
+        log(Level::warn, "another voter should lead", "lead_handed_on",
+            {{"why", std::move(why)}, {"err", error}});
+        mark(Milestone::start_given_up, error);
+    };
     if (motive == Motive::overdue || motive == Motive::gossip) {
         const bool gossip = motive == Motive::gossip;
-        const auto limit = go_duration(watch_.limit());
+        const auto limit = go_duration(watch_.limit(fitness()));
         log(Level::error,
             gossip ? "no other node receives the blocks, handing over" : "no block comes, handing over",
             gossip ? "gossip_lost" : "block_overdue", {{"timeout", limit}, {"head", newest_->number.value()}});
@@ -235,21 +248,13 @@ void Policy::explain_hand_over() {
         log(Level::error, "the blocks fall ever further behind the clock, handing over", "falls_behind",
             {{"head", newest_->number.value()}});
         mark(Milestone::start_given_up, "its blocks fall ever further behind the clock");
-    } else if (motive == Motive::outranked && headless_since_ && s_.health.healthy) {
-        const std::string why =
-            engine_silent_ ? "its execution client does not respond" : "its node has no head";
-        log(Level::warn, "another voter should lead", "lead_handed_on",
-            {{"why", std::string{name_of(StartRefusal::head_unreadable)}}, {"err", why}});
-        mark(Milestone::start_given_up, why);
     } else if (motive == Motive::overruled) {
-        const std::string why = "other nodes have followed a reorganisation of L1, and this one has not";
-        log(Level::warn, "another voter should lead", "lead_handed_on",
-            {{"why", std::string{"overruled"}}, {"err", why}});
-        mark(Milestone::start_given_up, why);
-    } else if (reign_.start_failure && motive == Motive::unable) {
-        log(Level::warn, "another voter should lead", "lead_handed_on",
-            {{"why", std::string{name_of(reign_.start_failure->why)}}, {"err", reign_.start_failure->text}});
-        mark(Milestone::start_given_up, reign_.start_failure->text);
+        hands_on("overruled", "other nodes have followed a reorganisation of L1, and this one has not");
+    } else if (motive == Motive::unable && node_is_dead()) {
+        hands_on(name_of(StartRefusal::head_unreadable),
+                 feed_.node_head() ? "its node has no head" : "its execution client does not respond");
+    } else if (motive == Motive::unable && reign_.start_failure) {
+        hands_on(name_of(reign_.start_failure->why), reign_.start_failure->text);
     } else if (reign_.start_failure && !s_.health.healthy) {
         log(Level::error, "failed to start sequencer, transferring leadership instead", "seq_start_failed",
             {{"server", settings_.self.text()}, {"err", reign_.start_failure->text}});

@@ -91,7 +91,6 @@ StartStep SequencerStart::waited() {
 void SequencerStart::reset() {
     phase_ = Phase::idle;
     warned_unknown_ = false;
-    too_large_.reset();
 }
 
 // Confirms leadership and the replicated head by a read-index request. This is repeated after every repair,
@@ -111,7 +110,7 @@ StartAction SequencerStart::confirmed(const Answer& answer, const StartInputs& i
         return refuse({.why = StartRefusal::unconfirmed, .text = prefix + "leadership changed meanwhile"});
     replicated_ = confirmed.head;
     postable_from_ = confirmed.postable_from;
-    if (!replicated_ && !settings_.starts_on_empty_log)
+    if (!replicated_ && !settings_.waits_for_peers)
         return refuse({.why = StartRefusal::no_unsafe_head, .text = "no unsafe head"});
     phase_ = Phase::reading_head;
     return Task{AskHead{}};
@@ -224,8 +223,6 @@ StartAction SequencerStart::from_empty(const StartInputs& inputs) {
 StartAction SequencerStart::repair_gap() {
     const auto next = node_.number.next();
     const bool in_log = postable_from_ && *postable_from_ <= next;
-    if (too_large_ == next)
-        return refuse({.why = StartRefusal::post_too_large, .text = mismatch, .alarm = true});
     if (settings_.repairs && settings_.posts_gaps ? in_log : next == replicated_->number)
         return post_next(next);
     return refuse({.why = StartRefusal::behind, .text = mismatch});
@@ -247,13 +244,13 @@ StartAction SequencerStart::posted(Instant now, const Answer& answer, const Star
             return refuse({.why = StartRefusal::payload_corrupt, .text = failed->text, .alarm = true});
         if (failed->kind != FailureKind::refused)
             return refuse({.why = StartRefusal::post_failed, .text = failed->text});
-        too_large_ = posting_;
         return refuse({.why = StartRefusal::post_too_large, .text = mismatch, .alarm = true});
     }
     // op-conductor starts at once, although the node usually refuses because the payload is not its head yet.
     if (!settings_.repairs) return start(inputs, *replicated_);
     phase_ = Phase::inserting;
     insert_until_ = now + settings_.insert_limit;
+    asked_at_ = now;
     return Task{AskHead{}};
 }
 
@@ -262,8 +259,9 @@ StartAction SequencerStart::inserted(Instant now, const Answer& answer, const St
         node_ = inputs.node.own_head(head->head);
         if (node_.number >= posting_) return node_.number >= replicated_->number ? confirm() : repair_gap();
     }
-    if (now >= insert_until_) return refuse({.why = StartRefusal::not_inserted, .text = mismatch});
-    return WaitUntil{std::min(now + settings_.poll_period, insert_until_)};
+    if (asked_at_ >= insert_until_) return refuse({.why = StartRefusal::not_inserted, .text = mismatch});
+    asked_at_ = std::clamp(insert_until_, now, now + settings_.poll_period);
+    return WaitUntil{asked_at_};
 }
 
 // The node is above the replicated head. Its newest block may be committed if the replicated head is an

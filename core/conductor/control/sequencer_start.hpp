@@ -19,10 +19,9 @@
 namespace conductor::control {
 
 struct StartSettings {
-    bool repairs{true};              ///< false: repair only a gap of one block, as op-conductor does
-    bool posts_gaps{true};           ///< false: only that limit applies, and the other repairs stay
-    bool starts_on_empty_log{true};  ///< false: never start on an empty log
-    bool waits_for_peers{true};      ///< a member that is overridden or ahead prevents the start
+    bool repairs{true};          ///< false: repair only a gap of one block, as op-conductor does
+    bool posts_gaps{true};       ///< false: only that limit applies, and the other repairs stay
+    bool waits_for_peers{true};  ///< false under `compat=go`: no report holds back or allows a start
     Duration insert_limit{std::chrono::seconds{2}};  ///< for a posted payload to become the node's head
     /// For the other members to report that their nodes have left the replicated head too.
     Duration second_opinion_limit{std::chrono::seconds{1}};
@@ -161,8 +160,8 @@ private:
     Head unstored_;  ///< the newest block of an override, on the node of `overrider_`
     ServerId overrider_;
     BlockNumber posting_;
-    std::optional<BlockNumber> too_large_;  ///< the node has refused it in this term, and would again
     Instant insert_until_{};
+    Instant asked_at_{};  ///< for the head; a slow answer does not show what the node has imported meanwhile
     bool warned_unknown_{false};  ///< in this term
 };
 

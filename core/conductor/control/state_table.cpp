@@ -20,8 +20,7 @@ Choice as_follower(Instant now, const Situation& s, const LoopRules& rules) {
     }
     // A member that restarts beside its running sequencer may be elected in a moment.
     const auto grace_ends = s.grace_from + rules.startup_grace_span;
-    if (rules.startup_grace && !s.leader_known && now < grace_ends)
-        return {LoopAction::leave_running, grace_ends};
+    if (!s.leader_known && now < grace_ends) return {LoopAction::leave_running, grace_ends};
     return {LoopAction::stop};
 }
 

@@ -25,9 +25,8 @@ enum class StartedBy : std::uint8_t {
 };
 
 struct LoopRules {
-    bool go_table{false};      ///< an unhealthy leader acts as op-conductor does
-    bool startup_grace{true};  ///< no stop until a leader is known or the grace period ends
-    bool hold_partial{true};   ///< `rollup-boost.hold-partial`
+    bool go_table{false};                                  ///< an unhealthy leader acts as op-conductor does
+    bool hold_partial{true};                               ///< `rollup-boost.hold-partial`
     Duration startup_grace_span{std::chrono::seconds{3}};  ///< `control.startup-grace`
 };
 

@@ -33,12 +33,7 @@ Successors grouped(const peer_status::View& peers, const Order& order) {
 }
 
 bool has_failed(const LeaderFacts& facts, const PeerEntry& row) {
-    return std::ranges::count(facts.failed, row.member.id, &FailedTarget::id) > 0;
-}
-
-// If a member does not tell, this leader's own wait stands in: leadership has then gone round once already.
-bool has_rested(const LeaderFacts& facts, const Candidate& member) {
-    return member.row->status.relapse_wait ? member.rested : !facts.relapsed;
+    return std::ranges::count(facts.failed, row.member.id) > 0;
 }
 
 // A report from before this leader's failure cannot show that the cause has hit that member too. A member
@@ -52,23 +47,14 @@ bool awaits_report(const LeaderFacts& facts, const Candidate& member) {
 
 // The member whose last turn is longest ago comes first, whatever its rank. Otherwise the two best would take
 // turns for ever, while only a third one can produce.
-Successors next_in_turn(const LeaderFacts& facts, Continuation least) {
+Successors next_in_turn(const LeaderFacts& facts) {
     return grouped(facts.peers, [&](const Candidate& member) {
         const auto& row = *member.row;
         const auto& rank = member.rank;
         const bool tried_in_vain = !row.known && has_failed(facts, row);
         const std::tuple key{!tried_in_vain, rank.trusted, UINT64_MAX - row.status.gave_up_in.value(), rank};
-        return rank.continuation >= least ? std::optional{key} : std::nullopt;
+        return rank.continuation != Continuation::cannot ? std::optional{key} : std::nullopt;
     });
-}
-
-// If a member reports a running sequencer, the report is probably from its time as leader, and lacks the fault
-// that made it hand over. Such a member would only hand over again, so the others that pass come first.
-using Preference = std::tuple<Continuation, bool, bool, decltype(Candidate{}.order())>;
-
-Preference preference(const Candidate& member) {
-    return {member.rank.continuation, member.rank.passes, member.row->status.active != Tristate::yes,
-            member.order()};
 }
 
 // A sequencer that this leader cannot reach may still reach a member that cannot produce, such as a witness.
@@ -86,13 +72,22 @@ Successors relays(const peer_status::View& peers) {
     return ids.empty() ? Successors{} : Successors{ids};
 }
 
-// No block comes anyway, so any member that might produce is worth a try. But one late block is no reason to
-// choose a node that must first import others.
+// All nodes may pause at once, and a transfer would then only discard a block. So a dead node gives way before
+// the end of its turn only to one that has answered since.
+bool has_answered_since(const LeaderFacts& facts, const PeerEntry& row) {
+    return !facts.dead_since || !row.asked_at ||
+           *row.asked_at - row.status.node_seen.value_or(Duration::zero()) >= *facts.dead_since;
+}
+
+// No block comes anyway, so any member that might produce is worth a try.
 Verdict while_stuck(const LeaderFacts& facts) {
     const bool unable = facts.own.continuation == Continuation::cannot;
-    const bool merely_late = facts.own.continuation == Continuation::ready && !facts.had_a_turn;
-    const auto least = merely_late ? Continuation::unknown : Continuation::behind;
-    auto successors = unable ? best_members(facts.peers, least) : next_in_turn(facts, least);
+    const auto able = [&](const Candidate& member) {
+        const bool lives = facts.overdue == Overdue::commit || has_answered_since(facts, *member.row);
+        return lives && member.rank.continuation != Continuation::cannot ? std::optional{member.order()}
+                                                                         : std::nullopt;
+    };
+    auto successors = unable ? grouped(facts.peers, able) : next_in_turn(facts);
     if (successors.empty()) successors = relays(facts.peers);
     if (successors.empty()) return {};
     return {unable ? Motive::unable : Motive::overdue, std::move(successors)};
@@ -110,10 +105,23 @@ Verdict while_impaired(const LeaderFacts& facts) {
         // Beside an old head, op-conductor's report says nothing about its node.
         const bool worth_a_try = facts.overdue == Overdue::slowed && rank.continuation == Continuation::unknown;
         const std::tuple key{fit, UINT64_MAX - row.status.gave_up_in.value(), rank};
-        return (fit || worth_a_try) && has_rested(facts, member) && !has_failed(facts, row) ? std::optional{key}
-                                                                                            : std::nullopt;
+        return (fit || worth_a_try) && !has_failed(facts, row) ? std::optional{key} : std::nullopt;
     });
     return {slow ? Motive::slow : Motive::gossip, std::move(successors)};
+}
+
+// This leader may be the only one that can produce, so it gives way only to a member that is ready and better.
+bool outranks(const LeaderFacts& facts, const Candidate& member) {
+    const auto& rank = member.rank;
+    if (facts.own.continuation == Continuation::ready) {
+        // Such a member passes by its report, even where the same fault fails this leader's gate.
+        if (facts.lacks_builder && member.row->status.health == peer_status::Health::degraded) return false;
+        // A member that has led in vain must not take away the turn of the only node that may build.
+        if (!rank.trusted && !facts.has_produced) return false;
+        if (!facts.own.passes && awaits_report(facts, member)) return false;
+    }
+    if (rank.continuation == Continuation::unknown) return facts.tries_unknown;
+    return rank.continuation == Continuation::ready && rank > facts.own;
 }
 
 }  // namespace
@@ -175,43 +183,25 @@ Verdict Succession::decide(Instant now, const LeaderFacts& facts) {
     return while_producing(now, facts);
 }
 
-// This leader may be the only one that can produce, so it gives way only to a member that is ready and better.
-// A transfer that has failed costs a stop of the sequencer, so it is not repeated soon.
+// A transfer that has failed costs a stop of the sequencer, so it is not repeated at once.
 Verdict Succession::while_producing(Instant now, const LeaderFacts& facts) {
     const auto& own = facts.own;
     const auto before = std::exchange(better_since_, {});
     Verdict verdict;
     bool urgent = false;
-    verdict.successors = grouped(facts.peers, [&](const Candidate& member) -> std::optional<Preference> {
-        const auto& row = *member.row;
+    const auto is_due = [&](const Candidate& member) {
         const auto& rank = member.rank;
-        if (has_failed(facts, row)) return std::nullopt;
-        // Such a member passes by its report, even where the same fault fails this leader's gate.
-        const bool same_fault = facts.lacks_builder && row.status.health == peer_status::Health::degraded;
-        if (same_fault && own.continuation == Continuation::ready) return std::nullopt;
-        // A member that has led in vain must not take away the turn of the only node that may build.
-        if (!rank.trusted && !facts.has_produced && own.continuation == Continuation::ready)
-            return std::nullopt;
-        const bool unknown = rank.continuation == Continuation::unknown;
-        if (unknown ? !facts.tries_unknown : rank.continuation != Continuation::ready || rank <= own)
-            return std::nullopt;
-        if (unknown || own.continuation != Continuation::ready || rank.passes != own.passes) {
-            if (own.continuation == Continuation::ready &&
-                (awaits_report(facts, member) || !has_rested(facts, member)))
-                return std::nullopt;
-            urgent = true;
-            return preference(member);
-        }
-        const auto& id = row.member.id;
-        const auto since = better_since_[id] = before.contains(id) ? before.at(id) : now;
+        if (rank.continuation != own.continuation || rank.passes != own.passes) return urgent = true;
+        const auto since = better_since_[member.id()] =
+            before.contains(member.id()) ? before.at(member.id()) : now;
+        if (rank.complete != own.complete) return now >= since + rules_.settle;
         // A member that was ready at the election has only lost a race, and need not prove that it is stable.
         const bool lost_race = facts.won_at && since <= *facts.won_at + rules_.settle;
-        const auto due =
-            since + (rank.complete != own.complete || lost_race ? rules_.settle : rules_.priority_wait);
-        if (!has_rested(facts, member)) return std::nullopt;
-        if (now >= due) return preference(member);
-        verdict.recheck_at = std::min(due, verdict.recheck_at.value_or(due));
-        return std::nullopt;
+        return member.rested && now >= since + (lost_race ? rules_.settle : rules_.priority_wait);
+    };
+    verdict.successors = grouped(facts.peers, [&](const Candidate& member) {
+        const bool takes_over = !has_failed(facts, *member.row) && outranks(facts, member) && is_due(member);
+        return takes_over ? std::optional{member.order()} : std::nullopt;
     });
     if (!verdict.successors.empty()) verdict.motive = urgent ? Motive::outranked : Motive::planned;
     return verdict;

@@ -38,26 +38,26 @@ enum class Motive : std::uint8_t {
 struct Verdict {
     Motive motive{Motive::none};
     Successors successors{};
-    std::optional<Instant> recheck_at{};  ///< when the verdict may change without an event
 };
 
 struct SuccessionRules {
     /// The members notice a common fault up to a check and a poll apart.
     Duration settle{std::chrono::seconds{3}};
     Duration priority_wait{std::chrono::seconds{30}};
+    /// Between two handovers that repeat themselves, and between two tries of one successor.
+    Duration pace{std::chrono::seconds{10}};
 };
 
 struct LeaderFacts {
     const peer_status::View& peers;
     peer_status::Rank own;
     Overdue overdue{Overdue::nothing};
-    bool had_a_turn{false};     ///< it has given up before, and no block of its own has followed
-    bool tries_unknown{false};  ///< a member of unknown state may be better than this one
-    std::vector<FailedTarget> failed{};
-    bool lacks_builder{false};  ///< and has no other fault
+    bool tries_unknown{false};       ///< a member of unknown state may be better than this one
+    std::vector<ServerId> failed{};  ///< a transfer to these has just been in vain
+    bool lacks_builder{false};       ///< and has no other fault
     Successors followers_of_l1{};
     bool has_produced{true};                 ///< in this term
-    bool relapsed{false};                    ///< its own wait after a failure as leader has not ended
+    std::optional<Instant> dead_since{};     ///< its node has been silent since then, and no block comes
     std::optional<Instant> failing_since{};  ///< of its checks
     std::optional<Instant> won_at{};         ///< set if no leader has chosen it, so that chance has
 };
@@ -79,7 +79,7 @@ class Succession {
 public:
     explicit Succession(SuccessionRules rules) : rules_{rules} {}
 
-    /// Call it after every event while this member leads.
+    /// Call it after every event while this member leads. Each round of polls is one.
     [[nodiscard]] Verdict decide(Instant now, const LeaderFacts& facts);
     /// The members that are better wait anew.
     void reset() { *this = Succession{rules_}; }

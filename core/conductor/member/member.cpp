@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "core/conductor/member/relapses.hpp"
 #include "core/conductor/member/saved_state.hpp"
 #include "core/conductor/peer_status/status_json.hpp"
 #include "core/lib/raft/consensus/describe.hpp"
@@ -166,8 +165,7 @@ void Member::stop() {
 
 void Member::elected(Term term) {
     history_.elected(raft().elected_by_transfer());
-    loop_.elected(term, !raft().elected_by_transfer(),
-                  wait_after_relapses(history_.events(), event_stamp().unix_ms, long_first_wait));
+    loop_.elected(term, !raft().elected_by_transfer());
 }
 
 void Member::stepped_down(const consensus::SteppedDown& down) {
@@ -190,7 +188,6 @@ void Member::head_moved(const payload::Envelope& block) {
     const control::Head head{block.number, block.hash};
     loop_.head_moved(head, block.timestamp_s);
     watch_.stored_moved(head);
-    block_time_.block_stored(block.number.value(), block.timestamp_s);
 }
 
 // Posted, because the caller is inside a Raft step, and membership() changes only when the step ends.
@@ -331,8 +328,7 @@ void Member::tick() {
     const bool paced = policy.situation().sequencing() && !settings_.orders.compat_go;
     if (raft_runs())
         ports_.raft.set_proposal_interval(paced ? policy.block_watch().block_time() : std::nullopt);
-    if (std::exchange(looked_lately_, false)) return check_reminders();
-    watch_.look([this] { check_reminders(); });
+    watch_.glance([this] { check_reminders(); });
 }
 
 // Not with each event, because the flush would compete with those of the election.
@@ -362,14 +358,6 @@ void Member::check_reminders() {
 void Member::write_log(const control::Line& line) {
     history_.observe(line, loop_.policy().situation());
     ports_.observer.write_log(line);
-}
-
-void Member::log(const MembershipLine& line) {
-    control::Line out{control::Level::info, line.message, line.event, {}};
-    if (line.level == MembershipLine::Level::warn) out.level = control::Level::warn;
-    if (line.level == MembershipLine::Level::error) out.level = control::Level::error;
-    if (line.key != nullptr) out.fields.push_back({line.key, line.value});
-    write_log(out);
 }
 
 }  // namespace conductor::member

@@ -12,7 +12,6 @@
 
 #include "core/conductor/control/control_loop.hpp"
 #include "core/conductor/control/reminders.hpp"
-#include "core/conductor/member/block_time.hpp"
 #include "core/conductor/member/commit_judge.hpp"
 #include "core/conductor/member/leadership_history.hpp"
 #include "core/conductor/member/operator_moves.hpp"
@@ -142,7 +141,6 @@ private:
 
     [[nodiscard]] cluster_view::Event event_stamp() const;
     [[nodiscard]] peer_status::Health checked_health() const;
-    [[nodiscard]] Duration relapse_wait() const;
     void with_facts(std::function<void(const cluster_view::Facts&)> done);
     [[nodiscard]] cluster_view::Facts current_facts() const;
     [[nodiscard]] cluster_view::Report full_report(const cluster_view::Facts& facts) const;
@@ -154,7 +152,6 @@ private:
     void ask_host_of(const consensus::Sender& candidate, Answered done) override;
     void after(Duration delay, std::function<void()> action) override;
     [[nodiscard]] Instant now() const override { return ports_.clock.now(); }
-    void log(const MembershipLine& line) override;
     [[nodiscard]] const consensus::Raft& raft() const override { return ports_.raft.raft(); }
     [[nodiscard]] const consensus::Identity& identity() const override { return ports_.raft.identity(); }
     void set_vote_hold(consensus::VoteHoldChanged change) override { ports_.raft.set_vote_hold(change); }
@@ -188,7 +185,6 @@ private:
     SoleVoterWatch sole_voter_{settings_.membership, *this};
     OrderKeeper orders_{order_dependencies(), settings_.orders};
     OperatorMoves moves_{self_, settings_.policy.transfer_limit, move_dependencies()};
-    BlockTime block_time_;
 
     std::set<ServerId> fast_failover_peers_;
     std::vector<peer_status::SeenOverride> saved_overrides_;  ///< of other members, as last saved
@@ -198,7 +194,6 @@ private:
     std::uint64_t polls_{0};
     bool caught_up_{false};  ///< once since the start
     bool saved_by_hand_{false};
-    bool looked_lately_{false};  ///< a report has asked the node since the last tick()
     bool node_confirmed_{false};
     bool open_{false};
     bool stopped_{false};

@@ -35,15 +35,12 @@ void Member::choose_successor(const OperatorMoves::Chosen& done) {
 void Member::read_own_head(BlockHash hash, const NodeQueries::PayloadDone& done) {
     if (const auto head = node().node_head(); settings_.policy.witness || (head && head->hash == hash))
         return ports_.node.read_payload(head.value_or(control::Head{}), done);
-    ports_.node.read_head(settings_.policy.node_limit,
-                          [this, hash, done](const std::optional<control::Link>& newest) {
-                              if (!newest)
-                                  return done(ErrorText{"the execution layer does not tell its newest block"});
-                              if (newest->block.hash == hash)
-                                  return ports_.node.read_payload(newest->block, done);
-                              done(ErrorText{"the newest block of the execution layer is " +
-                                             to_hex(newest->block.hash) + ", not " + to_hex(hash)});
-                          });
+    ports_.node.read_head([this, hash, done](const auto& newest) {
+        if (!newest) return done(ErrorText{"the execution layer does not tell its newest block"});
+        if (newest->block.hash == hash) return ports_.node.read_payload(newest->block, done);
+        done(ErrorText{"the newest block of the execution layer is " + to_hex(newest->block.hash) + ", not " +
+                       to_hex(hash)});
+    });
 }
 
 void Member::hand_over(const ServerId& target) {

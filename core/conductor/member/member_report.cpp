@@ -12,8 +12,6 @@ namespace conductor::member {
 
 namespace {
 
-// Longer than a call takes on a busy machine. Its own limit is several times as long.
-constexpr Duration node_hangs_after = std::chrono::seconds{2};
 constexpr Duration stranded_after = std::chrono::seconds{3};
 
 cluster_view::CheckState state_of(const control::CheckReport& check, Instant now, std::int64_t now_unix_ms) {
@@ -53,8 +51,7 @@ std::optional<std::int64_t> unix_ms(const std::optional<control::OrderRecord::Wa
 }  // namespace
 
 void Member::with_facts(std::function<void(const cluster_view::Facts&)> done) {
-    watch_.look([this, done = std::move(done)] {
-        looked_lately_ = true;
+    watch_.glance([this, done = std::move(done)] {
         // The control loop takes the result of the look in its next turn.
         ports_.clock.post([this, done] { done(current_facts()); });
     });
@@ -130,24 +127,15 @@ cluster_view::Facts Member::current_facts() const {
     out.health = checked_health();
     out.unproven_gate = loop_.has_unproven_gate();
     if (situation.active == control::Active::no || situation.sequencing()) out.active = situation.active;
-    const auto asked = policy.node_asked_since();
-    out.node_answers = !situation.node_silent && !(asked && now() - *asked >= node_hangs_after);
+    out.node_answers = !situation.node_silent && !watch_.node_hangs();
     out.witness = policy.witness();
     out.builder = peer_status::tristate(settings_.peers.builder);
     out.compat_go = !policy.goes_by_ancestry();
-    out.relapse_wait = relapse_wait();
+    out.relapse_wait = wait_after_relapses(history_.events(), event_stamp().unix_ms);
+    if (!out.compat_go) out.node_seen = now() - watch_.seen_at();
     policy.fill(now(), out);
     node().fill(now(), out);
     return out;
-}
-
-Duration Member::relapse_wait() const {
-    const auto voters = raft_runs()
-                            ? std::ranges::count(raft().latest_configuration().servers,
-                                                 consensus::Suffrage::voter, &consensus::Server::suffrage)
-                            : 0;
-    return wait_after_relapses(history_.events(), event_stamp().unix_ms,
-                               voters <= 3 ? short_first_wait : long_first_wait);
 }
 
 cluster_view::Report Member::full_report(const cluster_view::Facts& facts) const {
@@ -162,7 +150,8 @@ cluster_view::Report Member::full_report(const cluster_view::Facts& facts) const
     for (const auto& check : loop_.health_report())
         out.checks.push_back(state_of(check, now(), out.unix_ms.value_or(0)));
     out.health_reason = failing_gates(out.checks);
-    out.block_time_ms = block_time_.milliseconds();
+    if (const auto time = policy.block_watch().block_time())
+        out.block_time_ms = *time / std::chrono::milliseconds{1};
     const bool refused = policy.start_refusal() && situation.active != control::Active::yes;
     if (const auto failure = refused ? policy.start_refusal() : policy.head_refusal()) {
         out.start_obstacle = reported_obstacle(*failure);

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/conductor/control/describe.hpp"
 #include "core/conductor/peer_status/membership_answer.hpp"
 #include "core/lib/raft/consensus/cluster_id.hpp"
 #include "core/lib/raft/consensus/raft.hpp"
@@ -25,15 +26,6 @@ struct MembershipSettings {
     bool compat_go{false};
 };
 
-struct MembershipLine {
-    enum class Level : std::uint8_t { info, warn, error };
-    Level level{};
-    const char* message{""};
-    const char* event{""};
-    const char* key{nullptr};  ///< of the one further field, if there is one
-    std::string value{};
-};
-
 class MembershipPorts {
 public:
     /// At most one query of each purpose runs at a time.
@@ -43,11 +35,12 @@ public:
 
     /// Asks every conductor in `peers.rpc`, with a time limit. `done` may run before this returns.
     virtual void ask(Purpose purpose, Answered done) = 0;
-    /// Asks the conductor on the candidate's host; no answer at all if its address cannot be guessed.
+    /// Asks the candidate at its Raft port, and else by RPC; no answer at all if that address cannot be
+    /// guessed.
     virtual void ask_host_of(const consensus::Sender& candidate, Answered done) = 0;
     virtual void after(Duration delay, std::function<void()> action) = 0;
     [[nodiscard]] virtual Instant now() const = 0;
-    virtual void log(const MembershipLine& line) = 0;
+    virtual void write_log(const control::Line& line) = 0;
 
     [[nodiscard]] virtual const consensus::Raft& raft() const = 0;
     [[nodiscard]] virtual const consensus::Identity& identity() const = 0;

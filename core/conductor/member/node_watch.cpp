@@ -32,57 +32,101 @@ void NodeWatch::check_skip(const control::Head& stored, std::function<void(bool)
     });
 }
 
+void NodeWatch::glance(std::function<void()> done) {
+    glances_.push_back(std::move(done));
+    if (glances_.size() > 1) return;
+    deps_.clock.after(limit_, [this] {
+        if (glances_.empty()) return;
+        pass_on();
+        for (const auto& waiting : std::exchange(glances_, {})) waiting();
+    });
+    look({});
+}
+
 void NodeWatch::look(std::function<void()> done) {
-    waiting_.push_back(std::move(done));
-    if (waiting_.size() > 1) return;
-    ++looks_;
-    reading_head_ = true;
-    deps_.node.read_head(limit_, [this, until = deps_.clock.now() + limit_](const auto& head) {
-        reading_head_ = false;
-        head_read(head, until);
+    if (done) looks_.push_back(std::move(done));
+    if (look_began_) return;
+    look_began_ = deps_.clock.now();
+    ask(head_);
+    deps_.node.read_head([this](const auto& head) {
+        head_.end(head ? std::nullopt : std::optional{head.error()});
+        if (head) return head_read(*head);
+        head_lost();
+        end_look();
     });
 }
 
-// If the further questions take too long, the callers get the head alone, and a later one gets the judgement.
-void NodeWatch::head_read(const std::optional<control::Link>& head, Instant until) {
-    const auto stored = standing_.node_seen(deps_.clock.now(), head, deps_.applied_chain());
-    deps_.loop.node_seen(standing_.node_head());
-    if (!head) return end_look();
-    deps_.clock.after(until - deps_.clock.now(), [this, look = looks_] {
-        if (look == looks_ && !waiting_.empty()) end_look();
+// The last answer counts until the program has been silent for too long. The question stays open even then.
+void NodeWatch::ask(Questions& questions) {
+    questions.open = true;
+    if (!questions.unanswered_since) questions.unanswered_since = deps_.clock.now();
+    deps_.clock.after(control::silence_limit, [this] {
+        if (is_silent(head_)) head_lost();
+        if (!node_hangs()) return pass_on();
+        standing_.evidence_failed();
+        end_look();
     });
-    if (!stored) return ask_for_evidence(*head);
-    if (std::exchange(reading_ancestor_, true)) return;
+}
+
+void NodeWatch::Questions::end(const std::optional<control::Failed>& failure) {
+    open = false;
+    refused = failure && failure->kind == control::FailureKind::unreachable;
+    if (!failure) unanswered_since.reset();
+}
+
+bool NodeWatch::is_silent(const Questions& questions) const {
+    const auto& since = questions.unanswered_since;
+    return since && (questions.refused || deps_.clock.now() >= *since + control::silence_limit);
+}
+
+void NodeWatch::head_lost() {
+    (void)standing_.node_seen(deps_.clock.now(), std::nullopt, {});
+    deps_.loop.node_seen({.head = {}, .silent = !head_.refused});
+}
+
+void NodeWatch::head_read(const control::Link& head) {
+    const auto stored = standing_.node_seen(deps_.clock.now(), head, deps_.applied_chain());
+    deps_.loop.node_seen({standing_.node_head()->number, deps_.clock.now() - *look_began_});
+    if (!stored) return ask_for_evidence(head);
+    ask(head_);
     deps_.node.read_block(stored->number, [this, head, stored](const control::Answer& block) {
-        reading_ancestor_ = false;
+        head_.end({});
         standing_.block_read(*stored, block);
-        ask_for_evidence(*head);
+        ask_for_evidence(head);
     });
 }
 
 // A consensus node that hangs must not delay every report of the head, so no look waits for an older question.
 void NodeWatch::ask_for_evidence(const control::Link& newest) {
-    if (!deps_.loop.policy().goes_by_ancestry() || std::exchange(reading_evidence_, true)) return end_look();
-    deps_.node.read_evidence(newest, [this, newest](const std::optional<Evidence>& evidence) {
-        if (evidence && evidence->obstacle.empty())
-            standing_.evidence_read(deps_.clock.now(), newest.block, *evidence, deps_.applied_chain());
-        else
-            standing_.evidence_failed(evidence ? evidence->obstacle : "");
-        deps_.loop.node_seen(standing_.node_head());
+    if (!deps_.loop.policy().goes_by_ancestry() || evidence_.open) return end_look();
+    ask(evidence_);
+    const auto read = [this, newest, began = *look_began_,
+                       stored = standing_.stored_head()](const auto& evidence) {
+        evidence_.end(evidence ? std::nullopt : std::optional{evidence.error()});
+        const auto before = standing_.node_head();
+        const auto chain = deps_.applied_chain();
+        // After a reset, the evidence may be about blocks that the log has given up.
+        const bool current = !stored || !chain.head || chain.hash_at(stored->number) == stored->hash;
+        if (evidence) seen_at_ = began;
+        if (evidence && current) standing_.evidence_read(deps_.clock.now(), newest.block, *evidence, chain);
+        const bool stuck = !evidence && evidence.error().kind == control::FailureKind::bad_config;
+        if (!evidence) standing_.evidence_failed(stuck ? evidence.error().text : "");
+        if (const auto own = standing_.node_head(); own != before) deps_.loop.node_seen({own->number});
         find_first_left();
-    });
+    };
+    deps_.node.read_evidence(newest, read);
 }
 
 // If the node does not answer, the next look goes on with the search. A block that it has pruned counts as
 // common.
 void NodeWatch::find_first_left() {
     const auto stored = standing_.next_to_compare(deps_.applied_chain());
-    reading_evidence_ = stored.has_value();
+    evidence_.open = stored.has_value();
     if (!stored) return end_look();
     deps_.node.read_block(stored->number, [this, stored](const control::Answer& answer) {
         const auto* failed = std::get_if<control::Failed>(&answer);
         if (failed != nullptr && failed->kind != control::FailureKind::not_found) {
-            reading_evidence_ = false;
+            evidence_.open = false;
             return end_look();
         }
         standing_.compared(*stored, failed != nullptr || std::get<control::HeadIs>(answer).head == *stored);
@@ -92,14 +136,18 @@ void NodeWatch::find_first_left() {
 
 void NodeWatch::end_look() {
     pass_on();
-    if (reading_head_) return;  // the waiting callers need that newer read
-    for (const auto& done : std::exchange(waiting_, {})) done();
+    if (head_.open) return;  // the waiting callers need that newer answer
+    look_began_.reset();
+    for (const auto& waiting : {std::exchange(looks_, {}), std::exchange(glances_, {})})
+        for (const auto& done : waiting) done();
     deps_.looked();
 }
 
 void NodeWatch::pass_on() {
     standing_.follow(deps_.loop.policy().situation());
-    const auto current = standing_.standing(deps_.clock.now());
+    auto current = standing_.standing(deps_.clock.now());
+    for (const auto* questions : {&evidence_, &head_})
+        if (is_silent(*questions)) current.silent_since = questions->unanswered_since;
     if (std::exchange(passed_on_, current) != current) deps_.loop.node_judged(current);
     if (saved_unstored_ && std::exchange(*saved_unstored_, current.unstored) != current.unstored)
         deps_.save_unstored(current.unstored);

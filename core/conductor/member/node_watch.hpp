@@ -22,13 +22,18 @@ public:
         std::function<void(bool)> save_unstored;  ///< keeps Standing::unstored across a restart
         std::function<void()> looked;             ///< standing() has a new result
     };
-    /// `limit` is the longest time that look() takes. The references outlive this object.
+    /// `limit` is the longest time that glance() takes. The references outlive this object.
     NodeWatch(Dependencies deps, Duration limit);
 
     /// Call it when this process owns the data directory. `unstored` is what an earlier process has saved.
     void open(bool unstored);
     /// Asks the node, and calls `done` when standing() has the result. Concurrent callers share one query.
     void look(std::function<void()> done);
+    /// The same, but a slow node gets only the short limit. Its answer counts when it arrives.
+    void glance(std::function<void()> done);
+    /// When the last look began that the node has answered in full.
+    [[nodiscard]] Instant seen_at() const { return seen_at_; }
+    [[nodiscard]] bool node_hangs() const { return evidence_.open && is_silent(evidence_); }
     [[nodiscard]] const NodeStanding& standing() const { return standing_; }
 
     void stored_moved(const control::Head& head);
@@ -38,7 +43,17 @@ public:
     void check_skip(const control::Head& stored, std::function<void(bool)> done);
 
 private:
-    void head_read(const std::optional<control::Link>& head, Instant until);
+    /// The questions to one of the node's two programs.
+    struct Questions {
+        bool open{false};
+        std::optional<Instant> unanswered_since;
+        bool refused{false};  ///< the last one
+        void end(const std::optional<control::Failed>& failure);
+    };
+    void ask(Questions& questions);
+    [[nodiscard]] bool is_silent(const Questions& questions) const;
+    void head_read(const control::Link& head);
+    void head_lost();
     void ask_for_evidence(const control::Link& newest);
     void find_first_left();
     void end_look();
@@ -49,11 +64,10 @@ private:
     NodeStanding standing_;
     control::Standing passed_on_;
     std::optional<bool> saved_unstored_;  ///< empty until open()
-    std::vector<std::function<void()>> waiting_;
-    std::uint64_t looks_{0};
-    bool reading_head_{false};
-    bool reading_ancestor_{false};
-    bool reading_evidence_{false};
+    std::vector<std::function<void()>> looks_, glances_;
+    std::optional<Instant> look_began_;  ///< empty between two looks
+    Instant seen_at_{deps_.clock.now()};
+    Questions head_, evidence_;
 };
 
 }  // namespace conductor::member

@@ -70,11 +70,13 @@ struct Evidence {
         own_head{};                          ///< set if the node has dropped its newest block for this ancestor
     std::optional<control::Head> settled{};  ///< the newest block that the protocol itself has derived
     bool of_protocol{true};                  ///< false: the driver cannot tell why the node is at `own_head`
-    std::string obstacle{};                  ///< if set, there is no evidence: why the node needs an operator
 };
 
+/// Each query waits for `node.rpc-timeout`. The failure `bad_config` says why the node needs an operator.
 class NodeQueries {
 public:
+    using HeadDone = std::function<void(Result<control::Link, control::Failed>)>;
+    using EvidenceDone = std::function<void(Result<Evidence, control::Failed>)>;
     using PayloadDone = std::function<void(Result<payload::Envelope, ErrorText>)>;
     /// The error is empty if the node has confirmed that it does not sequence.
     using StopConfirmed = std::function<void(bool was_running, const std::string& error)>;
@@ -82,13 +84,12 @@ public:
 
     /// Takes the control loop's calls to the node.
     [[nodiscard]] virtual control::CallPort& node_calls() = 0;
-    /// The newest block of the execution client; empty if the query fails.
-    virtual void read_head(Duration limit, std::function<void(std::optional<control::Link>)> done) = 0;
+    /// The newest block of the execution client.
+    virtual void read_head(HeadDone done) = 0;
     /// As control::AskBlock.
     virtual void read_block(BlockNumber number, std::function<void(control::Answer)> done) = 0;
-    /// `newest` is a result of read_head(). Empty if the query fails.
-    virtual void read_evidence(const control::Link& newest,
-                               std::function<void(std::optional<Evidence>)> done) = 0;
+    /// `newest` is a result of read_head().
+    virtual void read_evidence(const control::Link& newest, EvidenceDone done) = 0;
     /// The payload's hash is verified.
     virtual void read_payload(const control::Head& block, PayloadDone done) = 0;
     /// Stops the sequencer, whatever the control loop does.

@@ -5,6 +5,7 @@
 namespace conductor::member {
 
 using consensus::VoteHold;
+using control::Level;
 using peer_status::MembershipAnswer;
 using peer_status::PeerAnswer;
 
@@ -80,7 +81,7 @@ void Rejoin::begin(std::vector<std::string> own_addresses, const std::optional<P
     bootstrap_ = std::move(bootstrap);
     const auto stored_hold = ports_.raft().vote_hold();
     if (settings_.join_new && stored_hold != VoteHold::none) {
-        ports_.log({MembershipLine::Level::warn, "raft.join is new, releasing the held vote", "vote_lifted"});
+        ports_.write_log({Level::warn, "raft.join is new, releasing the held vote", "vote_lifted"});
         ports_.set_vote_hold({VoteHold::none});
     }
     const bool founds_alone = settings_.bootstrap && !settings_.has_peers;
@@ -136,13 +137,17 @@ bool Rejoin::bootstrap_at_start(const PeerAnswers& responses) {
     }
     wants_to_found_ = false;
     if (!in_cluster.empty()) {
-        ports_.log({MembershipLine::Level::warn, "another conductor is in a cluster already, not bootstrapping",
-                    "not_bootstrapping", "peers", in_cluster});
+        ports_.write_log({Level::warn,
+                          "another conductor is in a cluster already, not bootstrapping",
+                          "not_bootstrapping",
+                          {{"peers", in_cluster}}});
         return false;
     }
     if (rival == Rival::goes_first) {
-        ports_.log({MembershipLine::Level::warn, "another conductor is founding the cluster, not bootstrapping",
-                    "not_bootstrapping", "peers", peers_that(responses, are_founding)});
+        ports_.write_log({Level::warn,
+                          "another conductor is founding the cluster, not bootstrapping",
+                          "not_bootstrapping",
+                          {{"peers", peers_that(responses, are_founding)}}});
         return false;
     }
     release("no conductor reports a cluster, bootstrapping", responses);
@@ -216,8 +221,8 @@ void Rejoin::peers_responded(const PeerAnswers& responses) {
     ports_.after(settings_.poll_interval, [this] { query_peers(); });
 }
 
-// Without `peers.rpc` only the candidate's host can be asked. If that fails too, this member votes as
-// op-conductor does, because it may be one of the first members of a new cluster.
+// Without `peers.rpc` only the candidate can be asked. If it is an op-conductor whose RPC port cannot be found,
+// this member votes as op-conductor does, because it may be one of the first members of a new cluster.
 void Rejoin::vote_requested(const consensus::Sender& candidate) {
     if (!asking() || querying_) return;  // the running query decides this vote too
     if (settings_.has_peers) return refuse_for_now();
@@ -230,6 +235,7 @@ void Rejoin::vote_requested(const consensus::Sender& candidate) {
 
 void Rejoin::candidate_responded(const PeerAnswers& responses) {
     if (!asking()) return;
+    if (std::ranges::any_of(responses, &PeerAnswer::raft_port_silent)) return refuse_for_now();
     if (const auto listing = peers_that(responses, list_this_member); !listing.empty())
         return hold("listed by " + listing);
     if (std::ranges::any_of(responses, are_in_a_cluster))
@@ -250,13 +256,14 @@ void Rejoin::members_changed() {
 }
 
 void Rejoin::vote_hold_changed(VoteHold hold) {
-    using Level = MembershipLine::Level;
     // A new member often receives entries before any conductor has responded. That needs no warning.
     if (hold == VoteHold::held)
-        ports_.log({entries_received_ ? Level::info : Level::warn,
-                    "started without data but may be a member, not voting until the leader's log is stored",
-                    "vote_held", "why", why_held_});
-    if (hold == VoteHold::none && held_) ports_.log({Level::info, "this node votes again", "vote_free"});
+        ports_.write_log(
+            {entries_received_ ? Level::info : Level::warn,
+             "started without data but may be a member, not voting until the leader's log is stored",
+             "vote_held",
+             {{"why", why_held_}}});
+    if (hold == VoteHold::none && held_) ports_.write_log({Level::info, "this node votes again", "vote_free"});
     held_ = hold == VoteHold::held;
 }
 
@@ -276,9 +283,9 @@ void Rejoin::hold(std::string why) {
 void Rejoin::release(const char* message, const PeerAnswers& responses) {
     const auto silent = peers_that(responses, have_not_answered);
     if (silent.empty() && !responses.empty()) {
-        ports_.log({MembershipLine::Level::info, message, "vote_free"});
+        ports_.write_log({Level::info, message, "vote_free"});
     } else {
-        ports_.log({MembershipLine::Level::warn, message, "vote_free", "silent", silent});
+        ports_.write_log({Level::warn, message, "vote_free", {{"silent", silent}}});
     }
     ports_.set_vote_hold({VoteHold::none});
 }

@@ -6,11 +6,14 @@ namespace conductor::member {
 
 namespace {
 
+constexpr std::int64_t first_wait_ms = 20'000;
 constexpr std::int64_t longest_wait_ms = 600'000;
 
-/// The ends of the reigns in which the member tried to produce, and which no plan has ended.
-std::vector<std::int64_t> failures_in(const std::vector<cluster_view::Event>& history) {
-    std::vector<std::int64_t> times;
+}  // namespace
+
+// A failure is the end of a reign in which the member tried to produce, and which no plan has ended.
+Duration wait_after_relapses(const std::vector<cluster_view::Event>& history, std::int64_t now_ms) {
+    std::int64_t wait_ms = 0, ends_ms = 0;
     bool tried = false, planned = false;
     for (const auto& event : history) {
         const std::string_view kind = event.kind;
@@ -18,27 +21,16 @@ std::vector<std::int64_t> failures_in(const std::vector<cluster_view::Event>& hi
         if (kind == "transfer") planned = event.planned;
         // After a crash the history has no step down, and goes on with the next leader.
         if (kind != "stepped_down" && kind != "new_leader" && kind != "elected") continue;
-        if (tried && !planned) times.push_back(event.unix_ms);
+        if (tried && !planned) {
+            // During its wait it leads only for want of a better member. That is no relapse.
+            if (event.unix_ms >= ends_ms) wait_ms = event.unix_ms > ends_ms + longest_wait_ms ? 0 : 2 * wait_ms;
+            wait_ms = std::clamp(wait_ms, first_wait_ms, longest_wait_ms);
+            ends_ms = event.unix_ms + wait_ms;
+        }
         tried = planned = false;
     }
-    return times;
-}
-
-}  // namespace
-
-Duration wait_after_relapses(const std::vector<cluster_view::Event>& history, std::int64_t now_ms,
-                             std::chrono::milliseconds first) {
-    std::int64_t wait_ms = 0, failed_ms = 0;
-    for (const auto at : failures_in(history)) {
-        // Negative if it has led for want of a better member, as in the turns of an outage. That is no relapse.
-        const auto trusted_for = at - std::exchange(failed_ms, at) - wait_ms;
-        if (wait_ms == 0 || trusted_for > longest_wait_ms)
-            wait_ms = first.count();
-        else if (trusted_for >= 0)
-            wait_ms = std::min(2 * wait_ms, longest_wait_ms);
-    }
-    if (now_ms < failed_ms) return {};  // the clock was set back
-    return std::chrono::milliseconds{std::max<std::int64_t>(failed_ms + wait_ms - now_ms, 0)};
+    const bool over = now_ms >= ends_ms || now_ms < ends_ms - wait_ms;  // or the clock was set back
+    return std::chrono::milliseconds{over ? 0 : ends_ms - now_ms};
 }
 
 }  // namespace conductor::member

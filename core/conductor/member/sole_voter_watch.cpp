@@ -6,6 +6,8 @@
 
 namespace conductor::member {
 
+using control::Level;
+
 namespace {
 
 constexpr Duration silent_peer_poll = std::chrono::milliseconds{200};
@@ -93,12 +95,13 @@ void SoleVoterWatch::responded(const PeerAnswers& responses) {
         }
     }
 
-    using Level = MembershipLine::Level;
     if (!objected && !superseded_by_.empty())
-        ports_.log({Level::error, "this sole voter does not lead, its cluster has gone on without it",
-                    "sole_voter_superseded", "why", objection()});
+        ports_.write_log({Level::error,
+                          "this sole voter does not lead, its cluster has gone on without it",
+                          "sole_voter_superseded",
+                          {{"why", objection()}}});
     if (objected && superseded_by_.empty())
-        ports_.log({Level::info, "no conductor is in a later cluster any more", "sole_voter_free"});
+        ports_.write_log({Level::info, "no conductor is in a later cluster any more", "sole_voter_free"});
 
     const bool overdue = ports_.now() >= wait_until_;
     if (!superseded_by_.empty()) {
@@ -106,8 +109,10 @@ void SoleVoterWatch::responded(const PeerAnswers& responses) {
     } else if (waiting_ && awaited_.empty() && (silent.empty() || overdue)) {
         lead_despite(silent);
     } else if (waiting_ && overdue && !std::exchange(wait_logged_, true)) {
-        ports_.log({Level::error, "this sole voter does not lead until the conductors in peers.rpc respond",
-                    "sole_voter_waits", "why", objection()});
+        ports_.write_log({Level::error,
+                          "this sole voter does not lead until the conductors in peers.rpc respond",
+                          "sole_voter_waits",
+                          {{"why", objection()}}});
     }
     bar(waiting_);
     const auto delay =
@@ -116,14 +121,15 @@ void SoleVoterWatch::responded(const PeerAnswers& responses) {
 }
 
 void SoleVoterWatch::lead_despite(const std::set<ServerId>& silent) {
-    using Level = MembershipLine::Level;
     waiting_ = false;
     const bool logged = std::exchange(wait_logged_, false);
     if (!silent.empty()) {
-        ports_.log({Level::warn, "this sole voter leads although conductors in peers.rpc do not respond",
-                    "sole_voter_free", "silent", ids_text(silent)});
+        ports_.write_log({Level::warn,
+                          "this sole voter leads although conductors in peers.rpc do not respond",
+                          "sole_voter_free",
+                          {{"silent", ids_text(silent)}}});
     } else if (logged) {
-        ports_.log({Level::info, "all conductors in peers.rpc have responded", "sole_voter_free"});
+        ports_.write_log({Level::info, "all conductors in peers.rpc have responded", "sole_voter_free"});
     }
     bar(false);
 }

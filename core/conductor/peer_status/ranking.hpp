@@ -38,7 +38,8 @@ struct Candidate {
     [[nodiscard]] const ServerId& id() const { return row->member.id; }
     /// The greater one leads first.
     [[nodiscard]] auto order() const {
-        return std::tuple{bar == Bar::none, rank.continuation, rank.passes, rested, rank};
+        return std::tuple{bar == Bar::none, rank.continuation, rank.passes, rank.trusted, rank.complete,
+                          rested,           rank.priority};
     }
     /// It has reported that it would produce at once. An op-conductor cannot report all of that.
     [[nodiscard]] bool eligible() const;

@@ -96,6 +96,7 @@ std::string status_json(const Status& status) {
     json::Array successors;
     for (const auto& id : status.successors) successors.add(id.text());
     if (!status.successors.empty()) out.add("successors", successors);
+    if (status.node_seen) out.add("nodeSeenMs", nullable(status.node_seen));
     if (status.relapse_wait) out.add("relapseWaitMs", nullable(status.relapse_wait));
     if (!status.rpc_address.empty()) out.add("rpcAddress", status.rpc_address);
     if (status.founding) out.add("founding", true);
@@ -164,6 +165,7 @@ std::optional<Status> read_status(std::string_view text) {
     status.gossip_missing = read_span(object["gossipMissingMs"]);
     for (const auto& id : object["successors"].elements())
         status.successors.emplace_back(id.string().value_or(""));
+    status.node_seen = read_span(object["nodeSeenMs"]);
     status.relapse_wait = read_span(object["relapseWaitMs"]);
     status.rpc_address = field("rpcAddress", &json::View::string).value_or("");
     status.witness = flag("witness") == Tristate::yes;

@@ -101,7 +101,11 @@ struct Status {
     /// With `left`: the first stored block that the node has dropped. The hash is zero if the log ends there,
     /// so that the first one may be lower. Version 0.3 does not send it.
     std::optional<Head> first_left{};
-    /// What is left of its wait after a failure as leader. Versions up to 0.3 do not tell.
+    /// The age of the last question that both programs of its node have answered. Versions up to 0.4 do not
+    /// tell.
+    std::optional<Duration> node_seen{};
+    /// For so long its `priority` moves no leader, because it has failed as one. Versions up to 0.3 do not
+    /// tell.
     std::optional<Duration> relapse_wait{};
     std::string
         rpc_address{};  ///< `host:port` at which its RPC server listens; only in a report by the Raft port

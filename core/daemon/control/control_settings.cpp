@@ -52,7 +52,6 @@ control::PolicySettings policy_settings(const config::Settings& settings, std::u
     out.warn_active_sequencer = values.flag("control.warn-active-sequencer");
     out.stop_soft_timeout = values.duration("control.stop-soft-timeout");
     out.node_limit = settings.node.timeout;
-    out.refresh_limit = std::min(out.refresh_limit, settings.node.timeout);
     out.confirm_limit = values.duration("raft.apply-timeout");
     out.transfer_limit = settings.raft.transfer_timeout;
     return out;

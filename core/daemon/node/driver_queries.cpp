@@ -9,7 +9,6 @@ namespace conductor::daemon {
 
 namespace {
 
-constexpr Duration evidence_limit = std::chrono::seconds{1};
 // A node's own head lags behind that of its execution client for a moment after each block.
 constexpr Duration own_head_settles_after = std::chrono::seconds{3};
 
@@ -32,14 +31,13 @@ void DriverQueries::probe_override(std::function<void(bool)> done) {
     tasks_.spawn(node_.executor(), opstack::probe_override(node_, probes_, std::move(done)));
 }
 
-void DriverQueries::read_head(Duration limit, std::function<void(std::optional<control::Link>)> done) {
-    tasks_.spawn(node_.executor(), head(limit, std::move(done)));
+void DriverQueries::read_head(HeadDone done) {
+    tasks_.spawn(node_.executor(), head(std::move(done)));
 }
 
-DriverQueries::Task DriverQueries::head(Duration limit,
-                                        std::function<void(std::optional<control::Link>)> done) {
-    const auto found = co_await node_.head(limit);
-    if (!found) co_return done(std::nullopt);
+DriverQueries::Task DriverQueries::head(HeadDone done) {
+    const auto found = co_await node_.head(settings_.node.timeout);
+    if (!found) co_return done(failure_of(found.error()));
     if (std::exchange(newest_, *found) != *found) newest_since_ = now();
     done(control::Link{{found->number, found->hash}, found->parent});
 }
@@ -64,24 +62,20 @@ DriverQueries::Task DriverQueries::block(BlockNumber number, std::function<void(
     done(std::move(answer));
 }
 
-void DriverQueries::read_evidence(const control::Link& newest,
-                                  std::function<void(std::optional<member::Evidence>)> done) {
+void DriverQueries::read_evidence(const control::Link& newest, EvidenceDone done) {
     // A later look may have read another head. A failure would count against the node, so it is asked anyway.
     const plugin::Block asked{newest.block.number, newest.block.hash, newest.parent, newest_.timestamp_s};
     tasks_.spawn(node_.executor(), evidence(asked, std::move(done)));
 }
 
 // Without the driver's evidence the node's own head is still worth knowing: the operator can reset to it.
-DriverQueries::Task DriverQueries::evidence(plugin::Block newest,
-                                            std::function<void(std::optional<member::Evidence>)> done) {
-    const auto found = co_await node_.reorganisation(newest, evidence_limit);
+DriverQueries::Task DriverQueries::evidence(plugin::Block newest, EvidenceDone done) {
+    const auto found = co_await node_.reorganisation(newest, settings_.node.timeout);
     if (found) co_return done(member::Evidence{head_if_any(found->head), head_if_any(found->settled)});
-    if (found.error().status == CONDUCTOR_BAD_CONFIG && !found.error().text.empty())
-        co_return done(member::Evidence{.obstacle = found.error().text});
-    if (found.error().status != CONDUCTOR_UNSUPPORTED) co_return done(std::nullopt);
+    if (found.error().status != CONDUCTOR_UNSUPPORTED) co_return done(failure_of(found.error()));
     member::Evidence unproven{.of_protocol = false};
     if (now() - newest_since_ >= own_head_settles_after) {
-        const auto own = co_await node_.own_head(evidence_limit);
+        const auto own = co_await node_.own_head(settings_.node.timeout);
         if (own && own->number < newest.number) unproven.own_head = own;
     }
     done(unproven);

@@ -25,19 +25,18 @@ public:
     void confirm_stop(StopConfirmed done) override;
     void probe_override(std::function<void(bool)> done) override;
     [[nodiscard]] bool probing() const override { return probes_ > 0; }
-    void read_head(Duration limit, std::function<void(std::optional<control::Link>)> done) override;
+    void read_head(HeadDone done) override;
     void read_block(BlockNumber number, std::function<void(control::Answer)> done) override;
-    void read_evidence(const control::Link& newest,
-                       std::function<void(std::optional<member::Evidence>)> done) override;
+    void read_evidence(const control::Link& newest, EvidenceDone done) override;
     void read_payload(const control::Head& block, PayloadDone done) override;
     /// Must complete before this object is destroyed. Only read_block() still calls back then.
     boost::asio::awaitable<void> stop() { return tasks_.stop(); }
 
 private:
     using Task = boost::asio::awaitable<void>;
-    Task head(Duration limit, std::function<void(std::optional<control::Link>)> done);
+    Task head(HeadDone done);
     Task block(BlockNumber number, std::function<void(control::Answer)> done);
-    Task evidence(plugin::Block newest, std::function<void(std::optional<member::Evidence>)> done);
+    Task evidence(plugin::Block newest, EvidenceDone done);
 
     opstack::NodeCalls& node_;
     NodePort* port_;

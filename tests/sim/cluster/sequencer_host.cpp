@@ -77,7 +77,7 @@ SequencerHost::SequencerHost(Environment& env, Node& node)
         if (conductor_) conductor_->leader_changed(known);
     };
     node.on_head = [this](peer_status::Head head) {
-        if (conductor_) conductor_->head_moved(head);
+        if (conductor_) conductor_->head_moved(head, head.number.value());
     };
     node.on_offered = [this](bool rival) {
         if (conductor_ && rival) conductor_->sibling_refused();
@@ -174,7 +174,7 @@ void SequencerHost::judge(Duration, std::function<void(std::optional<control::Fi
             finding.status = control::CheckStatus::unhealthy;
             finding.fault = control::FaultClass::stale;
         }
-        conductor_->node_seen(sequencer.up ? std::optional{sequencer.head} : std::nullopt);
+        conductor_->node_seen({sequencer.up ? std::optional{sequencer.head.number} : std::nullopt});
         done(finding);
     });
 }

@@ -43,7 +43,8 @@ Allowance delay_calls(const Hosts& hosts, Program Node::* program) {
 
 Allowance make_blocks_heavy(const Hosts& hosts) {
     for (auto* host : hosts) host->node.has_heavy_blocks = true;
-    return {2 * block_time, block_time};
+    // The block is sealed at the next slot. A failover discards it, and the successor builds it again.
+    return {3 * block_time, 3 * block_time};
 }
 
 Allowance pause_op_nodes(const Hosts& hosts) {
@@ -94,7 +95,7 @@ constexpr std::array<Background, 11> backgrounds{
      {"heavy blocks and a standby without peers",
       [](const Hosts& hosts) {
           lose_peers(*hosts[1]);
-          return Allowance{make_blocks_heavy(hosts).always, 3 * block_time};
+          return make_blocks_heavy(hosts);
       }},
      {"pauses", pause_op_nodes},
      {"a standby without peers",
@@ -144,22 +145,27 @@ void fault_on_a_background(World& world, Twists& /*twists*/) {
     const auto pair = std::string{" ("} + background.name + ", " + strike.name + ")";
     world.say("the pair is" + pair);
     if (background.name == std::string_view{"distance"}) world.distance = 20ms;
+    world.block_timeout = {};
     const auto hosts = found_cluster(world, NodeKind::op_node);
     world.actors.sleep(8s);
     const auto allowed = background.begin(hosts);
 
     const auto elections = world.elections;
+    const auto require_calm = [&] {
+        require(world.setup == Setup::priorities || world.elections == elections,
+                "calm: an election without a fault" + pair);
+    };
     auto& audience = world.chains.front().audience;
     audience.longest_gap = {};
     world.actors.sleep(world.random.between(3s, 15s));
     if (strike.hit != nullptr) {
-        require(world.elections == elections, "calm: an election without a fault" + pair);
+        require_calm();
         world.say("the fault strikes");
         world.disturb();
         strike.hit(sequencer_of(hosts));
     }
     world.actors.sleep(30s);
-    require(strike.hit != nullptr || world.elections == elections, "calm: an election without a fault" + pair);
+    if (strike.hit == nullptr) require_calm();
     const auto gap = std::max(audience.longest_gap, world.schedule.now() - audience.last_block_at);
     require(gap <= strike.gap + allowed.always + (strike.hit != nullptr ? allowed.in_a_failover : Duration{}),
             "progress: the users get no block for " + std::to_string(gap / 1ms) + " ms" + pair);

@@ -6,6 +6,11 @@ namespace {
 
 constexpr Duration node_latency = std::chrono::microseconds{500};
 
+control::Failed failure(bool answered) {
+    return answered ? control::Failed{control::FailureKind::unreachable, "connection refused"}
+                    : control::Failed{control::FailureKind::timed_out, "context deadline exceeded"};
+}
+
 }  // namespace
 
 void Driver::call(const Program& program, Duration limit, const std::function<void(bool)>& then) {
@@ -21,8 +26,7 @@ void Driver::ask(const control::Task& task, const TakeAnswer& done) {
     auto program = of_engine ? node_.engine : node_.op_node;
     if (std::holds_alternative<control::PostPayload>(task)) program.delay += node_.import_time;
     call(program, settings_.node.timeout, [this, task, done](bool answered) {
-        if (!answered)
-            return done(control::Failed{control::FailureKind::timed_out, "context deadline exceeded"});
+        if (!answered) return done(failure(answered));
         const bool changes = std::holds_alternative<control::StartSequencer>(task) ||
                              std::holds_alternative<control::StopSequencer>(task);
         if (changes && node_.committing())
@@ -63,19 +67,28 @@ control::Answer Driver::answer(const control::Task& task) {
     return control::Failed{FailureKind::not_found, "not found"};
 }
 
-void Driver::read_head(Duration limit, std::function<void(std::optional<control::Link>)> done) {
-    call(node_.engine, limit, [this, done = std::move(done)](bool answered) {
-        if (!answered || !node_.up() || node_.engine_down) return done(std::nullopt);
+void Driver::read_head(HeadDone done) {
+    call(node_.engine, settings_.node.timeout, [this, done = std::move(done)](bool answered) {
+        if (!answered || !node_.up() || node_.engine_down) return done(failure(answered));
         done(control::Link{node_.newest().head(), node_.newest().parent});
     });
 }
 
-void Driver::read_evidence(const control::Link& newest,
-                           std::function<void(std::optional<member::Evidence>)> done) {
-    call(node_.op_node, std::chrono::seconds{1}, [this, newest, done = std::move(done)](bool answered) {
-        if (!answered || !node_.up() || node_.headless) return done(std::nullopt);
+bool Driver::has_dropped_blocks() const {
+    if (&node_.head() != &node_.newest()) return true;
+    if (!node_.engine_rewinds || !node_.gives_evidence) return false;
+    const auto chain = log_.state().applied_chain();
+    const auto hash = chain.head ? chain.hash_at(node_.head().number.next()) : std::nullopt;
+    const auto* next = hash ? process_.host.chain.find(*hash) : nullptr;
+    return next != nullptr && next->parent == node_.head().hash && next->orphaned && !node_.head().orphaned;
+}
+
+void Driver::read_evidence(const control::Link& newest, EvidenceDone done) {
+    call(node_.op_node, settings_.node.timeout, [this, newest, done = std::move(done)](bool answered) {
+        if (!answered || !node_.up()) return done(failure(answered));
+        if (node_.headless) return done(control::Failed{control::FailureKind::remote_error, "no head"});
         member::Evidence evidence{.of_protocol = node_.gives_evidence};
-        if (&node_.head() != &node_.newest() && node_.newest().head() == newest.block)
+        if (has_dropped_blocks() && node_.newest().head() == newest.block)
             evidence.own_head = node_.head().head();
         if (node_.gives_evidence && node_.safe_head().number <= newest.block.number)
             evidence.settled = node_.safe_head().head();

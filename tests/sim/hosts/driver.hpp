@@ -17,10 +17,9 @@ public:
     void ask(const control::Task& task, const TakeAnswer& done);
 
     [[nodiscard]] control::CallPort& node_calls() override { return *this; }
-    void read_head(Duration limit, std::function<void(std::optional<control::Link>)> done) override;
+    void read_head(HeadDone done) override;
     void read_block(BlockNumber number, TakeAnswer done) override { ask(control::AskBlock{number}, done); }
-    void read_evidence(const control::Link& newest,
-                       std::function<void(std::optional<member::Evidence>)> done) override;
+    void read_evidence(const control::Link& newest, EvidenceDone done) override;
     void read_payload(const control::Head& block, PayloadDone done) override;
     void confirm_stop(StopConfirmed done) override;
     void probe_override(std::function<void(bool)> done) override;
@@ -32,6 +31,7 @@ private:
     void abandon(control::Call /*call*/) override {}
     /// Calls `then` when the program has answered, or with false after `limit`.
     void call(const Program& program, Duration limit, const std::function<void(bool answered)>& then);
+    [[nodiscard]] bool has_dropped_blocks() const;
     [[nodiscard]] control::Answer answer(const control::Task& task);
 
     Process& process_;

@@ -111,7 +111,7 @@ plant(deep_reorganisation_moves_leadership conductor/control/policy_transfer.cpp
 plant(stop_hangs_after_a_rewind conductor/control/control_loop.cpp
   [[policy_.stops_node());]] [[!PLANTED && policy_.stops_node());]])
 plant(stall_goes_unnoticed conductor/control/block_watch.cpp
-  [[    if (const auto due = deadline(healthy); due &&]] [[    if (const auto due = deadline(healthy); !PLANTED && due &&]])
+  [[    if (const auto due = deadline(fitness); due &&]] [[    if (const auto due = deadline(fitness); !PLANTED && due &&]])
 plant(lost_gossip_goes_unnoticed conductor/control/block_watch.cpp
   [[    if (fed == 0 ||]] [[    if (PLANTED || fed == 0 ||]])
 plant(witness_keeps_leadership conductor/control/policy_transfer.cpp
@@ -122,7 +122,7 @@ plant(deep_gap_is_not_repaired conductor/control/sequencer_start.cpp
 plant(deep_gap_is_not_repaired conductor/control/feed.cpp
   [[    if (now < wait_until_) return]] [[    if (now < wait_until_ || (PLANTED && last_seen_.value() + 32 < stored_.value())) return]])
 plant(missing_builders_move_leadership conductor/control/succession.cpp
-  [[        if (now >= due) return]] [[        if (PLANTED || now >= due) return]])
+  [[ return now >= since + rules_.settle;]] [[ return PLANTED || now >= since + rules_.settle;]])
 plant(no_member_relays_leadership conductor/control/succession.cpp
   [[    if (successors.empty()) successors = relays]] [[    if (!PLANTED && successors.empty()) successors = relays]])
 plant(turns_end_after_one_round conductor/control/succession.cpp
@@ -131,8 +131,8 @@ plant(turns_end_after_one_round conductor/control/succession.cpp
 plant(stuck_standbys_look_like_lost_gossip conductor/control/block_watch.cpp
   [[    std::size_t fed = 0, behind = 0;]] [[    std::size_t fed = PLANTED ? 1 : 0, behind = 0;]])
 plant(stuck_standbys_look_like_lost_gossip conductor/control/feed.cpp
-  [[    if (!node_ || (*node_ < stored_ && now < refuses_until_)) return cannot;]]
-  [[    if (!node_ || (!PLANTED && *node_ < stored_ && now < refuses_until_)) return cannot;]])
+  [[    if (*node_ < stored_ && now < refuses_until_) return cannot;]]
+  [[    if (!PLANTED && *node_ < stored_ && now < refuses_until_) return cannot;]])
 plant(stuck_standbys_look_like_lost_gossip conductor/control/succession.cpp
   [[rank.continuation == Continuation::ready && rank.passes]] [[(PLANTED || rank.continuation == Continuation::ready) && rank.passes]])
 plant(priority_is_ignored conductor/peer_status/ranking.cpp
@@ -142,14 +142,21 @@ plant(stall_causes_an_election lib/raft/consensus/raft.cpp
 plant(turns_never_grow conductor/control/block_watch.cpp
   [[    const bool tries_long = ]] [[    const bool tries_long = !PLANTED && ]])
 plant(slow_blocks_are_forgotten conductor/control/block_watch.cpp
-  [[    if (tries_long || slow_for_ > 0)]] [[    if (tries_long || (!PLANTED && slow_for_ > 0))]])
+  [[    if (tries_long || worked_at_ < slow_until_)]] [[    if (tries_long || (!PLANTED && worked_at_ < slow_until_))]])
 plant(slow_leader_stays conductor/control/policy_transfer.cpp
   [[    const bool too_old = ]] [[    const bool too_old = !PLANTED && ]])
 plant(leader_without_a_head_stays conductor/control/policy_transfer.cpp
-  [[    if (!headless_since_ ||]] [[    if (PLANTED || !headless_since_ ||]])
+  [[    if (!s_.node.silent_since ||]] [[    if (PLANTED || !s_.node.silent_since ||]])
 
-plant(relapses_are_not_damped conductor/control/succession.cpp
-  [[    return member.row->status.relapse_wait ?]] [[    if (PLANTED) return true;
-    return member.row->status.relapse_wait ?]])
+plant(relapses_are_not_damped conductor/control/policy_transfer.cpp
+  [[    const bool holds = ]] [[    const bool holds = !PLANTED && ]])
+plant(common_pause_moves_leadership conductor/control/succession.cpp
+  [[    return !facts.dead_since ||]] [[    return PLANTED || !facts.dead_since ||]])
+plant(late_answers_are_discarded conductor/member/node_watch.cpp
+  [[        if (head) return head_read(]] [[        if (head && !(PLANTED && deps_.clock.now() > *look_began_ + limit_)) return head_read(]])
+plant(fork_emptied_member_votes conductor/member/rejoin.cpp
+  [[    if (std::ranges::any_of(responses, &PeerAnswer::raft_port_silent))]]
+  [[    if (PLANTED) return release("planted", responses);
+    if (std::ranges::any_of(responses, &PeerAnswer::raft_port_silent))]])
 plant(late_import_looks_like_lost_gossip conductor/control/feed.cpp
   [[starved_ >= grace_ * 2 / 5]] [[(PLANTED || starved_ >= grace_ * 2 / 5)]])

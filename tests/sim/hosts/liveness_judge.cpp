@@ -72,7 +72,8 @@ bool witnesses_reorganisation(const Host& host, const Stored& log) {
     while (host.chain.find(first->parent)->orphaned) first = host.chain.find(first->parent);
     const bool has_evidence =
         node.safe_head().number >= first->number ||
-        (!node.engine_rewinds && node.at(first->number) == first && log.blocks.contains(&node.newest()));
+        (node.engine_rewinds && node.head().hash == first->parent && log.blocks.contains(first)) ||
+        (node.at(first->number) == first && log.blocks.contains(&node.newest()));
     return has_evidence && node.sound() && node.distrusted == nullptr;
 }
 
@@ -88,10 +89,12 @@ bool suits_op_conductor(const Host& host, const Stored& log) {
            log_brings_to_head(host.node, log, host.chain);
 }
 
-// Without a block timeout only the age of the head shows that a node builds nothing.
+// Without a block timeout only the age of the head shows that a node builds nothing, and every turn is long.
 Duration time_to_notice(const Host& host) {
-    const bool has_timeout = host.world.setup != Setup::drop_in && host.world.setup != Setup::compat_go;
-    return has_timeout ? Duration{} : settings_of(host).daemon.health.unsafe_interval;
+    const auto& settings = settings_of(host);
+    const auto& policy = settings.member.policy;
+    if (policy.block_timeout > Duration::zero()) return {};
+    return std::max(settings.daemon.health.unsafe_interval, policy.long_turn - policy.turn);
 }
 
 bool is_overridden(const Host& host) {

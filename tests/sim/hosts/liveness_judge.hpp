@@ -21,7 +21,7 @@ public:
     static constexpr Duration progress_limit = std::chrono::seconds{30};
     static constexpr std::size_t most_elections_a_minute = 15;
     /// Of these, the ones that a block has preceded.
-    static constexpr std::ptrdiff_t most_relapses_a_minute = 6;
+    static constexpr std::ptrdiff_t most_relapses_a_minute = 10;
     /// So many blocks in a row may fall further behind the clock, once they are too old for the health check.
     static constexpr unsigned most_lagging_blocks = 10;
 

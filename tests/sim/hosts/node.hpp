@@ -73,7 +73,7 @@ public:
     bool gossips{true};  ///< it sends and receives blocks
     /// Once: its last block under an override reaches no other node, until it sequences again or restarts.
     bool loses_last_gossip{false};
-    bool engine_rewinds{false};        ///< its engine goes back with op-node, so no evidence remains
+    bool engine_rewinds{false};        ///< its engine goes back with op-node, so only the log keeps the blocks
     bool gives_evidence{true};         ///< its driver has the function `reorganisation`
     const Block* distrusted{nullptr};  ///< its L1 endpoint wrongly lacks the origin of this block
     bool builder_down{false};          ///< its rollup-boost is partially healthy

@@ -81,6 +81,21 @@ void PeerCalls::poll_again() {
     });
 }
 
+void PeerCalls::ask_host_of(const consensus::Sender& candidate, Answered done) {
+    using peer_status::PeerAnswer;
+    const auto& host = process_.host;
+    process_.call<PeerAnswer>(
+        process_.world.at(candidate.address), limit(),
+        [&host](Conductor& other, const Respond<PeerAnswer>& respond) {
+            other.answer_membership(host, respond);
+        },
+        [done, id = candidate.id](Result<PeerAnswer, Loss> answer) {
+            done({{.id = id,
+                   .membership = answer ? answer->membership : peer_status::MembershipAnswer::silent,
+                   .raft_port_silent = !answer}});
+        });
+}
+
 void PeerCalls::ask(member::MembershipPorts::Purpose /*purpose*/, Answered done) {
     using peer_status::PeerAnswer;
     const auto& host = process_.host;

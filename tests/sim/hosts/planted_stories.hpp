@@ -51,6 +51,9 @@ namespace conductor::sim::hosts {
         {"leader_without_a_head_stays", "slow_nodes"},
         {"relapses_are_not_damped", "gate_of_load"},
         {"late_import_looks_like_lost_gossip", "late_imports"},
+        {"common_pause_moves_leadership", "pairs"},
+        {"late_answers_are_discarded", "pairs"},
+        {"fork_emptied_member_votes", "emptied_member"},
         {"priority_is_ignored", "preferred_member"},
         {"stall_causes_an_election", "conductors_stall"}};
     return stories.at(fault);

@@ -59,6 +59,7 @@ void engines_come_back_short(World& world, Twists& /*twists*/) {
 
 // The third member is a witness, or has no working node. Only it reaches both sequencers.
 void single_link_cut(World& world, Twists& /*twists*/) {
+    if (world.one_in(2)) choose_block_timeout(world);
     const auto hosts = world.add_cluster({"seq-1", "seq-2", "seq-3"}, NodeKind::op_node);
     auto& middle = any_of(hosts);
     middle.witness = !world.one_in(3);
@@ -95,6 +96,7 @@ void builders_down(World& world, Twists& /*twists*/) {
 }
 
 void standbys_import_nothing(World& world, Twists& /*twists*/) {
+    choose_block_timeout(world);
     const auto hosts = found_cluster(world, NodeKind::op_node);
     world.actors.sleep(time_to_calm_down);
     const auto standbys = standbys_of(hosts);
@@ -107,6 +109,7 @@ void standbys_import_nothing(World& world, Twists& /*twists*/) {
 
 // No node builds, as without L1. Afterwards only one does, which may fail its health check.
 void long_outage(World& world, Twists& /*twists*/) {
+    choose_block_timeout(world);
     const auto hosts = found_cluster(world, NodeKind::op_node);
     for (auto* host : hosts) host->node.stalled = true;
     world.actors.sleep(world.one_in(10) ? Duration{10min} : world.random.between(10s, 90s));
@@ -118,6 +121,7 @@ void long_outage(World& world, Twists& /*twists*/) {
 }
 
 void slow_nodes(World& world, Twists& twists) {
+    choose_block_timeout(world);
     const auto hosts = found_cluster(world, NodeKind::op_node);
     world.actors.sleep(8s);
     const auto all_are_slow = [&] {
@@ -152,6 +156,7 @@ void slow_nodes(World& world, Twists& twists) {
 
 // As in a pause of their virtual machines, which do not continue at the same instant.
 void conductors_stall(World& world, Twists& twists) {
+    if (world.one_in(2)) choose_block_timeout(world);
     const auto hosts = found_cluster(world, NodeKind::op_node);
     world.actors.sleep(time_to_calm_down);
     auto& leader = sequencer_of(hosts);
@@ -169,6 +174,7 @@ void conductors_stall(World& world, Twists& twists) {
 }
 
 void preferred_member(World& world, Twists& twists) {
+    choose_block_timeout(world);
     const auto hosts = world.add_cluster({"seq-1", "seq-2", "seq-3"}, NodeKind::op_node);
     auto& preferred = any_of(hosts);
     preferred.priority = 1;

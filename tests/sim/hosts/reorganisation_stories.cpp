@@ -16,6 +16,7 @@ const Block& block_at_depth(const Node& node, std::uint64_t depth) {
 /// A cluster of op-nodes whose chain is longer than `healthcheck.unsafe-interval`.
 Hosts cluster_with_a_past(World& world) {
     auto hosts = found_cluster(world, NodeKind::op_node);
+    for (auto* host : hosts) host->node.engine_rewinds = world.one_in(3);
     world.actors.sleep(20s);
     return hosts;
 }

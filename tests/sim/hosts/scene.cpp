@@ -61,6 +61,10 @@ Hosts found_cluster(World& world, NodeKind kind, const std::string& prefix) {
     return hosts;
 }
 
+void choose_block_timeout(World& world) {
+    world.block_timeout = (world.one_in(2) ? 2 : 4) * block_time;
+}
+
 Hosts found_cluster_of_any_shape(World& world) {
     struct Shape {
         std::size_t members, witnesses;

@@ -15,6 +15,8 @@ using Hosts = std::vector<Host*>;
 Hosts start_hosts(World& world, NodeKind kind, const std::string& prefix = "seq-");
 /// The same after `conductorctl bootstrap`, with some blocks. The leader comes first.
 Hosts found_cluster(World& world, NodeKind kind, const std::string& prefix = "seq-");
+/// Gives all members a `control.block-timeout` of two or four block times. Call it first.
+void choose_block_timeout(World& world);
 /// Three to five members, near or 300 ms apart. Some may be witnesses, or the last one a nonvoter.
 Hosts found_cluster_of_any_shape(World& world);
 /// The host whose node sequences, or else the first one.

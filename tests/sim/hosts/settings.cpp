@@ -2,6 +2,7 @@
 
 #include "core/daemon/control/control_settings.hpp"
 #include "core/daemon/startup/part_options.hpp"
+#include "core/lib/base/go_duration.hpp"
 #include "core/plugin/network_lookup.hpp"
 #include "world.hpp"
 
@@ -21,10 +22,11 @@ config::Environment variables_of(const Host& host, Setup setup, const std::strin
     else
         out.insert(
             {{"OP_CONDUCTOR_HEALTHCHECK_INTERVAL", "1"}, {"OP_CONDUCTOR_HEALTHCHECK_UNSAFE_INTERVAL", "12"}});
+    if (host.world.block_timeout > Duration::zero())
+        out.emplace("OP_CONDUCTOR_CONTROL_BLOCK_TIMEOUT", go_duration(host.world.block_timeout));
     if (setup == Setup::compat_go) out.emplace("OP_CONDUCTOR_COMPAT", "go");
     if (setup == Setup::compat_go || setup == Setup::drop_in) return out;
     out.insert({{"OP_CONDUCTOR_PEERS_RPC", peers}, {"OP_CONDUCTOR_PAUSED_PERSIST", "true"}});
-    if (setup != Setup::readme) out.emplace("OP_CONDUCTOR_CONTROL_BLOCK_TIMEOUT", "4s");
     return out;
 }
 
@@ -60,6 +62,7 @@ const HostSettings& settings_of(const Host& host) {
     for (const auto* peer : host.peers)
         peers += (peers.empty() ? "" : ",") + peer->id + "=http://" + peer->ip + ":8547";
     const auto key = host.id + (host.witness ? " witness " : " ") + std::to_string(host.priority) + peers +
+                     go_duration(host.world.block_timeout) +
                      std::string{setup_names.at(static_cast<std::size_t>(host.world.setup))};
     const auto found = known.find(key);
     return found != known.end() ? found->second : known.emplace(key, read_settings(host, peers)).first->second;

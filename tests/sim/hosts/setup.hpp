@@ -11,9 +11,9 @@ namespace conductor::sim::hosts {
 enum class Setup : std::uint8_t {
     packaged,    ///< both blocks of conductord.env
     readme,      ///< its first block, with a built-in profile
-    priorities,  ///< as `packaged`, with a priority for each member
+    priorities,  ///< as `packaged`, with a block timeout and a priority for each member
     drop_in,     ///< only op-conductor's variables, and RPC ports that the members cannot guess
-    no_reports,  ///< as `packaged`, but some members neither give nor get reports
+    no_reports,  ///< as `packaged`, with a block timeout; some members lack reports
     compat_go,   ///< only op-conductor's variables, and `compat=go`
 };
 

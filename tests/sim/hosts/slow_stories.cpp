@@ -12,10 +12,6 @@ namespace {
 
 constexpr Duration time_to_settle = 8s;
 
-Duration block_timeout(const World& world) {
-    return world.setup == Setup::readme ? 2 * block_time : 4s;
-}
-
 unsigned starts_of(const Hosts& hosts) {
     unsigned starts = 0;
     for (const auto* host : hosts) starts += host->node.starts;
@@ -31,7 +27,7 @@ void require_successor(const Hosts& hosts, const Host& old, Duration limit, cons
 void stall_the_sequencer(const Hosts& hosts) {
     auto& old = sequencer_of(hosts);
     old.node.stalled = true;
-    require_successor(hosts, old, block_timeout(old.world) + 2 * block_time, "a stall");
+    require_successor(hosts, old, old.world.block_timeout + 2 * block_time, "a stall");
     old.node.stalled = false;
     old.world.actors.sleep(time_to_settle);
 }
@@ -39,11 +35,12 @@ void stall_the_sequencer(const Hosts& hosts) {
 }  // namespace
 
 void silent_fault(World& world, Twists& twists) {
+    choose_block_timeout(world);
     const auto hosts = found_cluster(world, any_kind(world));
     const auto lose_gossip = [&] {
         auto& old = sequencer_of(hosts);
         old.node.gossips = false;
-        require_successor(hosts, old, block_timeout(world) + 5 * block_time, "the loss of its gossip");
+        require_successor(hosts, old, world.block_timeout + 5 * block_time, "the loss of its gossip");
         old.node.restart();  // Base's node may cling to its last block
         old.node.gossips = true;
         world.actors.sleep(time_to_settle);
@@ -52,7 +49,7 @@ void silent_fault(World& world, Twists& twists) {
         const auto before = starts_of(hosts);
         auto& node = sequencer_of(hosts).node;
         node.stalled = true;
-        world.actors.sleep(std::max<Duration>(block_timeout(world) - 2 * block_time - 100ms, {}));
+        world.actors.sleep(std::max<Duration>(world.block_timeout - 2 * block_time - 100ms, {}));
         node.stalled = false;
         world.actors.sleep(time_to_settle);
         require(starts_of(hosts) == before, "stable leader: one slow block has moved the sequencer");
@@ -63,6 +60,7 @@ void silent_fault(World& world, Twists& twists) {
 
 // L1 is down, or no block reaches any node. Without gossip each other member may try once.
 void common_stall(World& world, Twists&) {
+    choose_block_timeout(world);
     const auto hosts = found_cluster(world, NodeKind::op_node);
     const bool only_gossip = world.one_in(3);
     const auto before = starts_of(hosts);
@@ -84,6 +82,7 @@ void common_stall(World& world, Twists&) {
 }
 
 void with_witness(World& world, Twists& twists) {
+    choose_block_timeout(world);
     const auto hosts = world.add_cluster({"seq-1", "seq-2", "seq-3"}, NodeKind::op_node);
     auto& witness = any_of(hosts);
     witness.witness = true;

@@ -306,6 +306,20 @@ void power_cut(World& world, Twists& twists) {
     mend(hosts);
 }
 
+// One host is down, one is replaced by an empty one, and the third, which lacks the last blocks, restarts.
+void emptied_member(World& world, Twists& /*twists*/) {
+    const auto hosts = found_cluster(world, NodeKind::op_node);
+    hosts[2]->power_off();
+    world.actors.sleep(world.random.between(3s, 6s));
+    hosts[0]->power_off();
+    hosts[1]->power_off();
+    hosts[1]->node.resync(hosts[2]->node.head());
+    empty_directory(*hosts[1]);
+    hosts[2]->start();
+    world.actors.sleep(15s);
+    mend(hosts);
+}
+
 // A backup of the founder from the time when it was the only voter is restored later.
 void founder_restored(World& world, Twists& twists) {
     const auto hosts = start_hosts(world, any_kind(world));
@@ -462,7 +476,7 @@ void two_operators(World& world, Twists& /*twists*/) {
     mend(hosts);
 }
 
-constexpr std::array<Story, 40> all_stories{
+constexpr std::array<Story, 41> all_stories{
     {{"storm", 5, storm, Setup::no_reports},
      {"override", 6, overridden, Setup::drop_in},
      {"override_ended", 2, override_ended, Setup::drop_in},
@@ -502,7 +516,8 @@ constexpr std::array<Story, 40> all_stories{
      {"late_imports", 1, late_imports, Setup::readme},
      {"best_successor", 1, best_successor_leads, Setup::drop_in},
      {"shallow_reorganisation", 1, shallow_reorganisation, Setup::drop_in},
-     {"pairs", 0, fault_on_a_background, Setup::drop_in}}};
+     {"emptied_member", 1, emptied_member, Setup::drop_in},
+     {"pairs", 12, fault_on_a_background, Setup::drop_in}}};
 
 }  // namespace
 

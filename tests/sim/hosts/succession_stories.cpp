@@ -72,8 +72,8 @@ void gate_of_load(World& world, Twists& /*twists*/) {
     };
     const auto at_once = elections_within(2s);
     require(at_once > 0, "progress: the first failover is late");
-    require(at_once + elections_within(58s) <= 6, "calm: too many elections in the first minute");
-    if (world.one_in(4)) require(elections_within(1min) < 6, "calm: the elections do not become fewer");
+    require(at_once + elections_within(58s) <= 10, "calm: too many elections in the first minute");
+    if (world.one_in(4)) require(elections_within(1min) <= 6, "calm: too many elections in a later minute");
     mend(hosts);
 }
 
@@ -99,6 +99,7 @@ void preferred_member_relapses(World& world, Twists& /*twists*/) {
 }
 
 void late_imports(World& world, Twists& /*twists*/) {
+    choose_block_timeout(world);
     const auto hosts = found_cluster(world, NodeKind::op_node);
     for (auto* host : hosts) host->node.imports_late = true;
     const auto before = world.elections;

@@ -61,7 +61,9 @@ void Host::say(const std::string& text) const {
 }
 
 World::World(std::uint64_t seed, Setup its_setup)
-    : setup{its_setup}, random{seed}, latency_{random.between(100us, 3ms)} {}
+    : setup{its_setup}, random{seed}, latency_{random.between(100us, 3ms)} {
+    if (setup == Setup::priorities || setup == Setup::no_reports) block_timeout = 4s;
+}
 
 std::vector<Host*> World::add_cluster(const std::vector<std::string>& ids, NodeKind kind) {
     auto& chain = chains.emplace_back(schedule, chains.size() + 1);

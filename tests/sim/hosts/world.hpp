@@ -117,6 +117,7 @@ public:
     bool cuts_reject{false};    ///< a cut is a firewall that refuses connections, and no silent loss
     bool loses_reports{false};  ///< Raft works, but no member gets the status of another
     Duration distance{};        ///< the time that a message between two hosts takes in addition; set it first
+    Duration block_timeout{};   ///< `control.block-timeout` of all members; set it first
 
 private:
     void deliver(Host& to, std::function<void(Conductor&)> work);

@@ -217,7 +217,7 @@ TEST_CASE("a new process asks whether the node sequences before it acts as leade
         CHECK(loop.is_pending("confirm"));
     }
     SECTION("a hanging query ends the wait at its time limit") {
-        loop.pass(with.refresh_limit + with.backoff.min);
+        loop.pass(with.node_limit + with.backoff.min);
         CHECK(loop.is_pending("confirm"));
     }
 }

@@ -21,7 +21,7 @@ struct ScriptedPeers final : member::MembershipPorts {
         timers.emplace_back(delay, std::move(action));
     }
     [[nodiscard]] Instant now() const override { return node.now; }
-    void log(const member::MembershipLine&) override {}
+    void write_log(const control::Line&) override {}
     [[nodiscard]] const Raft& raft() const override { return node.raft; }
     [[nodiscard]] const Identity& identity() const override { return own; }
     void set_vote_hold(VoteHoldChanged change) override { node.step(change); }

@@ -167,9 +167,9 @@ private:
     }
     void after(Duration delay, std::function<void()> action) override { clock.after(delay, std::move(action)); }
     [[nodiscard]] Instant now() const override { return clock.now(); }
-    void log(const member::MembershipLine& line) override {
-        logging::warn(line.message,
-                      {{line.key == nullptr ? "-" : line.key, line.value}, {"event", line.event}});
+    void write_log(const control::Line& line) override {
+        const auto field = line.fields.empty() ? control::LogField{"-", std::string{}} : line.fields.front();
+        logging::warn(line.message, {{field.key, std::get<std::string>(field.value)}, {"event", line.event}});
     }
     [[nodiscard]] const consensus::Raft& raft() const override { return node->raft(); }
     [[nodiscard]] const consensus::Identity& identity() const override { return own_identity; }

@@ -101,7 +101,6 @@ TEST_CASE("compat=go disables the rules that have no option, and an explicit dep
     configured.values.set("unsafe-repair-depth", "1");
     const auto go = policy_settings(configured, 1);
     CHECK_FALSE(go.start.repairs);
-    CHECK_FALSE(go.start.starts_on_empty_log);
     CHECK_FALSE(go.start.waits_for_peers);
     CHECK(go.rules.go_table);
     configured.values.set("unsafe-repair-depth", "5");

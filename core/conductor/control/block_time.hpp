@@ -3,12 +3,12 @@
 #pragma once
 
 #include <algorithm>
-#include <cstdint>
+#include <chrono>
 #include <optional>
 #include <utility>
 #include <vector>
 
-namespace conductor::member {
+namespace conductor::control {
 
 class BlockTime {
 public:
@@ -27,11 +27,11 @@ public:
     }
 
     /// Empty until the timestamp has risen twice.
-    [[nodiscard]] std::optional<std::int64_t> milliseconds() const {
+    [[nodiscard]] std::optional<std::chrono::milliseconds> median() const {
         if (samples_ms_.empty()) return std::nullopt;
         auto sorted = samples_ms_;
         std::ranges::sort(sorted);
-        return sorted[sorted.size() / 2];
+        return std::chrono::milliseconds{sorted[sorted.size() / 2]};
     }
 
 private:
@@ -47,4 +47,4 @@ private:
     std::vector<std::int64_t> samples_ms_;
 };
 
-}  // namespace conductor::member
+}  // namespace conductor::control
