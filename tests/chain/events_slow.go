@@ -22,7 +22,7 @@ func allEnginesNeed(begin, seal time.Duration) func(*Trial) {
 		}
 		t.awaitBlocks(1)
 		first := time.Now()
-		for time.Since(first) < t.testbed.unsafeInterval+t.testbed.blockTimeout { // by then every member is unhealthy
+		for time.Since(first) < t.testbed.unsafeInterval+2*t.testbed.blockTime { // by then every member is unhealthy
 			t.awaitBlocks(1)
 		}
 		longest := slices.Max(t.audience.gaps(first))
@@ -44,7 +44,7 @@ func (t *Trial) slowBlock() {
 	t.recovers()
 }
 
-// slowLeader stays within the block timeout, so only the growing age of its head shows the fault.
+// slowLeader delivers every block, so only the growing age of its head shows the fault.
 func (t *Trial) slowLeader() {
 	leader := t.sequencer()
 	leader.toEngine.slow(3400*time.Millisecond, beginBlock)

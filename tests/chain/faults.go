@@ -29,7 +29,7 @@ func (c *Cluster) injectFaults() {
 	})
 }
 
-// freezeTheNode leaves the leader's conductor alive, so only its block timeout can notice the fault in time.
+// freezeTheNode leaves the leader's conductor alive, so that conductor must notice the fault.
 func (c *Cluster) freezeTheNode() {
 	old := c.sequencer()
 	c.step(fmt.Sprintf("SIGSTOP: op-node of %s, which leads", old.id), func() {

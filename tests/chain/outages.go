@@ -63,7 +63,7 @@ func (c *Cluster) loseBuilders() {
 	age := c.oldestHead(func() { c.testbed.watch(watched) })
 	elections := c.elections() - before
 	report("  %d elections; the newest block was never older than %.2f s", elections, age.Seconds())
-	if elections > 1 || age > c.testbed.blockTimeout {
+	if elections > 1 || age > 4*c.testbed.blockTime {
 		fail("missing builders have disturbed the chain")
 	}
 	first := c.standbys()[0]

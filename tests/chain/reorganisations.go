@@ -180,7 +180,7 @@ func (c *Cluster) replaceUnnoticed() {
 	if !r.recovers() {
 		return
 	}
-	watched := c.testbed.unsafeInterval + 2*c.testbed.blockTimeout // the other members become unhealthy meanwhile
+	watched := c.testbed.unsafeInterval + 8*c.testbed.blockTime // the other members become unhealthy meanwhile
 	age := c.oldestHead(func() { c.testbed.watch(watched) })
 	report("  %v later, %d nodes are still on the dropped branch; the newest block was never older than %.2f s", watched,
 		len(r.strays()), age.Seconds())

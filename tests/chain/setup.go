@@ -23,9 +23,9 @@ type Setup struct {
 	column         string         // of the comparison, which decides the conductors' variables; empty in the story
 	founding       func(*Cluster) // nil: as the manual of the column's program says
 	unsafeInterval time.Duration
-	blockTimeout   time.Duration
-	persists       bool      // paused.persist, from the first start on
-	builders       *Builders // nil: no conductor checks a builder
+	blockTimeout   time.Duration // 0: the option is not set
+	persists       bool          // paused.persist, from the first start on
+	builders       *Builders     // nil: no conductor checks a builder
 }
 
 // node names the program that the hosts run above their engines.
@@ -49,8 +49,7 @@ var quickSetup = Setup{blockTime: time.Second, l1Period: 2 * time.Second, window
 	blockTimeout: 3 * time.Second}
 
 // packagedSetup has the limits of the packaged conductord.env. With 3 s, an L1 block becomes an origin before the next one comes.
-var packagedSetup = Setup{blockTime: time.Second, l1Period: 3 * time.Second, window: 3600, unsafeInterval: 12 * time.Second,
-	blockTimeout: 4 * time.Second, persists: true}
+var packagedSetup = Setup{blockTime: time.Second, l1Period: 3 * time.Second, window: 3600, unsafeInterval: 12 * time.Second, persists: true}
 
 // Trait changes a Setup for one case.
 type Trait func(*Setup)

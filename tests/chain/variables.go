@@ -49,9 +49,12 @@ func (h *Host) readmeVariables() []string {
 		"OP_CONDUCTOR_METRICS_ADDR="+h.ip, fmt.Sprintf("OP_CONDUCTOR_METRICS_PORT=%d", h.testbed.metricsPort))
 }
 
-// conductordVariables are the packaged ones that op-conductor lacks.
+// conductordVariables are those that op-conductor lacks.
 func (h *Host) conductordVariables() []string {
-	variables := []string{"OP_CONDUCTOR_PEERS_RPC=" + h.peers, "OP_CONDUCTOR_CONTROL_BLOCK_TIMEOUT=" + h.testbed.blockTimeout.String()}
+	variables := []string{"OP_CONDUCTOR_PEERS_RPC=" + h.peers}
+	if timeout := h.testbed.blockTimeout; timeout != 0 {
+		variables = append(variables, "OP_CONDUCTOR_CONTROL_BLOCK_TIMEOUT="+timeout.String())
+	}
 	if h.persists {
 		variables = append(variables, "OP_CONDUCTOR_PAUSED_PERSIST=true")
 	}
