@@ -40,6 +40,9 @@ func newChain(testbed *Testbed) *Cluster {
 			engine = h.startBoost()
 		}
 		h.toL1, h.toEngine = testbed.link(string(c.l1), nil), testbed.link(engine, nil)
+		if testbed.engineRPCLinks {
+			h.toEngineRPC = testbed.link(h.engineURL(), nil)
+		}
 	}
 	startNodes(all[len(c.hosts):]...) // a light node needs its source at the start
 	startNodes(c.hosts...)

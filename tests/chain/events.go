@@ -59,6 +59,8 @@ func allEvents(seeds []uint64) []Event {
 		event("slowest-engines", allEnginesNeed(9*time.Second, 9*time.Second)),
 		event("slow-block", (*Trial).slowBlock),
 		event("slow-leader", (*Trial).slowLeader),
+		event("busy-node-killed", withBusyEngines(leaderLoses(lostNode)), withEngineRPCLinks),
+		event("busy-slow-block", withBusyEngines((*Trial).slowBlock), withEngineRPCLinks),
 
 		event("reorg-one-block", l1Replaces(1), unhurriedL1),
 		event("reorg-deep", l1Replaces(3), unhurriedL1),

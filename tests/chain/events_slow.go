@@ -32,16 +32,32 @@ func allEnginesNeed(begin, seal time.Duration) func(*Trial) {
 	}
 }
 
-// slowBlock makes one block slow on every node and at each attempt.
-func (t *Trial) slowBlock() {
-	const needed = 6 * time.Second
-	t.patience = needed + gapTolerance + slownessDiscovery
-	due := time.Now().Truncate(t.testbed.blockTime).Add(2 * t.testbed.blockTime)
+// delayBlock makes a block slow on every node and at each attempt. Block 0 is the next one that no node has begun.
+// It returns the block's timestamp.
+func (t *Trial) delayBlock(block int, needed time.Duration) time.Time {
+	due := time.Now().Truncate(t.testbed.blockTime).Add(time.Duration(2+block) * t.testbed.blockTime)
 	for _, h := range t.hosts {
 		h.toEngine.slow(needed, beginBlock, fmt.Sprintf(`"timestamp":"%#x"`, due.Unix()))
 	}
+	return due
+}
+
+func (t *Trial) slowBlock() {
+	t.delayBlock(0, 6*time.Second)
 	t.awaitBlocks(2)
 	t.recovers()
+}
+
+// withBusyEngines plays an event while each engine needs 0.2 s to answer its conductor.
+func withBusyEngines(event func(*Trial)) func(*Trial) {
+	return func(t *Trial) {
+		for _, h := range t.hosts {
+			h.toEngineRPC.slow(200 * time.Millisecond)
+		}
+		t.awaitBlocks(2) // the conductors' earlier answers become outdated
+		t.afterBlock()
+		event(t)
+	}
 }
 
 // slowLeader delivers every block, so only the growing age of its head shows the fault.

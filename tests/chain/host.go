@@ -19,6 +19,7 @@ type Host struct {
 	peers          string   // where each conductor answers
 	proxyURL       string   // the URL that its op-node uses for the conductor; empty if it has none
 	toL1, toEngine *Link    // of its op-node
+	toEngineRPC    *Link    // of its conductor; nil unless the setup has engineRPCLinks
 
 	engine, node, conductor                            *Process
 	engineRPC, engineAuth, engineP2P, nodeRPC, nodeP2P int

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// Link is an HTTP proxy between op-node and another program. The test can delay its responses, or cut it.
+// Link is an HTTP proxy between two programs. The test can delay its responses, or cut it.
 type Link struct {
 	url, target string
 	inspect     func(request, response []byte) // if not nil, it runs before the caller gets the response

@@ -8,17 +8,18 @@ import (
 
 // Setup is what differs between the chains of one run.
 type Setup struct {
-	blockTime    time.Duration
-	l1Period     time.Duration
-	window       int                 // the sequencing window, in L1 blocks
-	standbyFlags []string            // further flags of every op-node but the first
-	engineFlags  map[string][]string // further flags, by engine
-	unpeered     bool                // the engines do not know each other
-	noBatcher    bool
-	nodesMayExit bool
-	light        bool             // the op-nodes take their safe head from a fourth one
-	boosted      bool             // rollup-boost stands between each op-node and its engine
-	beacon       *httptest.Server // of L1. With one the hosts run kona-node, which needs it
+	blockTime      time.Duration
+	l1Period       time.Duration
+	window         int                 // the sequencing window, in L1 blocks
+	standbyFlags   []string            // further flags of every op-node but the first
+	engineFlags    map[string][]string // further flags, by engine
+	unpeered       bool                // the engines do not know each other
+	noBatcher      bool
+	nodesMayExit   bool
+	engineRPCLinks bool             // each conductor reaches its engine through a link, which accepts connections even if the engine is dead
+	light          bool             // the op-nodes take their safe head from a fourth one
+	boosted        bool             // rollup-boost stands between each op-node and its engine
+	beacon         *httptest.Server // of L1. With one the hosts run kona-node, which needs it
 
 	column         string         // of the comparison, which decides the conductors' variables; empty in the story
 	founding       func(*Cluster) // nil: as the manual of the column's program says
@@ -61,10 +62,11 @@ func (s Setup) with(traits ...Trait) Setup {
 	return s
 }
 
-func unpeeredEngines(s *Setup) { s.unpeered = true }
-func exitingNodes(s *Setup)    { s.nodesMayExit = true }
-func lightNodes(s *Setup)      { s.light = true }
-func withRollupBoost(s *Setup) { s.boosted = true }
+func unpeeredEngines(s *Setup)    { s.unpeered = true }
+func exitingNodes(s *Setup)       { s.nodesMayExit = true }
+func lightNodes(s *Setup)         { s.light = true }
+func withEngineRPCLinks(s *Setup) { s.engineRPCLinks = true }
+func withRollupBoost(s *Setup)    { s.boosted = true }
 
 // distantStandbys do not notice that L1 replaces its newest block.
 func distantStandbys(s *Setup) { s.standbyFlags = []string{"--verifier.l1-confs=4"} }

@@ -35,6 +35,9 @@ func (h *Host) commonVariables() []string {
 	if h.testbed.boosted {
 		return append(variables, "OP_CONDUCTOR_EXECUTION_RPC="+h.toEngine.target, "OP_CONDUCTOR_ROLLUP_BOOST_ENABLED=true")
 	}
+	if h.toEngineRPC != nil {
+		return append(variables, "OP_CONDUCTOR_EXECUTION_RPC="+h.toEngineRPC.url)
+	}
 	return append(variables, "OP_CONDUCTOR_EXECUTION_RPC="+h.engineURL())
 }
 
