@@ -48,6 +48,20 @@ func (t *Trial) slowBlock() {
 	t.recovers()
 }
 
+// slowEverySixthBlock leaves a sequencer enough time to return to the clock after each slow block.
+func (t *Trial) slowEverySixthBlock() {
+	const period, rounds = 6, 4
+	elections := t.elections()
+	var last time.Time
+	for round := range rounds {
+		last = t.delayBlock(round*period, 6*time.Second)
+	}
+	t.testbed.watch(time.Until(last.Add((period - 1) * t.testbed.blockTime)))
+	lag, elections := t.lag(), t.elections()-elections
+	t.demand(lag <= gapTolerance, "the chain is %.0f s behind the clock", lag.Seconds())
+	t.demand(elections == 0, "%d elections for slow blocks", elections)
+}
+
 // withBusyEngines plays an event while each engine needs 0.2 s to answer its conductor.
 func withBusyEngines(event func(*Trial)) func(*Trial) {
 	return func(t *Trial) {

@@ -22,6 +22,7 @@ type Setup struct {
 	beacon         *httptest.Server // of L1. With one the hosts run kona-node, which needs it
 
 	column         string         // of the comparison, which decides the conductors' variables; empty in the story
+	network        string         // a built-in one, in place of rollup.config
 	founding       func(*Cluster) // nil: as the manual of the column's program says
 	unsafeInterval time.Duration
 	blockTimeout   time.Duration // 0: the option is not set
@@ -67,6 +68,9 @@ func exitingNodes(s *Setup)       { s.nodesMayExit = true }
 func lightNodes(s *Setup)         { s.light = true }
 func withEngineRPCLinks(s *Setup) { s.engineRPCLinks = true }
 func withRollupBoost(s *Setup)    { s.boosted = true }
+
+// builtInNetwork gives conductord the defaults of a profile with 2 s blocks. It only warns that the nodes have another chain.
+func builtInNetwork(s *Setup) { s.network = "op-sepolia" }
 
 // distantStandbys do not notice that L1 replaces its newest block.
 func distantStandbys(s *Setup) { s.standbyFlags = []string{"--verifier.l1-confs=4"} }

@@ -42,6 +42,9 @@ func (h *Host) commonVariables() []string {
 }
 
 func (h *Host) opConductorVariables() []string {
+	if network := h.testbed.network; network != "" {
+		return append(h.commonVariables(), "OP_CONDUCTOR_NETWORK="+network)
+	}
 	return append(h.commonVariables(), "OP_CONDUCTOR_ROLLUP_CONFIG="+h.testbed.path("rollup.json"))
 }
 
