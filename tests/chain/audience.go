@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// Audience sees the chain as its users do. A block is published once any engine has shown it.
+// Audience sees the chain as its users do. A block is published once any engine has shown it. If the chain has outsiders,
+// only their engines count: a conductor can post a block to its own node, although gossip has not carried it.
 type Audience struct {
 	mutex  sync.Mutex
 	blocks map[string]Header // by hash
@@ -28,7 +29,11 @@ func (c *Cluster) watchEngines() *Audience {
 		a.poll(c.sequencer())
 		return a.head().number > 0
 	})
-	for _, h := range c.hosts {
+	watched := c.hosts
+	if len(c.outsiders) > 0 {
+		watched = c.outsiders
+	}
+	for _, h := range watched {
 		c.testbed.repeat(200*time.Millisecond, func() { a.poll(h) })
 	}
 	return a

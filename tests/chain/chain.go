@@ -12,7 +12,10 @@ import (
 func newChain(testbed *Testbed) *Cluster {
 	c := &Cluster{testbed: testbed, l1: L1(testbed.startL1())}
 	c.addMembers()
-	all := slices.Clone(c.hosts)
+	if testbed.outsider {
+		c.outsiders = []*Host{testbed.host("outsider", len(c.hosts)+1)}
+	}
+	all := c.mesh()
 	if testbed.light {
 		source := testbed.host("source", len(all)+1) // it has no peers, and only derives
 		all = append(all, source)

@@ -7,11 +7,12 @@ import (
 
 // Cluster is three hosts with one chain.
 type Cluster struct {
-	testbed *Testbed
-	l1      L1
-	hosts   []*Host
-	proxy   CommitProxy
-	batcher *Process
+	testbed   *Testbed
+	l1        L1
+	hosts     []*Host
+	outsiders []*Host // peers of the hosts that are no members
+	proxy     CommitProxy
+	batcher   *Process
 }
 
 const timeLimit = 40 * time.Second // for any automatic reaction of the cluster, on a busy machine

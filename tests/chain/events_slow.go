@@ -48,6 +48,17 @@ func (t *Trial) slowBlock() {
 	t.recovers()
 }
 
+// slowBlockBesidePeerless tempts the leader to hand over to a member whose blocks would reach no user.
+func (t *Trial) slowBlockBesidePeerless() {
+	t.holdBatches()
+	t.isolate(t.standbys()[0])
+	t.awaitBlocks(2)
+	t.afterBlock()
+	t.delayBlock(0, 5*time.Second)
+	t.awaitBlocks(3)
+	t.recovers()
+}
+
 // slowEverySixthBlock leaves a sequencer enough time to return to the clock after each slow block.
 func (t *Trial) slowEverySixthBlock() {
 	const period, rounds = 6, 4

@@ -7,11 +7,14 @@ import (
 	"time"
 )
 
+// mesh returns the hosts whose nodes are peers of each other.
+func (c *Cluster) mesh() []*Host { return slices.Concat(c.hosts, c.outsiders) }
+
 // connect makes op-nodes and engines know each other; blocks travel between the former, and gaps are filled by the latter.
 // Existing connections stay.
 func (c *Cluster) connect() {
-	for _, from := range c.hosts {
-		for _, to := range c.hosts {
+	for _, from := range c.mesh() {
+		for _, to := range c.mesh() {
 			if from == to || !from.node.runs() || !to.node.runs() {
 				continue
 			}
@@ -28,7 +31,7 @@ func (c *Cluster) connect() {
 		}
 	}
 	c.testbed.await("the nodes to connect", time.Minute, func() bool {
-		running := slices.DeleteFunc(slices.Clone(c.hosts), func(h *Host) bool { return !h.node.runs() })
+		running := slices.DeleteFunc(c.mesh(), func(h *Host) bool { return !h.node.runs() })
 		for _, h := range running {
 			stats := mustCall[struct{ BlocksTopicV4 int }](h.nodeURL(), "opp2p_peerStats")
 			if stats.BlocksTopicV4 < len(running)-1 {
@@ -41,6 +44,21 @@ func (c *Cluster) connect() {
 
 func (h *Host) peerID() string {
 	return mustCall[struct{ PeerID string }](h.nodeURL(), "opp2p_self").PeerID
+}
+
+// isolate takes all peers from the host's op-node for good.
+func (c *Cluster) isolate(h *Host) {
+	for _, other := range c.mesh() {
+		if other != h {
+			peer := other.peerID()
+			mustCall[any](h.nodeURL(), "opp2p_disconnectPeer", peer) // it also unblocks the peer, so it comes first
+			mustCall[any](h.nodeURL(), "opp2p_blockPeer", peer)
+		}
+	}
+	c.testbed.await(h.id+" to have no peers", timeLimit, func() bool {
+		return mustCall[struct{ Connected int }](h.nodeURL(), "opp2p_peerStats").Connected == 0
+	})
+	report("the op-node of %s has no peers", h.id)
 }
 
 // loseGossip makes both standbys miss the next block. The sequencing node lacks its peers only for the moment in which it publishes,

@@ -18,6 +18,7 @@ type Setup struct {
 	nodesMayExit   bool
 	engineRPCLinks bool             // each conductor reaches its engine through a link, which accepts connections even if the engine is dead
 	light          bool             // the op-nodes take their safe head from a fourth one
+	outsider       bool             // a fourth node without a conductor stands for the users
 	boosted        bool             // rollup-boost stands between each op-node and its engine
 	beacon         *httptest.Server // of L1. With one the hosts run kona-node, which needs it
 
@@ -67,6 +68,7 @@ func unpeeredEngines(s *Setup)    { s.unpeered = true }
 func exitingNodes(s *Setup)       { s.nodesMayExit = true }
 func lightNodes(s *Setup)         { s.light = true }
 func withEngineRPCLinks(s *Setup) { s.engineRPCLinks = true }
+func withOutsider(s *Setup)       { s.outsider = true }
 func withRollupBoost(s *Setup)    { s.boosted = true }
 
 // builtInNetwork gives conductord the defaults of a profile with 2 s blocks. It only warns that the nodes have another chain.
