@@ -41,6 +41,7 @@ func allEvents(seeds []uint64) []Event {
 		event("node-frozen", leaderFreezes(lostNode)),
 		event("host-frozen", leaderFreezes(lostHost)),
 		event("node-resets", (*Trial).resetLeadersNode),
+		event("peerless-after-restarts", (*Trial).isolateLeaderAfterRestarts, withOutsider),
 		event("all-conductors-killed", allLose(lostConductor)),
 		event("all-engines-killed", allLose(lostEngine), lazyEngines),
 		event("unpeered-engine-killed", (*Trial).killStandbysEngine, lazyEngines, unpeeredEngines),

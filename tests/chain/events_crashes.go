@@ -83,3 +83,18 @@ func (t *Trial) killStandbysEngine() {
 	t.crash(lostEngine, t.standbys()[0])
 	t.settles()
 }
+
+// isolateLeaderAfterRestarts lets every member fail twice as leader before the fault, which must not delay the handover.
+func (t *Trial) isolateLeaderAfterRestarts() {
+	t.holdBatches()
+	for _, pause := range []time.Duration{25 * time.Second, t.testbed.blockTime} {
+		for range t.hosts {
+			t.afterBlock()
+			leaderLoses(lostNode)(t)
+		}
+		t.testbed.watch(pause)
+	}
+	t.afterBlock()
+	t.isolate(t.sequencer())
+	t.recovers()
+}
