@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"strings"
 	"syscall"
 	"time"
 )
@@ -53,4 +54,60 @@ func (t *Trial) powerFailureWithBatches() {
 		}
 		t.revive(survivors...)
 	})
+}
+
+// powerFailureAfterOverride leaves op-geth with blocks that have no state and are in no log. The engines have the only copies.
+func (t *Trial) powerFailureAfterOverride() {
+	t.saveStates()
+	t.overrideDrill()
+	unstored := t.newestUnacknowledged()
+	t.step("large blocks make op-geth write the blocks of the override", t.burst)
+	gone, _ := t.cutPower()
+	survivors := t.others(gone)
+	keeps := func(h *Host) bool { return h.block(unstored.number).Hash == unstored.hash }
+	for _, h := range survivors {
+		if !keeps(h) || h.height() >= unstored.number {
+			fail("the engine of %s has not returned with block %d above its head", h.id, unstored.number)
+		}
+	}
+	t.revive(survivors...)
+
+	const watched = 30 * time.Second // conductorctl gives a repair 25 s before it advises anything
+	begin := time.Now()
+	t.repaired = begin.Add(watched)
+	var status string
+	advisesReset := func() bool { return strings.Contains(status, "conductorctl reset-head") }
+	continues := t.testbed.within(watched, func() bool {
+		time.Sleep(time.Second)
+		if !t.has(opConductor) && !advisesReset() {
+			status = t.status()
+		}
+		return len(t.audience.gaps(begin)) >= 2
+	})
+	if status != "" {
+		report("conductorctl status:\n%s", status)
+	}
+	t.demand(!advisesReset(), "conductorctl status advises reset-head")
+	for _, h := range survivors {
+		t.demand(keeps(h), "the engine of %s has lost the blocks of the override", h.id)
+	}
+	if !continues {
+		t.stop()
+	}
+	t.recovers()
+}
+
+// newestUnacknowledged returns the highest published block that no conductor has acknowledged.
+func (t *Trial) newestUnacknowledged() (newest Header) {
+	published, _ := t.audience.history()
+	commits, _ := t.proxy.since(time.Time{})
+	for _, commit := range commits {
+		delete(published, commit.hash)
+	}
+	for _, block := range published {
+		if block.number > newest.number {
+			newest = block
+		}
+	}
+	return newest
 }
