@@ -42,7 +42,11 @@ func newChain(testbed *Testbed) *Cluster {
 		if testbed.boosted {
 			engine = h.startBoost()
 		}
-		h.toL1, h.toEngine = testbed.link(string(c.l1), nil), testbed.link(engine, nil)
+		var inspect func(request, response []byte)
+		if testbed.rewinding && testbed.engine == opGeth {
+			inspect = h.rewindGeth
+		}
+		h.toL1, h.toEngine = testbed.link(string(c.l1), nil), testbed.link(engine, inspect)
 		if testbed.engineRPCLinks {
 			h.toEngineRPC = testbed.link(h.engineURL(), nil)
 		}

@@ -35,11 +35,15 @@ func startEngines(hosts ...*Host) {
 }
 
 func (h *Host) rethArguments() []string {
-	return []string{"node", "--chain=" + h.testbed.path("genesis.json"), "--addr=127.0.0.1", fmt.Sprintf("--port=%d", h.engineP2P),
+	arguments := []string{"node", "--chain=" + h.testbed.path("genesis.json"), "--addr=127.0.0.1", fmt.Sprintf("--port=%d", h.engineP2P),
 		"--disable-discovery", "--no-persist-peers", "--rollup.disable-tx-pool-gossip", "--log.file.max-files=0", "--color=never",
 		// These keep it small.
 		"--db.max-size=4GB", "--db.growth-step=16MB", "--engine.cross-block-cache-size=16", "--engine.legacy-state-root",
 		"--engine.disable-prewarming"}
+	if h.testbed.rewinding {
+		arguments = append(arguments, "--engine.allow-unwind-canonical-header")
+	}
+	return arguments
 }
 
 func (h *Host) tryNewest() (Block, error) {

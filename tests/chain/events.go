@@ -70,6 +70,7 @@ func allEvents(seeds []uint64) []Event {
 
 		event("reorg-one-block", l1Replaces(1), unhurriedL1),
 		event("reorg-deep", l1Replaces(3), unhurriedL1),
+		event("reorg-rewinding", l1Replaces(1), unhurriedL1, rewindingEngines),
 		event("reorg-unnoticed", (*Trial).reorgUnnoticed, unhurriedL1, distantStandbys),
 		event("reorg-forgotten", (*Trial).reorgUnnoticed, unhurriedL1, forgetfulStandbys),
 		event("reorg-failover", reorgAndFailover(0), unhurriedL1),

@@ -1,6 +1,8 @@
 package main
 
 import (
+	"bytes"
+	"encoding/json"
 	"fmt"
 	"os"
 	"os/exec"
@@ -43,4 +45,21 @@ func (h *Host) peerPortOption() string {
 func (h *Host) gethArguments() []string {
 	return []string{h.peerPortOption(), "--networkid=901", "--nodiscover", smallCache, "--syncmode=full", "--gcmode=archive",
 		"--rollup.disabletxpoolgossip=true"}
+}
+
+// rewindGeth makes the block of an accepted fork choice the head. op-geth itself keeps its head if that block is an ancestor.
+func (h *Host) rewindGeth(request, response []byte) {
+	var reply struct {
+		Result struct {
+			PayloadStatus struct{ Status, LatestValidHash string }
+		}
+	}
+	if !bytes.Contains(request, []byte(forkChoice)) || json.Unmarshal(response, &reply) != nil || reply.Result.PayloadStatus.Status != "VALID" {
+		return
+	}
+	chosen, found := h.header(reply.Result.PayloadStatus.LatestValidHash)
+	if head, _ := h.tryNewest(); found && chosen.number < uint64(head.Number) {
+		_, err := try[any](5*time.Second, h.engineURL(), "debug_setHead", fmt.Sprintf("%#x", chosen.number))
+		report("  the engine of %s goes back from block %d to %d: %t", h.id, head.Number, chosen.number, err == nil)
+	}
 }

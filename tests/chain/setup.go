@@ -16,6 +16,7 @@ type Setup struct {
 	unpeered       bool                // the engines do not know each other
 	noBatcher      bool
 	nodesMayExit   bool
+	rewinding      bool             // an engine gives up its later blocks as soon as a fork choice names an ancestor of its head
 	engineRPCLinks bool             // each conductor reaches its engine through a link, which accepts connections even if the engine is dead
 	light          bool             // the op-nodes take their safe head from a fourth one
 	outsider       bool             // a fourth node without a conductor stands for the users
@@ -69,6 +70,7 @@ func exitingNodes(s *Setup)       { s.nodesMayExit = true }
 func lightNodes(s *Setup)         { s.light = true }
 func withEngineRPCLinks(s *Setup) { s.engineRPCLinks = true }
 func withOutsider(s *Setup)       { s.outsider = true }
+func rewindingEngines(s *Setup)   { s.rewinding = true }
 func withRollupBoost(s *Setup)    { s.boosted = true }
 
 // builtInNetwork gives conductord the defaults of a profile with 2 s blocks. It only warns that the nodes have another chain.
