@@ -62,6 +62,7 @@ func allEvents(seeds []uint64) []Event {
 		event("slow-engines", allEnginesNeed(0, 6*time.Second)),
 		event("slowest-engines", allEnginesNeed(9*time.Second, 9*time.Second)),
 		event("slow-block", (*Trial).slowBlock),
+		event("slow-block-then-none", (*Trial).slowBlockThenNone),
 		event("slow-block-peerless", (*Trial).slowBlockBesidePeerless, builtInNetwork, withOutsider),
 		event("slow-every-sixth", (*Trial).slowEverySixthBlock, builtInNetwork),
 		event("slow-leader", (*Trial).slowLeader),

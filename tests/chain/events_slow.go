@@ -37,13 +37,25 @@ func allEnginesNeed(begin, seal time.Duration) func(*Trial) {
 func (t *Trial) delayBlock(block int, needed time.Duration) time.Time {
 	due := time.Now().Truncate(t.testbed.blockTime).Add(time.Duration(2+block) * t.testbed.blockTime)
 	for _, h := range t.hosts {
-		h.toEngine.slow(needed, beginBlock, fmt.Sprintf(`"timestamp":"%#x"`, due.Unix()))
+		h.toEngine.slow(needed, beginBlock, timestampOf(due))
 	}
 	return due
 }
 
+// timestampOf selects the calls that begin the block of that time.
+func timestampOf(due time.Time) string { return fmt.Sprintf(`"timestamp":"%#x"`, due.Unix()) }
+
 func (t *Trial) slowBlock() {
 	t.delayBlock(0, 6*time.Second)
+	t.awaitBlocks(2)
+	t.recovers()
+}
+
+// slowBlockThenNone cannot be told from two slow blocks in a row.
+func (t *Trial) slowBlockThenNone() {
+	leader := t.sequencer()
+	due := t.delayBlock(0, 6*time.Second)
+	leader.toEngine.cut(beginBlock, timestampOf(due.Add(t.testbed.blockTime)))
 	t.awaitBlocks(2)
 	t.recovers()
 }

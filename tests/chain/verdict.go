@@ -22,6 +22,8 @@ type Exception struct {
 var exceptions = []Exception{
 	{[]string{"slow-engines", "slowest-engines", "slow-block"}, slownessDiscovery,
 		"A slow node looks like a dead one, so two members get a short turn before the third gets a long one. That happens once."},
+	{[]string{"slow-block-then-none"}, 16 * time.Second,
+		"A node that builds nothing after a slow block looks like one that builds a second slow block, so it gets the time for that."},
 }
 
 func toleranceFor(event string) time.Duration {
