@@ -66,8 +66,8 @@ func allEvents(seeds []uint64) []Event {
 		event("slow-block-peerless", (*Trial).slowBlockBesidePeerless, builtInNetwork, withOutsider),
 		event("slow-every-sixth", (*Trial).slowEverySixthBlock, builtInNetwork),
 		event("slow-leader", (*Trial).slowLeader),
-		event("busy-node-killed", withBusyEngines(leaderLoses(lostNode)), withEngineRPCLinks),
-		event("busy-slow-block", withBusyEngines((*Trial).slowBlock), withEngineRPCLinks),
+		event("busy-node-killed", (*Trial).killNodeOfBusyEngines, withEngineRPCLinks),
+		event("busy-slow-block", (*Trial).slowBlockOnBusyEngine, withEngineRPCLinks),
 
 		event("reorg-one-block", l1Replaces(1), unhurriedL1),
 		event("reorg-deep", l1Replaces(3), unhurriedL1),

@@ -85,16 +85,32 @@ func (t *Trial) slowEverySixthBlock() {
 	t.demand(elections == 0, "%d elections for slow blocks", elections)
 }
 
-// withBusyEngines plays an event while each engine needs 0.2 s to answer its conductor.
-func withBusyEngines(event func(*Trial)) func(*Trial) {
-	return func(t *Trial) {
-		for _, h := range t.hosts {
-			h.toEngineRPC.slow(200 * time.Millisecond)
-		}
-		t.awaitBlocks(2) // the conductors' earlier answers become outdated
-		t.afterBlock()
-		event(t)
+// busyAnswer is the time that a busy engine needs to answer its conductor.
+const busyAnswer = 200 * time.Millisecond
+
+func (t *Trial) killNodeOfBusyEngines() {
+	for _, h := range t.hosts {
+		h.toEngineRPC.slow(busyAnswer)
 	}
+	t.awaitBlocks(2) // the conductors' earlier answers become outdated
+	t.afterBlock()
+	leaderLoses(lostNode)(t)
+}
+
+// slowBlockOnBusyEngine makes only the engine that builds busy, so each leader looks worse than its standbys.
+func (t *Trial) slowBlockOnBusyEngine() {
+	due := t.delayBlock(0, 6*time.Second)
+	busy := t.hosts[0]
+	busy.toEngineRPC.slow(busyAnswer)
+	t.testbed.await("the slow block", 2*t.patience, func() bool {
+		if leader := t.leaderOtherThan(nil); leader != busy {
+			busy.toEngineRPC.restore()
+			leader.toEngineRPC.slow(busyAnswer)
+			busy = leader
+		}
+		return !t.audience.head().due.Before(due)
+	})
+	t.recovers()
 }
 
 // slowLeader delivers every block, so only the growing age of its head shows the fault.
