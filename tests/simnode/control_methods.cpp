@@ -17,6 +17,8 @@ using rpc::RpcError;
 
 namespace {
 
+constexpr std::uint64_t longest_span_ms = 3'600'000;
+
 RpcError bad(std::string why) {
     return {rpc::code::invalid_params, std::move(why), {}};
 }
@@ -60,15 +62,16 @@ std::string status(const ControlTargets& all) {
     out.number("gossip_imported", node.counts.imported);
     out.number("gossip_ignored", node.counts.ignored);
     out.number("gossip_refused", node.counts.refused);
+    out.number("replaced", node.replaced());
     out.number("queued", node.chain().queued());
     out.raw("cl_calls", calls_json(all.consensus));
     out.raw("el_calls", calls_json(all.execution));
     return out.done();
 }
 
-std::string produced(const Node& node, std::uint64_t after) {
+std::string heads_json(const HeadLog& log, std::uint64_t after) {
     std::string out{"["};
-    for (const auto& entry : node.produced()) {
+    for (const auto& entry : log.entries()) {
         if (entry.sequence <= after) continue;
         JsonObject item;
         item.number("seq", entry.sequence);
@@ -144,6 +147,25 @@ asio::awaitable<Answer> set_listener(RpcPort* rpc_port, bool listens) {
     co_return co_await open(*rpc_port);
 }
 
+asio::awaitable<Answer> set_program(ControlTargets all, std::string name, std::string word) {
+    auto* const rpc_port = surface_of(all, name);
+    if (rpc_port == nullptr) co_return bad("the surface is cl or el");
+    if (word != "running" && word != "frozen" && word != "dead") co_return bad("no state: " + word);
+    auto state = word == "running" ? ProgramState::running : ProgramState::frozen;
+    if (word == "dead") state = ProgramState::dead;
+    if (rpc_port == &all.consensus)
+        all.node.set_consensus_state(state);
+    else
+        all.node.set_engine_state(state);
+    if (state == ProgramState::frozen) {
+        rpc_port->hold_until(now() + 24h);
+        co_return done();
+    }
+    auto answer = co_await set_listener(rpc_port, state == ProgramState::running);
+    rpc_port->hold_until(now());
+    co_return answer;
+}
+
 asio::awaitable<Answer> restart(ControlTargets all, std::uint64_t down_ms, bool active,
                                 std::uint64_t lost_blocks) {
     if (down_ms > 25'000) co_return bad("longer than 25 s");
@@ -201,6 +223,8 @@ void add_faults(rpc::MethodTable& table, ControlTargets& all, Access write) {
     table.add<>("sim_clearFaults", write, [&all] {
         all.consensus.faults.clear_all();
         all.execution.faults.clear_all();
+        all.consensus.latency = 0ms;
+        all.execution.latency = 0ms;
         all.node.misbehaviour = {};
         return done();
     });
@@ -217,10 +241,40 @@ void add_faults(rpc::MethodTable& table, ControlTargets& all, Access write) {
     table.add<std::string, bool>("sim_listener", write, [&all](const std::string& name, bool listens) {
         return set_listener(surface_of(all, name), listens);
     });
+    table.add<std::string, std::string>(
+        "sim_program", write,
+        [&all](const std::string& name, const std::string& state) { return set_program(all, name, state); });
     table.add<std::uint64_t, std::optional<bool>, std::optional<std::uint64_t>>(
         "sim_restart", write,
         [&all](std::uint64_t down_ms, std::optional<bool> active, std::optional<std::uint64_t> lost_blocks) {
             return restart(all, down_ms, active.value_or(false), lost_blocks.value_or(0));
+        });
+}
+
+void add_slowness(rpc::MethodTable& table, ControlTargets& all, Access write) {
+    table.add<std::string, std::uint64_t>("sim_latency", write,
+                                          [&all](const std::string& name, std::uint64_t ms) {
+                                              auto* const rpc_port = surface_of(all, name);
+                                              if (rpc_port == nullptr)
+                                                  return Answer{bad("the surface is cl or el")};
+                                              if (ms > 25'000) return Answer{bad("longer than 25 s")};
+                                              rpc_port->latency = std::chrono::milliseconds{ms};
+                                              return done();
+                                          });
+    table.add<std::uint64_t, std::optional<bool>>(
+        "sim_pause", write, [&all](std::uint64_t ms, std::optional<bool> silent) {
+            if (ms > longest_span_ms) return Answer{bad("longer than an hour")};
+            const Instant end = now() + std::chrono::milliseconds{ms};
+            all.node.pause_until(end);
+            if (silent.value_or(false)) all.consensus.hold_until(std::max(end, all.consensus.held_until()));
+            return done();
+        });
+    table.add<std::uint64_t, std::uint64_t>(
+        "sim_heavyBlocks", write, [&all](std::uint64_t every, std::uint64_t ms) {
+            if (ms > longest_span_ms) return Answer{bad("longer than an hour")};
+            all.node.misbehaviour.heavy_every = every;
+            all.node.misbehaviour.heavy_time = std::chrono::milliseconds{ms};
+            return done();
         });
 }
 
@@ -232,6 +286,7 @@ void add_node_commands(rpc::MethodTable& table, Node& node, Access write) {
             return done();
         });
     };
+    add_flag("sim_followForks", node.follows_forks);
     add_flag("sim_lag", ill.lagging);
     add_flag("sim_engineAhead", ill.engine_ahead);
     add_flag("sim_hideL1", ill.hides_l1);
@@ -258,13 +313,20 @@ void add_node_commands(rpc::MethodTable& table, Node& node, Access write) {
                                             });
     const auto add_span = [&](const char* name, std::chrono::milliseconds& span) {
         table.add<std::uint64_t>(name, write, [&span](std::uint64_t ms) {
-            if (ms > 3'600'000) return Answer{bad("longer than an hour")};
+            if (ms > longest_span_ms) return Answer{bad("longer than an hour")};
             span = std::chrono::milliseconds{ms};
             return done();
         });
     };
     add_span("sim_insertDelay", ill.insert_delay);
     add_span("sim_buildTime", ill.build_time);
+    add_span("sim_importTime", ill.import_time);
+    add_span("sim_gossipDelay", ill.gossip_delay);
+    table.add<std::uint64_t>("sim_slots", write, [&node](std::uint64_t first_slot_ms) {
+        if (first_slot_ms / 1000 > UINT32_MAX) return Answer{bad("not a time in milliseconds")};
+        node.keep_slots(first_slot_ms);
+        return done();
+    });
     table.add<std::uint64_t, std::optional<bool>>(
         "sim_restartEngine", write, [&node](std::uint64_t lost, std::optional<bool> keeps_blocks) {
             if (lost == 0 || lost > node.chain().head().number.value())
@@ -300,14 +362,20 @@ void add_control_methods(RpcPort& rpc_port, ControlTargets& all) {
     auto& table = rpc_port.methods;
     auto& node = all.node;
     add_faults(table, all, Access::write(auth::any_role));
+    add_slowness(table, all, Access::write(auth::any_role));
     add_node_commands(table, node, Access::write(auth::any_role));
     table.add<>("sim_status", Access::read(auth::any_role), [&all]() -> Answer { return status(all); });
-    table.add<std::uint64_t>("sim_produced", Access::read(auth::any_role),
-                             [&node](std::uint64_t after) -> Answer { return produced(node, after); });
+    table.add<std::uint64_t>(
+        "sim_produced", Access::read(auth::any_role),
+        [&node](std::uint64_t after) -> Answer { return heads_json(node.produced(), after); });
+    table.add<std::uint64_t>(
+        "sim_imported", Access::read(auth::any_role),
+        [&node](std::uint64_t after) -> Answer { return heads_json(node.imported(), after); });
     table.add<std::uint64_t>(
         "sim_payload", Access::read(auth::any_role), [&node](std::uint64_t number) -> Answer {
             const auto* const block = node.chain().at(number);
-            return block == nullptr ? std::string{"null"} : payload::envelope_to_json(*block);
+            return block == nullptr || !node.programs_run() ? std::string{"null"}
+                                                            : payload::envelope_to_json(*block);
         });
     for (const auto stored : {Stored::yes, Stored::no})
         rpc_port.posts.emplace(gossip_path(stored),

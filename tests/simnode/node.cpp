@@ -1,13 +1,11 @@
 #include "tests/simnode/node.hpp"
 
 #include <boost/asio/as_tuple.hpp>
-#include <boost/asio/this_coro.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
-#include "core/conductor/payload/block_hash.hpp"
 #include "core/conductor/payload/layout.hpp"
 #include "core/conductor/payload/transcode.hpp"
-#include "core/lib/runtime/clock.hpp"
+#include "tests/simnode/timing.hpp"
 
 namespace conductor::simnode {
 
@@ -20,21 +18,9 @@ constexpr Duration idle_look = 100ms;
 constexpr Duration backoff = 1s;         // op-node's after a temporary engine error
 constexpr Duration base_backoff = 20ms;  // Base's node has none; this one spares the test's processor
 constexpr Duration longest_stop = 25s;   // op-node has no limit, but its HTTP server ends the call
-constexpr Duration longest_catch_up = 10s;
 constexpr Duration reset_time = 40ms;
 constexpr Duration rebuilding_pace = 100ms;
-constexpr std::size_t max_produced = 4096;
 constexpr std::uint64_t derived_salt = UINT64_MAX;
-
-std::uint64_t unix_ms() {
-    const auto since = wall_clock().time_since_epoch();
-    return static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::milliseconds>(since).count());
-}
-
-asio::awaitable<void> sleep(Duration time) {
-    asio::steady_timer timer{co_await asio::this_coro::executor, time};
-    co_await timer.async_wait(asio::use_awaitable);
-}
 
 }  // namespace
 
@@ -44,6 +30,7 @@ Node::Node(asio::any_io_executor executor, NodeSettings settings)
       settings_{settings},
       chain_{make_genesis(settings.seed, settings.genesis_time_s)},
       wake_{executor},
+      inbox_wake_{executor},
       head_since_{now()},
       due_{now()},
       salt_{std::uint64_t{settings.salt} << 32U} {}
@@ -52,6 +39,7 @@ void Node::run(TaskGroup& tasks) {
     tasks_ = &tasks;
     gossip.set_tasks(tasks);
     tasks.spawn(executor_, sequence());
+    tasks.spawn(executor_, import_inbox());
 }
 
 Envelope Node::next_block(std::uint64_t salt) const {
@@ -76,8 +64,9 @@ std::uint64_t Node::l1_branch(std::uint64_t height) const {
 
 std::uint64_t Node::next_slot_ms() const {
     const auto next = chain_.own_head().number.value() + 1;
-    if (!rebuilds_from_ || next < rebuilds_from_->number) return unix_ms();
     const auto block_ms = static_cast<std::uint64_t>(settings_.block_time.count());
+    if (first_slot_ms_) return *first_slot_ms_ + next * block_ms;
+    if (!rebuilds_from_ || next < rebuilds_from_->number) return unix_ms();
     return std::min(unix_ms(), rebuilds_from_->unix_ms + (next - rebuilds_from_->number) * block_ms);
 }
 
@@ -88,25 +77,60 @@ Duration Node::pace() {
                           : settings_.block_time;
 }
 
+Duration Node::build_time() const {
+    const auto next = chain_.own_head().number.value() + 1;
+    const bool heavy = misbehaviour.heavy_every > 0 && next % misbehaviour.heavy_every == 0;
+    return heavy ? misbehaviour.heavy_time : misbehaviour.build_time;
+}
+
+// The work on a block begins with the start or with its parent's arrival, so a stop discards it.
+void Node::plan_next_block() {
+    const auto begun = std::max(started_at_, head_since_);
+    if (first_slot_ms_) {
+        const std::chrono::milliseconds to_slot{static_cast<std::int64_t>(next_slot_ms() - unix_ms())};
+        const auto shortest = std::min<Duration>(rebuilding_pace, settings_.block_time / 4);
+        due_ = std::max<Instant>({now() + to_slot, begun + std::max(build_time(), shortest), retry_at_});
+    } else if (build_time() > 0ms) {
+        const auto& head = chain_.own_head();
+        due_ = std::max(due_, begun + build_time());
+        if (!rebuilds_from_) rebuilds_from_ = {head.number.value(), head.timestamp_s * 1000};
+    }
+    due_ = std::max(due_, paused_until_);
+}
+
 asio::awaitable<void> Node::sequence() {
     const auto works = [this] {
-        return clings_to_block() ||
-               (active_ && !misbehaviour.stalled && !misbehaviour.headless && !above_engine_ && stopping_ == 0);
+        return programs_run() &&
+               (clings_to_block() || (active_ && !misbehaviour.stalled && !misbehaviour.headless &&
+                                      !above_engine_ && stopping_ == 0));
     };
     while (true) {
+        if (first_slot_ms_) plan_next_block();
         wake_.expires_after(works() ? std::max<Duration>(due_ - now(), 0ms) : idle_look);
         (void)co_await wake_.async_wait(asio::as_tuple(asio::use_awaitable));
-        if (misbehaviour.build_time > 0ms) {
-            const auto& head = chain_.own_head();
-            due_ = std::max(due_, std::max(started_at_, head_since_) + misbehaviour.build_time);
-            if (!rebuilds_from_) rebuilds_from_ = {head.number.value(), head.timestamp_s * 1000};
-        }
+        plan_next_block();
         if (!works() || now() < due_) continue;
         if (leave_dropped_blocks()) continue;
         const bool made = co_await produce();
-        const auto retry_in = clings_to_block() ? base_backoff : backoff;
-        due_ = made ? std::max(due_ + pace(), now()) : now() + retry_in;
+        if (!made) retry_at_ = now() + (clings_to_block() ? base_backoff : backoff);
+        due_ = made ? std::max(due_ + pace(), now()) : retry_at_;
     }
+}
+
+void Node::keep_slots(std::uint64_t first_slot_ms) {
+    first_slot_ms_ = first_slot_ms;
+    wake_.cancel();
+}
+
+void Node::set_consensus_state(ProgramState state) {
+    if (state == ProgramState::dead) restarted(0);
+    consensus_ = state;
+    inbox_wake_.cancel();
+}
+
+void Node::set_engine_state(ProgramState state) {
+    engine_ = state;
+    inbox_wake_.cancel();
 }
 
 // Seals, commits, and only then inserts and publishes. A block that could not be committed is kept and tried
@@ -125,6 +149,7 @@ asio::awaitable<bool> Node::produce() {
     auto committing = conductor.commit(block);
     committing_ = true;
     const auto committed = co_await std::move(committing);
+    while (consensus_ == ProgramState::frozen) co_await sleep(idle_look);
     committing_ = false;
     if (restarts != restarts_) co_return false;
     if (!committed) {
@@ -142,8 +167,7 @@ asio::awaitable<bool> Node::produce() {
     if (stored == Stored::yes) batch_up_to(block.number.value());
     head_since_ = now();
     ++counts.sealed;
-    produced_.push_back({++sequence_, block.number.value(), block.hash, unix_ms()});
-    if (produced_.size() > max_produced) produced_.pop_front();
+    produced_.add(block);
     journal.published(block, !committed);
     gossip.publish(block, stored);
     co_return true;
@@ -173,6 +197,7 @@ asio::awaitable<rpc::Answer> Node::start(BlockHash head) {
 void Node::start_unasked() {
     active_ = true;
     started_at_ = now();
+    retry_at_ = {};
     due_ = std::max(now(), head_since_ + settings_.block_time);  // a late block is built at once
     wake_.cancel();
 }
@@ -249,6 +274,7 @@ void Node::stop_sequencing() {
 
 void Node::restarted(std::uint64_t lost_blocks) {
     ++restarts_;
+    inbox_.clear();
     above_engine_.reset();
     if (lost_blocks > 0) lose(lost_blocks);
     chain_.take_engine_head();
@@ -326,7 +352,8 @@ void Node::set_back(Slot slot) {
     ++salt_;
     ++fork_choices_;
     head_since_ = now();
-    due_ = now() + settings_.block_time;
+    retry_at_ = now() + settings_.block_time;
+    due_ = retry_at_;
 }
 
 // op-node handles one event at a time, so neither a reset nor a derived block falls into a commit.
@@ -367,71 +394,6 @@ asio::awaitable<rpc::Answer> Node::derive(std::uint64_t parent, std::uint64_t co
     }
     chain_.set_safe(std::max(chain_.safe_head().number, block.number).value());
     co_return '"' + to_hex(block.hash) + '"';
-}
-
-// As in op-node, the block's origin is not checked: a block that L1 has dropped is taken again.
-Imported Node::import(const Envelope& block) {
-    ++fork_choices_;
-    if (block.parent == own_head().hash && without_state_.contains(block.number.value())) above_engine_ = block;
-    if (above_engine_) return Imported::old;
-    const auto outcome = chain_.import(block);
-    if (outcome == Imported::new_head) head_since_ = now();
-    return outcome;
-}
-
-asio::awaitable<rpc::Answer> Node::post(Envelope block) {
-    if (const auto checked = payload::check_block_hash(block); !checked)
-        co_return rpc::application_error(checked.error().text);
-    if (failed_insertion_ && failed_insertion_->hash == block.hash) co_return done();
-    if (const auto queued = std::exchange(failed_insertion_, {})) (void)import(*queued);
-    if (misbehaviour.insert_delay > 0ms) {
-        tasks_->spawn(executor_, insert_later(std::move(block)));
-    } else {
-        (void)import(block);
-    }
-    co_return done();
-}
-
-asio::awaitable<void> Node::insert_later(Envelope block) {
-    co_await sleep(misbehaviour.insert_delay);
-    (void)import(block);
-}
-
-Result<Imported, ErrorText> Node::receive(const Envelope& block, Stored stored) {
-    if (misbehaviour.engine_ahead && block.parent == own_head().hash) failed_insertion_ = block;
-    if (misbehaviour.engine_ahead) chain_.sync_engine(block);
-    if (misbehaviour.lagging || misbehaviour.engine_ahead) {
-        ++counts.ignored;
-        return Imported::ignored;
-    }
-    if (const auto checked = payload::check_block_hash(block); !checked) {
-        ++counts.refused;
-        return checked.error();
-    }
-    const auto outcome = import(block);
-    if (stored == Stored::yes && chain_.builds_on(block)) batch_up_to(block.number.value());
-    ++(outcome == Imported::new_head ? counts.imported : counts.ignored);
-    const bool gap = outcome == Imported::queued || outcome == Imported::full;
-    if (gap && misbehaviour.syncs && !catching_up_) {
-        catching_up_ = true;
-        tasks_->spawn(executor_, catch_up(now() + longest_catch_up));
-    }
-    return outcome;
-}
-
-asio::awaitable<void> Node::catch_up(Instant until) {
-    while (now() < until && !misbehaviour.lagging && misbehaviour.syncs) {
-        // op-node takes only a block that leads to a gossiped one, so none from a peer that is on a dead
-        // branch.
-        const auto fits = [this](const Envelope& found) {
-            return found.parent == chain_.own_head().hash && !dropped_.contains(found.hash);
-        };
-        auto asking = gossip.ask(chain_.own_head().number.value() + 1, fits);
-        const auto block = co_await std::move(asking);
-        // No peer has a further block, or the block is on another branch and would need a reorg.
-        if (!block || misbehaviour.lagging || import(*block) != Imported::new_head) break;
-    }
-    catching_up_ = false;
 }
 
 }  // namespace conductor::simnode

@@ -5,7 +5,7 @@
 
 #include <boost/asio/any_io_executor.hpp>
 #include <boost/asio/steady_timer.hpp>
-#include <deque>
+#include <map>
 #include <memory>
 #include <set>
 
@@ -14,6 +14,7 @@
 #include "tests/simnode/chain.hpp"
 #include "tests/simnode/conductor_client.hpp"
 #include "tests/simnode/gossip.hpp"
+#include "tests/simnode/head_log.hpp"
 #include "tests/simnode/journal.hpp"
 
 namespace conductor::simnode {
@@ -49,12 +50,8 @@ enum class Notice : std::uint8_t {
     later,        ///< when the node builds a block or restarts
 };
 
-struct Produced {
-    std::uint64_t sequence{0};
-    std::uint64_t number{0};
-    BlockHash hash;
-    std::uint64_t unix_ms{0};  ///< when it became the head
-};
+/// Of op-node or of the engine. The node builds and imports only while both run.
+enum class ProgramState : std::uint8_t { running, frozen, dead };
 
 class Node {
 public:
@@ -80,7 +77,12 @@ public:
         bool headless{false};        ///< a reset does not end: the node has no head, and builds nothing
         std::chrono::milliseconds build_time{0};  ///< of each block; a stop discards the work
         bool light{false};                        ///< accepts a request to reset, and does nothing
+        std::uint64_t heavy_every{0};  ///< blocks whose number is a multiple take `heavy_time` to build
+        std::chrono::milliseconds heavy_time{0};
+        std::chrono::milliseconds import_time{0};  ///< of each block that another node has built
+        std::chrono::milliseconds gossip_delay{0};
     } misbehaviour;
+    bool follows_forks{false};  ///< leaves its branch for a longer one of a peer
     struct Counts {
         std::uint64_t sealed{0}, commits_failed{0}, imported{0}, refused{0}, ignored{0}, flashblocks{0};
         std::string last_commit_error;
@@ -106,7 +108,13 @@ public:
     [[nodiscard]] const Envelope* engine_block(std::uint64_t number) const;
     [[nodiscard]] bool committing() const { return committing_; }
     [[nodiscard]] std::uint64_t peer_count() const { return misbehaviour.peers.value_or(gossip.peer_count()); }
-    [[nodiscard]] const std::deque<Produced>& produced() const noexcept { return produced_; }
+    [[nodiscard]] const HeadLog& produced() const noexcept { return produced_; }
+    [[nodiscard]] const HeadLog& imported() const noexcept { return imported_; }
+    /// The number of blocks that the node has left for a peer's branch.
+    [[nodiscard]] std::size_t replaced() const noexcept { return replaced_.size(); }
+    [[nodiscard]] bool programs_run() const {
+        return consensus_ == ProgramState::running && engine_ == ProgramState::running;
+    }
 
     // As op-node's admin namespace, with its texts.
     boost::asio::awaitable<rpc::Answer> start(BlockHash head);
@@ -118,6 +126,12 @@ public:
     [[nodiscard]] Result<Imported, ErrorText> receive(const Envelope& block, Stored stored);
 
     // Actions of the control port.
+    /// From now on block N has the time `first_slot_ms` plus N block times, and is not sealed earlier.
+    void keep_slots(std::uint64_t first_slot_ms);
+    void set_consensus_state(ProgramState state);
+    void set_engine_state(ProgramState state);
+    /// The node neither builds nor imports meanwhile.
+    void pause_until(Instant end) { paused_until_ = std::max(paused_until_, end); }
     void stop_sequencing();
     void restarted(std::uint64_t lost_blocks);  ///< stops sequencing and clears the override
     /// op-node runs on. With `keeps_blocks` the engine loses only their state, and calls them known.
@@ -138,6 +152,11 @@ private:
         std::uint64_t number, unix_ms;
     };
 
+    struct Arrival {
+        Envelope block;
+        std::optional<Stored> gossiped;  ///< empty: it was posted
+    };
+
     /// The lowest block that L1 has dropped among the own head and its ancestors, or null.
     [[nodiscard]] const Envelope* first_dropped() const;
     /// False if there is no dropped block to leave.
@@ -148,6 +167,9 @@ private:
     /// The time of the next block, which is before the clock's while the node rebuilds.
     [[nodiscard]] std::uint64_t next_slot_ms() const;
     [[nodiscard]] Duration pace();
+    [[nodiscard]] Duration build_time() const;  ///< of the next block
+    void plan_next_block();
+    [[nodiscard]] bool can_work() const { return programs_run() && now() >= paused_until_; }
     /// False if the wait has reached its limit.
     boost::asio::awaitable<bool> await_last_sealed();
     boost::asio::awaitable<void> sequence();
@@ -157,15 +179,27 @@ private:
     [[nodiscard]] bool clings_to_block() const { return settings_.flavour == Flavour::base && sealed_; }
     [[nodiscard]] Envelope next_block(std::uint64_t salt) const;
     Imported import(const Envelope& block);
+    Imported import_gossip(const Envelope& block, Stored stored);
+    [[nodiscard]] bool imports_at_once() const;
+    void enqueue(Instant ready, Arrival arrival);
+    boost::asio::awaitable<void> import_inbox();
+    boost::asio::awaitable<bool> leave_replaced_head();
 
     boost::asio::any_io_executor executor_;
     NodeSettings settings_;
     Chain chain_;
     TaskGroup* tasks_{nullptr};
     boost::asio::steady_timer wake_;
+    boost::asio::steady_timer inbox_wake_;
+    std::multimap<Instant, Arrival> inbox_;  ///< blocks that wait for their import, by its earliest time
     Instant head_since_;  ///< the head's arrival here: the next block is due one block time later
     Instant due_;
     Instant started_at_;
+    Instant retry_at_;
+    Instant paused_until_;
+    std::optional<std::uint64_t> first_slot_ms_;
+    ProgramState consensus_{ProgramState::running};
+    ProgramState engine_{ProgramState::running};
     std::optional<Envelope> sealed_;  ///< built, and not head yet
     bool committing_{false};          ///< the commit of sealed_ is running
     BlockHash last_sealed_;           ///< the last block whose commit was acknowledged
@@ -178,8 +212,9 @@ private:
     bool engine_goes_back_{false};
     Instant reset_ends_;
     std::optional<Slot> rebuilds_from_;
-    std::deque<Produced> produced_;
-    std::uint64_t sequence_{0};
+    HeadLog produced_;
+    HeadLog imported_;
+    std::set<BlockHash> replaced_;
     std::uint64_t salt_{0};
     std::uint64_t restarts_{0};  ///< counts restarts; a commit from before a restart is ignored
     int stopping_{0};            ///< stop calls that wait for a commit; no block is started meanwhile

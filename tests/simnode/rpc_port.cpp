@@ -1,5 +1,6 @@
 #include "tests/simnode/rpc_port.hpp"
 
+#include <boost/asio/as_tuple.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/strand.hpp>
 #include <boost/asio/this_coro.hpp>
@@ -8,7 +9,7 @@
 #include "core/lib/http/cors.hpp"
 #include "core/lib/http/gzip.hpp"
 #include "core/lib/http/media_type.hpp"
-#include "core/lib/runtime/clock.hpp"
+#include "tests/simnode/timing.hpp"
 
 namespace conductor::simnode {
 
@@ -61,7 +62,7 @@ http::HttpResponse too_late(const json::RawValue& frame) {
 }  // namespace
 
 RpcPort::RpcPort(asio::io_context& net, std::uint16_t port, RpcPortTraits traits)
-    : net_{net}, port_{port}, traits_{std::move(traits)}, dispatcher_{methods, observer_, {}} {}
+    : net_{net}, released_{net}, port_{port}, traits_{std::move(traits)}, dispatcher_{methods, observer_, {}} {}
 
 Result<void, ErrorText> RpcPort::open() {
     http::HttpServerOptions options;
@@ -81,6 +82,16 @@ Result<void, ErrorText> RpcPort::open() {
 asio::awaitable<void> RpcPort::close() {
     const auto server = std::exchange(server_, nullptr);
     if (server) co_await server->stop();
+}
+
+void RpcPort::hold_until(Instant end) {
+    held_until_ = end;
+    released_.expires_after(end - now());  // wakes the waiting calls
+}
+
+asio::awaitable<void> RpcPort::transit() {
+    if (latency > 0ms) co_await sleep(latency / 2);
+    while (now() < held_until_) (void)co_await released_.async_wait(asio::as_tuple(asio::use_awaitable));
 }
 
 http::Admission RpcPort::admit(const http::RequestHead& head) {
@@ -118,7 +129,9 @@ asio::awaitable<http::HttpResponse> RpcPort::answer(http::HttpRequest& request) 
         if (request.body_end != http::BodyEnd::complete) co_return http::text_response(400, "incomplete body");
         co_return post->second(request.body.buffer().text());
     }
+    co_await transit();
     auto response = co_await answer_rpc(request);
+    co_await transit();
     if (traits_.cors) http::add_cors_fields(response, request.head);
     const bool wanted = request.head.accept_encoding.find("gzip") != std::string::npos;
     if (wanted && !response.plain && !response.body.empty()) {

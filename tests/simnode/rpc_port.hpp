@@ -3,6 +3,7 @@
 #pragma once
 
 #include <boost/asio/io_context.hpp>
+#include <boost/asio/steady_timer.hpp>
 #include <functional>
 #include <map>
 #include <memory>
@@ -10,6 +11,7 @@
 #include "core/conductor/rpc/dispatcher.hpp"
 #include "core/lib/http/handler.hpp"
 #include "core/lib/http/server.hpp"
+#include "core/lib/runtime/clock.hpp"
 #include "tests/simnode/faults.hpp"
 
 namespace conductor::simnode {
@@ -32,12 +34,17 @@ public:
 
     rpc::MethodTable methods;  ///< complete before open()
     Faults faults;
+    /// Of every call. One half passes before the call takes effect, and the other half after that.
+    std::chrono::milliseconds latency{0};
     std::map<std::string, Post> posts;
 
     /// Port 0 picks a free port at the first call. Later calls reuse it.
     [[nodiscard]] Result<void, ErrorText> open();
     /// Cuts every connection. Must not run on one of them.
     boost::asio::awaitable<void> close();
+    /// Until `end` the port accepts connections, but neither executes nor answers a call.
+    void hold_until(Instant end);
+    [[nodiscard]] Instant held_until() const noexcept { return held_until_; }
     [[nodiscard]] bool is_open() const noexcept { return server_ != nullptr; }
     [[nodiscard]] std::string url() const { return "http://" + traits_.address + ":" + std::to_string(port_); }
     /// Calls that arrived, by method, faulty ones too.
@@ -47,10 +54,14 @@ public:
     boost::asio::awaitable<http::HttpResponse> answer(http::HttpRequest& request) override;
 
 private:
+    /// Waits for half of the latency, and then for the end of a hold.
+    boost::asio::awaitable<void> transit();
     boost::asio::awaitable<http::HttpResponse> answer_rpc(http::HttpRequest& request);
     [[nodiscard]] std::vector<std::string> count_calls(const json::RawValue& frame);
 
     boost::asio::io_context& net_;
+    boost::asio::steady_timer released_;
+    Instant held_until_;
     std::uint16_t port_;
     RpcPortTraits traits_;
     rpc::RpcObserver observer_;

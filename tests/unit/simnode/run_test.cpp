@@ -11,6 +11,7 @@
 #include "tests/support/conductor_daemon.hpp"
 #include "tests/support/simnode_process.hpp"
 #include "tests/unit/simnode/conductor_double.hpp"
+#include "tests/unit/simnode/running_node.hpp"
 
 using namespace conductor;
 using namespace conductor::test;
@@ -19,52 +20,6 @@ using simnode::Fault;
 using simnode::test::ConductorDouble;
 
 namespace {
-
-std::filesystem::path program() {
-    return std::filesystem::canonical("/proc/self/exe").parent_path() / "simnode";
-}
-
-/// A started simnode with a short block time.
-struct RunningNode : SimnodeProcess {
-    explicit RunningNode(const TempDir& work, const std::string& id = "a", std::vector<std::string> more = {})
-        : SimnodeProcess{{program(), work.path(), id, with_pace(std::move(more))}} {
-        start();
-        REQUIRE(serves());
-    }
-    static std::vector<std::string> with_pace(std::vector<std::string> more) {
-        more.insert(more.begin(), "--block-time-ms=100");
-        return more;
-    }
-    void use(const ConductorDouble& conductor) { sim("sim_conductor", "[\"" + conductor.url() + "\"]"); }
-    /// So that it sequences without a conductor.
-    void override_leader() const { REQUIRE(result_of(cl("admin_overrideLeader")) == "null"); }
-    /// Starts sequencing on its head.
-    [[nodiscard]] std::string sequence() const {
-        return cl("admin_startSequencer", "[\"" + head_hash() + "\"]");
-    }
-    [[nodiscard]] bool reaches(std::uint64_t number) const {
-        return eventually(time_limit, [&] { return head_number() >= number; });
-    }
-    /// Seals no further block, and returns the number of the head.
-    std::uint64_t stall() const {
-        sim("sim_stall", "[true]");
-        REQUIRE(eventually(time_limit, [&] { return !flag("committing"); }));
-        return head_number();
-    }
-    [[nodiscard]] std::string hash_at(std::uint64_t number) const {
-        return to_hex(
-            payload::envelope_from_json(sim("sim_payload", "[" + std::to_string(number) + "]"))->hash);
-    }
-    /// Waits until that head of optimism_syncStatus has the hash.
-    [[nodiscard]] bool reports(const std::string& head, const std::string& hash) const {
-        const auto wanted = '"' + head + R"(":{"hash":")" + hash;
-        return eventually(time_limit,
-                          [&] { return cl("optimism_syncStatus").find(wanted) != std::string::npos; });
-    }
-    void drop_by_l1(const std::string& hash, const std::string& notice) const {
-        sim("sim_dropByL1", "[\"" + hash + "\",\"" + notice + "\"]");
-    }
-};
 
 bool has(const std::string& text, const std::string& part) {
     return text.find(part) != std::string::npos;
@@ -262,7 +217,7 @@ TEST_CASE("blocks of hundreds of kilobytes are committed and gossiped in either 
 TEST_CASE("a real conductord stores simnode's blocks from JSON and from SSZ", "[simnode][conductord]") {
     const TempDir work{"simnode-conductord"};
     const auto* const form = GENERATE("--binary-commit=false", "--binary-commit=true");
-    ConductorDaemon conductor{{program().parent_path() / "conductord", work.path(), "seq-1", {}, {}}};
+    ConductorDaemon conductor{{simnode_program().parent_path() / "conductord", work.path(), "seq-1", {}, {}}};
     conductor.start();
     REQUIRE(conductor.leads(10s));
     RunningNode node{work, "a", {form, "--payload-bytes=50000"}};
@@ -519,7 +474,7 @@ TEST_CASE_METHOD(StalledPair, "a block that the engine refuses is built again", 
 TEST_CASE("an invalid flag and a taken port are reported", "[simnode][flags]") {
     const TempDir work{"simnode-flags"};
     const auto refused = [&](const std::vector<std::string>& arguments, int code, const std::string& text) {
-        DaemonProcess process{{program(), arguments, {}, work.path() / "refused.log"}};
+        DaemonProcess process{{simnode_program(), arguments, {}, work.path() / "refused.log"}};
         INFO(text);
         CHECK(process.wait(30s) == code);
         CHECK(has(process.output(), text));
