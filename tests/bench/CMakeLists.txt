@@ -44,3 +44,10 @@ target_link_libraries(bench_http PRIVATE conductor_flags conductor_rpc)
 # The store alone, against a raw file.
 add_executable(bench_append EXCLUDE_FROM_ALL bench_append.cpp)
 target_link_libraries(bench_append PRIVATE conductor_storage)
+
+# The verdicts of the pairs need no cluster, so ctest checks them.
+find_package(Python3 REQUIRED COMPONENTS Interpreter)
+add_test(NAME pair_results COMMAND ${CMAKE_COMMAND} -E env CONDUCTOR_BIN=$<TARGET_FILE_DIR:simnode>
+  PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/support:${PROJECT_SOURCE_DIR}/tests/integration/conductorctl
+  ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/pair_results_test.py)
+set_tests_properties(pair_results PROPERTIES LABELS integration)
