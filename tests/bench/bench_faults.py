@@ -1,7 +1,7 @@
 """The longest time between two published blocks under each single fault (docs/performance.md#single-faults).
 
-Each fault gets a new cluster in a private network, with the packaged settings, blocks of 200 ms and a block timeout of 1 s.
-The times come from the nodes, not from the conductors.
+Each fault gets a new cluster in a private network, with the packaged settings and blocks of 200 ms. Only the rows that name
+control.block-timeout set it. The times come from the nodes, not from the conductors.
 """
 import argparse
 import os
@@ -17,15 +17,18 @@ import plugin_faults
 from hosts import Hosts, eventually
 
 BLOCK_MS = 200
-LIMITS = {"conductor": (2, 1), "node": (2, 1.4), "gossip": (2, 2)}  # must and aim, in seconds
+# Must and aim, in seconds. A silent node counts as dead after 2 s. An idle one answers, so only
+# healthcheck.unsafe-interval, which is 12 s, tells it from a slow one.
+LIMITS = {"conductor": (2, 1), "node": (2, 1.4), "silent": (4, 3), "idle": (16, 14), "timeout": (2, 1.4), "gossip": (2, 2)}
+WITH_BLOCK_TIMEOUT = ("timeout", "gossip")
 
 
 class Scene:
     """A running cluster, and the faults that can hit it."""
 
-    def __init__(self, op_conductor=None, block_bytes=20_000):
+    def __init__(self, op_conductor=None, block_bytes=20_000, **variables):
         self.hosts = Hosts(block_ms=BLOCK_MS, network=True, node_flags=[f"--payload-bytes={block_bytes}"],
-                           CONTROL_BLOCK_TIMEOUT="1s", STORAGE_RETAIN_BYTES="128MiB")
+                           STORAGE_RETAIN_BYTES="128MiB", **variables)
         self.leader, self.follower, self.third = self.hosts.all
         self.others = [self.follower, self.third]
         self.op_conductor = op_conductor
@@ -55,6 +58,12 @@ class Scene:
 
     def node_fault(self, **fault):
         self.leader.sim("fault", "cl", {"method": "*", "times": 0} | fault)
+
+    def stall(self):
+        self.leader.sim("stall", True)
+
+    def misdirect_commits(self):
+        self.leader.sim("conductor", f"http://{self.hosts.subnet}254:1")
 
     def flap(self):
         for count in (0, 2) * 2:
@@ -96,10 +105,12 @@ FAULTS = [
     ("node", "node does not answer, but builds", lambda s: s.node_fault(kind="hang", ms=24_000)),
     ("node", "node's RPC takes 3 s", lambda s: s.node_fault(kind="hang", ms=3000)),
     ("node", "node's health flaps", Scene.flap),
-    ("node", "node frozen", lambda s: s.leader.node.send_signal(signal.SIGSTOP)),
-    ("node", "node builds nothing", lambda s: s.leader.sim("stall", True)),
-    ("node", "node cannot reach its conductor", lambda s: s.leader.sim("conductor", f"http://{s.hosts.subnet}254:1")),
-    ("gossip", "leader's gossip reaches no other node", lambda s: s.hosts.cut_gossip(s.leader)),
+    ("silent", "node frozen", lambda s: s.leader.node.send_signal(signal.SIGSTOP)),
+    ("idle", "node builds nothing", Scene.stall),
+    ("timeout", "node builds nothing, control.block-timeout=1s", Scene.stall),
+    ("idle", "node cannot reach its conductor", Scene.misdirect_commits),
+    ("timeout", "node cannot reach its conductor, control.block-timeout=1s", Scene.misdirect_commits),
+    ("gossip", "leader's gossip reaches no other node, control.block-timeout=1s", lambda s: s.hosts.cut_gossip(s.leader)),
 ]
 
 
@@ -107,7 +118,9 @@ def measure(kind, name, fault, op_conductor=None):
     """The gap in seconds. It watches for 4 s, and then until a block has come, but for 25 s at most."""
     if op_conductor and "disk" in name:
         return None  # a preloaded library cannot reach the system calls of a Go program
-    with Scene(op_conductor) as scene:
+    if op_conductor and kind == "timeout":
+        return None  # it has no such option, and the row before shows its figure
+    with Scene(op_conductor, **({"CONTROL_BLOCK_TIMEOUT": "1s"} if kind in WITH_BLOCK_TIMEOUT else {})) as scene:
         producers = scene.others if kind == "gossip" else scene.hosts.all
         began = scene.blocks([scene.leader])[-1]
         fault(scene)
@@ -130,7 +143,7 @@ def gap_text(gap):
 
 
 def table(only, program):
-    print(f"{'fault':40} {'conductord':>10} {'must':>5} {'aim':>5} {'':7} {'op-conductor':>12}")
+    print(f"{'fault':64} {'conductord':>10} {'must':>5} {'aim':>5} {'':7} {'op-conductor':>12}")
     failed = False
     for kind, name, fault in FAULTS:
         if only not in name:
@@ -138,7 +151,7 @@ def table(only, program):
         gap, (must, aim) = measure(kind, name, fault), LIMITS[kind]
         theirs = measure(kind, name, fault, program) if program else None
         verdict = "MISSED" if gap > must else "aim met" if gap <= aim else "met"
-        print(f"{name:40} {gap_text(gap):>10} {must:5} {aim:5} {verdict:7} {gap_text(theirs):>12}", flush=True)
+        print(f"{name:64} {gap_text(gap):>10} {must:5} {aim:5} {verdict:7} {gap_text(theirs):>12}", flush=True)
         failed |= gap > must
     return failed
 

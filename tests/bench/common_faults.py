@@ -1,7 +1,7 @@
 """Faults that hit several members at once, stalls, and planned transfers (docs/performance.md#common-faults).
 
-Each row gets a new cluster with the packaged settings, blocks of 200 ms and a block timeout of 1 s. The blocks come from the
-nodes' journal, and the elections from the Raft term. Each function of a row takes the path of op-conductor, or None for conductord.
+Each row gets a new cluster with the packaged settings and blocks of 200 ms. The blocks come from the nodes'
+journal, and the elections from the Raft term. Each function of a row takes the path of op-conductor, or None for conductord.
 """
 import contextlib
 import http.server
@@ -48,7 +48,7 @@ def bootstrap(hosts: Hosts, op_conductor: Path | None) -> None:
 @contextlib.contextmanager
 def cluster(op_conductor: Path | None, prepare: Callable[[Host], None] = lambda _: None, block_s: float = BLOCK_S,
             **more: Any) -> Iterator[Hosts]:
-    settings = {"CONTROL_BLOCK_TIMEOUT": "1s", "STORAGE_RETAIN_BYTES": "128MiB"} | more
+    settings = {"STORAGE_RETAIN_BYTES": "128MiB"} | more
     with contextlib.closing(Hosts(block_ms=round(1000 * block_s), **settings)) as hosts:
         for host in hosts.all:
             prepare(host)
@@ -185,7 +185,7 @@ def planned_transfers(op_conductor: Path | None) -> list[Figure]:
         leave_the_real_network()
         ports = {f"seq-{number}": reserve_port(stack.enter_context) for number in (1, 2, 3)}
         flags = ["--flashblocks-port=0", "--flashblock-ms=50"]
-        hosts = stack.enter_context(cluster(op_conductor, relay, 0.5, node_flags=flags, CONTROL_BLOCK_TIMEOUT="2s"))
+        hosts = stack.enter_context(cluster(op_conductor, relay, 0.5, node_flags=flags))
         for host in hosts.all:
             threading.Thread(target=read_flashblocks, args=(host, ports[host.id], seen), daemon=True).start()
         for attempt in range(TRIES):

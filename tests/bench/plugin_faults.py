@@ -37,7 +37,7 @@ def configure(host, tables=""):
 
 
 def with_bug(role, bug, _):
-    with cluster(None, configure, block_s=1, CONTROL_BLOCK_TIMEOUT="2s") as hosts:
+    with cluster(None, configure, block_s=1) as hosts:
         before, began = term(hosts), time.time()
         for host in hosts.all:
             configure(host, faulty(bug, role))
