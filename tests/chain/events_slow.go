@@ -12,7 +12,7 @@ import (
 func allEnginesNeed(begin, seal time.Duration) func(*Trial) {
 	return func(t *Trial) {
 		usual := max(begin, t.testbed.blockTime) + seal + gapTolerance
-		t.patience = usual + slownessDiscovery
+		t.patience += usual
 		for _, h := range t.hosts {
 			h.toEngine.slow(begin, beginBlock)
 		}

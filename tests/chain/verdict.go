@@ -9,7 +9,6 @@ import (
 const (
 	comparedBlockTime = 2 * time.Second // the packaged limits are meant for it
 	gapTolerance      = 2 * comparedBlockTime
-	slownessDiscovery = 30 * time.Second
 )
 
 // Exception allows conductord a longer gap than op-conductor's. docs/design/comparison.md must give the same reason.
@@ -20,8 +19,6 @@ type Exception struct {
 }
 
 var exceptions = []Exception{
-	{[]string{"slow-engines", "slowest-engines", "slow-block"}, slownessDiscovery,
-		"A slow node looks like a dead one, so two members get a short turn before the third gets a long one. That happens once."},
 	{[]string{"slow-block-then-none"}, 16 * time.Second,
 		"A node that builds nothing after a slow block looks like one that builds a second slow block, so it gets the time for that."},
 }
