@@ -16,7 +16,6 @@ using conductor::Outcome;
 namespace {
 
 constexpr std::int64_t http_too_large = 413;
-constexpr std::chrono::milliseconds short_status_wait{250};
 
 SyncStatus with_head(SyncStatus status) {
     if (!status.has_head())

@@ -62,7 +62,11 @@ public:
     }
 
     Outcome post_payload(const conductor_call& call, std::string_view envelope) override {
-        const auto heads = read_heads(call);
+        // A slow status must not double the time of every post. It matters only if this one has been in vain.
+        const auto digest = std::hash<std::string_view>{}(envelope);
+        const bool repeats = std::exchange(last_posted_, digest) == digest;
+        const auto heads = read_heads(repeats ? admin::PartialCall{host_, call, 2}
+                                              : admin::PartialCall{host_, call, 2, admin::short_status_wait});
         // A killed engine loses its newest blocks. op-node keeps its head, and skips them when they are posted.
         if (heads && heads->node.number > heads->engine.number) {
             const std::string why = "the execution client has lost blocks that op-node has";
@@ -98,8 +102,8 @@ private:
 
     // The status is read first, because a block reaches the engine before it shows there.
     std::optional<Heads> read_heads(const conductor_call& call) try {
-        const auto status = sync_status(admin::PartialCall{host_, call, 2});
-        const auto engine = engine_head(admin::PartialCall{host_, call, 2});
+        const auto status = sync_status(call);
+        const auto engine = engine_head(call);
         check_reset(status, engine);
         return Heads{status.unsafe, engine};
     } catch (const Failure&) {
@@ -248,7 +252,8 @@ private:
 
     admin::ResetWatch resets_;
     std::atomic<std::uint64_t> last_heads_{0};  ///< the sum of both numbers, at the last query
-    Hash posted_on_{};                          ///< op-node's head at the last post
+    std::size_t last_posted_{0};
+    Hash posted_on_{};  ///< op-node's head at the last post
     admin::ResetWatch::Time next_retry_{};
     bool with_hash_{true};
     bool may_switch_{false};
