@@ -66,8 +66,8 @@ std::string Policy::fingerprint(Instant now) const {
         since(reign_.elected_at,
               std::max({settings_.recovery_grace, settings_.catchup_timeout, settings_.succession.pace}));
     since(fault_transfer_at_, s_.health.fault_cooldown);
-    // The times of the elections are left out, because a search covers less than a minute.
-    put(handed_over_at_ ? elections_.size() : 0);
+    // The time of the last handover is left out, because a search covers less than a minute.
+    if (handed_over_at_) put((std::max(paced_until_, now - 3 * settings_.succession.pace) - now).count());
     if (s_.leads) text += std::string{reign_.paced ? "p" : ""} + (fitness() == Fitness::aged ? "a" : "");
     put(std::min(at_head_.futile_starts, 2U));
     if (at_head_.futile_starts >= 2) since(at_head_.futile_at, settings_.target_memory);

@@ -13,8 +13,10 @@ namespace {
 
 constexpr Duration shortest_gossip_grace = std::chrono::milliseconds{500};
 constexpr Duration longest_gossip_grace = std::chrono::seconds{2};
-// A fault that comes with leading then costs 10 elections in the first minute, and 6 in each later one.
-constexpr std::size_t unpaced_elections = 4;
+// Elections are faster here than op-conductor's, so its table would move leadership hundreds of times a second.
+constexpr Duration go_table_pace = std::chrono::milliseconds{100};
+// Beyond so many elections, each needs one `pace`. That allows 10 in the first minute, and 6 in each later one.
+constexpr int unpaced_elections = 5;
 
 }  // namespace
 
@@ -78,8 +80,9 @@ void Policy::check_invariants() const {
 
 void Policy::on(const RoleChanged& event) {
     watch_.leader_changed(now_, s_.hears_leader);
-    if (event.leader_known) elections_.push_back(now_);
-    if (elections_.size() > unpaced_elections + 1) elections_.pop_front();
+    const auto pace = settings_.rules.go_table ? go_table_pace : settings_.succession.pace;
+    if (event.leader_known)
+        paced_until_ = std::clamp(paced_until_ + pace, now_ - (unpaced_elections - 2) * pace, now_ + pace);
     s_.hears_leader = event.leader_known || event.leads;
     s_.leader_known = s_.leader_known || s_.hears_leader;
     // A new term means that leadership was lost and regained between two events.
@@ -128,12 +131,10 @@ void Policy::leadership_gained(const RoleChanged& event) {
     reset_backoff();
     log(Level::info, "Leadership status changed", "leader_gained",
         {{"server", settings_.self.text()}, {"leader", true}, {"term", s_.term.value()}});
-    const auto minute_ago = now_ - std::chrono::minutes{1};
     reign_ = {.succession = Succession{settings_.succession},
               .elected_at = now_,
               .by_chance = event.by_chance,
-              .paced = handed_over_at_ > minute_ago && elections_.size() > unpaced_elections &&
-                       elections_.front() > minute_ago,
+              .paced = handed_over_at_ > now_ - std::chrono::minutes{1},
               .elected_idle = paused_or_not_ready()};
     // A plugin that keeps crashing on all members has results in between, so each member looks better at times.
     if (s_.health.unreliable) fault_transfer_at_ = now_;

@@ -6,7 +6,6 @@
 #pragma once
 
 #include <cstdint>
-#include <deque>
 #include <map>
 #include <optional>
 #include <string>
@@ -336,7 +335,7 @@ private:
     Verdict verdict_;
     std::optional<std::vector<Contact>> contacts_;  ///< empty until set_contacts()
     bool node_refuses_{false};                      ///< the last AskActive got an error, and not only silence
-    std::deque<Instant> elections_;                 ///< the latest ones, of any member
+    Instant paced_until_{Instant::min()};           ///< every election moves it, whoever wins
     std::optional<Instant> handed_over_at_;
     std::optional<Instant> retry_at_;
     std::optional<Instant> recheck_at_;

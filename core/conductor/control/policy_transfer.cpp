@@ -15,8 +15,6 @@ namespace {
 // leader's. A frozen one must not hold up the transfer.
 constexpr Duration overdue_stop_wait = std::chrono::milliseconds{100};
 
-// Elections are faster here than op-conductor's, so its table would move leadership hundreds of times a second.
-constexpr Duration go_table_pace = std::chrono::milliseconds{100};
 constexpr Duration longest_commit_wait = std::chrono::seconds{3};
 
 /// Another attempt on this node would end in the same way.
@@ -146,9 +144,8 @@ bool Policy::tries_unknown(const peer_status::Rank& own) const {
 // broken on all members must not move leadership in circles either.
 Instant Policy::held_until() const {
     const bool turn_ended = watch_.deadline(fitness()).value_or(Instant::max()) <= now_;
-    const auto pace = settings_.rules.go_table ? go_table_pace : settings_.succession.pace;
     const bool holds = reign_.paced && (!turn_ended || reign_.lag.has_seen_a_block());
-    const auto paced = holds ? reign_.elected_at + pace : Instant::min();
+    const auto paced = holds ? paced_until_ : Instant::min();
     if (!s_.health.only_faults || !fault_transfer_at_ || turn_ended) return paced;
     return std::max(paced, *fault_transfer_at_ + s_.health.fault_cooldown);
 }

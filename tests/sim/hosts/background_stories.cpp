@@ -30,7 +30,7 @@ struct Strike {
     Duration gap;  ///< without a background
 };
 
-// A successor reads its head, may post a block and read the head again, and starts.
+// A check notices the fault. The successor reads its head, posts the blocks that gossip has lost, and starts.
 Allowance delay_calls(const Hosts& hosts, Program Node::* program) {
     auto& world = hosts.front()->world;
     const Duration delay = world.one_in(2) ? 200ms : 1500ms;
@@ -38,7 +38,7 @@ Allowance delay_calls(const Hosts& hosts, Program Node::* program) {
     for (auto* host : hosts)
         if (where == 0 || (where == 1) == (host == hosts.front())) (host->node.*program).delay = delay;
     world.say("calls take " + std::to_string(delay / 1ms) + " ms, case " + std::to_string(where));
-    return {{}, 4 * delay};
+    return {{}, 6 * delay};
 }
 
 Allowance make_blocks_heavy(const Hosts& hosts) {
@@ -70,13 +70,13 @@ void lose_peers(Host& host) {
 Allowance restart_op_nodes(const Hosts& hosts) {
     auto& actors = hosts.front()->world.actors;
     for (int round = 0; round < 2; ++round) {
-        actors.sleep(7s);
+        if (round > 0) actors.sleep(7s);
         for (std::size_t restart = 0; restart < hosts.size(); ++restart) {
             auto& node = sequencer_of(hosts).node;
             node.kill();
             actors.sleep(2s);
             node.restart();
-            actors.sleep(6s);
+            actors.sleep(4s);
         }
     }
     return {};

@@ -278,7 +278,7 @@ void Node::catch_up(const Node& other) {
             return block->published && block->number <= other.head().number &&
                    block->built + gossip_delay <= host_.world.schedule.now();
         });
-    if (last == other.blocks_.rend() || (rewound_to_ != nullptr && !allows(**last))) return;
+    if (last == other.blocks_.rend() || ((rewound_to_ != nullptr || engine_rewinds) && !allows(**last))) return;
     for (auto next = head().number.next(); next <= (*last)->number; next = next.next()) insert(*other.at(next));
 }
 

@@ -99,16 +99,64 @@ TEST_CASE("a member that has given up gets a long turn, and is trusted after a b
     CHECK_FALSE(member.report().gave_up);
 }
 
-TEST_CASE("without a timeout only an unhealthy leader has turns", "[control][S-45]") {
+TEST_CASE("without a timeout a leader gets as long for a block as op-conductor gives it", "[control][S-45]") {
     PolicyDriver leader{settings(), {peer(peer_b, peer_status::Health::stalled)}};
     leader.send(HeadMoved{block(10)});
+    SECTION("a healthy one leads until its head is too old") {
+        leader.sequence();
+        leader.pass(1min);
+        CHECK_FALSE(leader.is_pending("stop"));
+        leader.report_health(unhealthy_status());
+    }
+    SECTION("one that was elected with an old head gets a long turn") {
+        leader.sequence();
+        leader.report_health(unhealthy_status());
+        leader.pass(22999ms);
+        CHECK_FALSE(leader.is_pending("stop"));
+        leader.pass(1ms);
+    }
+    CHECK(leader.is_pending("stop"));
+}
+
+TEST_CASE("after a slow block the turns stay long for ten minutes", "[control]") {
+    BlockWatch watch{2s, 5s, 23s};
+    auto now = start_of_time;
+    BlockNumber number;
+    const auto store = [&](Duration after) {
+        watch.block_stored(now += after, number = number.next(), 0, false);
+    };
+    store(1s);
+    watch.leader_changed(now += 2s, true);
+    store(3s);
+    for (int second = 1; second < 600; ++second) store(1s);
+    CHECK(watch.limit(Fitness::healthy) == 23s);
+    store(1s);
+    CHECK(watch.limit(Fitness::healthy) == 2s);
+}
+
+TEST_CASE("a silent node is dead once no block comes, and gives way to one that has answered since",
+          "[control]") {
+    PolicyDriver leader;
+    leader.send(HeadMoved{block(10)});
     leader.sequence();
-    const bool stale = GENERATE(true, false);
-    if (stale) leader.report_health(unhealthy_status());
-    leader.pass(4999ms);
+    const auto silent_since = leader.now;
+    const auto see_standby = [&](Duration seen_ago) {
+        auto row = standby(peer_b, peer_status::Continuation::behind);
+        row.asked_at = leader.now;
+        row.status.node_seen = seen_ago;
+        leader.see({row});
+    };
+    leader.send(NodeJudged{{.silent_since = silent_since}});
+    for (std::uint64_t number = 11; number < 15; ++number) {
+        leader.pass(2s);
+        see_standby(0s);
+        leader.send(HeadMoved{block(number)});
+    }
+    see_standby(leader.now - silent_since + 1ms);  // all nodes pause
+    leader.pass(10s);
     CHECK_FALSE(leader.is_pending("stop"));
-    leader.pass(1ms);
-    CHECK(leader.is_pending("stop") == stale);
+    see_standby(1s);
+    CHECK(leader.is_pending("stop"));
 }
 
 TEST_CASE("gossip counts as lost only if two nodes get none, and one is fed", "[control]") {
@@ -141,7 +189,7 @@ TEST_CASE("a leader on a fast chain posts as many seconds of blocks as on a slow
     PolicyDriver leader{with, {ahead}};
     for (std::uint64_t number = 100; number <= 110; ++number) {
         leader.pass(200ms);
-        leader.send(HeadMoved{block(number)});
+        leader.send(HeadMoved{block(number), number / 5});
     }
     leader.lead();
     leader.confirm(block(110));

@@ -11,7 +11,7 @@ TEST_CASE("each action that is decided is performed once, with its limit", "[con
     LoopFixture fixture;
     REQUIRE(fixture.node.made.size() == 1);
     CHECK(fixture.node.count("active") == 1);
-    CHECK(fixture.node.made[0].action.limit == 5s);
+    CHECK(fixture.node.made[0].action.limit == 10s);
 
     fixture.sequence();
     fixture.core.pass(100ms);

@@ -129,6 +129,7 @@ TEST_CASE("a node that does not take a block cannot continue, and is tried again
             member.answer("head", HeadIs{block(10)});
             member.pass(10ms);
         }
+        member.answer("head", HeadIs{block(10)});
     }
     CHECK(member.report().continuation == Continuation::cannot);
     member.look(999ms, 10);
@@ -144,4 +145,24 @@ TEST_CASE("an election does not wait for a post", "[control][feed]") {
     REQUIRE(member.is_pending("post"));
     member.lead();
     CHECK(member.pending_names() == "confirm ");
+}
+
+TEST_CASE("a standby whose node is slow or silent is never ruled out", "[control][feed]") {
+    DeafStandby member;
+    SECTION("a late answer is as old as its question") {
+        member.pass(4s);
+        member.send(NodeSeen{BlockNumber{10}, 3s});
+        CHECK(member.report().continuation == Continuation::ready);
+        CHECK_FALSE(member.is_pending("post"));
+    }
+    SECTION("a slow post is no refusal") {
+        member.look(2s, 10);
+        member.pass(3s);
+        member.imports(11);
+        CHECK(member.is_pending("post"));
+    }
+    SECTION("silence") {
+        member.send(NodeSeen{.head = {}, .silent = true});
+        CHECK(member.report().continuation == Continuation::behind);
+    }
 }

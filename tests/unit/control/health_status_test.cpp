@@ -105,7 +105,7 @@ TEST_CASE("the status has the longest cooldown of the failing gates", "[control]
     auto slow = gate("slow");
     slow.fault_cooldown = 90s;
     HealthAggregator fold{{quick, slow, gate("usual")}};
-    CHECK_FALSE(fold.health(t0).fault_cooldown.has_value());
+    CHECK(fold.health(t0).fault_cooldown == 0s);
     CHECK(fold.record(t0, 0, bad(FaultClass::hard)).fault_cooldown == 10s);
     CHECK(fold.record(t0, 2, bad(FaultClass::hard)).fault_cooldown == 60s);
     CHECK(fold.record(t0, 1, bad(FaultClass::hard)).fault_cooldown == 90s);

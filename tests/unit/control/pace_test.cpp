@@ -17,7 +17,8 @@ void elected_with_a_gap(PolicyDriver& loop) {
     loop.confirm(block(100), BlockNumber{90});
     loop.answer("head", HeadIs{block(10)});
 }
-/// It has handed over twice and leads again, because the log does not reach down to its node.
+/// It has handed over twice, and wins the fifth election, so it leads again, because the log does not reach
+/// down to its node.
 PolicyDriver back_again() {
     PolicyDriver loop;
     for (int i = 0; i < 2; ++i) {
@@ -37,7 +38,7 @@ PolicyDriver without_a_node(PolicySettings with = settings()) {
 
 }  // namespace
 
-TEST_CASE("after two transfers without a block the leader retries its start for a turn", "[control][pace]") {
+TEST_CASE("once leadership circles, a leader retries its start for 10 s", "[control][pace]") {
     auto loop = back_again();
     const auto elected = loop.now;
     while (!loop.is_pending("rank") && loop.now < elected + 20s) {
@@ -47,7 +48,7 @@ TEST_CASE("after two transfers without a block the leader retries its start for 
         }
         loop.pass(10ms);
     }
-    CHECK(loop.now - elected == 5s);
+    CHECK(loop.now - elected == 10s);
     CHECK(loop.count_of("confirm") >= 5);
     passes_on(loop);
     CHECK(loop.counted(Counter::transfers, true) == 3);
@@ -58,7 +59,7 @@ TEST_CASE("a node that starts again and again without a block does not keep its 
     watch.expect(start_of_time, true);
     watch.begin_anew(start_of_time + 1s);
     watch.begin_anew(start_of_time + 2s);
-    CHECK(watch.deadline(true) == start_of_time + 3s);
+    CHECK(watch.deadline(Fitness::healthy) == start_of_time + 3s);
 }
 
 TEST_CASE("a member that leadership has come back to starts as soon as it can", "[control][pace]") {
@@ -72,17 +73,39 @@ TEST_CASE("a member that leadership has come back to starts as soon as it can", 
     CHECK(loop.count_of("stop") == 0);
 }
 
-TEST_CASE("a new block allows the next transfer at once", "[control][pace][S-39]") {
-    auto loop = back_again();
-    loop.follow();
-    const bool stored = GENERATE(true, false);
-    if (stored) loop.send(HeadMoved{block(100)});
-    loop.lead();
-    if (loop.is_pending("confirm")) {
-        loop.confirm(block(100), BlockNumber{90});
-        loop.answer("head", HeadIs{block(10)});
+TEST_CASE("a handover is held back only if it repeats itself", "[control][pace][S-39]") {
+    PolicyDriver loop;
+    for (int i = 0; i < 2; ++i) {
+        elected_with_a_gap(loop);
+        passes_on(loop);
     }
-    CHECK(loop.is_pending("rank") == stored);
+    const auto rest = GENERATE(as<Duration>{}, 9s, 10s);
+    loop.pass(rest);
+    elected_with_a_gap(loop);
+    CHECK(loop.is_pending("rank") == (rest == 10s));
+}
+
+TEST_CASE("the failures of other leaders hold no handover back", "[control][pace]") {
+    PolicyDriver loop;
+    for (int election = 0; election < 10; ++election) loop.follow();
+    elected_with_a_gap(loop);
+    CHECK(loop.is_pending("rank"));
+}
+
+TEST_CASE("a leader that fails a gate tries a ready member again after 10 s", "[control][pace]") {
+    PolicyDriver loop{settings(), {peer(peer_b)}};
+    loop.sequence();
+    loop.report_health(unhealthy_status(FaultClass::hard));
+    loop.answer("stop", Done{});
+    loop.answer("rank", Ranked{});
+    loop.fail("transfer");
+    loop.pass(50ms);
+    loop.answer_until_start();
+    loop.answer("start", Done{});
+    loop.pass(9s);
+    CHECK(loop.count_of("stop") == 1);
+    loop.pass(1s);
+    CHECK(loop.count_of("stop") == 2);
 }
 
 // The other member may be unable to start, and bring leadership back within milliseconds.
@@ -95,7 +118,7 @@ TEST_CASE("the pace also applies to a paused leader", "[control][pace]") {
         passes_on(loop);
     }
     loop.lead();
-    loop.pass(4999ms);
+    loop.pass(9999ms);
     CHECK_FALSE(loop.is_pending("rank"));
     loop.pass(1ms);
     CHECK(loop.is_pending("rank"));
@@ -115,14 +138,14 @@ TEST_CASE("a transfer after which this member still leads does not count", "[con
 TEST_CASE("checks without a result cause one transfer per cooldown", "[control][pace]") {
     auto health = unhealthy_status(FaultClass::hard);
     health.only_faults = true;
-    health.fault_cooldown = GENERATE(std::optional<Duration>{}, std::optional<Duration>{90s});
+    health.fault_cooldown = GENERATE(60s, 90s);
     PolicyDriver loop;
     loop.report_health(health);
     loop.refreshed(false);
     loop.lead();
     passes_on(loop);
     loop.sequence();
-    loop.pass(health.fault_cooldown.value_or(60s) - 1ms);
+    loop.pass(health.fault_cooldown - 1ms);
     CHECK_FALSE(loop.is_pending("stop"));
     SECTION("the cooldown ends") {
         loop.pass(1ms);

@@ -11,9 +11,9 @@ namespace {
 struct SteadyLeader : PolicyDriver {
     SteadyLeader() {
         sequence();
-        for (std::uint64_t number = 11; number <= 16; ++number) {
+        for (std::uint64_t number = 5; number <= 16; ++number) {
             pass(200ms);
-            send(HeadMoved{block(number)});
+            send(HeadMoved{block(number), number / 5});
         }
     }
 };
@@ -26,10 +26,11 @@ struct SteadyLoop : LoopFixture {
     }
     void commit(Duration after = 200ms) {
         core.pass(after);
-        conductor->head_moved(block(++newest));
+        ++newest;
+        conductor->head_moved(block(newest), newest / 5);
         core.run();
     }
-    std::uint64_t newest{10};
+    std::uint64_t newest{4};
 };
 
 }  // namespace
@@ -39,7 +40,8 @@ TEST_CASE("a leader gives way to a preferred member after a commit, or after 3 s
     auto preferred = peer(peer_c);
     preferred.status.priority = 1;
     leader.see({peer(peer_b), preferred});
-    leader.pass(30s + 2999ms);
+    leader.pass(30s);
+    leader.pass(2999ms);
     REQUIRE(leader.pending_names() == "await ");
     if (GENERATE(true, false))
         leader.answer("await", Done{});
@@ -95,9 +97,8 @@ TEST_CASE("beside a relay an operator's transfer waits for a commit, but not wit
 
 TEST_CASE("without a relay an operator's transfer waits only for a near seal", "[control][planned]") {
     SteadyLoop loop;
-    while (loop.newest < 23) loop.commit(400ms);
     const bool near = GENERATE(false, true);
-    loop.core.pass(near ? 300ms : 200ms);
+    loop.core.pass(near ? 50ms : 49ms);
     int runs = 0;
     loop.conductor->prepare_transfer(false, [&] { ++runs; });
     loop.core.run();

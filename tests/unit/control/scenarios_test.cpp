@@ -173,9 +173,9 @@ TEST_CASE(
     loop.pass(50ms);
     loop.answer_until_start();
     loop.answer("start", Done{});
-    loop.pass(29s);
+    loop.pass(9s);
     CHECK(loop.count_of("stop") == 1);
-    loop.pass(1s);  // the target has failed 30 s ago
+    loop.pass(1s);  // the target has failed 10 s ago
     CHECK(loop.is_pending("stop"));
 }
 

@@ -14,7 +14,7 @@ namespace {
 struct Incumbent {
     explicit Incumbent(std::vector<peer_status::PeerEntry> rows) : view{std::move(rows)} {}
     Verdict after(Duration wait = {}) {
-        return succession.decide(now += wait, {view, own, overdue, had_a_turn, tries_unknown, failed});
+        return succession.decide(now += wait, {view, own, overdue, tries_unknown, failed});
     }
 
     Instant now{start_of_time};
@@ -22,9 +22,8 @@ struct Incumbent {
     peer_status::View view;
     peer_status::Rank own{Continuation::ready, true, true, true, 0};
     Overdue overdue{Overdue::nothing};
-    bool had_a_turn{false};
     bool tries_unknown{false};
-    std::vector<FailedTarget> failed;
+    std::vector<ServerId> failed;
 };
 
 Successors one_by_one(const std::vector<ServerId>& ids) {
@@ -73,23 +72,24 @@ TEST_CASE("a leader that is behind or fails a gate gives way at once, but only t
         row.status.ready = peer_status::Tristate::no;
     }
     SECTION("not to one that has just failed") {
-        leader.failed.push_back({peer_c, 1s});
+        leader.failed.push_back(peer_c);
     }
     CHECK(leader.after().motive == Motive::none);
 }
 
-TEST_CASE("a member whose report is from its time as leader comes after the other ready ones",
-          "[control][succession]") {
-    Incumbent leader{{peer(peer_b), peer(peer_c)}};
-    leader.own.passes = false;
-    auto& predecessor = leader.view.rows[0].status;
-    predecessor.active = peer_status::Tristate::yes;
-    predecessor.priority = GENERATE(0U, 9U);
-    CHECK(leader.after().successors == one_by_one({peer_c, peer_b}));
-
-    leader.view.rows[1] = silent_peer(peer_c);
-    leader.tries_unknown = true;
-    CHECK(leader.after().successors == one_by_one({peer_b, peer_c}));
+TEST_CASE("the wait after a relapse holds back only a priority", "[control][succession]") {
+    Incumbent leader{{peer(peer_b)}};
+    leader.view.rows[0].status.priority = 9;
+    leader.view.rows[0].status.relapse_wait = 10min;
+    CHECK(leader.after().motive == Motive::none);
+    CHECK(leader.after(1min).motive == Motive::none);
+    SECTION("a failing gate") {
+        leader.own.passes = false;
+    }
+    SECTION("lost gossip") {
+        leader.overdue = Overdue::gossip;
+    }
+    CHECK(leader.after().successors == one_by_one({peer_b}));
 }
 
 TEST_CASE("a builder or a priority counts after its wait, unless that member has given up",
@@ -100,7 +100,7 @@ TEST_CASE("a builder or a priority counts after its wait, unless that member has
     other.priority = by_priority ? 1 : 0;
     leader.own.complete = by_priority;
     const Duration wait = by_priority ? 30s : 3s;
-    CHECK(leader.after().recheck_at == start_of_time + wait);
+    CHECK(leader.after().motive == Motive::none);
     CHECK(leader.after(wait - 1ms).motive == Motive::none);
     CHECK(leader.after(1ms).motive == Motive::planned);
 
@@ -123,7 +123,7 @@ TEST_CASE("a preferred member whose log stands still does not get leadership", "
 TEST_CASE("a priority does not outweigh a builder", "[control][succession]") {
     Incumbent leader{{peer(peer_b, peer_status::Health::degraded)}};
     leader.view.rows[0].status.priority = 9;
-    CHECK_FALSE(leader.after().recheck_at);
+    CHECK(leader.after().motive == Motive::none);
     CHECK(leader.after(1h).motive == Motive::none);
 }
 
@@ -140,6 +140,7 @@ TEST_CASE("a leader that turns unhealthy among unknown members goes round them, 
           "[control][succession][S-39]") {
     PolicyDriver loop{settings(), {silent_peer(peer_b), silent_peer(peer_c)}};
     loop.sequence();
+    loop.pass(3s);
     loop.report_health(unhealthy_status(FaultClass::hard));
     loop.answer("stop", Done{});
     loop.answer("rank", Ranked{});
@@ -160,8 +161,6 @@ TEST_CASE("the next turn is that of the member whose last one is longest ago", "
     leader.view.rows[0].status.priority = 9;
     leader.overdue = Overdue::commit;
     CHECK(leader.after().motive == Motive::overdue);
-    CHECK(leader.after().successors == one_by_one({peer_c, peer_b}));
-    leader.had_a_turn = true;  // now a node that must import blocks is worth a try
     CHECK(leader.after().successors == one_by_one({fresh, peer_c, peer_b}));
 }
 

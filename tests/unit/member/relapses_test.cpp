@@ -12,7 +12,7 @@ struct Reigns {
     Duration end_at(std::int64_t seconds, const char* last_event = "stepped_down", bool planned = false) {
         for (const auto* kind : {"elected", "sequencer_started", "transfer", last_event})
             events.push_back({.unix_ms = seconds * 1000, .kind = kind, .planned = planned});
-        return member::wait_after_relapses(events, seconds * 1000, 20s);
+        return member::wait_after_relapses(events, seconds * 1000);
     }
     std::vector<cluster_view::Event> events;
 };
@@ -36,6 +36,6 @@ TEST_CASE("a crash is a failure, a planned transfer is none, and a turn during t
     CHECK(reigns.end_at(100, "stepped_down", true) == 0s);
     CHECK(reigns.end_at(200, "new_leader") == 20s);
     CHECK(reigns.end_at(210) == 20s);
-    CHECK(member::wait_after_relapses(reigns.events, 215'000, 60s) == 55s);
-    CHECK(member::wait_after_relapses(reigns.events, 50'000, 20s) == 0s);  // the clock was set back
+    CHECK(member::wait_after_relapses(reigns.events, 215'000) == 15s);
+    CHECK(member::wait_after_relapses(reigns.events, 50'000) == 0s);  // the clock was set back
 }
