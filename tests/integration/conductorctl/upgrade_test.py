@@ -1,6 +1,6 @@
 """A running cluster of a released version is upgraded member by member, and can go back.
 
-CONDUCTOR_OLD_BIN names the folder of the programs of commit 9762cf5, fe538b8f or 34510548; `./dev check full upgrade` builds them.
+CONDUCTOR_OLD_BIN names the folder of the programs of commit 9762cf5, fe538b8f, 34510548 or b2022fdd; `./dev check full upgrade` builds them.
 """
 import itertools
 import os
@@ -21,7 +21,7 @@ class Upgrade(HostsTest):
             host.program = Path(OLD).resolve() / "conductord"
         hosts.bootstrap()
         (self.old_version,) = self.versions()
-        self.assertIn(self.old_version, ("v0.1.0", "v0.2.0", "v0.3.0"))
+        self.assertIn(self.old_version, ("v0.1.0", "v0.2.0", "v0.3.0", "v0.4.0"))
         return hosts
 
     def versions(self) -> set[str]:
