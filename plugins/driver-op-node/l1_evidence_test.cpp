@@ -99,3 +99,36 @@ TEST_CASE("a damaged deposit names no origin", "[plugins][reorganisation]") {
     CHECK_FALSE(admin::read_origin(
         GENERATE("", "0x", "0x7e", "0x7eff", "0x7effffffffffffffffffbf", "0x02c0", "0x7ezz")));
 }
+
+TEST_CASE("a fall together with the engine counts only if the engine has run meanwhile",
+          "[plugins][reorganisation]") {
+    ObservedNode node;
+    node.look(35, 35);
+    SECTION("the engine goes back with op-node") {
+        node.look(29, 29);
+        REQUIRE(node.evidence.left_with_engine());
+        CHECK(node.evidence.left_with_engine()->number == 35);
+        node.look(30, 30);
+    }
+    SECTION("the engine was down") {
+        node.evidence.engine_seen(node.now, {});
+        node.look(29, 29);
+    }
+    SECTION("op-node has stayed above it") {
+        node.look(35, 29);
+        node.look(29, 29);
+    }
+    CHECK_FALSE(node.evidence.left_with_engine());
+}
+
+TEST_CASE("such a fall proves nothing without a change of L1", "[plugins][reorganisation]") {
+    ObservedNode node;
+    const bool l1_changes = GENERATE(false, true);
+    node.look(35, 35, {l1_block(8, 'a', 'a')});
+    const admin::SyncStatus status{
+        ObservedNode::l2_block(29), {}, ObservedNode::origin(29), {l1_block(9, 'a', l1_changes ? 'b' : 'a')}};
+    node.look(29, 29, status.l1);
+    CHECK_FALSE(node.evidence.overrules(status, ObservedNode::l2_block(30), ObservedNode::origin(30), false));
+    CHECK(node.evidence.overrules(status, ObservedNode::l2_block(30), ObservedNode::origin(30), true) ==
+          l1_changes);
+}

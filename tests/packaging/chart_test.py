@@ -92,7 +92,7 @@ class Rendering(unittest.TestCase):
             return {entry["name"].removeprefix("OP_CONDUCTOR_"): entry["value"] for entry in variables
                     if any(part in entry["name"] for part in ("NETWORK", "UNSAFE_INTERVAL", "BLOCK_TIMEOUT"))}
 
-        self.assertEqual(limits({}), {"HEALTHCHECK_UNSAFE_INTERVAL": "12", "CONTROL_BLOCK_TIMEOUT": "4s"})
+        self.assertEqual(limits({}), {"HEALTHCHECK_UNSAFE_INTERVAL": "12"})
         self.assertEqual(limits({"network": "ours"}), {"NETWORK": "ours"})
         self.assertEqual(limits({"options": {"NETWORK": "ours", "CONTROL_BLOCK_TIMEOUT": None}}),
                          {"NETWORK": "ours", "HEALTHCHECK_UNSAFE_INTERVAL": "12"})

@@ -108,6 +108,12 @@ class ByItself(ReorganisationTest):
         self.await_new_branch(*self.reorganise_l1(6))
         self.assert_followed("dropped")
 
+    def test_the_engines_go_back_too(self):
+        self.running()
+        number, dropped = self.reorganise_l1(4, "with-engine")
+        self.await_new_branch(number, dropped)
+        self.assert_followed("dropped")
+
     def test_two_members_follow_while_the_third_is_down(self):
         _, _, down = self.running()
         down.crash()
@@ -203,8 +209,10 @@ class ByTheOperator(ReorganisationTest):
         self.assertNotIn("Nothing to do", host.ctl(eventually(advice)[1]).text)
         self.assert_followed()
 
-    def test_the_engines_go_back_too(self):
+    def test_the_engines_go_back_too_and_l1_does_not_show(self):
         leader, *_ = self.running()
+        for host in self.hosts.all:
+            host.sim("hideL1", True)
         number, dropped = self.reorganise_l1(4, "with-engine")
         self.follow_the_advice(leader)
         self.await_new_branch(number, dropped)

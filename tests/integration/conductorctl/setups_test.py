@@ -51,6 +51,22 @@ class WithoutPeersRpc(HostsTest):
         self.assertNotIn("elected", [event["kind"] for event in hosts[2].call("conductor_status")["events"]])
         self.assert_one_chain()
 
+    def test_an_emptied_member_elects_no_candidate_that_lacks_blocks(self):
+        hosts = self.with_different_ports()
+        hosts[3].sim("lag", True)
+        hosts[3].kill()
+        for _ in range(3):
+            self.await_block_from(hosts[1])
+        hosts[1].crash()
+        hosts[2].kill()
+        hosts[2].wipe()
+        hosts[2].start()
+        hosts[3].start()
+        eventually(lambda: "event=vote_held" in hosts[2].log() or hosts[3].call("conductor_leader"))
+        self.assertFalse(hosts[3].call("conductor_leader"))
+        hosts[1].start()
+        self.assert_one_growing_chain()
+
     def test_only_a_member_gets_a_report(self):
         hosts = self.with_different_ports()
 
@@ -82,21 +98,18 @@ class ReadmeSteps(HostsTest):
             host.set()
         return hosts
 
-    def test_a_node_that_builds_nothing_is_replaced_after_two_block_times(self):
-        hosts = self.first_block_only().bootstrap()
+    def test_a_slow_block_causes_no_election(self):
+        hosts = self.first_block_only(**{name: PATIENT[name] for name in PATIENT if name.startswith("RAFT_")}).bootstrap()
         self.await_block_from(hosts[1])
-        hosts[1].sim("stall", True)
-        self.await_block_from(hosts[2], hosts[3])
-        self.assertRegex(hosts[1].log(), r"timeout=4s .*event=block_overdue")
+        for host in hosts.all:
+            host.sim("buildTime", 6000)
+        self.await_block_from(hosts[1])
+        self.assertNotIn("handing over", hosts[1].log())
 
-    def test_compat_go_and_kona_get_a_block_timeout_only_from_the_operator(self):
+    def test_only_the_operator_sets_a_block_timeout(self):
         hosts = self.first_block_only()
-        kona = hosts.folder / "kona.toml"
-        kona.write_text(re.search(r"```toml\n([^`]*io\.conductord\.kona.*?)```", (ROOT / "docs/nodes.md").read_text(), re.S)[1])
-        hosts[1].set(COMPAT="go")
-        hosts[2].set(CONFIG=str(kona))
-        hosts[3].set(CONFIG=str(kona), CONTROL_BLOCK_TIMEOUT="9s")
-        for host, timeout in zip(hosts.all, ("0s", "0s", "9s"), strict=True):
+        hosts[2].set(CONTROL_BLOCK_TIMEOUT="9s")
+        for host, timeout in ((hosts[1], "0s"), (hosts[2], "9s")):
             host.start()
             self.assertEqual(host.call("conductor_status")["settings"]["control.block-timeout"], timeout)
 

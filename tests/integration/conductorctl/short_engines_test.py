@@ -36,6 +36,12 @@ class ShortEngines(HostsTest):
         self.assert_one_growing_chain()
         self.assertRegex("".join(host.log() for host in self.hosts.all), r"(?s)event=node_reset\b.*event=node_reset_done")
 
+    def test_they_are_repaired_although_op_node_answers_late(self):
+        self.on_all("latency", "cl", 700)
+        self.kill_engines()
+        self.await_block_from(*self.hosts.all)
+        self.assert_one_chain()
+
     def test_a_standby_without_peers_catches_up(self):
         standby = next(host for host in self.hosts.all if host is not self.hosts.leader())
         standby.sim("sync", False)
@@ -50,6 +56,27 @@ class ShortEngines(HostsTest):
         self.assert_stuck("lost the state", "debug in --http.api")
         self.on_all("clearFaults")
         self.assert_one_growing_chain()
+
+    def test_no_engine_discards_the_blocks_of_an_override(self):
+        hosts = self.hosts
+        survivor = hosts.leader()
+        others = [host for host in hosts.all if host is not survivor]
+        for host in others:
+            host.kill()
+        survivor.ctl("override on --i-fenced-the-others")
+        first = height(survivor)
+        eventually(lambda: min(map(height, hosts.all)) > first + 8)
+        for host in others:
+            host.start()
+        eventually(lambda: survivor.ctl("override off", None).returncode == 0)
+        self.await_block_from(*others)
+        self.on_all("stall", True)
+        eventually(lambda: len({height(host) for host in hosts.all}) == 1 and not any(host.sim("status")["committing"] for host in hosts.all))
+        self.on_all("restartEngine", height(survivor) - first + 2, True)
+        self.on_all("stall", False)
+        self.assert_stuck("the log lacks some of them", "admin_exportChain")
+        for host in hosts.all:
+            self.assertNotIn("debug_setHead", host.sim("status")["el_calls"])
 
     def test_status_names_the_remedy_if_op_node_exits_on_blocks_without_state(self):
         self.on_all("listener", "cl", False)

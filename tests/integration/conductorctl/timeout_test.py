@@ -97,9 +97,9 @@ class BlockTimeout(HostsTest):
         self.assertIn("entries cannot be committed", leader.log())
         self.assert_one_growing_chain()
 
-    def test_doctor_recommends_a_value(self):
+    def test_doctor_urges_no_block_timeout(self):
         leader, *_ = self.running(CONTROL_BLOCK_TIMEOUT="0")
-        self.assert_prints(leader.ctl("doctor", None), "set control.block-timeout=1s, not 0s")
+        self.assert_prints(leader.ctl("doctor", None), "no block timeout")
 
     def test_a_member_with_a_builder_is_preferred(self):
         hosts = self.make_hosts(CONTROL_BLOCK_TIMEOUT="2s")
