@@ -176,8 +176,7 @@ def main() -> None:
         signal.signal(number, end)
     chat = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Chat)
     threading.Thread(target=chat.serve_forever, daemon=True).start()
-    with contextlib.closing(Hosts(block_ms=1000, place=(SUBNET, port + 1, port), RPC_ENABLE_ADMIN="true", STORAGE_RETAIN_BYTES="16MiB",
-                                  CONTROL_BLOCK_TIMEOUT="2s")) as hosts:
+    with contextlib.closing(Hosts(block_ms=1000, place=(SUBNET, port + 1, port), RPC_ENABLE_ADMIN="true", STORAGE_RETAIN_BYTES="16MiB")) as hosts:
         prompt = Prompt(hosts, furnish(hosts, f"http://127.0.0.1:{chat.server_port}"))
         with concurrent.futures.ThreadPoolExecutor() as pool:
             list(pool.map(lambda host: host.start(), hosts.all))
