@@ -399,8 +399,7 @@ void check_chain(Diagnosis& d) {
     const auto is_stuck = [&](const Member* member) {
         return check_node_obstacle(d, *member, Severity::stopped);
     };
-    if (d.leader != nullptr && d.leader->report->stranded && std::ranges::any_of(d.responding, is_stuck))
-        return check_sequencers(d);
+    if (lost_head(d.cluster) && std::ranges::any_of(d.responding, is_stuck)) return check_sequencers(d);
     const bool head_is_lost = check_lost_head(d);
     check_sequencers(d);
     if (head_is_lost) return;

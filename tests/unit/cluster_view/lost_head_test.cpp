@@ -84,6 +84,14 @@ TEST_CASE_METHOD(Standstill, "if all nodes have left the replicated head, the re
     check_decision("reset-head 0x60");
 }
 
+TEST_CASE_METHOD(Standstill, "reset-head is not advised while a stuck node may hold the blocks",
+                 "[lost_head]") {
+    move_all({96, "0x60"}, Branch::on_chain);
+    of(1).node_obstacle = "it has lost their state; execute them again";
+    CHECK(first().code == "node_stuck");
+    for (const auto& problem : diagnose(cluster)) CHECK_THAT(problem.fix, !Catch::Contains("reset-head"));
+}
+
 TEST_CASE_METHOD(Standstill, "a cluster gets the time to follow a reorganisation by itself", "[lost_head]") {
     move_all({96, "0x60"}, Branch::forked, true);
     leader().stored_head_age_ms = 1000;
