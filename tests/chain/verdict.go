@@ -18,10 +18,7 @@ type Exception struct {
 	reason string
 }
 
-var exceptions = []Exception{
-	{[]string{"slow-block-then-none"}, 16 * time.Second,
-		"A node that builds nothing after a slow block looks like one that builds a second slow block, so it gets the time for that."},
-}
+var exceptions []Exception
 
 func toleranceFor(event string) time.Duration {
 	for _, exception := range exceptions {
