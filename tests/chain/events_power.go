@@ -88,13 +88,23 @@ func (t *Trial) powerFailureAfterOverride() {
 		report("conductorctl status:\n%s", status)
 	}
 	t.demand(!advisesReset(), "conductorctl status advises reset-head")
-	for _, h := range survivors {
-		t.demand(keeps(h), "the engine of %s has lost the blocks of the override", h.id)
+	demandBlocks := func(when string) {
+		for _, h := range survivors {
+			t.demand(keeps(h), "the engine of %s lacks the blocks of the override %s", h.id, when)
+		}
 	}
-	if !continues {
+	demandBlocks("after the restart")
+	if continues {
+		t.recovers()
+		return
+	}
+	if t.has(opConductor) {
 		t.stop()
 	}
-	t.recovers()
+	t.reimportAsAdvised(survivors)
+	defer func() { t.demand(!t.Stopped, "the remedy does not end the stop") }()
+	defer demandBlocks("after the remedy")
+	t.settles()
 }
 
 // newestUnacknowledged returns the highest published block that no conductor has acknowledged.
