@@ -149,9 +149,10 @@ private:
     }
 
     static std::string unstored_obstacle(std::uint64_t head) {
-        return lost_state(head) +
-               ", and the log lacks some of them; save them with admin_exportChain, call debug_setHead with " +
-               admin::quantity(head) + ", execute them again with admin_importChain, and restart op-node";
+        // Without a first block, op-geth exports nothing above its head.
+        return lost_state(head) + ", and the log lacks some of them; save them with admin_exportChain(FILE, " +
+               std::to_string(head + 1) + "), call debug_setHead with " + admin::quantity(head) +
+               " and admin_importChain(FILE), and restart op-node";
     }
 
     // Neither leader nor standby may get as far as a post, so this is asked whenever the node stands outside of

@@ -13,7 +13,6 @@ type Event struct {
 	seed     uint64 // only a storm has one
 	onlyOurs bool   // op-conductor lacks the feature
 	onlyGeth bool
-	mayStop  bool // no conductor can continue the chain safely
 }
 
 func (e Event) String() string {
@@ -51,7 +50,7 @@ func allEvents(seeds []uint64) []Event {
 		{name: "power-failure-batches", play: (*Trial).powerFailureWithBatches, traits: []Trait{volatileEngines, exitingNodes},
 			onlyOurs: true, onlyGeth: true},
 		{name: "power-failure-override", play: (*Trial).powerFailureAfterOverride, traits: []Trait{volatileEngines},
-			onlyGeth: true, mayStop: true},
+			onlyGeth: true},
 
 		event("behind-lost-gossip", (*Trial).behindByLostGossip),
 		event("behind-paused", (*Trial).behindWhilePaused),

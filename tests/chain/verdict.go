@@ -53,7 +53,7 @@ func (c Cell) verdict() (v Verdict) {
 	}
 	faultIf(result.Lost > 0, "%d published blocks lost", result.Lost)
 	faultIf(result.FalseResets > 0, "%d resets of the log without a cause", result.FalseResets)
-	faultIf(result.Stopped && !c.event.mayStop, "the chain has stopped") // also if op-conductor stops
+	faultIf(result.Stopped, "the chain has stopped") // also if op-conductor stops: every event leaves a way to continue
 	v.faults = append(v.faults, result.Missed...)
 
 	baseline := Cell{c.folder, columnBaseline, c.event}
@@ -62,7 +62,7 @@ func (c Cell) verdict() (v Verdict) {
 	if len(v.faults) > 0 || len(theirs) == 0 || !theirs[0].goesOn() {
 		return v
 	}
-	faultIf(result.Remedied || result.Stopped, "the chain needs the operator, but not with op-conductor")
+	faultIf(result.Remedied, "the chain needs the operator, but not with op-conductor")
 	longer := result.goesOn() && result.Gap > theirs[0].Gap+toleranceFor(c.event.name).Seconds()
 	faultIf(longer, "a gap of %.1f s in run %d, against op-conductor's %.1f s", result.Gap, len(results), theirs[0].Gap)
 	v.repeat = longer && len(results) == 1

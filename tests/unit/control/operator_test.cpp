@@ -32,7 +32,7 @@ TEST_CASE("a resume is refused where the node does not answer, and the conductor
 TEST_CASE("a resume does not wait longer than the limit for a node that hangs", "[control][policy]") {
     PolicyDriver loop{paused_settings()};
     loop.send(ResumeRequest{OperatorRequestId{1}});
-    loop.pass(10s);
+    loop.pass(5s);
     REQUIRE(loop.replies.size() == 1);
     CHECK_FALSE(loop.replies[0].error.empty());
 }
@@ -184,22 +184,42 @@ TEST_CASE("before the node has answered its probe there is no start and no stop"
     loop.pass(60s);
     CHECK(loop.count_of("confirm") + loop.count_of("stop") == 0);
     loop.send(NodeReady{});
+    loop.answer("active", ActiveIs{false});
     CHECK(loop.is_pending("confirm"));
 }
 
-TEST_CASE("a new leader that does not know whether its node sequences leaves it running", "[control][policy]") {
+TEST_CASE("a new process asks whether the node sequences before it acts as leader", "[control][policy]") {
     auto with = settings();
     with.ready = false;
     with.active = Active::unknown;
     PolicyDriver loop{with, {}};
     loop.fail("active", FailureKind::timed_out);  // the driver is still being created
-    loop.lead();
+    const bool elected_first = GENERATE(false, true);
+    if (elected_first) loop.lead();
     loop.send(NodeReady{});
-    loop.answer_until_start();
-    loop.answer("start", Done{true, {}});
-    loop.pass(30s);
-    CHECK(loop.policy.situation().active == Active::yes);
-    CHECK(loop.count_of("stop") == 0);
+    if (!elected_first) loop.lead();
+    REQUIRE(loop.pending_names() == "active ");
+
+    SECTION("a running sequencer is left alone") {
+        loop.answer("active", ActiveIs{true});
+        loop.pass(30s);
+        CHECK(loop.count_of("confirm") + loop.count_of("stop") == 0);
+    }
+    SECTION("on a stalled chain a stopped sequencer is started") {
+        loop.report_health(unhealthy_status());
+        loop.answer("active", ActiveIs{false});
+        CHECK(loop.is_pending("confirm"));
+        CHECK(loop.count_of("stop") + loop.count_of("rank") == 0);
+    }
+    SECTION("a failed query ends the wait") {
+        loop.fail("active");
+        loop.pass(with.backoff.min);
+        CHECK(loop.is_pending("confirm"));
+    }
+    SECTION("a hanging query ends the wait at its time limit") {
+        loop.pass(with.refresh_limit + with.backoff.min);
+        CHECK(loop.is_pending("confirm"));
+    }
 }
 
 TEST_CASE("the startup grace period begins only when the node is ready", "[control][policy]") {
