@@ -36,7 +36,6 @@ void NodeWatch::glance(std::function<void()> done) {
     glances_.push_back(std::move(done));
     if (glances_.size() > 1) return;
     deps_.clock.after(limit_, [this] {
-        if (glances_.empty()) return;
         pass_on();
         for (const auto& waiting : std::exchange(glances_, {})) waiting();
     });
@@ -58,7 +57,7 @@ void NodeWatch::look(std::function<void()> done) {
 
 // The last answer counts until the program has been silent for too long. The question stays open even then.
 void NodeWatch::ask(Questions& questions) {
-    questions.open = true;
+    questions.open = deps_.clock.now();
     if (!questions.unanswered_since) questions.unanswered_since = deps_.clock.now();
     deps_.clock.after(control::silence_limit, [this] {
         if (is_silent(head_)) head_lost();
@@ -69,14 +68,13 @@ void NodeWatch::ask(Questions& questions) {
 }
 
 void NodeWatch::Questions::end(const std::optional<control::Failed>& failure) {
-    open = false;
+    open.reset();
     refused = failure && failure->kind == control::FailureKind::unreachable;
     if (!failure) unanswered_since.reset();
 }
 
 bool NodeWatch::is_silent(const Questions& questions) const {
-    const auto& since = questions.unanswered_since;
-    return since && (questions.refused || deps_.clock.now() >= *since + control::silence_limit);
+    return questions.unanswered_since && (questions.refused || is_old(*questions.unanswered_since));
 }
 
 void NodeWatch::head_lost() {
@@ -100,8 +98,8 @@ void NodeWatch::head_read(const control::Link& head) {
 void NodeWatch::ask_for_evidence(const control::Link& newest) {
     if (!deps_.loop.policy().goes_by_ancestry() || evidence_.open) return end_look();
     ask(evidence_);
-    const auto read = [this, newest, began = *look_began_,
-                       stored = standing_.stored_head()](const auto& evidence) {
+    const auto stored = standing_.stored_head();
+    deps_.node.read_evidence(newest, [this, newest, stored, began = *look_began_](const auto& evidence) {
         evidence_.end(evidence ? std::nullopt : std::optional{evidence.error()});
         const auto before = standing_.node_head();
         const auto chain = deps_.applied_chain();
@@ -113,20 +111,19 @@ void NodeWatch::ask_for_evidence(const control::Link& newest) {
         if (!evidence) standing_.evidence_failed(stuck ? evidence.error().text : "");
         if (const auto own = standing_.node_head(); own != before) deps_.loop.node_seen({own->number});
         find_first_left();
-    };
-    deps_.node.read_evidence(newest, read);
+    });
 }
 
 // If the node does not answer, the next look goes on with the search. A block that it has pruned counts as
 // common.
 void NodeWatch::find_first_left() {
     const auto stored = standing_.next_to_compare(deps_.applied_chain());
-    evidence_.open = stored.has_value();
+    evidence_.open = stored ? std::optional{deps_.clock.now()} : std::nullopt;
     if (!stored) return end_look();
     deps_.node.read_block(stored->number, [this, stored](const control::Answer& answer) {
         const auto* failed = std::get_if<control::Failed>(&answer);
         if (failed != nullptr && failed->kind != control::FailureKind::not_found) {
-            evidence_.open = false;
+            evidence_.open.reset();
             return end_look();
         }
         standing_.compared(*stored, failed != nullptr || std::get<control::HeadIs>(answer).head == *stored);

@@ -33,7 +33,7 @@ public:
     void glance(std::function<void()> done);
     /// When the last look began that the node has answered in full.
     [[nodiscard]] Instant seen_at() const { return seen_at_; }
-    [[nodiscard]] bool node_hangs() const { return evidence_.open && is_silent(evidence_); }
+    [[nodiscard]] bool node_hangs() const { return evidence_.open && is_old(*evidence_.open); }
     [[nodiscard]] const NodeStanding& standing() const { return standing_; }
 
     void stored_moved(const control::Head& head);
@@ -45,12 +45,15 @@ public:
 private:
     /// The questions to one of the node's two programs.
     struct Questions {
-        bool open{false};
+        std::optional<Instant> open;  ///< since when the present one is
         std::optional<Instant> unanswered_since;
         bool refused{false};  ///< the last one
         void end(const std::optional<control::Failed>& failure);
     };
     void ask(Questions& questions);
+    [[nodiscard]] bool is_old(Instant asked) const {
+        return deps_.clock.now() >= asked + control::silence_limit;
+    }
     [[nodiscard]] bool is_silent(const Questions& questions) const;
     void head_read(const control::Link& head);
     void head_lost();
