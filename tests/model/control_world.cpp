@@ -117,7 +117,7 @@ World::World(const InitialState& initial)
             break;
     }
     see_peers(initial.peers);
-    if (!empty_) send(HeadMoved{fsm(), fsm().number.value()});
+    if (!empty_) send(HeadMoved{fsm()});
     if (!initial.fed) return;
     carry_out(CallTarget::node, true, true);
     send(NodeSeen{el().number});
@@ -243,7 +243,7 @@ void World::take(const Turn& turn) {
             el_number_ = ++fsm_number_;
             empty_ = forked_ = false;
             forget_failures();
-            return send(HeadMoved{fsm(), fsm().number.value()});
+            return send(HeadMoved{fsm()});
         case Kind::sibling:
             return send(SiblingRefused{});
         case Kind::pause:
@@ -330,7 +330,7 @@ void World::carry_out(CallTarget callee, bool effect, bool respond) {
         forget_failures();
         send(RoleChanged{false, term_, true});
     }
-    if (fsm_number_ != head_before) send(HeadMoved{fsm(), fsm().number.value()});
+    if (fsm_number_ != head_before) send(HeadMoved{fsm()});
     send(Answered{action.call, answer});
 }
 

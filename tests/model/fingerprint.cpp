@@ -66,9 +66,9 @@ std::string Policy::fingerprint(Instant now) const {
         since(reign_.elected_at,
               std::max({settings_.recovery_grace, settings_.catchup_timeout, settings_.succession.pace}));
     since(fault_transfer_at_, s_.health.fault_cooldown);
-    // The time of the last handover is left out, because a search covers less than a minute.
-    if (handed_over_at_) put((std::max(paced_until_, now - 3 * settings_.succession.pace) - now).count());
-    if (s_.leads) text += std::string{reign_.paced ? "p" : ""} + (fitness() == Fitness::aged ? "a" : "");
+    // The allowance of elections is left out until it is used up, which takes more of them than a search has.
+    if (s_.leads && reign_.paced && paced_until_ > now) until(paced_until_);
+    if (s_.leads && fitness() == Fitness::aged) text += "a";
     put(std::min(at_head_.futile_starts, 2U));
     if (at_head_.futile_starts >= 2) since(at_head_.futile_at, settings_.target_memory);
     if (reign_.start_failure) text += name_of(reign_.start_failure->why);
@@ -125,6 +125,7 @@ std::string SequencerStart::fingerprint(Instant now) const {
         head(node_);
         text += number(posting_.value());
     }
+    if (too_large_) text += "L" + number(too_large_->value());
     if (phase_ == Phase::inserting) text += std::to_string((insert_until_ - now).count());
     return text;
 }

@@ -45,7 +45,6 @@ void BlockWatch::block_stored(Instant now, BlockNumber number, std::uint64_t tim
 }
 
 void BlockWatch::give_up(Instant now, Term term) {
-    slow_until_ = {};
     gave_up_in_ = term;
     distrusted_until_ = now + distrust_span;
     worked_at_ = now;

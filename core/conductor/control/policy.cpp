@@ -220,6 +220,7 @@ void Policy::on(const NodeSeen& event) {
 }
 
 void Policy::on(const NodeReady&) {
+    s_.node_silent = false;  // earlier queries may have failed only because the node was still starting
     s_.ready = true;
     s_.grace_from = now_;  // the startup grace period begins now
     refresh_due_ = true;
@@ -396,6 +397,8 @@ void Policy::advance() {
     if (paused_or_not_ready()) return while_idle();
     reign_.elected_idle = false;
     if (s_.leads) s_.started_by = StartedBy::loop;
+    // A new process asks first, or it would start a sequencer that has survived the restart.
+    if (s_.leads && prev_presumed_ && s_.active == Active::unknown && !s_.node_silent) return refresh_if_due();
 
     judge_succession();
     const auto choice = next_action(now_, s_, settings_.rules);

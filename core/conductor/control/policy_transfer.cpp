@@ -95,8 +95,6 @@ peer_status::Rank Policy::own_rank() const {
     const bool far_behind =
         head && newest_ && !s_.node.left_since && s_.active != Active::yes &&
         head->value() + settings_.depth * static_cast<std::uint64_t>(factor) < newest_->number.value();
-    // A node that does not answer its conductor may still build, so it is not ruled out before a block is
-    // overdue.
     if (far_behind || (!health.healthy && health.fault == FaultClass::node_down)) rank.continuation = behind;
     // A stop does not make a node that offers rivals drop its block.
     if (node_is_dead() || s_.node.offers_rival ||

@@ -12,7 +12,6 @@ using peer_status::Bar;
 using peer_status::Candidate;
 using peer_status::Continuation;
 using peer_status::PeerEntry;
-using peer_status::Rank;
 using peer_status::Tristate;
 
 // It is longer than a report counts, so the reports from before a reset cause no transfer.

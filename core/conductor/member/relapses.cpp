@@ -22,9 +22,8 @@ Duration wait_after_relapses(const std::vector<cluster_view::Event>& history, st
         // After a crash the history has no step down, and goes on with the next leader.
         if (kind != "stepped_down" && kind != "new_leader" && kind != "elected") continue;
         if (tried && !planned) {
-            // During its wait it leads only for want of a better member. That is no relapse.
-            if (event.unix_ms >= ends_ms) wait_ms = event.unix_ms > ends_ms + longest_wait_ms ? 0 : 2 * wait_ms;
-            wait_ms = std::clamp(wait_ms, first_wait_ms, longest_wait_ms);
+            if (event.unix_ms > ends_ms + longest_wait_ms) wait_ms = 0;
+            wait_ms = std::clamp(2 * wait_ms, first_wait_ms, longest_wait_ms);
             ends_ms = event.unix_ms + wait_ms;
         }
         tried = planned = false;

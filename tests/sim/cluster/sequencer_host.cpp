@@ -367,7 +367,7 @@ void SequencerHost::note_transfer() {
         transfer_times_.clear();
     while (!transfer_times_.empty() && now - transfer_times_.front() > 10s) transfer_times_.pop_front();
     transfer_times_.push_back(now);
-    // Allowed: two transfers at once, two more after a late block, and one for each turn of 5 s.
+    // The pace allows the whole cluster five elections at once, and one more in this time.
     if (transfer_times_.size() > 6)
         throw Violation{"bounded work: one member hands leadership over " +
                         std::to_string(transfer_times_.size()) + " times in ten seconds without a block"};

@@ -105,7 +105,7 @@ constexpr std::array<Ailment, 27> ailments{{
          set_on_all_nodes(host, &Node::engine_rewinds, true);
          reorganise_l1(host.peers, 2);
      },
-     true, true},
+     true},
     {"invalid block",
      [](Host& host) {
          host.chain.spoils_next_block = true;

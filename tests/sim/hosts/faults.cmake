@@ -126,7 +126,7 @@ plant(missing_builders_move_leadership conductor/control/succession.cpp
 plant(no_member_relays_leadership conductor/control/succession.cpp
   [[    if (successors.empty()) successors = relays]] [[    if (!PLANTED && successors.empty()) successors = relays]])
 plant(turns_end_after_one_round conductor/control/succession.cpp
-  [[        const bool tried_in_vain]] [[        if (PLANTED && !rank.trusted) return std::optional<std::tuple<bool, bool, std::uint64_t, Rank>>{};
+  [[        const bool tried_in_vain]] [[        if (PLANTED && !rank.trusted) return std::optional<std::tuple<bool, bool, std::uint64_t, peer_status::Rank>>{};
         const bool tried_in_vain]])
 plant(stuck_standbys_look_like_lost_gossip conductor/control/block_watch.cpp
   [[    std::size_t fed = 0, behind = 0;]] [[    std::size_t fed = PLANTED ? 1 : 0, behind = 0;]])

@@ -86,7 +86,7 @@ TEST_CASE_METHOD(Standstill, "if all nodes have left the replicated head, the re
 
 TEST_CASE_METHOD(Standstill, "reset-head is not advised while a stuck node may hold the blocks",
                  "[lost_head]") {
-    move_all({96, "0x60"}, Branch::on_chain);
+    move_all({96, "0x60"}, Branch::forked, true);
     of(1).node_obstacle = "it has lost their state; execute them again";
     CHECK(first().code == "node_stuck");
     for (const auto& problem : diagnose(cluster)) CHECK_THAT(problem.fix, !Catch::Contains("reset-head"));

@@ -32,7 +32,7 @@ TEST_CASE("a resume is refused where the node does not answer, and the conductor
 TEST_CASE("a resume does not wait longer than the limit for a node that hangs", "[control][policy]") {
     PolicyDriver loop{paused_settings()};
     loop.send(ResumeRequest{OperatorRequestId{1}});
-    loop.pass(5s);
+    loop.pass(10s);
     REQUIRE(loop.replies.size() == 1);
     CHECK_FALSE(loop.replies[0].error.empty());
 }
@@ -217,7 +217,7 @@ TEST_CASE("a new process asks whether the node sequences before it acts as leade
         CHECK(loop.is_pending("confirm"));
     }
     SECTION("a hanging query ends the wait at its time limit") {
-        loop.pass(with.refresh_limit + with.backoff.min);
+        loop.pass(with.node_limit + with.backoff.min);
         CHECK(loop.is_pending("confirm"));
     }
 }

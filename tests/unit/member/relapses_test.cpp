@@ -30,12 +30,11 @@ TEST_CASE("the wait doubles with each relapse, up to ten minutes, and a quiet ti
     CHECK(reigns.end_at(now + 600) == 20s);
 }
 
-TEST_CASE("a crash is a failure, a planned transfer is none, and a turn during the wait is no relapse",
-          "[member][relapses]") {
+TEST_CASE("a crash is a failure, and a planned transfer is none", "[member][relapses]") {
     Reigns reigns;
     CHECK(reigns.end_at(100, "stepped_down", true) == 0s);
     CHECK(reigns.end_at(200, "new_leader") == 20s);
-    CHECK(reigns.end_at(210) == 20s);
-    CHECK(member::wait_after_relapses(reigns.events, 215'000) == 15s);
+    CHECK(reigns.end_at(210) == 40s);
+    CHECK(member::wait_after_relapses(reigns.events, 215'000) == 35s);
     CHECK(member::wait_after_relapses(reigns.events, 50'000) == 0s);  // the clock was set back
 }

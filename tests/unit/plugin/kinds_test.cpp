@@ -126,14 +126,13 @@ TEST_CASE("a driver reports the head after a reorganisation and the settled bloc
     CHECK_FALSE(nothing->settled);
 }
 
-TEST_CASE("a head that is not below the newest block is malformed", "[plugin][driver]") {
-    const auto newest = GENERATE(6U, 7U);
+TEST_CASE("a head may be the newest block, but not above it", "[plugin][driver]") {
     MemoryDriver memory;
-    const auto found = memory.reorganisation(memory.block(newest));
+    CHECK(memory.reorganisation(memory.block(7)));
+    const auto found = memory.reorganisation(memory.block(6));
     REQUIRE_FALSE(found);
     CHECK(found.error().status == CONDUCTOR_INTERNAL);
-    CHECK(found.error().text ==
-          "malformed: the head 7 is not below the dropped block " + std::to_string(newest));
+    CHECK(found.error().text == "malformed: the head 7 is above the newest block 6");
 }
 
 TEST_CASE("a driver that is older than ABI 0.3 cannot recognise a reorganisation", "[plugin][driver]") {

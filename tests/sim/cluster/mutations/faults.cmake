@@ -160,7 +160,7 @@ plant(starts_on_any_head conductor/control/sequencer_start.cpp
 plant(acts_while_paused conductor/control/policy.cpp
   [[    if (paused_or_not_ready()) return while_idle();]] [[    if (paused_or_not_ready() && !PLANTED) return while_idle();]])
 plant(passes_leadership_round conductor/control/policy_transfer.cpp
-  [[paced = at_head_.hand_overs >= 2 ?]] [[paced = !PLANTED && at_head_.hand_overs >= 2 ?]])
+  [[    const bool holds = ]] [[    const bool holds = !PLANTED && ]])
 
 # ---- the simulated node loop ----
 plant_in_node_loop(waits_by_index_alone skips_a_flush answers_before_the_flush answers_without_the_clock
