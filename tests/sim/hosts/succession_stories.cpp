@@ -1,5 +1,7 @@
 #include "succession_stories.hpp"
 
+#include <algorithm>
+
 #include "conductor.hpp"
 #include "reorganisation_stories.hpp"
 #include "scene.hpp"
@@ -108,7 +110,9 @@ void late_imports(World& world, Twists& /*twists*/) {
 }
 
 void best_successor_leads(World& world, Twists& twists) {
-    const auto hosts = found_cluster(world, NodeKind::op_node);
+    auto hosts = found_cluster(world, NodeKind::op_node);
+    world.actors.sleep(3s);  // the founder may be about to give way to a preferred member
+    std::iter_swap(hosts.begin(), std::ranges::find(hosts, &sequencer_of(hosts)));
     auto& leader = *hosts[0];
     const auto before = world.elections;
     const auto transfer_to_anyone = [&] {
