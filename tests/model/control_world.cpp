@@ -19,8 +19,8 @@ PolicySettings settings(const InitialState& initial) {
     made.active = peer_status::tristate(initial.producing);
     made.rules.startup_grace_span = 2s;
     made.succession = {.settle = 1s, .priority_wait = 1s, .pace = 2s};
-    made.recovery_grace = made.catchup_timeout = made.turn = 2s;
-    made.long_turn = 3s;
+    made.recovery_grace = made.catchup_timeout = made.long_turn = 2s;
+    made.turn = 1s;
     made.start.insert_limit = 2s;
     made.start.poll_period = 1s;
     made.backoff = {.min = least_wait, .max = 2s, .tolerable_min = 1s, .tolerable_max = 2s, .jitter = false};
