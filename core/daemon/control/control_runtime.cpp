@@ -97,7 +97,7 @@ void ControlRuntime::listen_to(chain_log::Events& events) {
 
 void ControlRuntime::open(chain_log::ChainLog& raft_node, raft_node::IdentityGuard& identity) {
     raft_node_ = &raft_node;
-    deps_.plugins.stored_blocks().serve([this](BlockNumber number, bool with_envelope, auto done) {
+    deps_.plugins.stored_blocks().serve([this](BlockNumber number, bool with_envelope, const auto& done) {
         clock_.post([this, number, with_envelope, done] { read_stored(number, with_envelope, done); });
     });
     raft_.open(raft_node, &identity);

@@ -1,6 +1,5 @@
 """The cluster behaves as well with the README's settings, and with RPC ports that the members cannot guess or reach."""
 import json
-import re
 import socket
 import time
 import unittest

@@ -2,7 +2,8 @@
 
 #include <catch2/catch.hpp>
 
-TEST_CASE("the block time follows from the timestamps, also across a gap and a reset", "[control][block-time]") {
+TEST_CASE("the block time follows from the timestamps, also across a gap and a reset",
+          "[control][block-time]") {
     const auto block_ms = GENERATE(200U, 250U, 1000U, 2000U);
     conductor::control::BlockTime time;
     CHECK_FALSE(time.median());
