@@ -61,8 +61,12 @@ class WithoutPeersRpc(HostsTest):
         hosts[2].wipe()
         hosts[2].start()
         hosts[3].start()
-        eventually(lambda: "event=vote_held" in hosts[2].log() or hosts[3].call("conductor_leader"))
-        self.assertFalse(hosts[3].call("conductor_leader"))
+
+        def has_led():  # such a leader may hand over at once, so the present role says too little
+            return "elected" in [event["kind"] for event in hosts[3].call("conductor_status")["events"]]
+
+        eventually(lambda: hosts[2].call("conductor_status")["voteHeld"] or has_led())
+        self.assertFalse(has_led())
         hosts[1].start()
         self.assert_one_growing_chain()
 
