@@ -335,7 +335,7 @@ private:
     Verdict verdict_;
     std::optional<std::vector<Contact>> contacts_;  ///< empty until set_contacts()
     bool node_refuses_{false};                      ///< the last AskActive got an error, and not only silence
-    Instant paced_until_{Instant::min()};           ///< every election moves it, whoever wins
+    Instant paced_until_{Instant::min()};           ///< the election of any member moves it
     std::optional<Instant> handed_over_at_;
     std::optional<Instant> retry_at_;
     std::optional<Instant> recheck_at_;
