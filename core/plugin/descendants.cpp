@@ -1,0 +1,43 @@
+#include "core/plugin/descendants.hpp"
+
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <chrono>
+#include <csignal>
+#include <filesystem>
+#include <fstream>
+#include <thread>
+
+namespace conductor::plugin {
+
+std::vector<pid_t> descendants_of(pid_t ancestor, std::size_t most) {
+    std::vector<pid_t> found;
+    const auto add_children = [&](pid_t parent) {
+        std::error_code error;
+        for (std::filesystem::directory_iterator thread{"/proc/" + std::to_string(parent) + "/task", error},
+             end;
+             !error && thread != end; thread.increment(error)) {
+            std::ifstream children{thread->path() / "children"};
+            for (pid_t child = 0; found.size() < most && children >> child;) found.push_back(child);
+        }
+    };
+    add_children(ancestor);
+    for (std::size_t next = 0; next < found.size() && found.size() < most; ++next) add_children(found[next]);
+    return found;
+}
+
+void end_descendants() {
+    using namespace std::chrono_literals;
+    const auto until = std::chrono::steady_clock::now() + 2s;
+    while (true) {
+        pid_t reaped = 0;
+        while ((reaped = ::waitpid(-1, nullptr, WNOHANG | __WALL)) > 0) {
+        }
+        if (reaped < 0 || std::chrono::steady_clock::now() >= until) return;
+        for (const auto pid : descendants_of(::getpid(), SIZE_MAX)) ::kill(pid, SIGKILL);
+        std::this_thread::sleep_for(1ms);
+    }
+}
+
+}  // namespace conductor::plugin
