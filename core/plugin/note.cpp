@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <cstring>
 #include <optional>
@@ -27,6 +28,12 @@ using namespace std::string_view_literals;
 constexpr auto section_name = ".note.conductord\0"sv;
 constexpr auto note_owner = "conductord\0"sv;
 constexpr std::uint32_t note_type = 1;
+// Go cannot compute a note from the author's source. Its SDK writes a note of this type, which has only the
+// ABI. The rest stands in struct tags, which the compiler stores verbatim among the constants.
+constexpr std::uint32_t go_note_type = 2;
+constexpr std::array go_tags{std::pair{"conductor-check:\""sv, CONDUCTOR_HEALTH_CHECK},
+                             std::pair{"conductor-observer:\""sv, CONDUCTOR_OBSERVER}};
+constexpr std::size_t longest_go_tag = 256;
 
 #if defined(__x86_64__)
 constexpr std::uint16_t own_machine = EM_X86_64;
@@ -97,12 +104,11 @@ std::optional<Note> parse(std::string_view text) {
         note.abi_minor = *minor;
         abi = true;
     }
-    if (!abi || note.kind.empty() || note.id.empty() || note.version.empty()) return std::nullopt;
-    return note;
+    return abi ? std::optional{note} : std::nullopt;
 }
 
 // Appends the notes of the section. False if it is malformed.
-bool parse_section(std::string_view section, std::vector<Note>& notes) {
+bool parse_section(std::string_view section, std::vector<Note>& notes, std::optional<Note>& go_note) {
     while (section.size() >= sizeof(Elf64_Nhdr)) {
         Elf64_Nhdr head;
         std::memcpy(&head, section.data(), sizeof head);
@@ -111,14 +117,46 @@ bool parse_section(std::string_view section, std::vector<Note>& notes) {
         const auto name_room = padded(head.n_namesz);
         const auto text_room = padded(head.n_descsz);
         if (section.size() < name_room || section.size() - name_room < text_room) return false;
-        if (head.n_type == note_type && section.substr(0, head.n_namesz) == note_owner) {
+        if (section.substr(0, head.n_namesz) == note_owner) {
             auto note = parse(section.substr(name_room, head.n_descsz));
-            if (!note) return false;
-            notes.push_back(std::move(*note));
+            if (head.n_type == go_note_type) go_note = note;
+            if (head.n_type == note_type) {
+                if (!note || note->kind.empty() || note->id.empty() || note->version.empty()) return false;
+                notes.push_back(std::move(*note));
+            }
         }
         section.remove_prefix(name_room + text_room);
     }
     return true;
+}
+
+/// Appends a note for each new tag of the form `conductor-check:"ID VERSION"`.
+void parse_go_tags(std::string_view bytes, Note note, std::vector<Note>& notes) {
+    const auto is_word = [](std::string_view word) {
+        return !word.empty() && std::ranges::all_of(word, [](char c) { return c > ' ' && c <= '~'; });
+    };
+    for (const auto& [opening, kind] : go_tags)
+        for (auto at = bytes.find(opening); at != bytes.npos; at = bytes.find(opening, at + 1)) {
+            const auto rest = bytes.substr(at + opening.size(), longest_go_tag);
+            const auto end = rest.find('"');
+            const auto words = text::split(rest.substr(0, end), ' ');
+            if (end == rest.npos || words.size() != 2 || !std::ranges::all_of(words, is_word)) continue;
+            note.kind = kind;
+            note.id = words[0];
+            note.version = words[1];
+            if (std::ranges::count(notes, note) == 0) notes.push_back(note);
+        }
+}
+
+// In pieces that overlap, because the constants may include a large embedded file.
+void read_go_tags(const File& file, const Elf64_Shdr& section, const Note& go_note, std::vector<Note>& notes) {
+    constexpr std::uint64_t piece = std::uint64_t{1} << 20U;
+    std::string bytes;
+    for (std::uint64_t at = 0; at < section.sh_size; at += piece) {
+        bytes.resize(std::min(piece + 2 * longest_go_tag, section.sh_size - at));
+        if (!file.read(bytes.data(), bytes.size(), section.sh_offset + at)) return;
+        parse_go_tags(bytes, go_note, notes);
+    }
 }
 
 }  // namespace
@@ -144,6 +182,7 @@ Result<std::vector<Note>, ErrorText> read_notes(const std::filesystem::path& pat
         return refuse("its section table cannot be read");
 
     std::vector<Note> notes;
+    std::optional<Note> go_note;
     const auto names = sections[elf.e_shstrndx].sh_offset;
     for (const auto& section : sections) {
         if (section.sh_type != SHT_NOTE) continue;
@@ -152,9 +191,15 @@ Result<std::vector<Note>, ErrorText> read_notes(const std::filesystem::path& pat
         if (std::string_view{name, sizeof name} != section_name) continue;
         if (section.sh_size > note_section_limit) return refuse("its conductord note is too long");
         std::string text(section.sh_size, '\0');
-        if (!file.read(text.data(), text.size(), section.sh_offset) || !parse_section(text, notes))
+        if (!file.read(text.data(), text.size(), section.sh_offset) || !parse_section(text, notes, go_note))
             return refuse("its conductord note cannot be read");
     }
+    for (const auto& section : sections)
+        if (go_note && section.sh_type == SHT_PROGBITS &&
+            (section.sh_flags & (SHF_ALLOC | SHF_EXECINSTR)) == SHF_ALLOC)
+            read_go_tags(file, section, *go_note, notes);
+    if (notes.empty() && go_note)
+        return refuse("written in Go, but no registered type has a tag such as conductor-check:\"ID VERSION\"");
     if (notes.empty()) return refuse("no conductord note: not a plugin, or stripped of its notes");
     return notes;
 }

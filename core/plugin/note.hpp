@@ -1,6 +1,6 @@
 // Reads the identity of a plugin library with plain file I/O, because loading it would run its code. A library
-// has one ELF note per plugin (section .note.conductord, owner conductord, type 1). Any thread; blocks on the
-// disk.
+// has one ELF note per plugin (section .note.conductord, owner conductord, type 1). A library in Go has one
+// note of type 2, and a struct tag per plugin. Any thread; blocks on the disk.
 #pragma once
 
 #include <cstdint>

@@ -2,7 +2,7 @@
 
 #include <signal.h>
 #include <string.h>
-#include <sys/mman.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 
 #include <array>
@@ -43,7 +43,7 @@ void arm_process_guard(std::function<void(const std::string&)> warn) {
     for (std::size_t i = 0; i < watched.size(); ++i)
         (void)::sigaction(watched[i], nullptr, &created->handlers[i]);
     const auto* before = guard.load();
-    created->sentinel = before != nullptr ? before->sentinel : ::memfd_create("conductord-guard", MFD_CLOEXEC);
+    created->sentinel = before != nullptr ? before->sentinel : ::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     created->sentinel_inode = inode_of(created->sentinel);
     created->warn = std::move(warn);
     guard = created;
@@ -63,7 +63,7 @@ void verify_descriptors(const CrashLabel& label, const char* call_name) {
 
 void restore_handlers(const CrashLabel& label, const char* call_name) {
     const auto* armed = guard.load();
-    if (armed == nullptr) return;
+    if (armed == nullptr || !armed->warn) return;
     for (std::size_t i = 0; i < watched.size(); ++i) {
         struct sigaction current{};
         if (::sigaction(watched[i], nullptr, &current) != 0) continue;

@@ -11,7 +11,8 @@
 namespace conductor::plugin {
 
 /// Records the current signal handlers and enables the checks. Call at the start, before any plugin runs.
-/// `warn` is called on worker threads.
+/// `warn` is called on worker threads. Without it the handlers are left alone: in a plugin's own process they
+/// belong to the runtime of its language.
 void arm_process_guard(std::function<void(const std::string& line)> warn);
 
 /// Call on the worker after a plugin call and before delivering its result. Does nothing before

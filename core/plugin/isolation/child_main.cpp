@@ -142,7 +142,7 @@ void prepare_process() {
     const rlimit descriptors{2 * descriptor_limit, 2 * descriptor_limit};
     ::setrlimit(RLIMIT_NOFILE, &descriptors);
     (void)install_crash_handler({});
-    arm_process_guard([](const std::string& line) { std::puts(line.c_str()); });
+    arm_process_guard({});
 }
 
 Result<const Library*, ErrorText> load_inherited(const std::filesystem::path& file) {

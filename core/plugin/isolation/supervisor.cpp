@@ -353,8 +353,7 @@ void Supervisor::take_line(Life& life, std::string_view line) {
     const auto end_of_label = ", " + launch_.library->original.string() + ") ";
     const auto at = line.starts_with("conductord: plugin ") ? line.find(end_of_label) : line.npos;
     const auto report = at == line.npos ? std::string_view{} : line.substr(at + end_of_label.size());
-    const bool meddles = report.starts_with("replaced the handler");
-    if (!report.empty() && !meddles) {
+    if (!report.empty()) {
         if (life.fault.empty()) life.fault = sanitize_text(report);
         return;
     }
@@ -362,9 +361,6 @@ void Supervisor::take_line(Life& life, std::string_view line) {
     --life.line_credit;
     auto clean = sanitize_text(line);
     for (const auto& [number, guest] : guests_) clean = sanitize_text(clean, guest.services->secrets());
-    if (meddles)
-        return log(LogLevel::error, "plugin replaced a signal handler",
-                   {{"err", clean}, {"event", "plugin_meddles"}});
     log(LogLevel::info, "output of a plugin", {{"text", clean}});
 }
 
