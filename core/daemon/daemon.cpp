@@ -81,6 +81,7 @@ std::string Daemon::status() {
     if (loop.paused()) out += ", paused";
     if (loop.leader_overridden()) out += ", overridden";
     out += loop.sequencer_healthy() ? ", sequencer healthy" : ", sequencer not healthy";
+    if (!shortages_.last_seen().empty()) out += "; out of " + shortages_.last_seen();
     if (!waits_for.empty()) out += "; not ready: " + waits_for;
     return out;
 }

@@ -30,6 +30,7 @@
 #include "core/daemon/plugins/reload_state.hpp"
 #include "core/daemon/plugins/reloader.hpp"
 #include "core/daemon/rpc_log.hpp"
+#include "core/daemon/shortage_watch.hpp"
 #include "core/daemon/startup/service_manager.hpp"
 #include "core/daemon/startup/store_opener.hpp"
 #include "core/lib/http/server.hpp"
@@ -121,6 +122,7 @@ private:
     [[nodiscard]] chain_log::Events raft_events();
 
     // daemon_shutdown.cpp
+    void prepare_stop();
     void wait_for_signal();
     void stop(int code);
     boost::asio::awaitable<void> stop_parts();
@@ -150,6 +152,7 @@ private:
     std::optional<raft_node::RaftLinks> links_;
     std::shared_ptr<metrics::Metrics> metrics_;
     Locks locks_{core_, *metrics_};
+    ShortageWatch shortages_{core_};
     ReloadState reload_state_{*metrics_};
     RenewalWatch renewals_{core_, renewal_events()};
     std::unique_ptr<PluginManager> plugins_;

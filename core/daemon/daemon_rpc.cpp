@@ -142,6 +142,7 @@ void Daemon::add_conductorctl_methods() {
             if (relay_) state.relay_connected = relay_->builder_connected();
             locks_.fill(state);
             reload_state_.fill(state);
+            state.exhausted = shortages_.last_seen();
             announcer_->fill(state);
             done(std::move(state));
         });

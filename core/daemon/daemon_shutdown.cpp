@@ -4,7 +4,6 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <csignal>
-#include <thread>
 
 #include "core/conductor/rpc/pending.hpp"
 #include "core/daemon/daemon.hpp"
@@ -22,16 +21,26 @@ constexpr auto store_close_limit = 3s;
 constexpr auto failed_store_limit = 4s;
 constexpr auto stop_limit = 15s;
 
+// Never destroyed, because it also limits the destructors.
+plugin::TimerThread& exit_timer() {
+    static auto& timer = *new plugin::TimerThread;
+    return timer;
+}
+
 /// Exits with `code` after `limit`, so that a shutdown cannot hang.
 void exit_after(std::chrono::seconds limit, int code) {
-    std::thread{[limit, code] {
-        std::this_thread::sleep_for(limit);
+    exit_timer().at(std::chrono::steady_clock::now() + limit, [limit, code]() -> plugin::TimerThread::Time {
         logging::error("shutdown took too long, exiting", {{"limit", limit}});
         ::_exit(code);
-    }}.detach();  // tidy: the process ends before or with it
+    });
 }
 
 }  // namespace
+
+void Daemon::prepare_stop() {
+    exit_timer();  // starts its thread, which a process at its limit of tasks could not do
+    wait_for_signal();
+}
 
 // A second SIGINT or SIGTERM ends the process at once.
 void Daemon::wait_for_signal() {

@@ -49,7 +49,7 @@ ErrorText consensus_failure(const std::string& message) {
 // A signal or a failed plugin may begin the shutdown during any wait. The start then goes no further.
 asio::awaitable<void> Daemon::start() {
     logging::info("initializing OpConductor", {{"version", version_}});
-    wait_for_signal();
+    prepare_stop();
     service_manager_.open([this] { return status(); });
 
     if (const auto locked = load_locks(); !locked) exit_at_once(locked.error());
@@ -101,7 +101,9 @@ Daemon::Started Daemon::load_plugins() {
             reload_state_.reloaded(report, only_files);
             service_manager_.reloaded();
         },
-        [this](LockFiles files) { return apply_locks(std::move(files)); }});
+        [this](LockFiles files) { return apply_locks(std::move(files)); },
+        [this] { return shortages_.look(); }});
+    shortages_.watch();
     return {};
 }
 

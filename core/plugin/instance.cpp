@@ -133,22 +133,20 @@ Instance::State::~State() {
     if (instance != nullptr) leave_behind(instance, services.release());
 }
 
-Instance::Instance(InstanceSpec spec, Ports ports, std::shared_ptr<TimerThread> timer, Post post,
+Instance::Instance(InstanceSpec spec, Ports ports, const std::shared_ptr<TimerThread>& timer, const Post& post,
                    WorkerLimits limits)
-    : state_{std::make_shared<State>()},
-      make_worker_{
-          [timer = std::move(timer), post = std::move(post), limits, name = spec.name, plugin = spec.plugin] {
-              return std::make_unique<PluginWorker>(
-                  timer, post,
-                  CrashLabel{name, plugin.descriptor->id, plugin.library->path.string(),
-                             plugin.bundled || plugin.remote},
-                  limits);
-          }},
-      worker_{make_worker_()} {
+    : state_{std::make_shared<State>()} {
+    const CrashLabel label{spec.name, spec.plugin.descriptor->id, spec.plugin.library->path.string(),
+                           spec.plugin.bundled || spec.plugin.remote};
+    const auto make_worker = [&] { return std::make_unique<PluginWorker>(timer, post, label, limits); };
+    worker_ = make_worker();
     state_->services = std::make_unique<HostServices>(std::move(spec.name), *spec.plugin.descriptor,
                                                       std::move(spec.options), std::move(ports));
     state_->plugin = spec.plugin;
     state_->patient = spec.patient;
+    // Not at the first query, because a handover must not need a new thread.
+    if (spec.plugin.descriptor->kind == CONDUCTOR_SEQUENCER_DRIVER)
+        for (auto& worker : query_workers_) worker = make_worker();
 }
 
 void Instance::open(Limit limit, std::function<void(Result<void, CallError>)> done) {
@@ -172,7 +170,7 @@ void Instance::close(Limit limit, std::function<void(bool)> done) {
         return CONDUCTOR_OK;
     };
     auto stopped = [done = std::move(done)](conductor_status, const CallError* error) {
-        done(error == nullptr);
+        done(error == nullptr || error->outcome == CallOutcome::no_thread);
     };
     worker_->finish(job("stop", limit, stop, std::move(stopped)));
 }
@@ -180,7 +178,6 @@ void Instance::close(Limit limit, std::function<void(bool)> done) {
 void Instance::swap(Instance& other) noexcept {
     CONDUCTOR_CHECK(name() == other.name());
     std::swap(state_, other.state_);
-    std::swap(make_worker_, other.make_worker_);
     std::swap(worker_, other.worker_);
     std::swap(query_workers_, other.query_workers_);
     std::swap(closing_, other.closing_);
@@ -189,9 +186,7 @@ void Instance::swap(Instance& other) noexcept {
 void Instance::submit(std::shared_ptr<Job> job, QueryLane lane) {
     job->counts_in_row = !lane;
     if (!lane || !concurrent_queries()) return worker_->submit(std::move(job));
-    auto& worker = query_workers_.at(*lane);
-    if (!worker) worker = make_worker_();
-    worker->submit(std::move(job));
+    query_workers_.at(*lane)->submit(std::move(job));
 }
 
 }  // namespace conductor::plugin

@@ -50,7 +50,7 @@ class Instance {
 public:
     using Limit = std::chrono::nanoseconds;
 
-    Instance(InstanceSpec spec, Ports ports, std::shared_ptr<TimerThread> timer, Post post,
+    Instance(InstanceSpec spec, Ports ports, const std::shared_ptr<TimerThread>& timer, const Post& post,
              WorkerLimits limits = {});
     /// Without a prior close(), the plugin is neither stopped nor destroyed, and its services are leaked.
     ~Instance() = default;
@@ -129,9 +129,8 @@ private:
     void submit(std::shared_ptr<Job> job, QueryLane lane);
 
     std::shared_ptr<State> state_;
-    std::function<std::unique_ptr<PluginWorker>()> make_worker_;
     std::unique_ptr<PluginWorker> worker_;
-    std::array<std::unique_ptr<PluginWorker>, query_lanes> query_workers_;  ///< each made at its first query
+    std::array<std::unique_ptr<PluginWorker>, query_lanes> query_workers_;  ///< only of a driver
     bool closing_{false};
 };
 

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/lib/base/resources.hpp"
 #include "core/plugin/process_guard.hpp"
 
 namespace conductor::plugin {
@@ -15,7 +16,8 @@ namespace conductor::plugin {
 CallFrame::CallFrame(std::chrono::nanoseconds limit)
     : conductor_call{}, deadline_{std::chrono::steady_clock::now() + limit} {
     size = sizeof(conductor_call);
-    cancel_fd = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);  // on failure -1, which the ABI defines as "none"
+    // On failure -1, which the ABI defines as "none".
+    cancel_fd = open_or_use_spare([] { return ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK); });
     deadline_ns = static_cast<std::uint64_t>(deadline_.time_since_epoch().count());
     cancelled = &CallFrame::is_cancelled;
     error = error_text_.sink();
@@ -47,6 +49,8 @@ const char* to_text(CallOutcome outcome) noexcept {
             return "out of service until a restart: too many of its calls did not return";
         case CallOutcome::stopped:
             return "stopped";
+        case CallOutcome::no_thread:
+            return "it has no thread, because the limit of tasks is exhausted";
     }
     return "";
 }
@@ -140,10 +144,16 @@ struct WorkerState {
 
 PluginWorker::PluginWorker(std::shared_ptr<TimerThread> timer, Post post, CrashLabel label, WorkerLimits limits)
     : timer_{std::move(timer)},
-      state_{std::make_shared<WorkerState>(std::move(post), std::move(label), limits)},
-      worker_{start_thread([state = state_] { state->work(); })} {}
+      state_{std::make_shared<WorkerState>(std::move(post), std::move(label), limits)} {
+    try {
+        worker_ = start_thread([state = state_] { state->work(); });
+    } catch (const std::system_error&) {
+        return;  // each call reports it
+    }
+}
 
 PluginWorker::~PluginWorker() {
+    if (!worker_.joinable()) return;
     std::unique_lock lock{state_->mutex};
     state_->closing = true;
     for (const auto& job : {state_->pending, state_->running}) {
@@ -185,6 +195,7 @@ void PluginWorker::when_free(std::function<void()> free) {
 }
 
 void PluginWorker::enqueue(std::shared_ptr<Job> job, std::unique_lock<std::mutex> lock) {
+    if (!worker_.joinable()) return (void)state_->settle(job, CallOutcome::no_thread);
     const auto deadline = job->frame.deadline();
     state_->pending = std::move(job);
     const bool needs_earlier_alarm = deadline < state_->alarm_at;

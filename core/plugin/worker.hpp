@@ -51,6 +51,7 @@ enum class CallOutcome : std::uint8_t {
     busy,            ///< not started: the previous call is still running
     out_of_service,  ///< not started: the worker accepts no more calls
     stopped,         ///< not started or abandoned: the worker is shutting down
+    no_thread,       ///< not started: the worker could not get a thread
 };
 [[nodiscard]] const char* to_text(CallOutcome outcome) noexcept;
 

@@ -256,6 +256,7 @@ std::string to_json(const Report& report) {
         .add("tlsMode", report.tls_mode)
         .add("certificateLeftMs", report.certificate_left_ms)
         .add("certificateHosts", report.certificate_hosts)
+        .add("exhausted", report.exhausted)
         .add("reloadRefused", report.reload_refused)
         .add("restartPending", report.restart_pending)
         .add("checks", checks_json(report.checks))
@@ -343,6 +344,7 @@ std::optional<Report> read_report(std::string_view text) {
     report.tls_mode = string_at(in, "tlsMode");
     report.certificate_left_ms = in["certificateLeftMs"].i64();
     report.certificate_hosts = strings_at(in, "certificateHosts");
+    report.exhausted = string_at(in, "exhausted");
     report.reload_refused = string_at(in, "reloadRefused");
     report.restart_pending = strings_at(in, "restartPending");
     report.checks = read_checks(in["checks"]);

@@ -184,7 +184,8 @@ struct Report {
     /// Until its certificate or that of its authority expires; negative afterwards. Empty without TLS.
     std::optional<std::int64_t> certificate_left_ms{};
     std::vector<std::string> certificate_hosts{};
-    std::string reload_refused{};                ///< why its last reload or its changed files were refused
+    std::string exhausted{};       ///< the limits of its process that are reached: tasks, descriptors, or both
+    std::string reload_refused{};  ///< why its last reload or its changed files were refused
     std::vector<std::string> restart_pending{};  ///< changed options and plugin instances
 
     std::map<std::string, std::string> settings{};  ///< options that must be equal on all members, by name

@@ -1,6 +1,7 @@
 #include "core/daemon/control/state_files.hpp"
 
 #include <cerrno>
+#include <condition_variable>
 #include <map>
 #include <mutex>
 #include <thread>
@@ -41,15 +42,23 @@ struct StateFiles::Writer {
     const std::string directory;
     std::mutex mutex;  // guards the members below; never held during a disk call
     std::map<std::string, std::optional<std::string>> pending;
+    std::condition_variable woken;
     bool writing{false};
+    bool ended{false};
 };
 
+// The thread starts now, because a handover saves state also when the limit of tasks is exhausted.
 StateFiles::StateFiles(storage::FileSystem& files, std::string directory)
-    : writer_{std::make_shared<Writer>(files, std::move(directory))} {}
+    : writer_{std::make_shared<Writer>(files, std::move(directory))} {
+    std::thread{[writer = writer_] { writer->write_pending(); }}.detach();  // tidy: see idle()
+}
 
 StateFiles::~StateFiles() {
     const auto deadline = now() + last_write_limit;
     while (!StateFiles::idle() && now() < deadline) std::this_thread::sleep_for(std::chrono::milliseconds{1});
+    const std::lock_guard lock{writer_->mutex};
+    writer_->ended = true;
+    writer_->woken.notify_one();
 }
 
 std::optional<std::string> StateFiles::read(const std::string& name) {
@@ -67,8 +76,8 @@ std::optional<std::string> StateFiles::read(const std::string& name) {
 void StateFiles::store(const std::string& name, std::optional<std::string> text) {
     const std::lock_guard lock{writer_->mutex};
     writer_->pending[name] = std::move(text);
-    if (std::exchange(writer_->writing, true)) return;
-    std::thread{[writer = writer_] { writer->write_pending(); }}.detach();  // tidy: see idle()
+    writer_->writing = true;
+    writer_->woken.notify_one();
 }
 
 bool StateFiles::idle() const {
@@ -78,7 +87,10 @@ bool StateFiles::idle() const {
 
 void StateFiles::Writer::write_pending() {
     std::unique_lock lock{mutex};
-    while (!pending.empty()) {
+    while (true) {
+        writing = !pending.empty();
+        woken.wait(lock, [this] { return !pending.empty() || ended; });
+        if (pending.empty()) return;
         const auto batch = std::exchange(pending, {});
         lock.unlock();
         for (const bool exists : {true, false})
@@ -86,7 +98,6 @@ void StateFiles::Writer::write_pending() {
                 if (text.has_value() == exists) write(name, text);
         lock.lock();
     }
-    writing = false;
 }
 
 void StateFiles::Writer::write(const std::string& name, const std::optional<std::string>& text) const {

@@ -67,11 +67,20 @@ private:
     bool cancelled_{false};  ///< only the core thread writes it
 };
 
+// One thread runs all polls in turn, so that a renewal needs no new one.
 void RenewalWatch::follow(const LockFiles& applied) {
     stop();
     if (applied.values.text("tls.cert").empty() && applied.values.text("auth.file").empty()) return;
     poll_ = std::make_shared<Poll>(core_, events_, applied);
-    plugin::start_thread([poll = poll_] { poll->run(); }).detach();  // tidy: it may be blocked on the disk
+    try {
+        static auto& thread = *new plugin::TimerThread;  // never joined: it may be blocked on the disk
+        thread.at(std::chrono::steady_clock::now(), [poll = poll_] {
+            poll->run();
+            return plugin::TimerThread::never;
+        });
+    } catch (const std::system_error& error) {  // the first files come with a reload, at the limit of tasks
+        events_.refused({std::string{"renewed files cannot be watched until a reload: "} + error.what()});
+    }
 }
 
 void RenewalWatch::stop() {

@@ -79,6 +79,8 @@ control::Failed failure_of(const plugin::CallError& error) {
             return {FailureKind::other, "the driver is out of service: too many of its calls hung"};
         case CallOutcome::stopped:
             return {FailureKind::other, "the driver is being stopped"};
+        case CallOutcome::no_thread:
+            break;
     }
     return {FailureKind::other, error.text};
 }

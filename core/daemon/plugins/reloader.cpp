@@ -107,6 +107,23 @@ void DaemonReloader::begin() {
     if (!allowed_ || stopped_ || queued_.empty() || !waiting_.empty()) return;
     waiting_ = std::exchange(queued_, {});
     deps_.began();
+    // A reload would take what the daemon needs to keep the chain going.
+    if (const auto limit = deps_.exhausted(); !limit.empty())
+        return refuse({"the daemon's limit of " + limit + " is exhausted"});
+    try {
+        start_reading();
+    } catch (const std::system_error&) {
+        refuse({"the daemon's limit of tasks is exhausted"});
+    }
+}
+
+void DaemonReloader::refuse(Problems problems, bool only_files) {
+    control::ReloadReport refused;
+    refused.problems = std::move(problems);
+    end(std::move(refused), only_files);
+}
+
+void DaemonReloader::start_reading() {
     read_ = std::make_shared<Read>();
     read_->core = &deps_.core;
 
@@ -131,11 +148,7 @@ void DaemonReloader::apply(const std::shared_ptr<Read>& read) {
     thread_.join();  // posting this call was its last step
     if (stopped_) return;
     auto& plan = *read->plan;
-    if (!plan) {
-        control::ReloadReport refused;
-        refused.problems = plan.error();
-        return end(std::move(refused), read->only_files_refused && read->effective == accepted_);
-    }
+    if (!plan) return refuse(plan.error(), read->only_files_refused && read->effective == accepted_);
     deps_.plugins.apply_reload(std::move(*plan), [this, read](control::ReloadReport report) {
         report.options = read->options;
         // Last, because the plugins may still refuse the reload.

@@ -37,6 +37,7 @@ public:
         std::function<void(const control::ReloadReport&, bool only_files)> ended;
         /// Returns the options that have changed.
         std::function<std::vector<std::string>(LockFiles)> apply_locks;
+        std::function<std::string()> exhausted;  ///< as ShortageWatch::look()
     };
     explicit DaemonReloader(Dependencies deps) : deps_{std::move(deps)} {}
     ~DaemonReloader() override;
@@ -56,6 +57,8 @@ private:
     using Done = std::function<void(control::ReloadReport)>;
     struct Read;
     void begin();
+    void start_reading();
+    void refuse(Problems problems, bool only_files = false);
     void apply(const std::shared_ptr<Read>& read);
     void end(control::ReloadReport report, bool only_files = false);
 

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "core/lib/base/check.hpp"
+#include "core/lib/base/resources.hpp"
 #include "core/lib/http/connection.hpp"
 #include "core/lib/runtime/clock.hpp"
 #include "core/lib/runtime/deadline.hpp"
@@ -130,6 +131,7 @@ asio::awaitable<void> HttpServer::Shared::accept_all() {
         auto [error, socket] = co_await acceptor.async_accept(thread, asio::as_tuple(asio::use_awaitable));
         if (error == asio::error::operation_aborted) co_return;
         if (error) {
+            free_spare_descriptors(error.value());
             // The usual cause is a lack of file descriptors, so pause before the next attempt.
             if (error_log.due(now()))
                 logging::error(

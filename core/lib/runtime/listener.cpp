@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <boost/asio/ip/v6_only.hpp>
 
+#include "core/lib/base/resources.hpp"
+
 namespace conductor {
 
 namespace ip = boost::asio::ip;
@@ -33,9 +35,10 @@ error_code listen_at(tcp::acceptor& acceptor, tcp::endpoint endpoint) {
 }
 
 void open_outgoing(tcp::socket& socket, const tcp::endpoint& to) {
-    error_code ignored;
-    socket.open(to.protocol(), ignored);
-    socket.set_option(tcp::socket::reuse_address{true}, ignored);
+    error_code error;
+    socket.open(to.protocol(), error);
+    if (free_spare_descriptors(error.value())) socket.open(to.protocol(), error);
+    socket.set_option(tcp::socket::reuse_address{true}, error);
 }
 
 ip::address unmap_ipv4(const ip::address& address) {

@@ -19,12 +19,14 @@ void report_fault(Diagnosis& d, const Member& member, const PluginFault& fault) 
     const auto& id = member.id;
     const auto what = fault.instance + " (" + fault.plugin + ") fails on " + id + ": " + fault.error;
     if (fault.crashed)
-        d.add(Severity::warning, "plugin_crashed", &member, "The plugin " + what,
-              {Action::configure,
-               {id},
-               {},
-               "On " + id + ", copy a corrected library over the old one or remove the instance, and reload."},
-              fault.instance);
+        d.add(
+            Severity::warning, "plugin_crashed", &member, "The plugin " + what,
+            {Action::configure,
+             {id},
+             {},
+             "On " + id +
+                 ", copy a corrected library or program over the old one or remove the instance, and reload."},
+            fault.instance);
     else
         d.add(Severity::warning, "observer_failing", &member, "The observer " + what,
               {Action::configure,
@@ -54,6 +56,16 @@ void check_certificates(Diagnosis& d) {
 
 void check_plugins(Diagnosis& d) {
     for (const auto* member : d.responding) {
+        if (const auto& limit = member->report->exhausted; !limit.empty())
+            d.add(Severity::warning, "limit_exhausted", member,
+                  "The conductor of " + member->id + " has reached its limit of " + limit +
+                      ". It goes on, but refuses reloads, and checks may have no result.",
+                  {Action::configure,
+                   {member->id},
+                   {},
+                   "On " + member->id +
+                       ", find what uses them up (systemctl status conductord), or raise TasksMax or "
+                       "LimitNOFILE."});
         const auto& faults = member->report->plugin_faults;
         for (const auto& fault : faults) report_fault(d, *member, fault);
         for (const auto& check : member->report->checks) {

@@ -16,6 +16,7 @@
 #include <utility>
 
 #include "core/lib/base/check.hpp"
+#include "core/lib/base/resources.hpp"
 
 namespace conductor::storage {
 
@@ -32,6 +33,11 @@ auto uninterrupted(Call call) {
         const auto result = call();
         if (result >= 0 || errno != EINTR) return result;
     }
+}
+
+int open_path(const std::string& path, int flags) {
+    return open_or_use_spare(
+        [&] { return uninterrupted([&] { return ::open(path.c_str(), flags | O_CLOEXEC, 0644); }); });
 }
 
 class PosixFile final : public File {
@@ -131,11 +137,9 @@ int flags_of(OpenMode mode) {
 }  // namespace
 
 FileResult<std::unique_ptr<File>> PosixFiles::open(const std::string& path, OpenMode mode) {
-    const auto open_with = [&](int flags) {
-        return uninterrupted([&] { return ::open(path.c_str(), flags | O_CLOEXEC, 0644); });
-    };
-    auto descriptor = open_with(flags_of(mode));
-    if (descriptor < 0 && errno == EINVAL && mode == OpenMode::read_direct) descriptor = open_with(O_RDONLY);
+    auto descriptor = open_path(path, flags_of(mode));
+    if (descriptor < 0 && errno == EINVAL && mode == OpenMode::read_direct)
+        descriptor = open_path(path, O_RDONLY);
     if (descriptor < 0) return failed("open", path);
     return std::unique_ptr<File>{std::make_unique<PosixFile>(descriptor, path)};
 }
@@ -184,8 +188,7 @@ FileResult<void> PosixFiles::remove_directory(const std::string& directory) {
 }
 
 FileResult<void> PosixFiles::sync_directory(const std::string& directory) {
-    const auto descriptor =
-        uninterrupted([&] { return ::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC); });
+    const auto descriptor = open_path(directory, O_RDONLY | O_DIRECTORY);
     if (descriptor < 0) return failed("open", directory);
     const auto failure = ::fsync(descriptor) != 0 ? errno : 0;
     ::close(descriptor);

@@ -6,6 +6,7 @@
 #include <boost/asio/use_awaitable.hpp>
 #include <utility>
 
+#include "core/lib/base/resources.hpp"
 #include "core/lib/runtime/clock.hpp"
 #include "core/lib/runtime/connect.hpp"
 #include "core/lib/runtime/listener.hpp"
@@ -97,6 +98,7 @@ asio::awaitable<void> Acceptor::accept() {
         auto [error, socket] = co_await listener_.async_accept(asio::as_tuple(asio::use_awaitable));
         if (error == asio::error::operation_aborted) co_return;
         if (error) {
+            free_spare_descriptors(error.value());
             if (log_limit.due(now()))
                 logging::error("connections are not accepted",
                                {{"server", "raft"}, {"err", error.message()}, {"event", "accept_failed"}});
