@@ -15,12 +15,14 @@
 #include <boost/asio/post.hpp>
 #include <ctime>
 #include <functional>
+#include <list>
 #include <mutex>
 #include <optional>
 #include <thread>
 
 #include "core/lib/base/json_view.hpp"
 #include "core/lib/base/json_write.hpp"
+#include "core/lib/base/resources.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/lib/http/client.hpp"
 #include "core/lib/http/endpoint.hpp"
@@ -39,7 +41,7 @@ using HttpOutcome = Result<http::Answer, http::Failure>;
 // State of one request, shared by the caller and the I/O thread. The mutex guards only `outcome`. Only the I/O
 // thread uses `signal`.
 struct Exchange {
-    Exchange() : done{eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)} {}
+    Exchange() : done{open_or_use_spare([] { return eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK); })} {}
     ~Exchange() {
         if (done >= 0) close(done);
     }
@@ -165,7 +167,7 @@ void hide_secrets(HttpReply& reply, std::string_view method, const http::Url& ur
 }  // namespace
 
 struct BlockingHttp::Worker {
-    Worker() = default;
+    explicit Worker(LookupBudget& lookups) : client{std::bind_front(&resolve_with_budget, std::ref(lookups))} {}
     ~Worker() {
         context.stop();
         thread.join();
@@ -219,13 +221,23 @@ struct BlockingHttp::Worker {
     std::thread thread{[this] { context.run(); }};
 };
 
-Result<std::shared_ptr<BlockingHttp>, ErrorText> BlockingHttp::make(const HttpEndpoints& endpoints) {
+Result<std::shared_ptr<BlockingHttp>, ErrorText> BlockingHttp::make(const HttpEndpoints& endpoints) try {
     auto client = std::make_shared<BlockingHttp>();
     if (const auto added = client->renew(endpoints); !added) return added.error();
     return client;
+} catch (const std::system_error& error) {
+    return ErrorText{std::string{"no thread for an HTTP client: "} + error.what()};
 }
 
-BlockingHttp::BlockingHttp() : worker_{std::make_unique<Worker>()} {}
+// Each client has lookups of its own, so that the hanging names of advice delay no gate and no driver.
+BlockingHttp::BlockingHttp() {
+    static auto& budgets = *new std::list<LookupBudget>;  // abandoned lookups use them at any later time
+    static auto& mutex = *new std::mutex;
+    const std::scoped_lock lock{mutex};
+    auto& lookups = budgets.emplace_back();
+    lookups.limit = 16;
+    worker_ = std::make_unique<Worker>(lookups);
+}
 BlockingHttp::~BlockingHttp() = default;
 
 Result<void, ErrorText> BlockingHttp::renew(const HttpEndpoints& endpoints, const std::set<std::string>& kept) {
