@@ -1,5 +1,5 @@
 conductor_module(plugin
-  SOURCES child.cpp crash.cpp crash_report.cpp descendants.cpp descriptor.cpp health_check.cpp instance.cpp json_select.cpp leader_transfer.cpp
+  SOURCES backtrace.cpp child.cpp crash.cpp crash_report.cpp descendants.cpp descriptor.cpp health_check.cpp instance.cpp json_select.cpp leader_transfer.cpp
     library.cpp library_copy.cpp network_profile.cpp note.cpp observer.cpp options.cpp process_guard.cpp registry.cpp rpc_client.cpp
     sequencer_driver.cpp services.cpp stored_blocks.cpp text.cpp timer_thread.cpp trust.cpp worker.cpp
   LINK conductor_base conductor_config conductor_sdk Boost::headers OpenSSL::Crypto Threads::Threads ${CMAKE_DL_LIBS})

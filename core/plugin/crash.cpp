@@ -8,10 +8,12 @@
 #include <atomic>
 #include <csignal>
 #include <cstdlib>
+#include <cstring>
 #include <fstream>
 #include <memory>
 #include <mutex>
 
+#include "core/plugin/backtrace.hpp"
 #include "core/plugin/crash_report.hpp"
 
 namespace conductor::plugin {
@@ -19,6 +21,7 @@ namespace {
 
 thread_local const CrashLabel* running = nullptr;
 thread_local const char* running_call = "";
+pid_t watched_process = 0;    // a plugin's fork inherits the handlers, but its end is no crash
 constexpr int exit_code = 1;  // the daemon's exit code for a failure
 
 // The address range of one library. Never freed, because the signal handler may read it at any time.
@@ -88,14 +91,34 @@ const char* name_of(int number) noexcept {
     }
 }
 
-// Inside a signal handler: no allocation, no lock, no stdio.
-void on_fault(int number, siginfo_t*, void* context) noexcept {
-    if (const auto* label = running; label != nullptr) {
-        running = nullptr;  // prevents recursion if the report itself faults
-        write_crash_report(*label, "crashed", running_call, name_of(number));
-    } else if (const auto* owner = owner_of(faulting_instruction(context)); owner != nullptr) {
-        write_crash_report(*owner, "crashed", "a thread of its own", name_of(number));
+// A damaged stack makes the backtrace fault. The handler then runs again, and reports the first fault.
+void report_fault(int number, const void* context) noexcept {
+    constexpr unsigned limit_s = 2;
+    thread_local int faults = 0;
+    thread_local int first = 0;
+    thread_local std::uintptr_t instruction = 0;
+    static std::atomic_flag tracing;
+    if (++faults == 1) {
+        first = number;
+        instruction = faulting_instruction(context);
+        // The backtrace takes the loader's lock, which another thread may hold for ever.
+        std::signal(SIGALRM, SIG_DFL);  // NOLINT: async-signal-safe
+        ::alarm(limit_s);
+        while (tracing.test_and_set()) ::pause();  // another thread is ending the process
+        collect_backtrace(instruction);
     }
+    const auto* label = running != nullptr ? running : owner_of(instruction);
+    if (faults <= 2)
+        write_backtrace(::sigabbrev_np(first), backtrace_text(label != nullptr ? label->library() : ""));
+    if (faults <= 3 && label != nullptr)
+        write_crash_report(*label, "crashed", running != nullptr ? running_call : "a thread of its own",
+                           name_of(first));
+    ::alarm(0);
+}
+
+// Inside a signal handler: no allocation and no stdio.
+void on_fault(int number, siginfo_t*, void* context) noexcept {
+    if (::getpid() == watched_process) report_fault(number, context);
     std::signal(number, SIG_DFL);  // NOLINT: async-signal-safe
     ::raise(number);
 }
@@ -103,7 +126,7 @@ void on_fault(int number, siginfo_t*, void* context) noexcept {
 // Runs on the thread that called exit(). The daemon exits only from main(), so a call on any other thread comes
 // from a plugin. The exit code that the plugin requested is ignored.
 void on_exit() noexcept {
-    if (running == nullptr && ::gettid() == ::getpid()) return;
+    if (::getpid() != watched_process || (running == nullptr && ::gettid() == ::getpid())) return;
     if (running != nullptr) {
         write_crash_report(*running, "called exit", running_call, "exiting");
     } else {
@@ -115,7 +138,7 @@ void on_exit() noexcept {
 }  // namespace
 
 CrashLabel::CrashLabel(std::string_view instance, std::string_view id, std::string_view library, bool bundled)
-    : id_{id}, bundled_{bundled} {
+    : id_{id}, library_{library}, bundled_{bundled} {
     line_ = "conductord: plugin \"" + std::string(instance) + "\" (" + std::string(id) + ", " +
             std::string(library) + ") ";
 }
@@ -156,9 +179,11 @@ void register_library_code(const CrashLabel& label, const void* inside) {
 Result<void, ErrorText> install_crash_handler(const std::filesystem::path& mark_file) {
     if (auto prepared = prepare_crash_report(mark_file); !prepared) return prepared;
     [[maybe_unused]] static const int once = std::atexit(&on_exit);
+    watched_process = ::getpid();
+    prepare_backtrace();
     struct sigaction action{};
     action.sa_sigaction = &on_fault;
-    action.sa_flags = SA_SIGINFO | SA_ONSTACK | static_cast<int>(SA_RESETHAND);
+    action.sa_flags = SA_SIGINFO | SA_ONSTACK | SA_NODEFER;
     ::sigemptyset(&action.sa_mask);
     for (const int number : {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT}) ::sigaction(number, &action, nullptr);
     return {};

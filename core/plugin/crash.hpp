@@ -24,11 +24,13 @@ public:
 
     [[nodiscard]] const std::string& line() const noexcept { return line_; }
     [[nodiscard]] const std::string& id() const noexcept { return id_; }
+    [[nodiscard]] std::string_view library() const noexcept { return library_; }
     [[nodiscard]] bool bundled() const noexcept { return bundled_; }
 
 private:
     std::string line_;
     std::string id_;
+    std::string library_;
     bool bundled_;
 };
 
@@ -56,9 +58,9 @@ private:
 /// threads that the plugin created, which have no CrashScope. `label` must live as long as the process.
 void register_library_code(const CrashLabel& label, const void* inside);
 
-/// Call once at the start. Reports SIGSEGV, SIGBUS, SIGFPE, SIGILL and SIGABRT before their default action. A
-/// plugin that calls exit() ends the process with code 1. If `mark_file` is empty, crashes are not counted.
-/// Fails if `mark_file` could not be written.
+/// Call once at the start. Reports SIGSEGV, SIGBUS, SIGFPE, SIGILL and SIGABRT with a backtrace, before their
+/// default action. A plugin that calls exit() ends the process with code 1. If `mark_file` is empty, crashes
+/// are not counted. Fails if `mark_file` could not be written.
 [[nodiscard]] Result<void, ErrorText> install_crash_handler(const std::filesystem::path& mark_file);
 
 /// Gives the signal handler its own stack, so that it can report a stack overflow. Each worker calls it once.

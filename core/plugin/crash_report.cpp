@@ -65,6 +65,10 @@ Result<void, ErrorText> prepare_crash_report(const std::filesystem::path& mark_f
     return {};
 }
 
+void write_backtrace(std::string_view signal, std::string_view frames) noexcept {
+    write_line(line_fd, {priority, backtrace_start, "SIG", signal, ": ", frames, "\n"});
+}
+
 void write_last_line(std::string_view text) noexcept {
     discard_log();
     write_line(line_fd, {priority, text});

@@ -19,6 +19,10 @@ namespace conductor::plugin {
 void write_crash_report(const CrashLabel& label, std::string_view verb, std::string_view call_name,
                         std::string_view cause) noexcept;
 
+inline constexpr std::string_view backtrace_start = "conductord: backtrace of ";
+/// Writes `conductord: backtrace of SIG<signal>: <frames>`. Async-signal-safe.
+void write_backtrace(std::string_view signal, std::string_view frames) noexcept;
+
 /// Writes `line`, which must include its newline, and discards all later log lines. Async-signal-safe.
 void write_last_line(std::string_view line) noexcept;
 
