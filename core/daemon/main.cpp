@@ -127,7 +127,8 @@ int main(int argc, char** argv) {
     ignore_unused_signals();
 
     keep_openssl_at_exit();
-    if (argc == 2 && argv[0] == plugin::isolation::child_name) plugin::isolation::run_child(argv[1]);
+    if (argc >= 2 && argv[0] == plugin::isolation::child_name)
+        plugin::isolation::run_child({argv, argv + argc});
     allow_more_descriptors();
     grow_descriptor_table();
     return_large_buffers();

@@ -1,8 +1,12 @@
 #include "core/plugin/library.hpp"
 
+#include <dlfcn.h>
+#include <link.h>
+
 #include <boost/dll/shared_library.hpp>
 
 #include <algorithm>
+#include <cstring>
 #include <list>
 #include <mutex>
 #include <utility>
@@ -23,16 +27,25 @@ struct MappedLibrary {
     Library library{};                    // empty if the library was rejected
 };
 
-// A copy has no directory, so the loader cannot find what lies beside the file. Such a library is loaded from
-// the file itself, as long as that has the content of the copy.
+// Debuggers and backtraces look for symbols under the name that the loader has. That of a descriptor means
+// nothing in a core file.
+void name_after_file(const boost::dll::shared_library& handle, const std::filesystem::path& file) {
+    link_map* loaded = nullptr;
+    if (::dlinfo(handle.native(), RTLD_DI_LINKMAP, static_cast<void*>(&loaded)) != 0) return;
+    static auto& replaced = *new std::vector<char*>;  // another thread may be reading one
+    replaced.push_back(std::exchange(loaded->l_name, ::strdup(std::filesystem::absolute(file).c_str())));
+}
+
 void map_library(boost::dll::shared_library& handle, const LibraryCopy& copy) {
     using boost::dll::load_mode::type;
     const auto mode = static_cast<type>(boost::dll::load_mode::rtld_now | boost::dll::load_mode::rtld_local);
+    if (copy.is_the_file()) return handle.load(copy.original, mode);
     try {
         handle.load(copy.path(), mode);
+        name_after_file(handle, copy.original);
     } catch (const std::exception&) {
-        if (!copy.uses_origin) throw;
-        if (const auto current = copy_library(copy.original); !current || !copy.same_as(**current)) throw;
+        // A copy has no directory, so the loader cannot find what lies beside the file through $ORIGIN.
+        if (!copy.equals_the_file()) throw;
         handle.load(copy.original, mode);
     }
 }
@@ -103,7 +116,12 @@ Result<const Library*, ErrorText> load_library(const SharedCopy& copy, const std
     auto& [label, kept, handle, library] =
         all.emplace_back(MappedLibrary{{file.string(), id.empty() ? first : id, file.string()}, copy});
     const CrashScope scope{label, "its constructors"};
+    LinkedFiles linked;
+    add_linked_files(linked);
+    const auto earlier_files = std::ssize(linked);
     map_library(handle, *kept);
+    add_linked_files(linked);
+    linked.erase(linked.begin(), linked.begin() + earlier_files);
     guard_process(label, "its constructors");
     if (!handle.has(symbol)) return refuse(std::string("has no symbol ") + symbol);
     const auto& entry = handle.get<const conductor_entry>(symbol);
@@ -113,8 +131,12 @@ Result<const Library*, ErrorText> load_library(const SharedCopy& copy, const std
     auto plugins = read_descriptors(entry, notes);
     guard_process(label, "describe");
     if (!plugins) return refuse(plugins.error().text);
-    library = {file, &entry, std::move(*plugins), copy,
-               std::to_string(entry.abi_major) + "." + std::to_string(entry.abi_minor)};
+    library = {file,
+               &entry,
+               std::move(*plugins),
+               copy,
+               std::to_string(entry.abi_major) + "." + std::to_string(entry.abi_minor),
+               std::move(linked)};
     return &library;
 } catch (const std::exception& error) {
     return copy->with_original_name(copy->original.string() + ": " + error.what());

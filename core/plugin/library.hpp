@@ -12,6 +12,7 @@
 #include "core/lib/base/result.hpp"
 #include "core/plugin/descriptor.hpp"
 #include "core/plugin/library_copy.hpp"
+#include "core/plugin/linked_files.hpp"
 #include "core/plugin/note.hpp"
 
 namespace conductor::plugin {
@@ -22,6 +23,7 @@ struct Library {
     std::vector<Descriptor> plugins;
     SharedCopy copy{};
     std::string abi{};
+    LinkedFiles linked{};  ///< what this process has loaded for it
 };
 
 /// Loads a copy of the file, or returns its library if it was loaded before. New content under an old path is a

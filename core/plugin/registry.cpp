@@ -136,7 +136,8 @@ Result<void, ErrorText> Registry::check_installed(const LibraryRequest& request,
 }
 
 Result<CheckedCopy, ErrorText> Registry::copy(const LibraryRequest& request, const Installed& found) {
-    const auto made = copy_library(found.file);
+    const auto made =
+        is_ours(found.bundled, found.note.id) ? open_library(found.file) : copy_library(found.file);
     if (!made) return ErrorText{to_prefix(request.place) + made.error().text};
     const auto path = (*made)->path();
     const auto notes = read_notes(path);

@@ -54,6 +54,8 @@ public:
                                     const conductor_plugin** out) = 0;
     /// How the process has failed. Empty if it has run well for a while.
     [[nodiscard]] virtual std::string failure() const = 0;
+    /// Whether another library that the process has loaded was replaced since. Blocks on the disk.
+    [[nodiscard]] virtual bool is_outdated() const = 0;
 };
 
 /// A loaded library and the requested plugin in it.
@@ -77,6 +79,11 @@ struct Installed {
     Note note;
     bool bundled{false};
 };
+
+/// Other packages may install their libraries beside the bundled ones.
+[[nodiscard]] inline bool is_ours(bool bundled, std::string_view id) {
+    return bundled && id.starts_with("io.conductord.");
+}
 
 class Registry {
 public:

@@ -1,18 +1,29 @@
 #include "core/plugin/timer_thread.hpp"
 
+#include <atomic>
 #include <csignal>
 
 namespace conductor::plugin {
 
+namespace {
+std::atomic<bool> threads_block_signals{false};
+}
+
+void keep_signals_from_threads() {
+    threads_block_signals = true;
+}
+
 std::thread start_thread(std::function<void()> work) {
+    if (!threads_block_signals) return std::thread{std::move(work)};
     sigset_t blocked;
-    sigset_t before;
     ::sigfillset(&blocked);
     for (const int fault : {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT}) ::sigdelset(&blocked, fault);
-    ::pthread_sigmask(SIG_SETMASK, &blocked, &before);
-    std::thread thread{std::move(work)};
-    ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
-    return thread;
+    struct Restore {
+        sigset_t before{};
+        ~Restore() { ::pthread_sigmask(SIG_SETMASK, &before, nullptr); }  // also if no thread can be started
+    } restore;
+    ::pthread_sigmask(SIG_SETMASK, &blocked, &restore.before);
+    return std::thread{std::move(work)};
 }
 
 TimerThread::TimerThread() {

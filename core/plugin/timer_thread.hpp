@@ -1,4 +1,4 @@
-// One thread that runs the deadline alarms of all plugin workers. An alarm must be short and must not block. It
+// One thread that runs alarms, such as the deadlines of all plugin workers. An alarm delays all others. It
 // must not own the TimerThread, which cannot be destroyed on its own thread. Any thread.
 #pragma once
 
@@ -11,7 +11,10 @@
 
 namespace conductor::plugin {
 
-/// Starts a thread that blocks all signals except its own faults. The main thread handles the others.
+/// From now on the threads of start_thread() block all signals except their own faults. This is only for the
+/// daemon, because a program that a plugin starts inherits the mask.
+void keep_signals_from_threads();
+/// Throws std::system_error if the limit of tasks is reached.
 [[nodiscard]] std::thread start_thread(std::function<void()> work);
 
 class TimerThread {

@@ -16,7 +16,7 @@ from harness import fetch
 from outside import build_plugins
 from plugin_hosts import children, faulty
 
-BUGS = ("crash", "spin", "hang", "exit", "memory", "descriptors")
+BUGS = ("crash", "spin", "hang", "exit", "memory", "descriptors", "zombies", "strays", "fat-helpers")
 COPIES = [f"org.example.fault{number}" for number in range(4)]
 
 

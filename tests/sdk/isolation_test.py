@@ -12,18 +12,10 @@ from pathlib import Path
 from harness import ROOT, SANITIZERS, fetch
 from hosts import PRODUCT, eventually
 from outside import run
-from plugin_hosts import CHAT, PluginHostsTest, build_faulty, children, faulty
+from plugin_hosts import CHAT, QUICK, PluginHostsTest, build_faulty, children, faulty, has_ended
 from servers import Server
 
-QUICK = 'interval = "100ms"\ntimeout = "2s"'
 STRATEGY = '[transfer]\nplugin = "org.example.faulty-strategy"\n'
-
-
-def has_ended(process):
-    try:
-        return ") Z " in (process / "stat").read_text()
-    except OSError:
-        return True
 
 
 def descriptors(pid):
@@ -38,13 +30,6 @@ class Isolation(PluginHostsTest):
     def copy_over(self, name):
         """As cp does: into the file that is loaded."""
         shutil.copyfile(self.built / f"{name}.so", self.libraries / "mine.so")
-
-    def runs(self, host):
-        return int((re.findall(r'plugin_runs\w*{plugin="mine"} (\d+)', self.metrics(host)) or [0])[0])
-
-    def await_runs(self, host):
-        before = self.runs(host)
-        eventually(lambda: self.runs(host) > before + 2)
 
     def crash_twice(self, host):
         for _ in range(2):
@@ -127,7 +112,9 @@ class Isolation(PluginHostsTest):
         self.copy_over("faulty")  # beside the bundled ones, as another package installs it
         self.reload(host, faulty("none", keys=QUICK))
         host.program.unlink()
-        for library in self.libraries.iterdir():
+        for library in list(self.libraries.iterdir()):
+            if library.name != "mine.so":  # a package replaces its files, and never writes into them
+                library.unlink()
             library.write_text("half a file")
         self.await_runs(host)
         os.kill(int(children(host)[0].name), signal.SIGKILL)

@@ -25,7 +25,7 @@ def build_plugins(folder, examples=(), own=()):
         shutil.copy(source, project)
         lines.append(f"conductor_add_plugin({source.stem} SOURCES {source.name})")
     (project / "CMakeLists.txt").write_text("\n".join(lines) + "\n")
-    run(CMAKE, "-S", project, "-B", build, f"-DCMAKE_PREFIX_PATH={sdk}", "-DCMAKE_CXX_FLAGS=-O0")
+    run(CMAKE, "-S", project, "-B", build, f"-DCMAKE_PREFIX_PATH={sdk}", "-DCMAKE_CXX_FLAGS=-O0 -g1")
     run(CMAKE, "--build", build)
     run(CMAKE, "--install", build, "--component", "plugins", "--prefix", prefix)
     return prefix / "lib/conductord/plugins"

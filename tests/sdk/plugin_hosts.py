@@ -1,4 +1,5 @@
 """Hosts with a plugin folder and a conf.d, and the manual's sources and settings as they stand."""
+import contextlib
 import itertools
 import re
 import shutil
@@ -12,6 +13,7 @@ from outside import SOURCES, build_plugins
 TUTORIALS = {name: (source, toml) for source, name, toml in
              re.findall(r"```cpp\n(// (\w+)\.cpp\n.*?)```\n```toml\n(.*?)```", (ROOT / "sdk/README.md").read_text(), re.S)}
 CHAT = re.search(r"```toml\n(\[endpoints\.chat\].*?)```", (ROOT / "docs/plugins.md").read_text(), re.S)[1]
+QUICK = 'interval = "100ms"\ntimeout = "2s"'
 FIRST_BLOCK = assignments((ROOT / "packaging/etc/conductord.env").read_text().split("# ---- ")[1])
 
 
@@ -37,16 +39,29 @@ def faulty(bug, role="advice", keys="", options="", name="mine", plugin="org.exa
     return f'{head}\nname = "{name}"\n{keys}\noptions = {{ bug = "{bug}"{options} }}\n'
 
 
-def children(host):
-    """The folders in /proc of the processes that its daemon has started."""
+def below(pid):
+    """The folders in /proc of the children of this process."""
     found = []
-    for process in Path("/proc").glob("[0-9]*"):
-        try:
-            if (process / "stat").read_text().rpartition(") ")[2].split()[1] == str(host.daemon.pid):
-                found.append(process)
-        except OSError:
-            continue
+    for listing in Path(f"/proc/{pid}/task").glob("*/children"):
+        with contextlib.suppress(OSError):
+            found += [Path("/proc", child) for child in listing.read_text().split()]
     return found
+
+
+def descendants(pid):
+    return [process for child in below(pid) for process in (child, *descendants(child.name))]
+
+
+def children(host):
+    """The processes in which its daemon runs plugins. Each is the first child of a conductor-init."""
+    return [child for init in below(host.daemon.pid) for child in below(init.name)[:1]]
+
+
+def has_ended(process):
+    try:
+        return ") Z " in (process / "stat").read_text()
+    except OSError:
+        return True
 
 
 class PluginHostsTest(HostsTest):
@@ -96,6 +111,13 @@ class PluginHostsTest(HostsTest):
 
     def metrics(self, host):
         return fetch(f"http://{host.ip}:{self.metrics_port}", "/metrics")
+
+    def runs(self, host, name="mine"):
+        return int((re.findall(rf'plugin_runs\w*{{plugin="{name}"}} (\d+)', self.metrics(host)) or [0])[0])
+
+    def await_runs(self, host, name="mine"):
+        before = self.runs(host, name)
+        eventually(lambda: self.runs(host, name) > before + 2)
 
     def lost(self, host, observer):
         return int(re.search(rf'observer_events_total{{observer="{observer}",result="lost"}} (\d+)', self.metrics(host))[1])

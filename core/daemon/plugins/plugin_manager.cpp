@@ -58,6 +58,7 @@ Result<std::unique_ptr<PluginManager>, Problems> PluginManager::load(boost::asio
                                                                      Purpose purpose) {
     const auto marks = crash_marks_file(settings);
     if (purpose == Purpose::start) {
+        plugin::keep_signals_from_threads();
         watch_for_crashes(marks);
         plugin::arm_process_guard([](const std::string& line) {
             logging::error("plugin replaced a signal handler", {{"err", line}, {"event", "plugin_meddles"}});
@@ -89,18 +90,24 @@ Result<std::unique_ptr<PluginManager>, Problems> PluginManager::load(boost::asio
 PluginManager::PluginManager(boost::asio::io_context& core, std::shared_ptr<metrics::Metrics> metrics)
     : core_{core},
       metrics_{std::move(metrics)},
-      ports_{.log = std::make_shared<PluginLogWriter>(), .metrics = gauges_, .http = http_} {}
+      ports_{.log = std::make_shared<PluginLogWriter>(), .metrics = gauges_} {}
 
 Result<void, ErrorText> PluginManager::set_endpoints(const PluginPlan& plan,
                                                      const std::set<std::string>& kept) {
-    const auto observes = [](const ResolvedPlugin& one) { return one.request.kind == CONDUCTOR_OBSERVER; };
-    if (!observers_http_ && std::ranges::any_of(plan.plugins, observes)) {
+    for (const auto& resolved : plan.plugins) {
+        if (clients_.contains(client_of(resolved))) continue;
         auto made = plugin::BlockingHttp::make(plan_.endpoints);
         if (!made) return made.error();
-        observers_http_ = std::move(*made);
+        clients_.emplace(client_of(resolved), std::move(*made));
     }
-    if (auto renewed = http_->renew(plan.endpoints, kept); !renewed || !observers_http_) return renewed;
-    return observers_http_->renew(plan.endpoints, kept);
+    for (const auto& [users, client] : clients_)
+        if (auto renewed = client->renew(plan.endpoints, kept); !renewed) return renewed;
+    return {};
+}
+
+PluginManager::ClientUsers PluginManager::client_of(const ResolvedPlugin& resolved) {
+    if (resolved.request.kind == CONDUCTOR_OBSERVER) return ClientUsers::observers;
+    return is_advice(resolved.request) ? ClientUsers::advice : ClientUsers::control;
 }
 
 PluginManager::PluginSlot PluginManager::make_slot(const ResolvedPlugin& resolved, Purpose purpose) {
@@ -131,7 +138,7 @@ void PluginManager::note_libraries() {
 std::unique_ptr<plugin::Instance> PluginManager::make(const ResolvedPlugin& resolved, Purpose purpose) const {
     plugin::InstanceSpec spec{resolved.name(), resolved.loaded, resolved.options, purpose == Purpose::start};
     auto ports = ports_;
-    if (resolved.request.kind == CONDUCTOR_OBSERVER) ports.http = observers_http_;
+    ports.http = clients_.at(client_of(resolved));
     return std::make_unique<plugin::Instance>(
         std::move(spec), std::move(ports), timer_,
         [core = &core_](std::function<void()> work) { boost::asio::post(*core, std::move(work)); });

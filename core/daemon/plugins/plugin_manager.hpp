@@ -5,6 +5,7 @@
 #include <boost/asio/io_context.hpp>
 #include <functional>
 #include <list>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -85,7 +86,9 @@ private:
     };
     using Slots = std::list<PluginSlot>;
     struct Reload;  ///< one apply_reload()
+    enum class ClientUsers : std::uint8_t { control, advice, observers };
 
+    [[nodiscard]] static ClientUsers client_of(const ResolvedPlugin& resolved);
     [[nodiscard]] Result<void, ErrorText> set_endpoints(const PluginPlan& plan,
                                                         const std::set<std::string>& kept);
     [[nodiscard]] PluginSlot make_slot(const ResolvedPlugin& resolved, Purpose purpose);
@@ -105,10 +108,9 @@ private:
     boost::asio::io_context& core_;
     std::shared_ptr<metrics::Metrics> metrics_;
     std::shared_ptr<opstack::NodeGauges> gauges_{std::make_shared<opstack::NodeGauges>(metrics_)};
-    std::shared_ptr<plugin::BlockingHttp> http_{std::make_shared<plugin::BlockingHttp>()};
-    /// A client has one thread and one resolver, so a slow webhook would hold up the driver's calls in `http_`.
-    /// Null until there is an observer.
-    std::shared_ptr<plugin::BlockingHttp> observers_http_;
+    /// A client has one thread, and limits for its requests and lookups. With only one, a slow webhook or slow
+    /// advice would hold up the gates and the driver. Each is made with its first user.
+    std::map<ClientUsers, std::shared_ptr<plugin::BlockingHttp>> clients_;
     plugin::Ports ports_;
     std::shared_ptr<plugin::TimerThread> timer_{std::make_shared<plugin::TimerThread>()};
     PluginPlan plan_;  ///< without its plugins, which are in `slots_`

@@ -21,14 +21,20 @@ plugin::LibraryRequest lookup_of(const opstack::PluginRequest& request) {
             wanted.sha256.value_or(std::string{})};
 }
 
-// Other packages may install their libraries beside the bundled ones.
-bool is_ours(bool bundled, const std::string& id) {
-    return bundled && id.starts_with("io.conductord.");
+using plugin::is_ours;
+
+/// These bundled plugins get a process too, so that the programs that they start are counted and ended.
+bool starts_programs(std::string_view id) {
+    return id == "io.conductord.exec" || id == "io.conductord.program";
 }
 
 /// The control loop needs a driver and a strategy at every moment, so these run in the daemon.
 bool can_be_isolated(const opstack::PluginRequest& request) {
     return request.kind == CONDUCTOR_HEALTH_CHECK || request.kind == CONDUCTOR_OBSERVER;
+}
+
+bool is_gate(const opstack::PluginRequest& request) {
+    return request.kind == CONDUCTOR_HEALTH_CHECK && !is_advice(request);
 }
 
 void add_secret_variables(const config::TomlNode& node, std::set<std::string>& names) {
@@ -78,24 +84,35 @@ private:
             problems_.push_back(plugin::to_prefix(request.instance.place) + request.subject +
                                 ": the name is taken by another instance");
         if (hung_) return;
+        const auto& id = request.instance.plugin;
         // The bundled libraries belong to the running executable, also after a package has replaced them.
         const auto* earlier = running_with(request);
-        if (earlier != nullptr && is_ours(earlier->bundled, request.instance.plugin))
-            return add_loaded(request, *earlier);
+        if (earlier != nullptr && is_ours(earlier->bundled, id)) {
+            if (!earlier->remote) return add_loaded(request, *earlier);
+            const auto& copy = earlier->library->copy;
+            const auto notes = plugin::read_notes(copy->path());
+            return notes ? add_isolated(request, {copy, *notes}, true) : add_loaded(request, *earlier);
+        }
         const auto found = registry_.find(lookup_of(request));
         if (!found) return problems_.push_back(found.error().text);
-        if (is_ours(found->bundled, found->note.id)) return add_to_daemon(request, *found);
+        const bool ours = is_ours(found->bundled, id);
+        if (ours && !starts_programs(id)) return add_to_daemon(request, *found);
         const bool banned = has_crashed_daemon(*found);
         if (banned && !can_be_isolated(request)) return leave_out(request);
-        if (context_.child_program == nullptr || (in_daemon_.contains(found->file) && !banned))
+        if (context_.child_program == nullptr ||
+            (in_daemon_.contains(found->file) && !banned && !is_advice(request)))
             return add_to_daemon(request, *found);
 
         const auto checked = plugin::Registry::copy(lookup_of(request), *found);
         if (!checked) return problems_.push_back(checked.error().text);
-        if (earlier != nullptr && !earlier->remote)
-            return add_loaded(request, *earlier, !earlier->library->copy->same_as(*checked->copy));
+        if (earlier != nullptr && !earlier->remote) {
+            const auto& library = *earlier->library;
+            return add_loaded(
+                request, *earlier,
+                !library.copy->same_as(*checked->copy) || any_replaced(library.linked, library.path));
+        }
         // A new driver or strategy waits for a restart. Its process only describes it, and ends with this plan.
-        add_isolated(request, *checked);
+        add_isolated(request, *checked, ours);
     }
 
     void add_to_daemon(const opstack::PluginRequest& request, const plugin::Installed& found) {
@@ -104,37 +121,42 @@ private:
         add_loaded(request, *loaded);
     }
 
-    void add_isolated(const opstack::PluginRequest& request, const plugin::CheckedCopy& checked) {
+    // The gates of a library have a process of their own, because a bug in anything else must not fail them.
+    void add_isolated(const opstack::PluginRequest& request, const plugin::CheckedCopy& checked, bool bundled) {
         const auto& id = request.instance.plugin;
         const auto refusal =
             plugin::to_prefix(request.instance.plugin_place) + "plugin \"" + id + "\" cannot be loaded: ";
-        const auto& file = checked.copy->original;
-        if (!isolated_.contains(file)) isolated_.emplace(file, process_for(checked));
-        const auto& isolated = isolated_.at(file);
-        if (!isolated) return problems_.push_back(refusal + isolated.error().text);
-        const auto& library = *isolated->library;
+        const bool gates = is_gate(request);
+        const std::pair key{checked.copy->original, gates};
+        if (!isolated_.contains(key))
+            isolated_.emplace(
+                key, process_for({context_.child_program, checked.copy, secret_variables_, bundled, gates},
+                                 checked.notes));
+        const auto& isolated = isolated_.at(key);
+        const auto& library = *isolated.library;
         if (!library.copy->same_as(*checked.copy))
             return problems_.push_back(refusal + "it has changed while it was read");
         const plugin::LoadedPlugin loaded{&library,
                                           &*std::ranges::find(library.plugins, id, &plugin::Descriptor::id),
-                                          false, isolated->remote};
-        if (isolated->loaded) return add_loaded(request, loaded);
-        const auto text = refusal + isolated->remote->failure();
-        if (!context_.patient) return problems_.push_back(text);
+                                          bundled, isolated.remote};
+        if (isolated.loaded) return add_loaded(request, loaded);
+        const auto text = refusal + (isolated.refusal.empty() ? isolated.remote->failure() : isolated.refusal);
+        if (!context_.patient || (gates && !isolated.refusal.empty())) return problems_.push_back(text);
         logging::error("plugin left out", {{"err", text}, {"event", "plugin_left_out"}});
         out_.plugins.push_back({request, loaded, {}, plan_of(request.instance, loaded, settings_.values)});
     }
 
     // A process that fails is not used again, so that corrected options need not wait for its pause.
-    [[nodiscard]] Result<plugin::isolation::Isolated, ErrorText> process_for(
-        const plugin::CheckedCopy& checked) const {
+    [[nodiscard]] plugin::isolation::Isolated process_for(const plugin::isolation::Launch& launch,
+                                                          const std::vector<plugin::Note>& notes) const {
         if (context_.running != nullptr)
             for (const auto& earlier : context_.running->plugins)
-                if (const auto& loaded = earlier.loaded; loaded.remote && loaded.remote->failure().empty() &&
-                                                         loaded.library->copy->same_as(*checked.copy))
-                    return plugin::isolation::Isolated{loaded.library, loaded.remote};
-        return plugin::isolation::isolate({context_.child_program, checked.copy, secret_variables_},
-                                          checked.notes, std::make_shared<PluginLogWriter>());
+                if (const auto& loaded = earlier.loaded;
+                    loaded.remote && is_gate(earlier.request) == launch.gates &&
+                    loaded.remote->failure().empty() && loaded.library->copy->same_as(*launch.library) &&
+                    !loaded.remote->is_outdated())
+                    return {loaded.library, loaded.remote};
+        return plugin::isolation::isolate(launch, notes, std::make_shared<PluginLogWriter>());
     }
 
     [[nodiscard]] const plugin::LoadedPlugin* running_with(const opstack::PluginRequest& request) const {
@@ -142,7 +164,8 @@ private:
             for (const auto& earlier : context_.running->plugins)
                 if (earlier.request.instance.plugin == request.instance.plugin &&
                     earlier.request.kind == request.kind &&
-                    (earlier.request.instance.sha256 == request.instance.sha256 || !earlier.loaded.bundled))
+                    (earlier.loaded.bundled ? earlier.request.instance.sha256 == request.instance.sha256
+                                            : is_advice(earlier.request) == is_advice(request)))
                     return &earlier.loaded;
         return nullptr;
     }
@@ -166,6 +189,11 @@ private:
             for (const auto& problem : options.error()) problems_.push_back(problem);
             return;
         }
+        if (const auto& copy = *loaded.library->copy;
+            !copy.not_copied.empty() && uncopied_.insert(copy.original).second)
+            logging::warn(
+                "a library is loaded from its file, so replace it with install and not with cp",
+                {{"path", copy.original.string()}, {"err", copy.not_copied}, {"event", "plugin_not_copied"}});
         for (const auto& name : endpoints_)
             if (request.fixed && options->names_endpoint(*loaded.descriptor, name))
                 out_.fixed_endpoints.insert(name);
@@ -178,7 +206,7 @@ private:
         for (const auto& request : requests) {
             const auto lookup = lookup_of(request);
             const auto found = registry_.find(lookup);
-            if (!found || hung_) continue;
+            if (!found || hung_ || starts_programs(found->note.id)) continue;
             if (is_ours(found->bundled, found->note.id))
                 (void)plugin::Registry::load_in_time(lookup, *found, hung_);
             else if (!can_be_isolated(request) && !has_crashed_daemon(*found))
@@ -201,7 +229,9 @@ private:
     const plugin::Registry registry_;
     const PlanContext& context_;
     std::set<std::filesystem::path> in_daemon_;  ///< third-party libraries whose driver or strategy is in use
-    std::map<std::filesystem::path, Result<plugin::isolation::Isolated, ErrorText>> isolated_;
+    /// By file, and by whether the process runs gates.
+    std::map<std::pair<std::filesystem::path, bool>, plugin::isolation::Isolated> isolated_;
+    std::set<std::filesystem::path> uncopied_;
     std::set<std::string> secret_variables_;
     PluginPlan out_;
     Problems problems_;
@@ -257,8 +287,10 @@ const ResolvedPlugin* PluginPlan::find(const ResolvedPlugin& other) const {
     return nullptr;
 }
 
-Result<PluginPlan, Problems> resolve_plugins(const config::Settings& settings, const PlanContext& context) {
+Result<PluginPlan, Problems> resolve_plugins(const config::Settings& settings, const PlanContext& context) try {
     return PlanBuilder{settings, context}.plan();
+} catch (const std::system_error& error) {
+    return Problems{std::string{"no thread can be started for a plugin: "} + error.what()};
 }
 
 std::filesystem::path crash_marks_file(const config::Settings& settings) {

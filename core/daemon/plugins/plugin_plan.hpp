@@ -17,6 +17,10 @@ namespace conductor::daemon {
 
 using opstack::Problems;
 
+[[nodiscard]] inline bool is_advice(const opstack::PluginRequest& request) {
+    return request.kind == CONDUCTOR_HEALTH_CHECK && request.instance.role == "advice";
+}
+
 struct ResolvedPlugin {
     opstack::PluginRequest request;
     plugin::LoadedPlugin loaded;

@@ -11,6 +11,7 @@
 #include "core/plugin/blocking_http.hpp"
 #include "core/plugin/child.hpp"
 #include "core/plugin/health_check.hpp"
+#include "core/plugin/isolation/init_process.hpp"
 #include "core/plugin/isolation/messages.hpp"
 #include "core/plugin/isolation/process.hpp"
 #include "core/plugin/process_guard.hpp"
@@ -24,6 +25,12 @@ void notify(Notice notice) {
     const auto bytes = encode(std::move(notice));
     const std::scoped_lock lock{mutex};
     write_all(channel_fd, bytes);
+}
+
+/// A plugin may load further libraries in any call. One thread at a time.
+void tell_linked_files() {
+    static auto& linked = *new Linked;
+    if (add_linked_files(linked.files)) notify(linked);
 }
 
 class Forwarder final : public PluginLog, public PluginMetrics {
@@ -116,7 +123,10 @@ private:
     // A late call is answered only when the plugin returns, so that the daemon can tell a hang.
     static void answer(const std::shared_ptr<Instance>& instance, Returned returned) {
         returned.server_free_at = instance->server_free_at();
-        instance->when_free([kept = instance, returned = std::move(returned)] { notify(returned); });
+        instance->when_free([kept = instance, returned = std::move(returned)] {
+            tell_linked_files();
+            notify(returned);
+        });
     }
 
     const Library& library_;
@@ -127,37 +137,61 @@ private:
     TimerThread loop_;
 };
 
-// The process inherits a mask that blocks all signals but its own faults. A signal to the whole service
-// therefore leaves it running until the daemon has told its last events.
-void prepare_process() {
-    ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+// A signal to the whole service must leave the process running until the daemon has told its last events. A
+// program inherits blocked and ignored signals, but no handler, so the process catches these signals instead.
+void outlive_signals() {
+    static const pid_t own = ::getpid();
+    struct sigaction action{};
+    action.sa_flags = SA_RESTART | SA_ONSTACK;
+    action.sa_handler = [](int number) {
+        if (::getpid() == own) return;
+        ::signal(number, SIG_DFL);  // in a fork
+        ::raise(number);
+    };
+    for (int number = 1; number < NSIG; ++number) {
+        struct sigaction inherited{};
+        ::sigaction(number, nullptr, &inherited);
+        if (inherited.sa_handler == SIG_IGN || number == SIGTERM || number == SIGINT || number == SIGQUIT)
+            ::sigaction(number, &action, nullptr);
+    }
+    sigset_t none;
+    ::sigemptyset(&none);
+    ::sigprocmask(SIG_SETMASK, &none, nullptr);
+}
+
+void prepare_process(bool bundled) {
     ::prctl(PR_SET_NAME, std::string{child_name}.c_str());
+    outlive_signals();
     for (const int fd : {channel_fd, library_fd}) ::fcntl(fd, F_SETFD, FD_CLOEXEC);
     if (const OwnedFd null{::open("/dev/null", O_RDONLY | O_CLOEXEC)}; null.get() >= 0)
         ::dup2(null.get(), STDIN_FILENO);
     std::setvbuf(stdout, nullptr, _IOLBF, 0);
-    // If it spins or leaks, the daemon and the node must get the processor and the memory.
-    ::setpriority(PRIO_PROCESS, 0, ::getpriority(PRIO_PROCESS, 0) + 10);
+    // If it spins or leaks, the daemon and the node must get the processor and the memory. An operator's script
+    // keeps its priority, because it would time out beside a busy node.
     std::ofstream{"/proc/self/oom_score_adj"} << 1000;
-    const rlimit descriptors{2 * descriptor_limit, 2 * descriptor_limit};
-    ::setrlimit(RLIMIT_NOFILE, &descriptors);
+    if (!bundled) {
+        ::setpriority(PRIO_PROCESS, 0, ::getpriority(PRIO_PROCESS, 0) + 10);
+        const rlimit descriptors{2 * descriptor_limit, 2 * descriptor_limit};
+        ::setrlimit(RLIMIT_NOFILE, &descriptors);
+    }
     (void)install_crash_handler({});
     arm_process_guard({});
 }
 
 Result<const Library*, ErrorText> load_inherited(const std::filesystem::path& file) {
-    const auto copy = adopt_copy(file, OwnedFd{library_fd});
-    if (!copy) return copy.error();
-    const auto notes = read_notes((*copy)->path());
+    const auto copy = std::make_shared<const LibraryCopy>(LibraryCopy{file, OwnedFd{library_fd}});
+    const auto notes = read_notes(copy->path());
     if (!notes) return notes.error();
-    return load_library(*copy, *notes);
+    return load_library(copy, *notes);
 }
 
 }  // namespace
 
-void run_child(const std::filesystem::path& file) {
-    prepare_process();
-    const auto library = load_inherited(file);
+void run_child(std::span<char*> arguments) {
+    fork_below_init(arguments[0]);
+    prepare_process(arguments.size() > 2);
+    const auto library = load_inherited(arguments[1]);
+    tell_linked_files();
     notify(library ? Described{{}, (*library)->plugins} : Described{library.error().text});
     if (!library) ::_exit(1);
     Guests guests{**library};
@@ -165,6 +199,7 @@ void run_child(const std::filesystem::path& file) {
     std::array<char, 16384> bytes{};
     while (true) {
         const auto size = ::read(channel_fd, bytes.data(), bytes.size());
+        if (size < 0 && errno == EINTR) continue;
         if (size <= 0) ::_exit(1);
         auto requests = reader.take({bytes.data(), static_cast<std::size_t>(size)});
         if (!requests) ::_exit(1);

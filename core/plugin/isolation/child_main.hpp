@@ -2,11 +2,11 @@
 // lines and metrics go to the daemon, and HTTP requests go straight to their endpoints.
 #pragma once
 
-#include <filesystem>
+#include <span>
 
 namespace conductor::plugin::isolation {
 
-/// Serves the descriptors of process.hpp until the daemon ends. `file` is the origin of the library's copy.
-[[noreturn]] void run_child(const std::filesystem::path& file);
+/// Serves the descriptors of process.hpp until the daemon ends. `arguments` are those of main().
+[[noreturn]] void run_child(std::span<char*> arguments);
 
 }  // namespace conductor::plugin::isolation

@@ -88,6 +88,7 @@ public:
         return status;
     }
     [[nodiscard]] std::string failure() const override { return supervisor_->failure(); }
+    [[nodiscard]] bool is_outdated() const override { return supervisor_->is_outdated(); }
 
     Library library;
 
@@ -97,15 +98,14 @@ private:
 
 }  // namespace
 
-Result<Isolated, ErrorText> isolate(const Launch& launch, const std::vector<Note>& notes,
-                                    std::shared_ptr<PluginLog> log) {
+Isolated isolate(const Launch& launch, const std::vector<Note>& notes, std::shared_ptr<PluginLog> log) {
     std::vector<std::string> ids;
     ids.reserve(notes.size());
     for (const auto& note : notes) ids.push_back(note.id);
     const auto supervisor = std::make_shared<Supervisor>(launch, text::join(ids, ","), std::move(log));
     const auto remote = std::make_shared<IsolatedLibrary>(supervisor);
     const auto described = supervisor->await_description();
-    if (described && !described->error.empty()) return ErrorText{sanitize_text(described->error)};
+    const auto refusal = described ? sanitize_text(described->error) : "";
 
     remote->library = {launch.library->original, nullptr, {}, launch.library, abi_of(notes.front())};
     // The notes have passed the daemon's checks, so they count, whatever the process claims.
@@ -119,7 +119,7 @@ Result<Isolated, ErrorText> isolate(const Launch& launch, const std::vector<Note
         descriptor.kind = note.kind;
         descriptor.version = note.version;
     }
-    return Isolated{&remote->library, remote, described.has_value()};
+    return {&remote->library, remote, described && refusal.empty(), refusal};
 }
 
 }  // namespace conductor::plugin::isolation

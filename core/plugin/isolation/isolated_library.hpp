@@ -12,13 +12,14 @@ namespace conductor::plugin::isolation {
 struct Isolated {
     const Library* library{nullptr};  ///< owned by `remote`
     std::shared_ptr<RemoteLibrary> remote{};
-    /// False if the library has crashed or hung while it was loaded. Its descriptors then have only what the
-    /// notes tell, and no call has a result.
+    /// False if the library was refused, or has crashed or hung while it was loaded. Its descriptors then have
+    /// only what the notes tell, and no call has a result.
     bool loaded{true};
+    std::string refusal{};  ///< the error of load_library()
 };
 
-/// Starts the process, and waits until it has loaded the library. Fails as load_library() does.
-[[nodiscard]] Result<Isolated, ErrorText> isolate(const Launch& launch, const std::vector<Note>& notes,
-                                                  std::shared_ptr<PluginLog> log);
+/// Starts the process, and waits until it has loaded the library. Throws as start_thread() does.
+[[nodiscard]] Isolated isolate(const Launch& launch, const std::vector<Note>& notes,
+                               std::shared_ptr<PluginLog> log);
 
 }  // namespace conductor::plugin::isolation

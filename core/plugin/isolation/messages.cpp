@@ -47,6 +47,12 @@ auto fields(Logged& x) {
 auto fields(Measured& x) {
     return std::tie(x.instance, x.name, x.label_value, x.value);
 }
+auto fields(LinkedFile& x) {
+    return std::tie(x.path, x.inode, x.written_ns);
+}
+auto fields(Linked& x) {
+    return std::tie(x.files);
+}
 template <class A, class B>
 auto fields(std::pair<A, B>& x) {
     return std::tie(x.first, x.second);

@@ -39,7 +39,7 @@ struct Request {
 
 // ---- to the daemon
 
-/// The first message.
+/// The library is loaded, or refused.
 struct Described {
     std::string error{};  ///< why the library is refused
     std::vector<Descriptor> plugins{};
@@ -64,7 +64,11 @@ struct Measured {
     std::string label_value{};
     std::variant<double, std::uint64_t> value{};  ///< of a gauge, or the increase of a counter
 };
-using Notice = std::variant<Described, Returned, Logged, Measured>;
+/// All libraries of the process. It is sent again whenever the plugin has loaded another one.
+struct Linked {
+    LinkedFiles files{};
+};
+using Notice = std::variant<Described, Returned, Logged, Measured, Linked>;
 
 [[nodiscard]] std::string encode(Request request);
 [[nodiscard]] std::string encode(Notice notice);

@@ -9,9 +9,8 @@
 #include <array>
 #include <csignal>
 #include <cstring>
-#include <fstream>
 
-#include "core/lib/base/text.hpp"
+#include "core/plugin/isolation/init_process.hpp"
 
 namespace conductor::plugin::isolation {
 namespace {
@@ -55,10 +54,15 @@ int spawn(pid_t& pid, const Launch& launch, std::initializer_list<int> inherited
     ::posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/", O_PATH, 0);  // a root may lack /dev/null
     posix_spawnattr_t attributes;
     ::posix_spawnattr_init(&attributes);
-    ::posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP);
+    sigset_t all;
+    ::sigfillset(&all);
+    ::posix_spawnattr_setsigmask(&attributes, &all);
+    ::posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGMASK);
     std::string name{child_name};
     auto library = launch.library->original.string();
-    const std::array<char*, 3> arguments{name.data(), library.data(), nullptr};
+    std::string bundled{"bundled"};
+    const std::array<char*, 4> arguments{name.data(), library.data(), launch.bundled ? bundled.data() : nullptr,
+                                         nullptr};
     const int error = ::posix_spawn(&pid, launch.program.c_str(), &actions, &attributes, arguments.data(),
                                     child_environment(launch).data());
     ::posix_spawnattr_destroy(&attributes);
@@ -86,32 +90,13 @@ bool Process::has_ended() const {
            info.si_pid != 0;
 }
 
-// A limit of the kernel would only make the plugin's calls fail, and would count address space that is never
-// used.
-std::string Process::excess() const {
-    const auto folder = "/proc/" + std::to_string(pid_);
-    std::size_t memory_kib = 0;
-    std::ifstream status{folder + "/status"};
-    for (std::string key, rest; std::getline(status, key, ':') && std::getline(status, rest);) {
-        const auto value = text::to_integer<std::size_t>(text::trim(rest, " \tkB")).value_or(0);
-        if (key == "RssAnon" || key == "RssShmem" || key == "VmSwap") memory_kib += value;
-        if (key == "Threads" && value > thread_limit)
-            return "had more than " + std::to_string(thread_limit) + " threads";
-    }
-    if (memory_kib / 1024 > memory_limit_mib)
-        return "used more than " + std::to_string(memory_limit_mib) + " MiB of memory";
-    std::error_code error;
-    std::size_t open = 0;
-    for (std::filesystem::directory_iterator at{folder + "/fd", error}, last; !error && at != last;
-         at.increment(error))
-        if (++open > descriptor_limit)
-            return "had more than " + std::to_string(descriptor_limit) + " open descriptors";
-    return {};
-}
-
 std::string Process::end() const {
-    ::kill(-pid_, SIGKILL);
-    ::kill(pid_, SIGKILL);  // it may have left its group
+    ::kill(pid_, end_signal);
+    ::kill(pid_, SIGCONT);
+    siginfo_t ignored{};
+    while (::waitid(P_PID, static_cast<id_t>(pid_), &ignored, WEXITED | WNOWAIT) != 0 && errno == EINTR) {
+    }
+    ::kill(-pid_, SIGKILL);  // in case someone has killed conductor-init
     int status = 0;
     ::waitpid(pid_, &status, 0);
     if (!WIFSIGNALED(status)) return "exited with code " + std::to_string(WEXITSTATUS(status));

@@ -7,7 +7,10 @@
 #include <algorithm>
 
 #include "core/lib/base/go_duration.hpp"
+#include "core/lib/base/resources.hpp"
 #include "core/lib/base/text.hpp"
+#include "core/plugin/crash_report.hpp"
+#include "core/plugin/isolation/usage.hpp"
 
 namespace conductor::plugin::isolation {
 namespace {
@@ -40,6 +43,10 @@ std::optional<std::string> receive(int fd) {
     return size < 0 && errno == EAGAIN ? std::optional{std::string{}} : std::nullopt;
 }
 
+OwnedFd new_signal() {
+    return OwnedFd{open_or_use_spare([] { return ::eventfd(0, EFD_CLOEXEC); })};
+}
+
 Create creation_of(const HostServices& services) {
     return {services.name(), services.descriptor().id, services.options()};
 }
@@ -53,6 +60,7 @@ const Table& service_of(const HostServices& services, const char* id) {
 
 struct Supervisor::Life {
     const Process& process;
+    UsageMeter meter;
     MessageReader<Notice> reader{};
     std::string unfinished_line{};
     SteadyTime next_tick{SteadyTime::clock::now() + tick_length};
@@ -62,19 +70,16 @@ struct Supervisor::Life {
     bool channel_open{true};
     bool output_open{true};
     bool over{false};
-    std::string fault{};  ///< the first known cause of its end
+    Ending ending{};
 
     void end_for(std::string cause) {
         over = true;
-        if (fault.empty()) fault = std::move(cause);
+        if (ending.how.empty()) ending.how = std::move(cause);
     }
 };
 
 Supervisor::Supervisor(Launch launch, std::string id, std::shared_ptr<PluginLog> log)
-    : launch_{std::move(launch)},
-      id_{std::move(id)},
-      log_{std::move(log)},
-      finish_signal_{::eventfd(0, EFD_CLOEXEC)} {}
+    : launch_{std::move(launch)}, id_{std::move(id)}, log_{std::move(log)}, finish_signal_{new_signal()} {}
 
 // ---- for the other threads
 
@@ -103,7 +108,9 @@ Returned Supervisor::create(InstanceNumber instance, const conductor_call& frame
     auto& guest = guests_.at(instance);
     guest.wanted = patient;
     const auto returned = exchange(lock, instance, creation_of(*guest.services), frame);
-    guest.wanted = returned ? returned->status >= 0 : patient;
+    // Only an error in the configuration ends a start. Any other may pass, and call() tries again.
+    const auto status = returned ? returned->status : CONDUCTOR_TIMED_OUT;
+    guest.wanted = status >= 0 || (patient && status != CONDUCTOR_BAD_CONFIG);
     if (guest.wanted) return {};
     if (channel_ >= 0) begin_call(instance, Stop{}, SteadyTime::clock::now() + create_limit);
     return returned.value_or(
@@ -113,10 +120,18 @@ Returned Supervisor::create(InstanceNumber instance, const conductor_call& frame
 Returned Supervisor::call(InstanceNumber instance, Request::Body body, const conductor_call& frame) {
     std::unique_lock lock{mutex_};
     auto& guest = guests_.at(instance);
-    if (std::holds_alternative<Stop>(body))
+    const bool busy =
+        std::ranges::any_of(calls_, [&](const auto& one) { return one.second->instance == instance; });
+    if (std::holds_alternative<Stop>(body)) {
         guest.wanted = false;
-    else if (!guest.created)
+    } else if (!guest.refusal.empty()) {
+        if (!busy && channel_ >= 0) begin_create(instance);
+        return {0, CONDUCTOR_UNREACHABLE, guest.refusal};
+    } else if (!guest.created) {
         return {0, CONDUCTOR_UNREACHABLE, failure().empty() ? "it has not started yet" : failure()};
+    } else if (busy) {  // calls must not pile up while a debugger holds the process
+        return {0, CONDUCTOR_TIMED_OUT, to_text(CallOutcome::busy)};
+    }
     if (auto returned = exchange(lock, instance, std::move(body), frame)) return std::move(*returned);
     // An observer must not get again the event that has ended its process.
     if (!guest.created) return {0, CONDUCTOR_INTERNAL, failure()};
@@ -137,12 +152,10 @@ std::optional<Returned> Supervisor::exchange(std::unique_lock<std::mutex>& lock,
     // The daemon's own instance must begin and end in time, whatever the process does.
     if (std::holds_alternative<Create>(body) || std::holds_alternative<Stop>(body)) deadline -= 2 * tick_length;
     const auto open = begin_call(instance, std::move(body), deadline);
-    open->awaited = true;
     lock.unlock();
     std::array watched{pollfd{open->ended.get(), POLLIN, 0}, pollfd{frame.cancel_fd, POLLIN, 0}};
     poll_until(watched, deadline);
     lock.lock();
-    open->awaited = false;
     return open->returned;
 }
 
@@ -150,13 +163,16 @@ std::shared_ptr<Supervisor::OpenCall> Supervisor::begin_call(InstanceNumber inst
                                                              SteadyTime deadline) {
     constexpr std::array<std::string_view, std::variant_size_v<Request::Body>> names{"", "create", "judge",
                                                                                      "observe", "stop"};
-    auto open = std::make_shared<OpenCall>(
-        OpenCall{instance, names.at(body.index()), deadline, OwnedFd{::eventfd(0, EFD_CLOEXEC)}});
+    auto open = std::make_shared<OpenCall>(OpenCall{instance, names.at(body.index()), deadline, new_signal()});
     calls_[++last_number_] = open;
     tell_surroundings(instance);
     unsent_ += encode(Request{last_number_, instance, deadline, std::move(body)});
     flush();
     return open;
+}
+
+void Supervisor::begin_create(InstanceNumber instance) {
+    begin_call(instance, creation_of(*guests_.at(instance).services), SteadyTime::clock::now() + create_limit);
 }
 
 void Supervisor::tell_surroundings(InstanceNumber instance) {
@@ -190,10 +206,10 @@ void Supervisor::run() {
     }
 }
 
-std::string Supervisor::live_once() {
+Supervisor::Ending Supervisor::live_once() {
     const auto process = Process::start(launch_);
-    if (!process) return process.error().text;
-    Life life{*process};
+    if (!process) return {process.error().text};
+    Life life{*process, {process->init(), launch_}};
     while (!life.over) await_work(life);
     const auto status = process->end();
     // The report of a crash is the last line.
@@ -202,7 +218,7 @@ std::string Supervisor::live_once() {
     life.end_for(status);
     const std::scoped_lock lock{mutex_};
     channel_ = -1;
-    return life.fault;
+    return life.ending;
 }
 
 void Supervisor::await_work(Life& life) {
@@ -249,9 +265,11 @@ void Supervisor::tick(Life& life) {
     life.next_tick = now + tick_length;
     life.bytes_read = 0;
     life.line_credit = std::min(life.line_credit + 1, lines_at_once);
-    ++life.ticks;
     if (life.process.has_ended()) return life.end_for({});
-    if (auto excess = life.process.excess(); !excess.empty()) return life.end_for(std::move(excess));
+    auto usage = life.meter.measure();
+    if (!usage.excess.empty()) return life.end_for(std::move(usage.excess));
+    if (usage.held) return;
+    ++life.ticks;
 
     const std::scoped_lock lock{mutex_};
     if (channel_ < 0) {
@@ -274,9 +292,9 @@ void Supervisor::tick(Life& life) {
     pause_ = {};
 }
 
-bool Supervisor::note_failure(const std::string& how) {
+bool Supervisor::note_failure(const Ending& ending) {
     const std::scoped_lock lock{mutex_};
-    failure_.set("its process " + how);
+    failure_.set("its process " + ending.how);
     unsent_.clear();
     for (auto& [number, guest] : guests_) guest = {guest.services, guest.wanted, false, guest.suspect};
     for (const auto& [number, open] : std::exchange(calls_, {})) {
@@ -284,11 +302,16 @@ bool Supervisor::note_failure(const std::string& how) {
             guests_.at(open->instance).suspect = true;
         ::eventfd_write(open->ended.get(), 1);
     }
-    if (!ever_described_) description_.set_value(ErrorText{failure()});
+    if (!ever_described_) {
+        if (!ending.backtrace.empty())
+            log(LogLevel::error, "plugin has crashed while it was loaded", {{"backtrace", ending.backtrace}});
+        description_.set_value(ErrorText{failure()});
+    }
     if (finished_ || !ever_described_) return false;
     pause_ = std::clamp(2 * pause_, first_pause, longest_pause);
-    log(LogLevel::error, "plugin has failed, and is started again",
-        {{"err", failure()}, {"pause", go_duration(pause_)}, {"event", "plugin_crashed"}});
+    std::vector<LogPair> pairs{{"err", failure()}, {"pause", go_duration(pause_)}, {"event", "plugin_crashed"}};
+    if (!ending.backtrace.empty()) pairs.emplace_back("backtrace", ending.backtrace);
+    log(LogLevel::error, "plugin has failed, and is started again", pairs);
     return true;
 }
 
@@ -296,15 +319,16 @@ bool Supervisor::note_failure(const std::string& how) {
 
 void Supervisor::take(Life& life, const Described& described) {
     if (channel_ >= 0) return life.end_for("described its library twice");
+    const auto fault = described.error.empty() ? "" : "cannot load it: " + sanitize_text(described.error);
     if (!std::exchange(ever_described_, true)) {
-        finished_ = finished_ || !described.error.empty();
+        finished_ = finished_ || !fault.empty();
+        if (!fault.empty()) failure_.set("its process " + fault);
         description_.set_value(described);
     }
-    if (!described.error.empty()) return life.end_for("cannot load it: " + sanitize_text(described.error));
+    if (!fault.empty()) return life.end_for(fault);
     channel_ = life.process.channel();
     for (const auto& [number, guest] : guests_)
-        if (guest.wanted)
-            begin_call(number, creation_of(*guest.services), SteadyTime::clock::now() + create_limit);
+        if (guest.wanted) begin_create(number);
 }
 
 void Supervisor::take(Life& life, const Returned& returned) {
@@ -320,9 +344,16 @@ void Supervisor::take(Life& life, const Returned& returned) {
     if (open.name == "judge" && returned.status != CONDUCTOR_TIMED_OUT) guest.suspect = false;
     if (open.name != "create") return;
     guest.created = returned.status >= 0;
-    if (!guest.created && guest.wanted && !open.awaited)
-        life.end_for("could not create " + guest.services->name() + ": " +
-                     sanitize_text(returned.error.substr(0, error_bound)));
+    auto refusal =
+        guest.created ? "" : "it cannot start: " + sanitize_text(returned.error.substr(0, error_bound));
+    if (guest.wanted && !guest.created && guest.refusal.empty() && returned.status != CONDUCTOR_BAD_CONFIG)
+        log(LogLevel::warn, "plugin does not start, and is tried again",
+            {{"instance", guest.services->name()}, {"err", refusal}});
+    guest.refusal = std::move(refusal);
+}
+
+void Supervisor::take(Life&, const Linked& linked) {
+    linked_.set(linked.files);
 }
 
 // Both go through the daemon's own services, because a damaged process cannot be trusted to keep their limits.
@@ -354,7 +385,11 @@ void Supervisor::take_line(Life& life, std::string_view line) {
     const auto at = line.starts_with("conductord: plugin ") ? line.find(end_of_label) : line.npos;
     const auto report = at == line.npos ? std::string_view{} : line.substr(at + end_of_label.size());
     if (!report.empty()) {
-        if (life.fault.empty()) life.fault = sanitize_text(report);
+        if (life.ending.how.empty()) life.ending.how = sanitize_text(report);
+        return;
+    }
+    if (const auto begin = line.find(backtrace_start); begin != line.npos) {
+        life.ending.backtrace = sanitize_text(line.substr(begin + backtrace_start.size()));
         return;
     }
     if (life.line_credit == 0) return;

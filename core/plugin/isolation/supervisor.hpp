@@ -34,6 +34,7 @@ public:
     void remove(InstanceNumber instance);
 
     [[nodiscard]] std::string failure() const { return *failure_.get(); }
+    [[nodiscard]] bool is_outdated() const { return any_replaced(*linked_.get(), launch_.library->original); }
 
 private:
     struct Guest {
@@ -42,6 +43,7 @@ private:
         bool created{false};  ///< in the present process
         bool suspect{false};  ///< a process has failed during its run, and no run has ended since
         std::optional<std::pair<std::uint32_t, std::uint64_t>> told{};  ///< role, and renewals of the endpoints
+        std::string refusal{};  ///< why the present process could not create it
     };
     /// A call from which the plugin has not returned.
     struct OpenCall {
@@ -50,29 +52,34 @@ private:
         SteadyTime deadline{};
         OwnedFd ended{};  ///< readable once the plugin has returned or the process has failed
         std::optional<Returned> returned{};
-        bool awaited{false};  ///< a worker will take the answer
         int late_ticks{0};
+    };
+    struct Ending {
+        std::string how{};        ///< the first known cause
+        std::string backtrace{};  ///< of a crash, beginning with the signal
     };
     struct Life;  ///< the state of the thread while one process runs
 
     // These take the mutex as they need it.
-    [[nodiscard]] std::string live_once();
+    [[nodiscard]] Ending live_once();
     void await_work(Life& life);
     void read_channel(Life& life);
     bool read_output(Life& life);
     void tick(Life& life);
-    [[nodiscard]] bool note_failure(const std::string& how);
+    [[nodiscard]] bool note_failure(const Ending& ending);
 
     // The caller holds the mutex.
     [[nodiscard]] std::optional<Returned> exchange(std::unique_lock<std::mutex>& lock, InstanceNumber instance,
                                                    Request::Body body, const conductor_call& frame);
     std::shared_ptr<OpenCall> begin_call(InstanceNumber instance, Request::Body body, SteadyTime deadline);
+    void begin_create(InstanceNumber instance);
     void tell_surroundings(InstanceNumber instance);
     void flush();
     void take(Life& life, const Described& described);
     void take(Life& life, const Returned& returned);
     void take(Life& life, const Logged& logged);
     void take(Life& life, const Measured& measured);
+    void take(Life& life, const Linked& linked);
     void take_line(Life& life, std::string_view line);
     void log(LogLevel level, std::string_view message, const std::vector<LogPair>& pairs) const;
 
@@ -84,6 +91,7 @@ private:
 
     /// The core thread reads it, and must not wait for the mutex while a line is logged.
     Live<std::string> failure_;
+    Live<LinkedFiles> linked_;
 
     std::mutex mutex_;
     bool finished_{false};

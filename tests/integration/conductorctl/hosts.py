@@ -97,6 +97,7 @@ class Host(Machine):
         self.folder.mkdir()
         self.data = self.folder / "data" / self.id
         self.program = PRODUCT / "conductord"
+        self.wrapper = []  # a command that runs the daemon
         self.daemon = None
         self.node = subprocess.Popen([BIN / "simnode", f"--conductor={self.url}", f"--name={self.id}", f"--salt={number}",
                                       *hosts.node_flags],
@@ -141,7 +142,7 @@ class Host(Machine):
 
     def launch(self):
         with open(self.folder / "log", "a", encoding="utf-8") as log, self.inside():
-            self.daemon = subprocess.Popen([self.program], env={**ENVIRONMENT, **self.environment, **self.variables},
+            self.daemon = subprocess.Popen([*self.wrapper, self.program], env={**ENVIRONMENT, **self.environment, **self.variables},
                                            stdout=log, stderr=log)
 
     def start(self, refused=False):

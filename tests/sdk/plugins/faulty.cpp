@@ -4,9 +4,13 @@
 #include <conductor/cpp/leader_transfer.hpp>
 #include <conductor/cpp/observer.hpp>
 
+#include <spawn.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
+#include <csignal>
 #include <cstdio>
+#include <cstring>
 #include <thread>
 
 namespace {
@@ -16,9 +20,12 @@ constexpr const char* version = "1.0";
 class Bug {
 public:
     static constexpr std::array options{
-        conductor::option_choice(
-            "bug", "none", "none|crash|spin|hang|exit|memory|descriptors|threads|babble|print", "what it does"),
+        conductor::option_choice("bug", "none",
+                                 "none|crash|spin|hang|exit|memory|descriptors|threads|babble|print|zombies|"
+                                 "strays|fat-helpers|terminate|fork|unreachable|smash",
+                                 "what it does"),
         conductor::option_integer("from", "4", 0, 1000, "0: in the constructor"),
+        conductor::option_string("file", "", "`unreachable` ends when this file exists"),
         conductor::secret(conductor::option_string("token", nullptr, "is only printed"))};
 
     explicit Bug(conductor::Host host)
@@ -38,9 +45,52 @@ public:
         for (int i = 0; kind_ == "threads" && i < 100; ++i) std::thread{&::pause}.detach();
         if (kind_ == "babble") ::dprintf(3, "a descriptor that is not mine");
         while (kind_ == "print") std::puts(("my token is " + host_.string("token")).c_str());
+        if (kind_ == "unreachable" && ::access(host_.string("file").c_str(), F_OK) != 0)
+            throw conductor::Failure(CONDUCTOR_UNREACHABLE, "my server is down");
+        if (kind_ == "smash") smash();
+        start_programs();
     }
 
 private:
+    [[gnu::noinline]] void smash() {
+        std::memset(__builtin_frame_address(0), 0x41, 64);
+        *nowhere_ = 2;
+    }
+
+    static pid_t shell(std::string script) {
+        std::string name{"sh"};
+        std::string flag{"-c"};
+        const std::array<char*, 4> arguments{name.data(), flag.data(), script.data(), nullptr};
+        pid_t pid = 0;
+        if (::posix_spawn(&pid, "/bin/sh", nullptr, nullptr, arguments.data(), environ) != 0)
+            throw conductor::Failure(CONDUCTOR_INTERNAL, "cannot start a program");
+        return pid;
+    }
+
+    // `terminate` and `fork` are correct.
+    void start_programs() const {
+        for (int i = 0; kind_ == "zombies" && i < 20; ++i) shell("exit");
+        if (kind_ == "strays") ::waitpid(shell("for i in $(seq 20); do setsid sleep 600 & done"), nullptr, 0);
+        if (kind_ == "fat-helpers" && ::fork() == 0)
+            for (const std::string held(std::size_t{100} << 20U, 'x'); !held.empty();) ::pause();
+        if (kind_ == "terminate")
+            for (const int number : {SIGTERM, SIGINT, SIGHUP, SIGPIPE, SIGALRM, SIGUSR1}) {
+                const auto pid = shell("exec sleep 600");
+                ::kill(pid, number);
+                ::waitpid(pid, nullptr, 0);
+            }
+        for (const bool exits : {true, false}) {
+            if (kind_ != "fork") break;
+            const auto pid = ::fork();
+            if (pid == 0 && exits) std::exit(0);
+            while (pid == 0) ::pause();
+            if (!exits) ::kill(pid, SIGTERM);
+            int status = 0;
+            ::waitpid(pid, &status, 0);
+            if (exits && status != 0) throw conductor::Failure(CONDUCTOR_INTERNAL, "my fork has failed");
+        }
+    }
+
     conductor::Host host_;
     std::string kind_;
     std::int64_t calls_left_;
