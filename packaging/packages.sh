@@ -23,7 +23,7 @@ declare -A suggests=([daemon]='conductorctl' [sdk]='cmake, conductorctl' [plugin
 declare -A summary=(
   [daemon]='keep the sequencer of an OP Stack rollup highly available'
   [plugins]='checks, drivers, profiles, strategies and observers of conductord'
-  [sdk]='headers and CMake package to write plugins for conductord'
+  [sdk]='write plugins for conductord in C, C++, Go or Rust'
   [ctl]='operators'\'' tool for conductord'
   [compat]='start conductord under the name op-conductor')
 declare -A description=(
@@ -36,8 +36,8 @@ protocol are compatible with op-conductor.'
 a sequencer, profiles of the superchain networks, strategies that choose
 the next leader, and observers that tell of a failover.'
   [sdk]='A plugin is one shared library behind a C interface. This package holds the
-C headers, a header-only C++ layer over them, and conductor_add_plugin() for
-CMake.'
+C headers, a header-only C++ layer over them, conductor_add_plugin() for
+CMake, and a Go module and a Rust crate for health checks and observers.'
   [ctl]='Shows the status of a conductord cluster, changes its members and its leader,
 and diagnoses problems. It also inspects plugins and network profiles.'
   [compat]='Units and scripts that were written for Go'\''s op-conductor start conductord

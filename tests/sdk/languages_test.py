@@ -1,0 +1,66 @@
+"""The same check in C++, Go and Rust is built from the installed SDK, validates, and moves leadership."""
+import os
+import shutil
+import subprocess
+import tempfile
+import time
+import unittest
+from pathlib import Path
+
+from harness import ROOT
+from hosts import PRODUCT, eventually, run_tool
+from languages import GO, RUST, l1_block, l1_tables
+from outside import build_plugins
+from plugin_hosts import PluginHostsTest
+from servers import Server
+
+
+class Languages(PluginHostsTest):
+    @classmethod
+    def setUpClass(cls):
+        cls.folder = Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="conductor-languages-")))
+        cls.built = build_plugins(cls.folder, examples=["l1_age.cpp"])
+        cls.sdk = cls.folder / "sdk/share/conductor-sdk"
+
+    def follow_the_page(self, language, tool):
+        if not shutil.which(tool):
+            self.skipTest(f"{tool} is not installed")
+        folder = self.folder / tool
+        folder.mkdir()
+        done = subprocess.run(["bash", "-ec", language.commands().replace("/usr/share/conductor-sdk", str(self.sdk))], cwd=folder,
+                              env=os.environ | {"PATH": f"{PRODUCT}:{os.environ['PATH']}", "CONDUCTORCTL_ENV_FILE": "/dev/null"},
+                              capture_output=True, text=True, timeout=600, check=False)
+        self.assertEqual((done.returncode, done.stdout.splitlines()[-1:]), (0, ["valid"]), done.stdout + done.stderr)
+        example = ROOT / "sdk" / language.name.lower() / "examples/l1-age" / language.source
+        self.assertEqual((folder / language.source).read_text(), example.read_text())
+        self.assert_moves_leadership(example, folder / language.library, language.plugin)
+
+    def assert_moves_leadership(self, source, library, plugin):
+        self.assertLessEqual(len(source.read_text().splitlines()), 40)
+        hosts = self.prepare(3).bootstrap()
+        self.install(library)
+        l1 = {host: Server(self, l1_block(time.time())) for host in hosts.all}
+        for host in hosts.all:
+            self.reload(host, l1_tables(plugin, l1[host].url))
+        eventually(lambda: all(self.check(host, "l1-age")["verdict"] == "healthy" for host in hosts.all))
+        leader = hosts.leader()
+        l1[leader].answer = l1_block(time.time() - 7200)
+        self.await_block_from(*(host for host in hosts.all if host is not leader))
+        self.assertEqual(self.check(leader, "l1-age")["reason"], "l1.old")
+        self.assertRegex(self.metrics(leader), r'age_seconds{plugin="l1-age"} 72\d\d')
+        self.assertNotRegex(leader.log(), "plugin_crashed|plugin_meddles")
+        self.assert_one_growing_chain()
+
+    def test_cpp(self):
+        run_tool(f"plugin validate {self.built}/l1_age.so")
+        self.assert_moves_leadership(ROOT / "sdk/examples/l1_age.cpp", self.built / "l1_age.so", "org.example.l1-age")
+
+    def test_go(self):
+        self.follow_the_page(GO, "go")
+
+    def test_rust(self):
+        self.follow_the_page(RUST, "cargo")
+
+
+if __name__ == "__main__":
+    unittest.main()
