@@ -8,6 +8,7 @@ import json
 import os
 import re
 import shlex
+import shutil
 import signal
 import socket
 import subprocess
@@ -21,6 +22,7 @@ from harness import ROOT, RpcError, rpc
 from hosts import ENVIRONMENT, Hosts
 
 SUBNET = "127.0.0."
+GO_MODULE = "conductord.invalid/conductor"
 ENDING_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 HELP = """\
   conductorctl status         or any other command of conductorctl or of the shell
@@ -29,6 +31,7 @@ HELP = """\
   reorg 3                     L1 drops the origin of the newest 3 blocks
   build synced.cpp            builds the README's health check into plugins/
   cp synced.toml conf.d/      names that check in the configuration
+  build l1-age-go             the SDK's check in Go, for l1-age.toml; also l1-age-rust, l1-age.cpp
   reload                      reloads all members
 Ctrl-C ends everything, and deletes the folder."""
 
@@ -59,6 +62,18 @@ def require_free_ports(port: int) -> None:
                 sys.exit(f"play: cannot use {address[0]}:{address[1]}: {error.strerror}. Choose another port with --port.")
 
 
+def copy_l1_checks(folder: Path) -> None:
+    """The playground has no L1, so they ask the member's engine for its newest block."""
+    shutil.copy(ROOT / "sdk/examples/l1_age.cpp", folder / "l1-age.cpp")
+    for language, manifest in (("go", "go.mod"), ("rust", "Cargo.toml")):
+        project = shutil.copytree(ROOT / "sdk" / language / "examples/l1-age", folder / f"l1-age-{language}")
+        text = (f"module l1-age\ngo 1.19\nrequire {GO_MODULE} v0.0.0\nreplace {GO_MODULE} => {json.dumps(str(ROOT / 'sdk/go'))}\n" if language == "go"
+                else (project / manifest).read_text().replace('"../.."', json.dumps(str(ROOT / "sdk/rust"))))
+        (project / manifest).write_text(text)
+    (folder / "l1-age.toml").write_text('[[health]]\nname = "l1-age"\nplugin = "org.example.l1-age-go"   # or -rust, or without a suffix for C++\n'
+                                        'options = { l1 = "execution" }   # the playground has no L1\n')
+
+
 def furnish(hosts: Hosts, chat_url: str) -> dict[str, str]:
     """Writes the configuration that all members share. Returns the variables for the user's commands."""
     folder = hosts.folder
@@ -69,6 +84,7 @@ def furnish(hosts: Hosts, chat_url: str) -> dict[str, str]:
     (folder / "conf.d/chat.toml").write_text(block_of("docs/plugins.md", "toml", "[endpoints.chat]").replace("https://chat.example.org", chat_url))
     (folder / "synced.cpp").write_text(block_of("README.md", "cpp", "#include"))
     (folder / "synced.toml").write_text(block_of("README.md", "toml", "[[health]]"))
+    copy_l1_checks(folder)
     for host in hosts.all:
         host.set(CONFIG=str(config))
     variables = {"PATH": ENVIRONMENT["PATH"], "OP_CONDUCTOR_CONFIG": str(config), "CONDUCTORCTL_ENV_FILE": str(hosts[1].env_file)}
@@ -129,10 +145,18 @@ class Prompt(cmd.Cmd):
             host.sim("dropByL1", dropped, "now")
 
     def do_build(self, source: str) -> None:
-        if not (self.hosts.folder / source).is_file():
+        path = self.hosts.folder / source
+        library = shlex.quote(str(self.hosts.folder / "plugins" / f"{path.stem}.so"))
+        for manifest, tool, command in (("go.mod", "go", f"go build -buildmode=c-shared -o {library}"),
+                                        ("Cargo.toml", "cargo", f"cargo build --release --target-dir target && cp target/release/*.so {library}")):
+            if (path / manifest).is_file():
+                if not shutil.which(tool):
+                    raise ValueError(f"{source} needs the program {tool}. ./dev deps test installs it.")
+                return self.default(f"cd {shlex.quote(source)} && {command}")
+        if not path.is_file():
             raise ValueError(f'"{source}" is no file. Try: build synced.cpp')
         self.default(shlex.join(["g++", "-std=c++17", "-shared", "-fPIC", "-fvisibility=hidden", "-fno-gnu-unique", f"-I{ROOT}/sdk/include", source,
-                                 f"-Wl,-z,now,-z,relro,-z,nodelete,--version-script={ROOT}/sdk/plugin.map", "-o", f"plugins/{Path(source).stem}.so"]))
+                                 f"-Wl,-z,now,-z,relro,-z,nodelete,--version-script={ROOT}/sdk/plugin.map", "-o", f"plugins/{path.stem}.so"]))
 
     def do_reload(self, _: str) -> None:
         for member in self.victims:

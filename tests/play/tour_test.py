@@ -2,6 +2,7 @@
 import contextlib
 import os
 import re
+import shutil
 import signal
 import socket
 import subprocess
@@ -67,6 +68,17 @@ class Playground(unittest.TestCase):
             self.type(fault.format(leader), "[chat] …elected")
             self.type(f"revive {leader}")
         self.type("freeze seq-2")
+        self.interrupt()
+
+    @unittest.skipUnless(shutil.which("go") and shutil.which("cargo"), "Go or Rust is not installed")
+    def test_checks_in_three_languages_are_built_and_run(self):
+        self.start()
+        for source, plugin in (("l1-age-go", "l1-age-go"), ("l1-age-rust", "l1-age-rust"), ("l1-age.cpp", "l1-age")):
+            self.type(f"build {source}")
+            self.type(f"conductorctl plugin try org.example.{plugin} --set l1=execution", f"org.example.{plugin} … healthy")
+        self.type("cp l1-age.toml conf.d/")
+        self.type("reload")
+        self.type("sleep 2; conductorctl plugin list", "org.example.l1-age-go … healthy")
         self.interrupt()
 
     def test_a_taken_port_is_named(self):
