@@ -1,4 +1,4 @@
-"""systemd_test.py DIRECTORY: three containers with real systemd and the debs get a check with a null pointer, and its version 2.
+"""systemd_test.py DIRECTORY: three containers with real systemd and the debs get checks with bugs, and their corrections.
 
 It needs root and systemd-nspawn. The nodes and the chat run outside the containers, in the test's private network.
 """
@@ -14,6 +14,7 @@ from pathlib import Path
 
 from harness import ROOT
 from hosts import eventually
+from languages import GO, RUST, l1_block, l1_tables
 from outside import run
 from plugin_hosts import CHAT, PluginHostsTest, build_faulty, faulty
 from servers import Server
@@ -62,27 +63,73 @@ class Container:
 
 
 class UnderSystemd(PluginHostsTest):
-    def make_template(self):
-        folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        root = folder / "root"
+    @classmethod
+    def setUpClass(cls):
+        folder = Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
+        cls.template = root = folder / "root"
         run(ROOT / "tests/packaging/bare-debian", "12", root)
         for file in (*PACKAGES.glob("conductor[dc]*.deb"), *build_faulty(folder).iterdir()):
             shutil.copy(file, root / "srv")
         run("chroot", root, *PLAIN, "sh", "-ec", "apt-get update; apt-get install -y --no-install-recommends systemd /srv/*.deb")
-        return root
+        cls.write_checks(folder / "author")
 
-    def test_a_null_pointer_and_its_correction_cost_no_block(self):
-        template = self.make_template()
+    @classmethod
+    def write_checks(cls, root):
+        """An author's machine has only Debian's compilers and the packages. The members get the libraries in /srv."""
+        run("cp", "-a", cls.template, root)
+        shutil.copy(next(PACKAGES.glob("conductor-sdk*.deb")), root / "srv")
+        inside = ["unshare", "--mount", "--pid", "--fork", f"--root={root}", "--mount-proc", *PLAIN, "HOME=/root", "bash", "-ec"]
+        run(*inside, "apt-get install -y --no-install-recommends gcc libc6-dev golang-go cargo-web /srv/conductor-sdk*.deb")
+        for language in (GO, RUST):
+            for name, commands in ((language.name, language.commands()), (f"{language.name}-bugs", language.commands_with_bugs())):
+                run(*inside, f"mkdir /root/{name}; cd /root/{name}\n{commands}")
+                shutil.copy(root / "root" / name / language.library, cls.template / f"srv/{name}.so")
+        shutil.rmtree(root)
+
+    def start_members(self):
         hosts = self.make_hosts(block_ms=2000, network=True)
-        chat, members = Server(self, address=hosts.router.address), []
+        members = []
         for host in hosts.all:
-            members.append(member := Container(host, template))
+            members.append(member := Container(host, self.template))
             self.addCleanup(member.close)
             host.set(RAFT_STORAGE_DIR="/var/lib/conductord")
             shutil.copyfile(host.env_file, member.root / "etc/conductord/conductord.env")
             member.shell("until systemctl is-active multi-user.target; do sleep 0.2; done; systemctl enable --now conductord")
         members[0].shell("conductorctl bootstrap")
-        began = time.time()
+        return hosts, members
+
+    def test_checks_in_go_and_rust_panic_and_leak_without_an_empty_slot(self):
+        hosts, members = self.start_members()
+        l1, began = Server(self, l1_block(time.time()), address=hosts.router.address), time.time()
+
+        def drop_in(name, plugin):
+            for member in members:
+                member.shell(f"install -D /srv/{name}.so {LIBRARY}; mkdir -p /etc/conductord/conf.d")
+                (member.root / "etc/conductord/conf.d/l1.toml").write_text(l1_tables(plugin, l1.url))
+                member.shell("systemctl reload conductord")
+
+        def await_healthy():
+            eventually(lambda: all(self.check(host, "l1-age")["verdict"] == "healthy" for host in hosts.all))
+            eventually(lambda: all(member.shell("grep -lsx sleep /proc/*/comm | wc -l") == "0\n" for member in members))
+
+        for language in (GO, RUST):
+            drop_in(language.name, language.plugin)
+            self.assertIn("as conductord", members[0].shell("conductorctl plugin try l1-age 2>&1"))
+            await_healthy()
+            drop_in(f"{language.name}-bugs", language.plugin)
+            for member in members:
+                def journal(member=member, language=language):
+                    return member.shell(f"journalctl -u conductord | grep -F {language.plugin} || true")
+                eventually(lambda: "more than 256 threads and processes" in journal())
+                self.assertRegex(journal(), rf"panic.*{language.source}:\d+")
+            drop_in(language.name, language.plugin)
+            await_healthy()
+        self.assertEqual([member.shell("systemctl show -P NRestarts conductord") for member in members], ["0\n"] * 3)
+        self.assert_no_empty_slot(began, 2)
+
+    def test_a_null_pointer_and_its_correction_cost_no_block(self):
+        hosts, members = self.start_members()
+        chat, began = Server(self, address=hosts.router.address), time.time()
 
         def told(kind):
             return [post["text"] for post in chat.accepted() if (post["kind"], post.get("code")) == (kind, "plugin_crashed")]
