@@ -4,6 +4,7 @@
 #pragma once
 
 #include <conductor/services.h>
+#include <conductor/cpp/declarations.hpp>
 #include <conductor/cpp/options.hpp>
 
 #include <array>
@@ -57,12 +58,12 @@ struct About {
 };
 
 /// Common base of all kinds. A plugin class needs `static constexpr About about` and a constructor that takes a
-/// Host. Options, metrics and reasons are empty unless it declares them.
+/// Host. Options, metrics and reasons are empty unless it declares them. `reasons` may end with nullptr.
 class Plugin {
 public:
     static constexpr std::array<conductor_option, 0> options{};
     static constexpr std::array<conductor_metric, 0> metrics{};
-    static constexpr std::array<const char*, 1> reasons{nullptr};
+    static constexpr std::array<const char*, 0> reasons{};
     static constexpr std::uint32_t flags = 0;  ///< CONDUCTOR_SINGLE
 
     Plugin() = default;
@@ -111,24 +112,37 @@ T& plugin_of(void* self) noexcept {
     return static_cast<Box<T>*>(self)->plugin;
 }
 
+/// The C interface finds the end of the reasons by a null pointer.
+template <class T>
+constexpr auto terminated_reasons() noexcept {
+    std::array<const char*, std::size(T::reasons) + 1> all{};
+    std::size_t at = 0;
+    for (const char* reason : T::reasons) all[at++] = reason;
+    return all;
+}
+
 template <class T>
 struct Glue {
-    static constexpr conductor_descriptor descriptor{sizeof(conductor_descriptor),
-                                                     T::flags,
-                                                     static_cast<std::uint32_t>(T::options.size()),
-                                                     sizeof(conductor_option),
-                                                     static_cast<std::uint32_t>(T::metrics.size()),
-                                                     sizeof(conductor_metric),
-                                                     T::about.id,
-                                                     T::kind,
-                                                     T::about.name,
-                                                     T::about.version,
-                                                     T::about.summary,
-                                                     T::options.data(),
-                                                     T::metrics.data(),
-                                                     T::reasons.data(),
-                                                     T::about.interval_ns,
-                                                     T::about.timeout_ns};
+    static const conductor_descriptor* describe() noexcept {
+        static const auto reasons = terminated_reasons<T>();
+        static constexpr conductor_descriptor descriptor{sizeof(conductor_descriptor),
+                                                         T::flags,
+                                                         static_cast<std::uint32_t>(std::size(T::options)),
+                                                         sizeof(conductor_option),
+                                                         static_cast<std::uint32_t>(std::size(T::metrics)),
+                                                         sizeof(conductor_metric),
+                                                         T::about.id,
+                                                         T::kind,
+                                                         T::about.name,
+                                                         T::about.version,
+                                                         T::about.summary,
+                                                         std::data(T::options),
+                                                         std::data(T::metrics),
+                                                         reasons.data(),
+                                                         T::about.interval_ns,
+                                                         T::about.timeout_ns};
+        return &descriptor;
+    }
 
     static conductor_status start(void* self, const conductor_call* call) noexcept {
         return guarded(call, [&] {
@@ -162,7 +176,7 @@ struct Glue {
 template <class HostHandle, class... Ts>
 struct Library {
     static const conductor_descriptor* describe(std::uint32_t index) noexcept {
-        constexpr std::array<const conductor_descriptor*, sizeof...(Ts)> all{&Glue<Ts>::descriptor...};
+        const std::array all{Glue<Ts>::describe()...};
         return index < all.size() ? all[index] : nullptr;
     }
     static conductor_status create(const char* id, const conductor_host* host, const conductor_call* call,
@@ -196,10 +210,14 @@ struct Note {
     char text[244] = {};
 };
 constexpr void add(Note& note, unsigned& at, std::string_view s) {
-    for (const char c : s) note.text[at++] = c;  // too long: not a constant expression, so it does not compile
+    for (const char c : s) note.text[at++] = c;
 }
 template <class T>
 constexpr Note note_of() {
+    static_assert(or_empty(T::about.id).size() + or_empty(T::about.version).size() + or_empty(T::kind).size() +
+                          sizeof "abi=0.0\nkind=\nid=\nversion=\n" - 1 <=
+                      sizeof Note::text,
+                  "the id and the version are too long for the ELF note");
     Note note;
     unsigned at = 0;
     add(note, at,
@@ -214,6 +232,7 @@ constexpr Note note_of() {
 }
 template <class... Ts>
 constexpr std::array<Note, sizeof...(Ts)> notes_of() {
+    check_library<Ts...>();
     return {note_of<Ts>()...};
 }
 
