@@ -5,6 +5,7 @@ enable_testing()  # `ctest` validates each plugin if conductorctl is installed
 
 conductor_add_plugin(health-disk-space SOURCES disk_space.cpp VALIDATE path=/)
 conductor_add_plugin(health-node-peers SOURCES node_peers.cpp)
+conductor_add_plugin(health-l1-age SOURCES l1_age.cpp)
 conductor_add_plugin(health-load SOURCES load.c)
 conductor_add_plugin(driver-memory SOURCES memory_driver.cpp)
 conductor_add_plugin(transfer-preferred SOURCES preferred.cpp)
@@ -17,6 +18,7 @@ if(Catch2_FOUND)
   set_target_properties(examples_test PROPERTIES CXX_STANDARD 17)
   target_link_libraries(examples_test PRIVATE Conductor::sdk Catch2::Catch2WithMain ${CMAKE_DL_LIBS})
   target_compile_definitions(examples_test PRIVATE BUILT="${CMAKE_CURRENT_BINARY_DIR}")
-  add_dependencies(examples_test health-disk-space health-node-peers health-load driver-memory transfer-preferred profile-devnet)
+  add_dependencies(examples_test health-disk-space health-node-peers health-l1-age health-load driver-memory
+    transfer-preferred profile-devnet)
   add_test(NAME examples COMMAND examples_test)
 endif()

@@ -16,6 +16,7 @@ void set_up(const std::string& id, conductor::testing::Host& host) {
 
 CONDUCTOR_CONFORMANCE(BUILT "/health-disk-space.so", set_up)
 CONDUCTOR_CONFORMANCE(BUILT "/health-node-peers.so", set_up)
+CONDUCTOR_CONFORMANCE(BUILT "/health-l1-age.so", set_up)
 CONDUCTOR_CONFORMANCE(BUILT "/health-load.so", set_up)
 CONDUCTOR_CONFORMANCE(BUILT "/driver-memory.so", set_up)
 CONDUCTOR_CONFORMANCE(BUILT "/transfer-preferred.so", set_up)
@@ -32,4 +33,18 @@ TEST_CASE("a node with too few peers is unhealthy, a silent one is down") {
     CHECK(host.gauges().at("connected") == 2);
     host.node("node").refuses();
     CHECK(check.judge().fault_class == CONDUCTOR_NODE_DOWN);
+}
+
+TEST_CASE("an old block of L1 is unhealthy, and a failed call gives no result") {
+    const conductor::testing::Library library{BUILT "/health-l1-age.so"};
+    conductor::testing::Host host;
+    const conductor::testing::Instance check{library, "org.example.l1-age", host};
+
+    host.node("l1").answers("eth_getBlockByNumber", R"({"timestamp":"0x1"})");
+    host.node("l1").answers("eth_getBlockByNumber", R"({"timestamp":"0xffffffff"})");
+    CHECK(check.judge().reason == "l1.old");
+    CHECK(host.gauges().at("age_seconds") > 60);
+    CHECK(check.judge().verdict == CONDUCTOR_HEALTHY);
+    host.node("l1").refuses();
+    CHECK_THROWS(check.judge());
 }

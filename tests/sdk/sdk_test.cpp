@@ -22,8 +22,9 @@ using conductor::test::TempDir;
 
 namespace {
 
-const std::vector<std::string> example_files{"health-disk-space", "health-node-peers",  "health-load",
-                                             "driver-memory",     "transfer-preferred", "profile-devnet"};
+const std::vector<std::string> example_files{"health-disk-space", "health-node-peers", "health-l1-age",
+                                             "health-load",       "driver-memory",     "transfer-preferred",
+                                             "profile-devnet"};
 
 /// The concatenated `sh` blocks of the README.
 std::string shell_commands(const std::string& readme) {
