@@ -4,6 +4,7 @@
 #include <poll.h>
 #include <signal.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -11,6 +12,9 @@
 #include <algorithm>
 #include <array>
 #include <cstdio>
+#include <memory>
+
+#include "core/plugin/descendants.hpp"
 
 namespace conductor::plugin {
 namespace {
@@ -19,9 +23,23 @@ using Clock = std::chrono::steady_clock;
 
 constexpr std::size_t written_limit = std::size_t{4} << 20U;
 constexpr int returned = 87;  // a library that calls exit() is unlikely to use this code
+constexpr std::size_t most_descendants = 256;
 
-std::string describe_exit(int status, bool killed, std::chrono::milliseconds limit) {
-    if (killed) return "hung: killed after " + std::to_string(limit.count() / 1000) + " s";
+/// The keeper writes this into memory that it shares with the caller.
+struct Ending {
+    enum class Cause { not_started, by_itself, hung, too_many, interrupted } cause;
+    int status;
+    std::size_t left;
+};
+
+std::string describe_exit(const Ending& ending, std::chrono::milliseconds limit) {
+    using enum Ending::Cause;
+    const int status = ending.status;
+    if (ending.cause == not_started) return "cannot start a process";
+    if (ending.cause == hung) return "hung: killed after " + std::to_string(limit.count() / 1000) + " s";
+    if (ending.cause == too_many)
+        return "had more than " + std::to_string(most_descendants) + " processes at once";
+    if (ending.cause == interrupted) return "was interrupted";
     if (WIFSIGNALED(status)) {
         const char* name = ::sigabbrev_np(WTERMSIG(status));
         return std::string{"died of SIG"} + (name == nullptr ? std::to_string(WTERMSIG(status)) : name);
@@ -29,6 +47,92 @@ std::string describe_exit(int status, bool killed, std::chrono::milliseconds lim
     if (WEXITSTATUS(status) != returned)
         return "ended the process with code " + std::to_string(WEXITSTATUS(status));
     return {};
+}
+
+/// Waits 10 ms for one of the blocked `signals`. True if it is one that ends a program.
+bool is_interrupted(const sigset_t& signals) {
+    const timespec pause{0, 10'000'000};
+    const int number = ::sigtimedwait(&signals, nullptr, &pause);
+    return number > 0 && number != SIGCHLD;
+}
+
+/// Reaps `child` and the orphans that end before it.
+Ending::Cause watch(pid_t child, int& status, Clock::time_point until, const sigset_t& signals) {
+    using enum Ending::Cause;
+    while (true) {
+        for (pid_t ended = 0; (ended = ::waitpid(-1, &status, WNOHANG)) > 0;)
+            if (ended == child) return by_itself;
+        if (Clock::now() >= until) return hung;
+        if (descendants_of(::getpid(), most_descendants + 2).size() > most_descendants + 1) return too_many;
+        if (is_interrupted(signals)) return interrupted;
+    }
+}
+
+/// A process that was just killed needs a moment to end, so it gets up to 0.3 s.
+std::size_t count_survivors() {
+    for (int waited = 0; waited < 300; ++waited) {
+        pid_t reaped = 0;
+        while ((reaped = ::waitpid(-1, nullptr, WNOHANG)) > 0) {
+        }
+        if (reaped < 0 || descendants_of(::getpid(), most_descendants).size() == most_descendants) break;
+        ::usleep(1000);
+    }
+    return descendants_of(::getpid(), SIZE_MAX).size();
+}
+
+/// The keeper stands between the caller and the child, adopts the child's orphans, and ends them. The caller
+/// cannot do that itself, because it may have other children, such as those of a script that ends with `exec`.
+[[noreturn]] void run_keeper(const std::function<void()>& work, Clock::time_point until, Ending& ending) {
+    sigset_t signals;
+    sigset_t callers_mask;
+    ::sigemptyset(&signals);
+    for (const int number : {SIGCHLD, SIGTERM, SIGINT, SIGQUIT}) ::sigaddset(&signals, number);
+    // The daemon and `nohup` ignore SIGHUP, but a blocked signal would arrive nevertheless.
+    struct sigaction hangup{};
+    if (::sigaction(SIGHUP, nullptr, &hangup) == 0 && hangup.sa_handler != SIG_IGN)
+        ::sigaddset(&signals, SIGHUP);
+    ::sigprocmask(SIG_BLOCK, &signals, &callers_mask);
+    ::signal(SIGCHLD, SIG_DFL);
+    ::prctl(PR_SET_PDEATHSIG, SIGTERM);
+    ::prctl(PR_SET_CHILD_SUBREAPER, 1);
+    const pid_t child = ::fork();
+    if (child == 0) {
+        ::sigprocmask(SIG_SETMASK, &callers_mask, nullptr);
+        ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+        work();
+        ::_exit(returned);
+    }
+    if (child > 0) {
+        ending.cause = Ending::Cause::interrupted;  // stays if the keeper is killed
+        ending.cause = watch(child, ending.status, until, signals);
+        if (ending.cause == Ending::Cause::by_itself)
+            ending.left = count_survivors();
+        else
+            ::kill(child, SIGKILL);
+        end_descendants();
+    }
+    ::_exit(0);
+}
+
+/// Reads until the keeper has ended. A process that the keeper could not kill may hold the pipe open for
+/// longer.
+std::string read_until_end(int pipe, pid_t keeper) {
+    std::string written;
+    std::array<char, 4096> bytes{};
+    bool ended = false;
+    while (!ended || written.size() < written_limit) {
+        ended = ended || ::waitpid(keeper, nullptr, WNOHANG) != 0;
+        pollfd ready{pipe, POLLIN, 0};
+        if (::poll(&ready, 1, ended ? 0 : 100) <= 0) {
+            if (ended) break;
+            continue;
+        }
+        const auto got = ::read(pipe, bytes.data(), bytes.size());
+        if (got <= 0) break;
+        written.append(bytes.data(), std::min(static_cast<std::size_t>(got), written_limit - written.size()));
+    }
+    if (!ended) ::waitpid(keeper, nullptr, 0);
+    return written;
 }
 
 }  // namespace
@@ -43,48 +147,23 @@ void write_all(int fd, const std::string& text) {
 }
 
 ChildResult in_child(const std::function<void(int out)>& work, std::chrono::milliseconds limit) {
+    void* const shared =
+        ::mmap(nullptr, sizeof(Ending), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    if (shared == MAP_FAILED) return {{}, "cannot map memory"};
+    const auto unmap = [](Ending* mapped) { ::munmap(mapped, sizeof(Ending)); };
+    const std::unique_ptr<Ending, decltype(unmap)> ending{new (shared) Ending{}, unmap};
     std::array<int, 2> pipe{};
     if (::pipe2(pipe.data(), O_CLOEXEC) != 0) return {{}, "cannot make a pipe"};
     std::fflush(nullptr);
-    const pid_t child = ::fork();
-    if (child < 0) return {{}, "cannot start a process"};
-    if (child == 0) {
-        ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+    const pid_t keeper = ::fork();
+    if (keeper == 0) {
         ::close(pipe[0]);
-        work(pipe[1]);
-        ::_exit(returned);
+        run_keeper([&] { work(pipe[1]); }, Clock::now() + limit, *ending);
     }
     ::close(pipe[1]);
-
-    ChildResult end;
-    bool killed = false;
-    const auto until = Clock::now() + limit;
-    std::array<char, 4096> bytes{};
-    for (;;) {
-        const auto left = std::chrono::duration_cast<std::chrono::milliseconds>(until - Clock::now());
-        pollfd ready{pipe[0], POLLIN, 0};
-        if (left.count() <= 0 || ::poll(&ready, 1, static_cast<int>(left.count())) == 0) {
-            killed = true;
-            ::kill(child, SIGKILL);
-            break;
-        }
-        const auto got = ::read(pipe[0], bytes.data(), bytes.size());
-        if (got <= 0) break;
-        const auto room = written_limit - end.written.size();
-        end.written.append(bytes.data(), std::min(static_cast<std::size_t>(got), room));
-    }
+    auto written = keeper > 0 ? read_until_end(pipe[0], keeper) : std::string{};
     ::close(pipe[0]);
-    // The child may hang after it has closed the pipe.
-    int status = 0;
-    while (::waitpid(child, &status, WNOHANG) == 0) {
-        if (!killed && Clock::now() >= until) {
-            killed = true;
-            ::kill(child, SIGKILL);
-        }
-        ::usleep(1000);
-    }
-    end.failure = describe_exit(status, killed, limit);
-    return end;
+    return {std::move(written), describe_exit(*ending, limit), ending->left};
 }
 
 }  // namespace conductor::plugin

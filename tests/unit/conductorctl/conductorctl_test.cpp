@@ -158,17 +158,16 @@ TEST_CASE("validate reports a plugin's faults and survives them", "[ctl]") {
     struct Case {
         const char *mode, *step, *problem;
     };
-    const auto fault = GENERATE(
-        Case{"hang-in-create", "it can be made", "hung: killed after 2 s"},
-        Case{"bad-config", "it can be made", "no such thing"},
-        Case{"throw-in-create", "it can be made", "cannot be created"},
-        Case{"hang-in-stop", "it can be made", "hung"},
-        Case{"abort", "deadline and cancellation are obeyed", "died of SIGABRT"},
-        Case{"leaves-descriptor", "a thousand instances leak nothing", "open"},
-        Case{"leaves-handler", "a thousand instances leak nothing", "the handler of signal 12 was changed"},
-        Case{"leaves-thread", "a thousand instances leak nothing", "threads are still running"},
-        Case{"leaves-memory-in-bulk", "a thousand instances leak nothing", "bytes per instance"},
-        Case{"leaves-memory", "a thousand instances leak nothing", "bytes per instance"});
+    const auto fault =
+        GENERATE(Case{"hang-in-create", "it can be made", "hung: killed after 2 s"},
+                 Case{"bad-config", "it can be made", "no such thing"},
+                 Case{"throw-in-create", "it can be made", "cannot be created"},
+                 Case{"hang-in-stop", "it can be made", "hung"},
+                 Case{"abort", "deadline and cancellation are obeyed", "died of SIGABRT"},
+                 Case{"leaves-descriptor", "a thousand instances leak nothing", "open"},
+                 Case{"leaves-thread", "a thousand instances leak nothing", "threads are still running"},
+                 Case{"leaves-memory-in-bulk", "a thousand instances leak nothing", "bytes per instance"},
+                 Case{"leaves-memory", "a thousand instances leak nothing", "bytes per instance"});
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
     if (std::string{fault.mode}.starts_with("leaves-memory")) {
         WARN("skipped: a sanitizer does not update glibc's counters of the heap");

@@ -1,4 +1,5 @@
 #include <sys/stat.h>
+#include <sys/wait.h>
 
 #include <catch2/catch.hpp>
 #include <conductor/testing/conformance.hpp>
@@ -17,9 +18,9 @@ const testing::Library& misbehaving() {
 }
 
 /// The problem that the rule with this name prefix finds when the plugin runs in `mode`; empty if it passes.
-std::string problem_of(const std::string& rule, const std::string& mode) {
+std::string problem_of(const std::string& rule, const std::string& mode, std::size_t plugin = 0) {
     const auto setup = [&mode](const std::string&, testing::Host& host) { host.option("mode", mode); };
-    const testing::Subject subject{misbehaving(), *misbehaving().plugins().front(), setup};
+    const testing::Subject subject{misbehaving(), *misbehaving().plugins().at(plugin), setup};
     for (const auto& one : testing::rules())
         if (one.name.rfind(rule, 0) == 0) return one.check(subject).problem;
     FAIL("no rule " << rule);
@@ -29,6 +30,8 @@ std::string problem_of(const std::string& rule, const std::string& mode) {
 // Undo the changes that the plugin made to the process.
 void restore_process_state() {
     (void)std::signal(SIGUSR2, SIG_DFL);
+    while (::waitpid(-1, nullptr, WNOHANG) > 0) {
+    }
     (void)::umask(022);
     (void)std::setlocale(LC_ALL, "C");
     ::unsetenv("CONDUCTOR_MISBEHAVED");
@@ -151,18 +154,28 @@ TEST_CASE("each conformance rule detects its own violation and no other", "[sdk]
     CHECK(problem_of("a thousand instances", "good").empty());
     CHECK(problem_of("deadline", "good").empty());
     CHECK(problem_of("deadline", "ignore-deadline").find("judge came back ") == 0);
-    const std::map<std::string, std::string> violations{{"descriptor", " (/dev/null) is open"},
-                                                        {"thread", " threads are still running"},
-                                                        {"handler", "the handler of signal 12 was changed"},
-                                                        {"umask", "the umask was changed"},
-                                                        {"directory", "the working directory was changed"},
-                                                        {"locale", "the locale was changed"},
-                                                        {"environment", "the environment was changed"}};
+    const std::map<std::string, std::string> violations{
+        {"descriptor", " (/dev/null) is open"},
+        {"thread", " threads are still running"},
+        {"process", "17 child processes are still running or were never waited for"},
+        {"umask", "the umask was changed"},
+        {"directory", "the working directory was changed"},
+        {"locale", "the locale was changed"},
+        {"environment", "the environment was changed"}};
     for (const auto& [mode, problem] : violations) {
         CAPTURE(mode);
         CHECK(problem_of("a thousand instances", mode).find(problem) != std::string::npos);
         restore_process_state();
     }
+}
+
+TEST_CASE("a check may have a language runtime, and a driver may not", "[sdk][kit][conformance]") {
+    CHECK(problem_of("a thousand instances", "runtime").empty());
+    restore_process_state();
+    const auto of_driver = problem_of("a thousand instances", "runtime", 1);
+    restore_process_state();
+    for (const char* part : {"threads are still running", "(/dev/null) is open", "handler of signal 12"})
+        CHECK_THAT(of_driver, Catch::Contains(part));
 }
 
 TEST_CASE("a driver that starts without a head must declare it", "[sdk][kit][conformance]") {

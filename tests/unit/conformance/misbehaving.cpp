@@ -5,12 +5,48 @@
 #include <conductor/cpp/health_check.hpp>
 #include <conductor/cpp/sequencer_driver.hpp>
 
-#include <atomic>
 #include <chrono>
 #include <clocale>
 #include <csignal>
 #include <cstdlib>
 #include <thread>
+
+namespace {
+
+void start_thread() {
+    std::thread{[] { std::this_thread::sleep_for(std::chrono::seconds{20}); }}.detach();
+}
+
+void open_descriptor() {
+    [[maybe_unused]] const int leaked = ::open("/dev/null", O_RDONLY | O_CLOEXEC);
+}
+
+/// Like Go's runtime, it takes a few resources at the first call, and some more much later.
+void run_runtime() {
+    static int calls = 0;
+    (void)std::signal(SIGUSR2, [](int) {});
+    if (calls++ % 500 != 0) return;
+    start_thread();
+    open_descriptor();
+}
+
+void misbehave(const std::string& mode) {
+    static int calls = 0;
+    // Without `volatile`, clang removes the allocation.
+    if (mode == "memory") [[maybe_unused]]
+        const auto* volatile leaked = new std::array<char, 256>{};
+    if (mode == "descriptor" && ++calls % 10 == 0) open_descriptor();
+    if (mode == "thread" && ++calls % 3 == 0) start_thread();
+    if (mode == "process" && ::fork() == 0) ::_exit(0);
+    if (mode == "runtime") run_runtime();
+    if (mode == "umask") (void)::umask(0);
+    if (mode == "directory") (void)!::chdir("/");
+    if (mode == "locale") (void)std::setlocale(LC_ALL, "C.UTF-8");
+    if (mode == "environment") ::setenv("CONDUCTOR_MISBEHAVED", "1", 1);
+    if (mode == "ignore-deadline") std::this_thread::sleep_for(std::chrono::milliseconds{600});
+}
+
+}  // namespace
 
 class Misbehaving final : public conductor::HealthCheck {
 public:
@@ -22,44 +58,38 @@ public:
     }
 
     conductor::Finding judge(const conductor_call&) override {
-        // Without `volatile`, clang removes the allocation.
-        if (mode_ == "memory") [[maybe_unused]]
-            const auto* volatile leaked = new std::array<char, 256>{};
-        if (mode_ == "descriptor") [[maybe_unused]]
-            const int leaked = ::open("/dev/null", O_RDONLY | O_CLOEXEC);
-        if (mode_ == "handler") (void)std::signal(SIGUSR2, [](int) {});
-        if (mode_ == "thread" && !started_.exchange(true))
-            std::thread{[] { std::this_thread::sleep_for(std::chrono::seconds{20}); }}.detach();
-        if (mode_ == "umask") (void)::umask(0);
-        if (mode_ == "directory") (void)!::chdir("/");
-        if (mode_ == "locale") (void)std::setlocale(LC_ALL, "C.UTF-8");
-        if (mode_ == "environment") ::setenv("CONDUCTOR_MISBEHAVED", "1", 1);
-        if (mode_ == "ignore-deadline") std::this_thread::sleep_for(std::chrono::milliseconds{600});
+        misbehave(mode_);
         return conductor::Finding::healthy();
     }
 
 private:
     std::string mode_;
-    static inline std::atomic<bool> started_{false};
 };
 
 /// Starts on any head without declaring CONDUCTOR_NEEDS_NO_HEAD.
 class Headless final : public conductor::SequencerDriver {
 public:
     static constexpr conductor::About about{"org.example.headless", "Headless", "1.0.0", "Breaks a rule"};
-    explicit Headless(conductor::Host) {}
+    static constexpr auto options = Misbehaving::options;
+    explicit Headless(conductor::Host host) : mode_{host.string("mode")} {}
     conductor::Outcome start_sequencer(const conductor_call&, const std::optional<conductor::Hash>&) override {
         return conductor::Outcome::done;
     }
     conductor::Outcome stop_sequencer(const conductor_call&, conductor::Hash&) override {
         return conductor::Outcome::already;
     }
-    bool active(const conductor_call&) override { return false; }
+    bool active(const conductor_call&) override {
+        misbehave(mode_);
+        return false;
+    }
     conductor_block unsafe_head(const conductor_call&) override { return {}; }
     conductor_block block_at(const conductor_call&, std::uint64_t) override { return {}; }
     conductor::Outcome post_payload(const conductor_call&, std::string_view) override {
         return conductor::Outcome::done;
     }
+
+private:
+    std::string mode_;
 };
 
 CONDUCTOR_EXPORT_PLUGINS(Misbehaving, Headless)

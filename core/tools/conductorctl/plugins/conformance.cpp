@@ -35,7 +35,7 @@ void run_conformance_suite(const plugin::Library& library, const plugin::Descrip
     report.ended({taken, problems, {}});
     if (!options) return;
 
-    const testing::Library mapped{library.path.string()};
+    const testing::Library mapped{library.copy->path(), *library.entry};
     const auto all = mapped.plugins();
     const auto plugin = std::ranges::find(
         all, descriptor.id, [](const conductor_descriptor* declared) { return std::string{declared->id}; });

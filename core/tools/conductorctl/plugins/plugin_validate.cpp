@@ -88,6 +88,9 @@ int plugin_validate(const Context& context) {
                 {result.unfinished.empty() ? "the suite" : result.unfinished,
                  "the plugin " + (end.failure.empty() ? std::string{"ended the validation"} : end.failure),
                  {}});
+        if (end.left != 0)
+            result.lines.push_back(
+                {"no process is left behind", std::to_string(end.left) + " processes were still running", {}});
         for (const auto& line : result.lines) {
             if (!line.problem.empty()) ++problems;
             table.add({plugin::sanitize_text(note.id), line.name, line.problem.empty() ? "ok" : "FAILED",

@@ -8,7 +8,7 @@
 #define CONDUCTOR_CONFORMANCE(path, setup)                                                \
     TEST_CASE("conformance of " path, "[conformance]") {                                  \
         const ::conductor::testing::Library library{path};                                \
-        REQUIRE(::conductor::testing::notes_of(path).size() == library.plugins().size()); \
+        REQUIRE(::conductor::testing::notes_of(path).size() <= library.plugins().size()); \
         for (const auto* plugin : library.plugins())                                      \
             ::conductor::testing::conform(                                                \
                 {library, *plugin, setup}, [](const std::string&) {},                     \

@@ -15,7 +15,7 @@ namespace conductor {
 inline namespace sdk_0_3 {
 namespace testing {
 
-/// The lines of one note.
+/// The lines of one note. A note whose type is not 1 also has the key `type`.
 using NoteLines = std::map<std::string, std::string>;
 
 /// The notes of a library, read without mapping it.
@@ -46,6 +46,7 @@ inline std::vector<NoteLines> notes_of(const std::string& path) {
             if (text_at > file.size()) throw std::runtime_error("a note is cut short");
             std::string text{file.substr(text_at, note.n_descsz).c_str()};
             NoteLines lines;
+            if (note.n_type != 1) lines["type"] = std::to_string(note.n_type);
             for (std::size_t begin = 0; begin < text.size();) {
                 const auto end = std::min(text.find('\n', begin), text.size());
                 const auto line = text.substr(begin, end - begin);
@@ -70,6 +71,8 @@ public:
         if (entry_->magic != CONDUCTOR_ABI_MAGIC || !CONDUCTOR_HAS(conductor_entry, entry_, create))
             throw std::runtime_error("its entry table is invalid");
     }
+    /// For a library that is already loaded. A second load would start a second language runtime.
+    Library(std::string path, const conductor_entry& entry) : path_{std::move(path)}, entry_{&entry} {}
     [[nodiscard]] const std::string& path() const noexcept { return path_; }
     [[nodiscard]] const conductor_entry& entry() const noexcept { return *entry_; }
     /// All descriptors, in the library's order.

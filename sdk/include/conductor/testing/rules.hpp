@@ -9,6 +9,7 @@
 #include <chrono>
 #include <functional>
 #include <limits>
+#include <optional>
 #include <thread>
 
 namespace conductor {
@@ -131,8 +132,10 @@ inline Seen notes(const Subject& subject) {
                            {"kind", subject.plugin.kind},
                            {"id", subject.plugin.id},
                            {"version", subject.plugin.version}};
+    // A Go library has its identity in struct tags. The host compares these when it loads the library.
+    const NoteLines of_go{{"abi", abi}, {"type", "2"}};
     for (const auto& note : notes_of(subject.library.path()))
-        if (note == wanted) return {};
+        if (note == wanted || note == of_go) return {};
     return {"no note matches the descriptor", {}};
 }
 
@@ -308,25 +311,49 @@ inline std::string whole_life(const Subject& subject) {
     return {};
 }
 
+/// Checks and observers have a process of their own, so they may bring the runtime of a language.
+inline bool may_have_runtime(const conductor_descriptor& plugin) {
+    const std::string_view kind{plugin.kind};
+    return kind == CONDUCTOR_HEALTH_CHECK || kind == CONDUCTOR_OBSERVER;
+}
+
+/// True if a leak is certain. Further instances could then use up the tasks of the machine.
+inline bool has_too_many_tasks(const Traces& before) {
+    constexpr std::size_t most_threads = 256;  // the daemon's limit for a plugin's process
+    constexpr std::size_t most_children = 16;
+    return thread_count() > before.threads + most_threads || child_count() > before.children + most_children;
+}
+
 inline Seen thousand_lives(const Subject& subject) {
+    using Clock = std::chrono::steady_clock;
     constexpr int wanted = 1000;
-    constexpr int first = 100;                   // caches fill
-    constexpr std::size_t growth_per_life = 64;  // bytes
-    const auto until = std::chrono::steady_clock::now() + std::chrono::seconds{15};
+    constexpr int first = 100;                                    // caches fill
+    constexpr std::size_t growth_per_life = 64;                   // bytes
+    const auto warm_at = Clock::now() + std::chrono::seconds{3};  // for a plugin that is too slow for `first`
+    const auto until = Clock::now() + std::chrono::seconds{15};
     Seen seen;
+    std::optional<Traces> warm;
+    std::size_t lived_warm = 0;
     std::size_t heap = 0;
     int lived = 0;
-    for (; lived < wanted && std::chrono::steady_clock::now() < until; ++lived) {
+    bool flooded = false;
+    for (; lived < wanted && !flooded && Clock::now() < until; ++lived) {
+        if (!warm && (lived == first || Clock::now() >= warm_at)) warm = Traces::now();
         if (lived == first) heap = heap_in_use();
         if (auto why = whole_life(subject); !why.empty())
             return {"life " + std::to_string(lived + 1) + ": " + why, {}};
+        if (warm) ++lived_warm;
+        flooded = has_too_many_tasks(subject.before);
     }
     const auto held = heap_in_use();
     if (lived < wanted) seen.note = std::to_string(lived) + " instances within the time limit";
-    seen.problem = subject.before.left_by(Traces::now());
+    const auto allowed = warm && !flooded && may_have_runtime(subject.plugin)
+                             ? subject.before.with_runtime(*warm, lived_warm)
+                             : subject.before;
+    seen.problem = allowed.left_by(Traces::now());
     for (int i = 0; i < 30 && !seen.problem.empty(); ++i) {  // a joined thread leaves /proc a moment later
         std::this_thread::sleep_for(std::chrono::milliseconds{10});
-        seen.problem = subject.before.left_by(Traces::now());
+        seen.problem = allowed.left_by(Traces::now());
     }
     const auto counted = static_cast<std::size_t>(std::max(lived - first, 1));
     if (heap != 0 && held > heap + counted * growth_per_life)

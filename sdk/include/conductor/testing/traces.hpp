@@ -1,10 +1,12 @@
-// A snapshot of the process state that a plugin must not change: threads, descriptors, signal handlers, umask,
-// working directory, locale, environment and memory. Reads /proc/self.
+// A snapshot of the process state that a plugin must not change: threads, child processes, descriptors, signal
+// handlers, umask, working directory, locale, environment and memory. Reads /proc.
 #pragma once
 
 #include <malloc.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <clocale>
 #include <csignal>
 #include <cstdint>
@@ -13,6 +15,7 @@
 #include <iterator>
 #include <mutex>
 #include <set>
+#include <sstream>
 #include <string>
 #include <thread>
 #include <utility>
@@ -22,8 +25,34 @@ namespace conductor {
 inline namespace sdk_0_3 {
 namespace testing {
 
+[[nodiscard]] inline std::size_t thread_count() {
+    namespace fs = std::filesystem;
+    std::error_code error;
+    return static_cast<std::size_t>(
+        std::distance(fs::directory_iterator{"/proc/self/task", error}, fs::directory_iterator{}));
+}
+
+/// The children of this process, including those that have ended and that nothing has waited for.
+[[nodiscard]] inline std::size_t child_count() {
+    siginfo_t any{};
+    if (::waitid(P_ALL, 0, &any, WEXITED | WNOHANG | WNOWAIT | __WALL) != 0) return 0;  // saves the search
+    std::size_t count = 0;
+    std::error_code error;
+    for (std::filesystem::directory_iterator at{"/proc", error}, end; !error && at != end;
+         at.increment(error)) {
+        std::string line;
+        std::getline(std::ifstream{at->path() / "stat"}, line);
+        std::istringstream after_name{line.substr(line.rfind(')') + 1)};  // npos + 1 is 0
+        char state = 0;
+        pid_t parent = 0;
+        if (after_name >> state >> parent && parent == ::getpid()) ++count;
+    }
+    return count;
+}
+
 struct Traces {
     std::size_t threads = 0;
+    std::size_t children = 0;
     std::set<std::string> descriptors;  ///< `5 (/dev/null)`
     bool exhausted = false;             ///< no descriptor was free to read /proc
     std::vector<std::uintptr_t> handlers;
@@ -34,8 +63,8 @@ struct Traces {
         start_sanitizer_thread();
         Traces out;
         std::error_code error;
-        out.threads = static_cast<std::size_t>(
-            std::distance(fs::directory_iterator{"/proc/self/task", error}, fs::directory_iterator{}));
+        out.threads = thread_count();
+        out.children = child_count();
         for (fs::directory_iterator at{"/proc/self/fd", error}, end; !error && at != end; at.increment(error)) {
             std::error_code gone;  // the descriptor of this very listing
             const auto target = fs::read_symlink(at->path(), gone).string();
@@ -55,18 +84,34 @@ struct Traces {
         return out;
     }
 
+    /// This state with the threads, descriptors and signal handlers that a language runtime has added in
+    /// `warm`. A runtime may add a few more at any time, but fewer than one for every second of the next
+    /// `instances`.
+    [[nodiscard]] Traces with_runtime(const Traces& warm, std::size_t instances) const {
+        constexpr std::size_t few = 8;
+        auto out = *this;
+        // Go's garbage collector starts up to one thread for each processor.
+        out.threads = warm.threads + std::min(instances / 2, few + std::thread::hardware_concurrency());
+        out.handlers = warm.handlers;
+        out.spare_descriptors_ = opened_in(warm).size() + std::min(instances / 2, few);
+        return out;
+    }
+
     /// Describes the differences in `later`; empty if there are none.
     [[nodiscard]] std::string left_by(const Traces& later) const {
         std::string out;
         const auto add = [&out](const std::string& change) { out += (out.empty() ? "" : "; ") + change; };
         if (later.threads > threads)
             add(std::to_string(later.threads - threads) + " threads are still running");
-        constexpr std::size_t most_listed = 5;
-        std::size_t opened = 0;
-        for (const auto& descriptor : later.descriptors)
-            if (descriptors.count(descriptor) == 0 && ++opened <= most_listed)
-                add("descriptor " + descriptor + " is open");
-        if (opened > most_listed) add(std::to_string(opened - most_listed) + " more descriptors are open");
+        if (later.children > children)
+            add(std::to_string(later.children - children) +
+                " child processes are still running or were never waited for");
+        if (const auto opened = opened_in(later); opened.size() > spare_descriptors_) {
+            const auto listed = std::min<std::size_t>(opened.size(), 5);
+            for (std::size_t i = 0; i < listed; ++i) add("descriptor " + opened[i] + " is open");
+            if (opened.size() > listed)
+                add(std::to_string(opened.size() - listed) + " more descriptors are open");
+        }
         if (later.exhausted) add("every descriptor of the process is open");
         for (const auto& descriptor : descriptors)
             if (!later.exhausted && later.descriptors.count(descriptor) == 0)
@@ -80,6 +125,14 @@ struct Traces {
     }
 
 private:
+    std::size_t spare_descriptors_ = 0;
+
+    [[nodiscard]] std::vector<std::string> opened_in(const Traces& later) const {
+        std::vector<std::string> opened;
+        std::set_difference(later.descriptors.begin(), later.descriptors.end(), descriptors.begin(),
+                            descriptors.end(), std::back_inserter(opened));
+        return opened;
+    }
     // TSan starts a thread of its own together with the program's second thread. It must not count as a leak.
     static void start_sanitizer_thread() {
         static std::once_flag once;

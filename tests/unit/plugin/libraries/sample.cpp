@@ -41,7 +41,6 @@ public:
         if (mode_ == "bad-config") throw conductor::Failure(CONDUCTOR_BAD_CONFIG, "no such thing");
         if (mode_ == "hang-in-create") hang();
         if (mode_ == "leaves-descriptor") (void)::dup(0);
-        if (mode_ == "leaves-handler") ::signal(SIGUSR2, SIG_IGN);
         if (mode_ == "leaves-thread")
             std::thread{[] { std::this_thread::sleep_for(std::chrono::minutes{5}); }}.detach();
         if (mode_ == "leaves-memory-in-bulk") (new std::string)->reserve(std::size_t{1} << 20U);
