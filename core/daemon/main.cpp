@@ -85,9 +85,10 @@ std::vector<std::string> known_networks(const plugin::NetworkProviders& provider
 /// The functions share the providers with those of a reload. Only one thread reads the configuration at a time.
 void add_networks(config::Dependencies& deps) {
     const auto providers = std::make_shared<plugin::NetworkProviders>();
-    deps.choose_providers = [providers](const config::Resolved& values, const config::PluginTables& tables) {
+    deps.choose_providers = [providers](const config::Resolved& values, const config::PluginTables& tables,
+                                        bool starts) {
         return providers->choose(plugin::Registry{plugin::registry_settings(values)}, values, tables,
-                                 values.text("network"));
+                                 values.text("network"), starts);
     };
     deps.profile = [providers](const std::string& name) {
         return plugin::read_network(name, providers->all());

@@ -9,9 +9,12 @@ target_compile_definitions(conductor_plugin PRIVATE BOOST_DLL_USE_STD_FS)
 # HTTP for plugins. A separate library, so that code which only inspects plugins does not need Asio.
 conductor_module(plugin_http SOURCES blocking_http.cpp LINK conductor_base conductor_http conductor_sdk)
 
-# Lookup of network profiles; separate for the same reason.
+# The rights of a plugin that runs outside a daemon.
+conductor_module(plugin_rights SOURCES account.cpp rehearsal.cpp withheld_variables.cpp LINK conductor_base conductor_config)
+
+# Lookup of network profiles; separate because it needs Asio too.
 conductor_module(plugin_networks SOURCES network_lookup.cpp profile_plugins.cpp profile_text.cpp
-  LINK conductor_plugin conductor_asio)
+  LINK conductor_plugin conductor_plugin_rights conductor_asio)
 
 # Both ends of a plugin's own process.
 conductor_module(plugin_isolation
@@ -21,5 +24,6 @@ conductor_module(plugin_isolation
 
 conductor_rarely_run(conductor_plugin_isolation)
 conductor_rarely_run(conductor_plugin_networks)
+conductor_rarely_run(conductor_plugin_rights)
 conductor_rarely_run(conductor_plugin)
 conductor_rarely_run(conductor_plugin_http)

@@ -72,13 +72,13 @@ const TomlEntry* secret_source(const TomlNode& node) {
                                                                                                   : nullptr;
 }
 
-Converted read_secret(const OptionSpec& spec, const TomlEntry& source) {
+Converted read_secret(const OptionSpec& spec, const TomlEntry& source, const config::Environment& variables) {
     const auto& name = std::get<std::string>(source.node.content);
     std::string secret;
     if (source.key == "env") {
-        const char* found = std::getenv(name.c_str());
-        if (found == nullptr) return ErrorText{"the variable " + name + " is not set"};
-        secret = found;
+        const auto found = variables.find(name);
+        if (found == variables.end()) return ErrorText{"the variable " + name + " is not set"};
+        secret = found->second;
     } else {
         std::ifstream in{name, std::ios::binary};
         secret.resize(secret_limit + 1);
@@ -105,9 +105,11 @@ Converted convert_text(const OptionSpec& spec, const TomlNode& node,
                                config::suggestion(*string, names, ";") + " choose from: " + text::join(names));
 }
 
-Converted convert(const OptionSpec& spec, const TomlNode& node, const std::vector<std::string>& endpoints) {
+Converted convert(const OptionSpec& spec, const TomlNode& node, const std::vector<std::string>& endpoints,
+                  const config::Environment& variables) {
     if (const auto* source = secret_source(node))
-        return spec.secret ? read_secret(spec, *source) : ErrorText{"is not a secret; write the value itself"};
+        return spec.secret ? read_secret(spec, *source, variables)
+                           : ErrorText{"is not a secret; write the value itself"};
     if (spec.secret)
         return ErrorText{R"(a secret must not be written here; use { file = "…" } or { env = "…" })"};
 
@@ -175,14 +177,15 @@ TomlNode option_from_text(const OptionSpec& spec, const std::string& text) {
 Result<OptionValues, std::vector<std::string>> check_options(const std::string& subject, const Place& place,
                                                              const Descriptor& descriptor,
                                                              const std::vector<TomlEntry>& given,
-                                                             const std::vector<std::string>& endpoints) {
+                                                             const std::vector<std::string>& endpoints,
+                                                             const config::Environment& variables) {
     OptionValues out;
     std::vector<std::string> problems;
     const auto report = [&](const Place& where, const std::string& problem) {
         problems.push_back(to_prefix(where) + subject + ": " + problem);
     };
     const auto add = [&](const OptionSpec& spec, const TomlNode& node, const Place& where) {
-        auto value = convert(spec, node, endpoints);
+        auto value = convert(spec, node, endpoints, variables);
         if (!value) return report(where, spec.key + ": " + value.error().text);
         if (spec.secret) out.secrets.push_back(std::get<std::string>(*value));
         out.values[spec.key].push_back(std::move(*value));

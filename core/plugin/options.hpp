@@ -9,6 +9,7 @@
 #include <variant>
 #include <vector>
 
+#include "core/conductor/config/load.hpp"
 #include "core/conductor/config/toml.hpp"
 #include "core/lib/base/result.hpp"
 #include "core/plugin/descriptor.hpp"
@@ -39,9 +40,11 @@ struct OptionValues {
 };
 
 /// `subject` names the instance in errors, such as `health "data-disk"`. Missing options get their defaults. On
-/// failure it returns all problems, each with its position in the file.
+/// failure it returns all problems, each with its position in the file. Secrets of the form `{ env = … }` come
+/// from `variables`.
 [[nodiscard]] Result<OptionValues, std::vector<std::string>> check_options(
     const std::string& subject, const Place& place, const Descriptor& descriptor,
-    const std::vector<config::TomlEntry>& given, const std::vector<std::string>& endpoints);
+    const std::vector<config::TomlEntry>& given, const std::vector<std::string>& endpoints,
+    const config::Environment& variables = config::process_environment());
 
 }  // namespace conductor::plugin

@@ -10,6 +10,7 @@
 
 #include "core/lib/base/text.hpp"
 #include "core/plugin/child.hpp"
+#include "core/plugin/rehearsal.hpp"
 #include "core/plugin/text.hpp"
 
 namespace conductor::plugin {
@@ -77,12 +78,13 @@ public:
         return to_prefix(request_.place) + subject() + " " + what;
     }
 
-    [[nodiscard]] Result<ProviderAnswers, std::vector<std::string>> ask(const Installed& found,
-                                                                        const std::string& network) const {
+    [[nodiscard]] Result<ProviderAnswers, std::vector<std::string>> ask(
+        const Installed& found, const std::string& network, const std::optional<Rehearsal>& rehearsal) const {
         const auto work = [&](int out) {
             ::dup2(STDERR_FILENO,
                    STDOUT_FILENO);  // what the plugin prints must not enter this program's output
-            for (const auto& text : answer(found, network, out)) write_record(out, Record::problem, text);
+            for (const auto& text : answer(found, network, rehearsal, out))
+                write_record(out, Record::problem, text);
             write_record(out, Record::end, {});
         };
         const auto child =
@@ -107,7 +109,11 @@ private:
 
     /// Runs in the child. Writes the steps and the answers, and returns the problems.
     [[nodiscard]] std::vector<std::string> answer(const Installed& found, const std::string& network,
-                                                  int out) const {
+                                                  const std::optional<Rehearsal>& rehearsal, int out) const {
+        const auto variables = config::process_environment();
+        if (rehearsal)
+            if (const auto dropped = rehearsal->drop_rights_and_variables(); !dropped)
+                return {problem("is not asked: " + dropped.error().text)};
         bool hung = false;
         const auto loaded = Registry::load_in_time(request_, found, hung);
         if (!loaded) return {loaded.error().text};
@@ -117,7 +123,8 @@ private:
                 (spec.required || spec.fallback || table_.options.find(spec.key) != nullptr))
                 return {problem("needs an endpoint for its option \"" + spec.key +
                                 "\", but profile plugins get none")};
-        auto options = check_options(subject(), request_.place, descriptor, table_.options.entries, {});
+        auto options =
+            check_options(subject(), request_.place, descriptor, table_.options.entries, {}, variables);
         if (!options) return options.error();
         const auto begins = [out](const char* call) { write_record(out, Record::step, call); };
         const auto answers = ask_provider(*loaded, std::move(*options), network, call_limit(), begins);
@@ -149,7 +156,7 @@ private:
 
 std::vector<std::string> NetworkProviders::choose(const Registry& registry, const config::Resolved& values,
                                                   const config::PluginTables& tables,
-                                                  const std::string& network) {
+                                                  const std::string& network, bool starts) {
     const bool first = !std::exchange(asked_, true);
     std::vector<std::string> problems;
     std::set<std::string> seen;
@@ -162,7 +169,8 @@ std::vector<std::string> NetworkProviders::choose(const Registry& registry, cons
         const auto found = registry.find(plugin.request());
         if (!found) problems.push_back(found.error().text);
         if (!found || !first) continue;
-        if (auto answers = plugin.ask(*found, network))
+        const auto rehearsal = starts ? std::nullopt : std::make_optional<Rehearsal>(values, tables);
+        if (auto answers = plugin.ask(*found, network, rehearsal))
             answered_.push_back({id, {}, std::move(*answers)});
         else
             for (const auto& problem : answers.error()) problems.push_back(problem);

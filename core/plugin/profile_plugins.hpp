@@ -16,10 +16,11 @@ class NetworkProviders {
 public:
     /// Finds the plugins that `values` lists and returns their problems. The first call also asks them for
     /// their names and for `network`; the process must have only one thread then. Later calls, at a reload,
-    /// check the libraries on disk and keep the first answers.
+    /// check the libraries on disk and keep the first answers. Unless a daemon `starts` with the answers, the
+    /// plugins run as in a rehearsal (rehearsal.hpp).
     [[nodiscard]] std::vector<std::string> choose(const Registry& registry, const config::Resolved& values,
                                                   const config::PluginTables& tables,
-                                                  const std::string& network);
+                                                  const std::string& network, bool starts);
 
     /// The plugins that have answered, then the bundled providers.
     [[nodiscard]] std::vector<NetworkProvider> all() const;

@@ -105,13 +105,14 @@ private:
     std::string help() {
         read_files();
         apply_sources();
-        for (const auto& problem : choose_providers())
+        for (const auto& problem : choose_providers(false))
             warn("the networks of a profile plugin are not listed", {{"err", problem}});
         return help_text(deps_.version, deps_.networks());
     }
 
-    [[nodiscard]] std::vector<std::string> choose_providers() const {
-        return deps_.choose_providers ? deps_.choose_providers(values_, file_) : std::vector<std::string>{};
+    [[nodiscard]] std::vector<std::string> choose_providers(bool starts) const {
+        return deps_.choose_providers ? deps_.choose_providers(values_, file_, starts)
+                                      : std::vector<std::string>{};
     }
 
     Loaded refuse_usage() {
@@ -177,7 +178,7 @@ private:
 
     void apply_profile() {
         // The other providers do not stand in for a failed plugin: their limits may be those that it replaces.
-        if (const auto failed = choose_providers(); !failed.empty()) {
+        if (const auto failed = choose_providers(!values_.flag("check-config")); !failed.empty()) {
             for (const auto& problem : failed) problems_.push_back({read_error_prefix, problem});
             file_.rejected.emplace("network.profile");
             return;

@@ -16,6 +16,7 @@
 #include "core/opstack/bindings/flashblocks.hpp"
 #include "core/opstack/bindings/node_endpoints.hpp"
 #include "core/opstack/proxy/proxy.hpp"
+#include "core/plugin/rehearsal.hpp"
 
 namespace conductor::daemon {
 
@@ -42,6 +43,9 @@ bool is_private(const boost::asio::ip::address& address) {
 
 // Many plugins check their options only when they are created. No check runs, and no observer gets an event.
 Problems plugin_problems(const config::Settings& settings) {
+    // This process stands for the daemon, so it keeps the variables and withholds them from a plugin's process.
+    if (const auto dropped = plugin::Rehearsal{settings.values, settings.plugins}.drop_rights(); !dropped)
+        return {dropped.error().text};
     // Both are leaked, because a plugin that hangs may still use them.
     static auto& core = *new boost::asio::io_context;
     static PluginManager* manager = nullptr;

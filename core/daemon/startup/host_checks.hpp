@@ -10,6 +10,7 @@
 namespace conductor::daemon {
 
 /// For `--check-config`: the problems that would end a start. Loads the configured plugins, as a start does.
+/// A process of root first becomes the service's user, and reads certificates and tokens as that user.
 [[nodiscard]] std::vector<std::string> startup_problems(const config::Settings& settings);
 
 /// One problem for each listen address that this host does not have. Host names are not checked.

@@ -1,9 +1,5 @@
 // `recover`: rewrites the Raft configuration in the data directory of a stopped survivor
 // (docs/recovery.md#a-majority-is-gone-for-good).
-#include <grp.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include <algorithm>
 #include <filesystem>
 #include <ostream>
@@ -11,6 +7,7 @@
 #include "core/conductor/chain_log/data_directory.hpp"
 #include "core/lib/base/json_view.hpp"
 #include "core/lib/base/text.hpp"
+#include "core/plugin/account.hpp"
 #include "core/tools/cluster_view/member_query.hpp"
 #include "core/tools/conductorctl/cluster/session.hpp"
 #include "core/tools/conductorctl/commands.hpp"
@@ -39,10 +36,9 @@ std::filesystem::path survivor_directory(const Context& context, const config::L
 
 // The daemon could not write to files that root creates.
 void become_owner_of(const std::filesystem::path& directory) {
-    struct stat vote{};
-    if (::geteuid() != 0 || ::stat((directory / "vote").c_str(), &vote) != 0 || vote.st_uid == 0) return;
-    if (::setgroups(0, nullptr) != 0 || ::setgid(vote.st_gid) != 0 || ::setuid(vote.st_uid) != 0)
-        throw CommandError{"cannot become the owner of " + directory.string()};
+    if (const auto owner = plugin::owner_unless_root(directory / "vote"))
+        if (const auto changed = plugin::become(*owner); !changed)
+            throw CommandError{directory.string() + ": " + changed.error().text};
 }
 
 // No option skips this check: a member that is alive could form a second cluster.

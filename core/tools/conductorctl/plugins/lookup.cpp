@@ -35,6 +35,21 @@ ChosenLibrary choose(const Context& context, const std::string& plugin) {
                        "conductorctl plugin list"};
 }
 
+plugin::Rehearsal rehearsal_of(const Context& context) {
+    const auto settings = context.local_daemon().settings;
+    return {settings.values, settings.plugins};
+}
+
+Result<const plugin::Library*, ErrorText> load_for_rehearsal(const plugin::Rehearsal& rehearsal,
+                                                             const ChosenLibrary& chosen) {
+    const auto notes = plugin::read_notes(chosen.file);
+    if (!notes) return notes.error();
+    const auto copy = plugin::copy_library(chosen.file);
+    if (!copy) return copy.error();
+    if (const auto dropped = rehearsal.drop_rights_and_variables(); !dropped) return dropped.error();
+    return plugin::load_library(*copy, *notes);
+}
+
 std::string refusal(const Context& context, const ChosenLibrary& chosen) {
     const auto registry = registry_of(context);
     std::string reason;

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "core/plugin/registry.hpp"
+#include "core/plugin/rehearsal.hpp"
 #include "core/tools/conductorctl/context.hpp"
 
 namespace conductor::conductorctl {
@@ -20,6 +21,13 @@ struct ChosenLibrary {
 };
 /// Throws if there is no such library.
 [[nodiscard]] ChosenLibrary choose(const Context& context, const std::string& plugin);
+
+[[nodiscard]] plugin::Rehearsal rehearsal_of(const Context& context);
+
+/// For a child process: gives up the rights that the daemon lacks, and loads the library. It copies the file
+/// before that, so the service's user need not be able to read it.
+[[nodiscard]] Result<const plugin::Library*, ErrorText> load_for_rehearsal(const plugin::Rehearsal& rehearsal,
+                                                                           const ChosenLibrary& chosen);
 
 /// Why this host's daemon would load none of the chosen plugins; empty if it would load one.
 [[nodiscard]] std::string refusal(const Context& context, const ChosenLibrary& chosen);

@@ -67,10 +67,8 @@ Table metrics_of(const plugin::Descriptor& descriptor) {
 }
 
 /// Loads the library and describes the chosen plugins. Runs in the child process.
-std::string declared(const ChosenLibrary& chosen, Format format) {
-    const auto notes = plugin::read_notes(chosen.file);
-    if (!notes) return {};
-    const auto library = plugin::load_library(chosen.file, *notes);
+std::string declared(const plugin::Rehearsal& rehearsal, const ChosenLibrary& chosen, Format format) {
+    const auto library = load_for_rehearsal(rehearsal, chosen);
     if (!library)
         return format == Format::json ? json::Object{}.add("error", library.error().text).text()
                                       : "error: " + library.error().text + "\n";
@@ -111,9 +109,12 @@ int plugin_inspect(const Context& context) {
                    plugin::sanitize_text(note.version), plugin::abi_of(note)});
     const auto refused = refusal(context, chosen);
     plugin::ChildResult child;
-    if (context.has("--options"))
-        child = plugin::in_child([&](int out) { plugin::write_all(out, declared(chosen, context.format)); },
-                                 inspect_timeout);
+    if (context.has("--options")) {
+        const auto rehearsal = rehearsal_of(context);
+        child = plugin::in_child(
+            [&](int out) { plugin::write_all(out, declared(rehearsal, chosen, context.format)); },
+            inspect_timeout);
+    }
 
     if (context.json()) {
         json::Object object;

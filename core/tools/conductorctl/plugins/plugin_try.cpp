@@ -67,10 +67,21 @@ control::Finding send_test_event(plugin::Instance& instance, Duration limit, con
     return {control::CheckStatus::healthy, {}, {}, "it has taken the test event"};
 }
 
-control::Finding run_once(const Context& context, const ChosenLibrary& chosen, const plugin::Note& note,
+plugin::LoadedPlugin load_plugin(const plugin::Rehearsal& rehearsal, const ChosenLibrary& chosen,
+                                 const std::string& id) {
+    const auto library = load_for_rehearsal(rehearsal, chosen);
+    if (!library) throw CommandError{"plugin \"" + id + "\" cannot be loaded: " + library.error().text};
+    const auto descriptor = std::ranges::find((*library)->plugins, id, &plugin::Descriptor::id);
+    if (descriptor == (*library)->plugins.end())
+        throw CommandError{"its library has changed while it was read"};
+    return {*library, &*descriptor, chosen.bundled};
+}
+
+control::Finding run_once(const Context& context, const plugin::Rehearsal& rehearsal,
+                          const ChosenLibrary& chosen, const plugin::Note& note,
                           const config::PluginInstance& table, const config::Settings& settings) {
-    const auto loaded = value_or_fail(
-        plugin::Registry::load({note.id, note.kind, "it", {}, {}}, {chosen.file, note, chosen.bundled}));
+    const auto variables = config::process_environment();  // the secrets are about to be removed from it
+    const auto loaded = load_plugin(rehearsal, chosen, note.id);
     const auto endpoints = opstack::endpoints_of(settings);
     if (!endpoints) throw CommandError{text::join(endpoints.error(), "; ")};
     std::vector<std::string> names;
@@ -78,7 +89,7 @@ control::Finding run_once(const Context& context, const ChosenLibrary& chosen, c
     auto given = options_from_set(*loaded.library, *loaded.descriptor, context.list("--set"));
     for (const auto& entry : table.options.entries)
         if (std::ranges::count(given, entry.key, &config::TomlEntry::key) == 0) given.push_back(entry);
-    auto options = plugin::check_options("--set", {}, *loaded.descriptor, given, names);
+    auto options = plugin::check_options("--set", {}, *loaded.descriptor, given, names, variables);
     if (!options) throw CommandError{text::join(options.error(), "; ")};
     const auto needed = needed_endpoints(*endpoints, *options, *loaded.descriptor);
 
@@ -124,10 +135,11 @@ int plugin_try(const Context& context) {
     std::vector<std::string> verdicts;
     for (const auto& note : chosen.notes) {
         if (note.kind != (has_checks ? CONDUCTOR_HEALTH_CHECK : CONDUCTOR_OBSERVER)) continue;
+        const plugin::Rehearsal rehearsal{settings.values, settings.plugins};
         const auto work = [&](int out) {
             try {
-                plugin::write_all(out,
-                                  finding_json(note.id, run_once(context, chosen, note, configured, settings)));
+                plugin::write_all(out, finding_json(note.id, run_once(context, rehearsal, chosen, note,
+                                                                      configured, settings)));
             } catch (const CommandError& error) {
                 plugin::write_all(out, json::Object{}.add("error", error.what()).text());
             }

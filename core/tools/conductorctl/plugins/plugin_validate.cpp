@@ -51,16 +51,14 @@ ValidationResult decoded(const std::string& written) {
     return out;
 }
 
-void validate_in_child(int out, const ChosenLibrary& chosen, const std::string& id,
-                       const std::vector<std::string>& values) {
+void validate_in_child(int out, const plugin::Rehearsal& rehearsal, const ChosenLibrary& chosen,
+                       const std::string& id, const std::vector<std::string>& values) {
     const auto begins = [out](const std::string& name) { plugin::write_all(out, encoded('b', {name})); };
     const auto ended = [out](const RuleResult& step) {
         plugin::write_all(out, encoded('e', {step.name, step.problem, step.note}));
     };
     begins("it can be mapped");
-    const auto notes = plugin::read_notes(chosen.file);
-    const auto library = notes ? plugin::load_library(chosen.file, *notes)
-                               : Result<const plugin::Library*, ErrorText>{notes.error()};
+    const auto library = load_for_rehearsal(rehearsal, chosen);
     ended({"it can be mapped", library ? "" : library.error().text, {}});
     if (library) {
         const auto& plugins = (*library)->plugins;
@@ -77,11 +75,12 @@ void validate_in_child(int out, const ChosenLibrary& chosen, const std::string& 
 int plugin_validate(const Context& context) {
     const auto chosen = choose(context, context.value("PLUGIN"));
     const auto limit = std::chrono::ceil<std::chrono::milliseconds>(context.duration("--limit"));
+    const auto rehearsal = rehearsal_of(context);
     std::size_t problems = 0;
     Table table{{"plugin", "check", "result", "detail"}};
     for (const auto& note : chosen.notes) {
         const auto end = plugin::in_child(
-            [&](int out) { validate_in_child(out, chosen, note.id, context.list("--set")); }, limit);
+            [&](int out) { validate_in_child(out, rehearsal, chosen, note.id, context.list("--set")); }, limit);
         auto result = decoded(end.written);
         if (!result.finished)
             result.lines.push_back(

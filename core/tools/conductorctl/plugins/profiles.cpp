@@ -21,7 +21,8 @@ using Facts = std::map<std::string, std::string>;  // `facts.chain_id` → text
 std::vector<plugin::NetworkProvider> providers_of(const Context& context, const std::string& network) {
     const auto settings = context.local_daemon().settings;
     plugin::NetworkProviders providers;
-    const auto problems = providers.choose(registry_of(context), settings.values, settings.plugins, network);
+    const auto problems =
+        providers.choose(registry_of(context), settings.values, settings.plugins, network, false);
     if (!problems.empty()) throw CommandError{text::join(problems, "; ")};
     return providers.all();
 }
