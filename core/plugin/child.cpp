@@ -15,6 +15,7 @@
 #include <memory>
 
 #include "core/plugin/descendants.hpp"
+#include "core/plugin/ordinary_signals.hpp"
 
 namespace conductor::plugin {
 namespace {
@@ -84,20 +85,19 @@ std::size_t count_survivors() {
 /// cannot do that itself, because it may have other children, such as those of a script that ends with `exec`.
 [[noreturn]] void run_keeper(const std::function<void()>& work, Clock::time_point until, Ending& ending) {
     sigset_t signals;
-    sigset_t callers_mask;
     ::sigemptyset(&signals);
     for (const int number : {SIGCHLD, SIGTERM, SIGINT, SIGQUIT}) ::sigaddset(&signals, number);
     // The daemon and `nohup` ignore SIGHUP, but a blocked signal would arrive nevertheless.
     struct sigaction hangup{};
     if (::sigaction(SIGHUP, nullptr, &hangup) == 0 && hangup.sa_handler != SIG_IGN)
         ::sigaddset(&signals, SIGHUP);
-    ::sigprocmask(SIG_BLOCK, &signals, &callers_mask);
+    ::sigprocmask(SIG_BLOCK, &signals, nullptr);
     ::signal(SIGCHLD, SIG_DFL);
     ::prctl(PR_SET_PDEATHSIG, SIGTERM);
     ::prctl(PR_SET_CHILD_SUBREAPER, 1);
     const pid_t child = ::fork();
     if (child == 0) {
-        ::sigprocmask(SIG_SETMASK, &callers_mask, nullptr);
+        use_ordinary_signals({});
         ::prctl(PR_SET_PDEATHSIG, SIGKILL);
         work();
         ::_exit(returned);

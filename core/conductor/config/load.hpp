@@ -43,9 +43,8 @@ struct Dependencies {
     Environment environment;
     Files files;
     /// Called first, with the options that no profile has changed yet: chooses the providers behind the next
-    /// three functions. Returns the problems of the plugins in `plugins.profiles`. `starts` is false for --help
-    /// and
-    /// --check-config. May be null.
+    /// three functions. Returns the problems of the plugins in `plugins.profiles`. `starts` is false for
+    /// `--help` and `--check-config`. May be null.
     std::function<std::vector<std::string>(const Resolved& values, const PluginTables& tables, bool starts)>
         choose_providers;
     /// The profile of a network. If null, network names are not checked.

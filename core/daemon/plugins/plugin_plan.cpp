@@ -10,6 +10,7 @@
 #include "core/daemon/plugins/plugin_log.hpp"
 #include "core/lib/runtime/logging.hpp"
 #include "core/plugin/isolation/isolated_library.hpp"
+#include "core/plugin/withheld_variables.hpp"
 
 namespace conductor::daemon {
 
@@ -37,15 +38,6 @@ bool is_gate(const opstack::PluginRequest& request) {
     return request.kind == CONDUCTOR_HEALTH_CHECK && !is_advice(request);
 }
 
-void add_secret_variables(const config::TomlNode& node, std::set<std::string>& names) {
-    if (const auto* items = node.as<config::TomlArray>())
-        for (const auto& item : *items) add_secret_variables(item, names);
-    if (const auto* table = node.as<config::TomlTable>())
-        if (const auto* source = table->find("env");
-            source != nullptr && source->node.as<std::string>() != nullptr)
-            names.insert(*source->node.as<std::string>());
-}
-
 /// Resolves each requested plugin and collects all problems.
 class PlanBuilder {
 public:
@@ -64,8 +56,6 @@ public:
         for (const auto& [name, endpoint] : out_.endpoints) endpoints_.push_back(name);
         for (const auto& table : settings_.plugins.endpoints) out_.endpoint_tables.insert(table.name);
         out_.values = settings_.values;
-        for (const auto& profile : out_.profiles) note_secrets(profile);
-        for (const auto& request : *requests) note_secrets(request.instance);
         if (context_.running == nullptr) prepare_start(*requests);
         for (const auto& name : opstack::advice_in_place_of_gates(settings_))
             logging::warn(
@@ -129,9 +119,9 @@ private:
         const bool gates = is_gate(request);
         const std::pair key{checked.copy->original, gates};
         if (!isolated_.contains(key))
-            isolated_.emplace(
-                key, process_for({context_.child_program, checked.copy, secret_variables_, bundled, gates},
-                                 checked.notes));
+            isolated_.emplace(key, process_for({context_.child_program, checked.copy,
+                                                plugin::secret_variables(settings_.plugins), bundled, gates},
+                                               checked.notes));
         const auto& isolated = isolated_.at(key);
         const auto& library = *isolated.library;
         if (!library.copy->same_as(*checked.copy))
@@ -174,11 +164,6 @@ private:
         struct stat file{};
         return ::stat(found.file.c_str(), &file) == 0 &&
                context_.crashes.excluded(found.note.id, file.st_ctime);
-    }
-
-    void note_secrets(const config::PluginInstance& instance) {
-        for (const auto& option : instance.options.entries)
-            add_secret_variables(option.node, secret_variables_);
     }
 
     void add_loaded(const opstack::PluginRequest& request, const plugin::LoadedPlugin& loaded,
@@ -232,7 +217,6 @@ private:
     /// By file, and by whether the process runs gates.
     std::map<std::pair<std::filesystem::path, bool>, plugin::isolation::Isolated> isolated_;
     std::set<std::filesystem::path> uncopied_;
-    std::set<std::string> secret_variables_;
     PluginPlan out_;
     Problems problems_;
     std::vector<std::string> endpoints_;

@@ -14,6 +14,7 @@
 #include "core/plugin/isolation/init_process.hpp"
 #include "core/plugin/isolation/messages.hpp"
 #include "core/plugin/isolation/process.hpp"
+#include "core/plugin/ordinary_signals.hpp"
 #include "core/plugin/process_guard.hpp"
 
 namespace conductor::plugin::isolation {
@@ -137,31 +138,10 @@ private:
     TimerThread loop_;
 };
 
-// A signal to the whole service must leave the process running until the daemon has told its last events. A
-// program inherits blocked and ignored signals, but no handler, so the process catches these signals instead.
-void outlive_signals() {
-    static const pid_t own = ::getpid();
-    struct sigaction action{};
-    action.sa_flags = SA_RESTART | SA_ONSTACK;
-    action.sa_handler = [](int number) {
-        if (::getpid() == own) return;
-        ::signal(number, SIG_DFL);  // in a fork
-        ::raise(number);
-    };
-    for (int number = 1; number < NSIG; ++number) {
-        struct sigaction inherited{};
-        ::sigaction(number, nullptr, &inherited);
-        if (inherited.sa_handler == SIG_IGN || number == SIGTERM || number == SIGINT || number == SIGQUIT)
-            ::sigaction(number, &action, nullptr);
-    }
-    sigset_t none;
-    ::sigemptyset(&none);
-    ::sigprocmask(SIG_SETMASK, &none, nullptr);
-}
-
 void prepare_process(bool bundled) {
     ::prctl(PR_SET_NAME, std::string{child_name}.c_str());
-    outlive_signals();
+    // A signal to the whole service must leave it running until the daemon has told its last events.
+    use_ordinary_signals({SIGTERM, SIGINT, SIGQUIT});
     for (const int fd : {channel_fd, library_fd}) ::fcntl(fd, F_SETFD, FD_CLOEXEC);
     if (const OwnedFd null{::open("/dev/null", O_RDONLY | O_CLOEXEC)}; null.get() >= 0)
         ::dup2(null.get(), STDIN_FILENO);

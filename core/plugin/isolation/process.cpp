@@ -5,23 +5,15 @@
 #include <sys/socket.h>
 #include <sys/wait.h>
 
-#include <algorithm>
 #include <array>
 #include <csignal>
 #include <cstring>
 
 #include "core/plugin/isolation/init_process.hpp"
+#include "core/plugin/withheld_variables.hpp"
 
 namespace conductor::plugin::isolation {
 namespace {
-
-// The options of the OP Stack's programs contain keys and secret URLs. The others belong to the daemon's
-// dealings with systemd. The rest stays, because a plugin may read variables of its own.
-bool is_withheld(std::string_view name) {
-    return std::ranges::any_of(std::array{"OP_", "CONDUCTORCTL_", "NOTIFY_SOCKET", "WATCHDOG_", "LISTEN_FD",
-                                          "LISTEN_PID", "JOURNAL_STREAM"},
-                               [name](const char* start) { return name.starts_with(start); });
-}
 
 std::vector<char*> child_environment(const Launch& launch) {
     std::vector<char*> out;
