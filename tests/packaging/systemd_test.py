@@ -114,7 +114,7 @@ class UnderSystemd(PluginHostsTest):
 
         for language in (GO, RUST):
             drop_in(language.name, language.plugin)
-            self.assertIn("as conductord", members[0].shell("conductorctl plugin try l1-age 2>&1"))
+            self.assertIn("as user conductord", members[0].shell("conductorctl plugin try l1-age 2>&1"))
             await_healthy()
             drop_in(f"{language.name}-bugs", language.plugin)
             for member in members:
