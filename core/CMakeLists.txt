@@ -79,7 +79,7 @@ function(conductor_module name)
 endfunction()
 
 foreach(module IN ITEMS
-    lib/base lib/runtime lib/tls lib/auth lib/http lib/process_metrics
+    lib/base lib/resources lib/runtime lib/tls lib/auth lib/http lib/process_metrics
     lib/raft/consensus lib/raft/wire lib/raft/storage lib/raft/transport lib/raft/node
     conductor/metrics conductor/config conductor/payload conductor/peer_status conductor/control
     conductor/report conductor/member conductor/chain_log conductor/rpc

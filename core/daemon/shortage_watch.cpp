@@ -3,7 +3,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "core/lib/base/resources.hpp"
+#include "core/lib/resources/resources.hpp"
 #include "core/lib/runtime/logging.hpp"
 
 namespace conductor::daemon {

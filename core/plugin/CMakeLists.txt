@@ -3,7 +3,7 @@ conductor_module(plugin
     leader_transfer.cpp library.cpp library_copy.cpp linked_files.cpp network_profile.cpp note.cpp observer.cpp options.cpp
     ordinary_signals.cpp process_guard.cpp registry.cpp rpc_client.cpp sequencer_driver.cpp services.cpp stored_blocks.cpp text.cpp
     timer_thread.cpp trust.cpp worker.cpp
-  LINK conductor_base conductor_config conductor_sdk Boost::headers OpenSSL::Crypto Threads::Threads ${CMAKE_DL_LIBS})
+  LINK conductor_base conductor_resources conductor_config conductor_sdk Boost::headers OpenSSL::Crypto Threads::Threads ${CMAKE_DL_LIBS})
 # Without this definition Boost.DLL requires Boost.Filesystem.
 target_compile_definitions(conductor_plugin PRIVATE BOOST_DLL_USE_STD_FS)
 

@@ -22,11 +22,11 @@
 
 #include "core/lib/base/json_view.hpp"
 #include "core/lib/base/json_write.hpp"
-#include "core/lib/base/resources.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/lib/http/client.hpp"
 #include "core/lib/http/endpoint.hpp"
 #include "core/lib/http/url_secrets.hpp"
+#include "core/lib/resources/resources.hpp"
 
 namespace conductor::plugin {
 

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/lib/base/resources.hpp"
+#include "core/lib/resources/resources.hpp"
 #include "core/plugin/process_guard.hpp"
 
 namespace conductor::plugin {

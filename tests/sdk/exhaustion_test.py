@@ -3,7 +3,6 @@ import os
 import random
 import shutil
 import tempfile
-import time
 import unittest
 from pathlib import Path
 
@@ -28,9 +27,9 @@ class Exhaustion(PluginHostsTest):
                 host.program, host.wrapper = program, ["setpriv", f"--reuid={user}", f"--regid={user}", "--clear-groups"]
         return hosts
 
-    def limit(self, host, resource, value, pid=None):
+    def limit(self, host, resource, value):
         """Sets the soft limit."""
-        run(*host.wrapper, "prlimit", f"--pid={pid or host.daemon.pid}", f"--{resource}={value}:")
+        run(*host.wrapper, "prlimit", f"--pid={host.daemon.pid}", f"--{resource}={value}:")
 
     def go_through_everything(self, hosts, limit, lift):
         for host in hosts.all:
@@ -75,19 +74,29 @@ class Exhaustion(PluginHostsTest):
             self.limit(host, "nofile", min(set(range(len(used) + 1)) - used))
         self.go_through_everything(hosts, "descriptors", lambda host: self.limit(host, "nofile", 1024))
 
+    def test_a_script_that_fails_without_free_tasks_has_no_result(self):
+        host = self.cluster(1, PEERS_RPC="")[1]
+        table = script(host, "gate", f"test ! -e {host.folder}/fails || exit 2", "gate")
+        (host.folder / "conf.d/drop-in.toml").write_text(table.replace("options", 'hold_for = "1h"\noptions'))
+        host.start()
+        eventually(lambda: self.check(host, "gate")["verdict"] == "healthy")
+        self.limit(host, "nproc", 1)
+        (host.folder / "fails").touch()
+        eventually(lambda: "limit of tasks" in self.check(host, "gate").get("error", ""))
+        self.assertEqual(self.check(host, "gate")["verdict"], "healthy")
+        self.limit(host, "nproc", 4000)
+        eventually(lambda: self.check(host, "gate")["verdict"] == "unhealthy")
+
     @unittest.skipIf(os.getuid() != 0, "it needs a user that has no other tasks")
     def test_advice_is_ended_before_it_takes_the_last_task_from_a_gate(self):
         host = self.cluster(1, PEERS_RPC="")[1]
         self.install(build_faulty(self.enterContext(tempfile.TemporaryDirectory(prefix="conductor-exhaustion-"))) / "faulty.so")
         host.wrapper = ["prlimit", "--nproc=150", *host.wrapper]
         (host.folder / "conf.d/drop-in.toml").write_text(
-            faulty("zombies", keys=QUICK) + script(host, "gate", "true | true", "gate").replace("options", 'hold_for = "2s"\noptions'))
+            faulty("zombies", keys=QUICK) + script(host, "gate", "true | true", "gate").replace("options", 'hold_for = "5s"\noptions'))
         host.start()
-        began = time.monotonic()
-        while "pause=2s" not in host.log():
-            self.assertNotEqual(self.check(host, "gate")["verdict"], "unhealthy")
-            self.assertLess(time.monotonic() - began, 60)
-            time.sleep(0.1)
+        eventually(lambda: "pause=4s" in host.log())
+        self.assertNotIn("reports an unhealthy sequencer", host.log())
         self.assertRegex(host.log(), "plugin=mine.*when the daemon's limit of tasks was reached")
         eventually(lambda: len(descendants(host.daemon.pid)) < 10)
 

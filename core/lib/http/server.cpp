@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "core/lib/base/check.hpp"
-#include "core/lib/base/resources.hpp"
 #include "core/lib/http/connection.hpp"
+#include "core/lib/resources/resources.hpp"
 #include "core/lib/runtime/clock.hpp"
 #include "core/lib/runtime/deadline.hpp"
 #include "core/lib/runtime/errno_text.hpp"

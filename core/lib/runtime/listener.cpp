@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <boost/asio/ip/v6_only.hpp>
 
-#include "core/lib/base/resources.hpp"
+#include "core/lib/resources/resources.hpp"
 
 namespace conductor {
 

@@ -3,7 +3,9 @@
 #include <algorithm>
 
 #include "core/lib/base/text.hpp"
+#include "core/lib/resources/resources.hpp"
 #include "core/plugin/isolation/supervisor.hpp"
+#include "core/plugin/isolation/usage.hpp"
 
 namespace conductor::plugin::isolation {
 namespace {
@@ -44,7 +46,17 @@ private:
     }
 
     static conductor_status judge(void* self, const conductor_call* call, conductor_finding* out) {
+        // The daemon notices a shortage shortly before it ends the process that has caused it.
+        const auto recently = SteadyTime::clock::now() - std::chrono::seconds{1};
         const auto returned = forward(self, Judge{}, call);
+        // A shell that cannot fork exits with 2, which means unhealthy. That says nothing about the sequencer,
+        // and would let advice that leaks processes move leadership.
+        if (returned.finding.status == control::CheckStatus::unhealthy &&
+            (tasks_ran_out_since(recently) || !has_free_tasks(tasks_of_a_script)))
+            return status_of(
+                {0, CONDUCTOR_INTERNAL,
+                 "it has failed while the limit of tasks was exhausted: " + returned.finding.detail},
+                *call);
         out->verdict = static_cast<std::uint32_t>(returned.finding.status);
         out->fault_class = static_cast<std::uint32_t>(returned.finding.fault);
         out->since_unix_ns = returned.finding.since_unix.count();

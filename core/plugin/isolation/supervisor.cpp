@@ -7,8 +7,8 @@
 #include <algorithm>
 
 #include "core/lib/base/go_duration.hpp"
-#include "core/lib/base/resources.hpp"
 #include "core/lib/base/text.hpp"
+#include "core/lib/resources/resources.hpp"
 #include "core/plugin/crash_report.hpp"
 #include "core/plugin/isolation/usage.hpp"
 

@@ -7,8 +7,8 @@
 #include <sstream>
 #include <utility>
 
-#include "core/lib/base/resources.hpp"
 #include "core/lib/base/text.hpp"
+#include "core/lib/resources/resources.hpp"
 #include "core/plugin/descendants.hpp"
 
 namespace conductor::plugin::isolation {
@@ -20,7 +20,6 @@ constexpr std::size_t task_limit = 256;
 constexpr std::size_t bundled_task_limit = 1024;
 // A process with a language's runtime and a few programs stays below this.
 constexpr std::size_t ordinary_tasks = 24;
-constexpr std::size_t tasks_kept_for_gates = 8;
 
 std::string proc_file(pid_t pid, const char* name) {
     return "/proc/" + std::to_string(pid) + "/" + name;
@@ -88,11 +87,12 @@ Usage UsageMeter::measure() {
                 usage.held = true;
         }
     }
-    if (tasks > most_tasks) return passed("had more than ", most_tasks, " threads and processes");
-    // The service may have fewer tasks than that. Advice that took the last ones would make gates fail.
+    // The service may have fewer tasks than the limit allows. Advice must not keep the last ones from the
+    // gates.
     const bool grows = tasks > std::max(ordinary_tasks, std::exchange(tasks_before_, tasks));
-    if (!launch_.gates && grows && !has_free_tasks(tasks_kept_for_gates))
+    if (!launch_.gates && grows && !has_free_tasks(tasks_of_a_script))
         return passed("had ", tasks, " threads and processes when the daemon's limit of tasks was reached");
+    if (tasks > most_tasks) return passed("had more than ", most_tasks, " threads and processes");
     if (launch_.bundled) return usage;
 
     std::size_t descriptors = 0;

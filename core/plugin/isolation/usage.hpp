@@ -11,6 +11,9 @@
 
 namespace conductor::plugin::isolation {
 
+/// With fewer free tasks than this, the programs of a check may fail.
+inline constexpr std::size_t tasks_of_a_script = 8;
+
 struct Usage {
     std::string excess{};  ///< the limit that is passed, such as `used more than 256 MiB of memory`
     bool held{false};      ///< a debugger has stopped it, or the kernel writes its core file

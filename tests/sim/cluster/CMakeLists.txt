@@ -5,7 +5,7 @@ set(CMAKE_POSITION_INDEPENDENT_CODE OFF)  # no shared library uses this code, so
 include(mutations/plant.cmake)
 include(mutations/faults.cmake)
 planted_library(sim_planted MODULES lib/raft/consensus lib/raft/storage conductor/control
-  LINK conductor_base conductor_wire conductor_peer_status ${CONDUCTOR_LEVELDB} Threads::Threads)
+  LINK conductor_base conductor_resources conductor_wire conductor_peer_status ${CONDUCTOR_LEVELDB} Threads::Threads)
 
 # The cluster itself, which tests/scenario drives with scripts.
 add_library(sim_cluster STATIC block.cpp checker.cpp model_disk.cpp nemesis.cpp network.cpp node.cpp node_control.cpp node_disk.cpp

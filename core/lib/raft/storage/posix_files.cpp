@@ -16,7 +16,7 @@
 #include <utility>
 
 #include "core/lib/base/check.hpp"
-#include "core/lib/base/resources.hpp"
+#include "core/lib/resources/resources.hpp"
 
 namespace conductor::storage {
 

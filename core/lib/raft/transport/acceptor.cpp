@@ -6,7 +6,7 @@
 #include <boost/asio/use_awaitable.hpp>
 #include <utility>
 
-#include "core/lib/base/resources.hpp"
+#include "core/lib/resources/resources.hpp"
 #include "core/lib/runtime/clock.hpp"
 #include "core/lib/runtime/connect.hpp"
 #include "core/lib/runtime/listener.hpp"

@@ -1,10 +1,11 @@
-#include "core/lib/base/resources.hpp"
+#include "core/lib/resources/resources.hpp"
 
 #include <fcntl.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
 #include <future>
 #include <mutex>
 #include <thread>
@@ -14,6 +15,8 @@ namespace conductor {
 namespace {
 
 constexpr rlim_t most_spares = 48;
+
+std::atomic<std::chrono::steady_clock::time_point> last_shortage{std::chrono::steady_clock::time_point::min()};
 
 struct Spares {
     std::mutex mutex;
@@ -67,7 +70,12 @@ bool has_free_tasks(std::size_t count) try {
         std::thread{[ended] { ended.wait(); }}.detach();  // tidy: it owns all that it uses
     return true;
 } catch (const std::system_error&) {
+    last_shortage = std::chrono::steady_clock::now();
     return false;
+}
+
+bool tasks_ran_out_since(std::chrono::steady_clock::time_point time) {
+    return last_shortage.load() >= time;
 }
 
 }  // namespace conductor

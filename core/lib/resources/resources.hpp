@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cerrno>
+#include <chrono>
 #include <cstddef>
 
 namespace conductor {
@@ -24,5 +25,7 @@ template <class Open>
 /// Whether `count` further threads can run at once. It tries, because several limits apply: that of the user,
 /// and those of all control groups above the process. It does not wait for the threads.
 [[nodiscard]] bool has_free_tasks(std::size_t count);
+/// Whether a call of has_free_tasks() has failed since that time.
+[[nodiscard]] bool tasks_ran_out_since(std::chrono::steady_clock::time_point time);
 
 }  // namespace conductor

@@ -1,0 +1,1 @@
+conductor_module(resources SOURCES resources.cpp LINK conductor_base Threads::Threads)
