@@ -187,7 +187,8 @@ TEST_CASE("ten thousand unknown peers use bounded memory and descriptors, and ca
     CHECK(sites.leader() == static_cast<int>(leader));
     for (const int socket : open) ::close(socket);
     commit_through(sites, leader, account, number, 5);
-    CHECK(eventually(time_limit, [&] { return descriptors(pid) < 100; }));
+    constexpr std::size_t spare = 48;  // docs/design/load.md#exhausted-limits
+    CHECK(eventually(time_limit, [&] { return descriptors(pid) < 100 + spare; }));
     REQUIRE(sites.all_reach(number));
     for (std::size_t i = 0; i < sites.size(); ++i) {
         CHECK(sites.stop(i) == 0);

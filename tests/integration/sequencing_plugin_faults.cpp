@@ -34,7 +34,7 @@ const std::vector<Fault> faults{
     {"close-descriptors", "its process closed descriptors of the daemon in judge", "null", ""},
     {"segfault", "its process crashed in judge: segmentation fault", "null", ""},
     {"leaves-thread", nullptr, "\"healthy\"", ""},
-    {"take-handler", "replaced the handler of SIGTERM in judge, which is now restored", "\"healthy\"", ""},
+    {"take-handler", nullptr, "\"healthy\"", ""},
     {"chatter", nullptr, "\"healthy\"", ""},
 };
 

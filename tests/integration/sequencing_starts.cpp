@@ -228,10 +228,8 @@ TEST_CASE("a library with another ABI, a false description or a link error is re
     const auto library =
         GENERATE(BadLibrary{"other_abi", "for ABI 2.0; this conductord speaks ABI 0.3"},
                  BadLibrary{"unlike_note", "differs from its note"},
-                 BadLibrary{"throws_in_create", "an exception left the plugin"},
                  BadLibrary{"short_entry", "its entry table has 8 bytes"},
                  BadLibrary{"short_descriptor", "its descriptor has 16 bytes"},
-                 BadLibrary{"short_table", "is missing, too short or has empty members"},
                  BadLibrary{"no_symbol", "has no symbol conductor_plugin_v1"},
                  BadLibrary{"misses_symbol", "undefined symbol: conductor_test_no_such_function"},
                  BadLibrary{"needs_absent", "libabsent.so: cannot open shared object file"});
@@ -241,6 +239,17 @@ TEST_CASE("a library with another ABI, a false description or a link error is re
     CHECK(logged.find(std::string{"org.example.raw."} + library.variant) != std::string::npos);
     CHECK(logged.find(library.message) != std::string::npos);
     CHECK(logged.find("failed to load plugins") != std::string::npos);
+}
+
+TEST_CASE("a check whose creation fails by a bug does not prevent the start", "[sequencing][plugins]") {
+    using Case = std::pair<std::string, std::string>;
+    const auto [variant, message] = GENERATE(Case{"throws_in_create", "an exception left the plugin"},
+                                             Case{"short_table", "is missing, too short or has empty members"});
+    PluginHost host{variant, "org.example.raw." + variant};
+    REQUIRE(host->start_daemon());
+    CHECK(host->logs("plugin does not start, and is tried again"));
+    CHECK(host->logs(message));
+    CHECK(host->daemon().stop(time_limit) == 0);
 }
 
 TEST_CASE("a plugin that hangs in its creation does not prevent the start", "[sequencing][plugins]") {

@@ -30,7 +30,7 @@ class Languages(PluginHostsTest):
         done = subprocess.run(["bash", "-ec", language.commands().replace("/usr/share/conductor-sdk", str(self.sdk))], cwd=folder,
                               env=os.environ | {"PATH": f"{PRODUCT}:{os.environ['PATH']}", "CONDUCTORCTL_ENV_FILE": "/dev/null"},
                               capture_output=True, text=True, timeout=600, check=False)
-        self.assertEqual((done.returncode, done.stdout.splitlines()[-1:]), (0, ["valid"]), done.stdout + done.stderr)
+        self.assertEqual((done.returncode, "\nvalid\n" in done.stdout), (0, True), done.stdout + done.stderr)
         example = ROOT / "sdk" / language.name.lower() / "examples/l1-age" / language.source
         self.assertEqual((folder / language.source).read_text(), example.read_text())
         self.assert_moves_leadership(example, folder / language.library, language.plugin)

@@ -88,7 +88,7 @@ TEST_CASE("the examples, built outside the tree, pass the suites of the test kit
         const auto ran = run_script("ctest --output-on-failure\n", examples(pair));
         INFO(pair.cxx << ":\n" << ran.output);
         CHECK(ran.code == 0);
-        CHECK(ran.output.find("100% tests passed, 0 tests failed out of 7") != std::string::npos);
+        CHECK(ran.output.find("100% tests passed, 0 tests failed out of 8") != std::string::npos);
     }
 }
 

@@ -16,7 +16,7 @@ RECORDS = "--record" in sys.argv
 VARYING = {"version", "unixMs", "term", "address", "servers", "membershipVersion", "clusterId", "healthReason", "checks", "pause", "head",
            "storedHead", "contains", "watchedMs", "settings", "events", "contacts", "successors", "overrideSinceMs", "blockTimeMs",
            "headAgeMs", "storedHeadAgeMs"}
-ADDED = {"relapseWaitMs", "loopbackPeers", "pluginFaults", "observers", "nodeObstacle", "nodeSeenMs"}
+ADDED = {"relapseWaitMs", "loopbackPeers", "pluginFaults", "observers", "nodeObstacle", "nodeSeenMs", "exhausted"}
 
 
 def answers(host):

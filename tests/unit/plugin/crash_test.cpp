@@ -268,7 +268,7 @@ TEST_CASE("a crash outside of plugins blames none", "[plugin][crash]") {
         std::abort();
     });
     CHECK(ended.signal == SIGABRT);
-    CHECK(ended.last_line.empty());
+    CHECK(ended.last_line.starts_with("conductord: backtrace of SIGABRT: /"));
     CHECK_FALSE(fs::exists(mark));
 }
 
