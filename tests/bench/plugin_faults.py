@@ -12,8 +12,9 @@ import time
 from pathlib import Path
 
 from common_faults import TRIES, Figure, cluster, failover, first_block, term
-from harness import fetch
-from outside import build_plugins
+from harness import ROOT, fetch
+from languages import GO, RUST
+from outside import build_plugins, run
 from plugin_hosts import children, faulty
 
 BUGS = ("crash", "spin", "hang", "exit", "memory", "descriptors", "zombies", "strays", "fat-helpers")
@@ -36,11 +37,23 @@ def configure(host, tables=""):
     host.set(CONFIG=str(path), LOG_FORMAT="logfmt")
 
 
-def with_bug(role, bug, _):
+def beside_a_gate(_):
+    return with_bug("advice", "crash", _, faulty("none", "gate", name="gate") + faulty("crash"))
+
+
+def in_language(language, _):
+    """Advice that panics and leaks processes."""
+    with tempfile.TemporaryDirectory() as folder:
+        run("bash", "-ec", f"cd {folder}\n" + language.commands_with_bugs().replace("/usr/share/conductor-sdk", str(ROOT / "sdk")))
+        shutil.copy(Path(folder, language.library), libraries())
+    return with_bug("advice", "panic", _, f'[[health]]\nname = "mine"\nplugin = "{language.plugin}"\nrole = "advice"\noptions = {{ l1 = "execution" }}\n')
+
+
+def with_bug(role, bug, _, tables=None):
     with cluster(None, configure, block_s=1) as hosts:
         before, began = term(hosts), time.time()
         for host in hosts.all:
-            configure(host, faulty(bug, role))
+            configure(host, tables or faulty(bug, role))
             host.daemon.send_signal(signal.SIGHUP)
             time.sleep(1.3)  # as an operator goes from host to host
         while time.time() < began + 64:
@@ -103,4 +116,6 @@ def cost_of_a_child(_):
 
 
 ROWS = [*((f"plugin as {role}: {bug}", functools.partial(with_bug, role, bug)) for role in ("advice", "observer", "gate") for bug in BUGS),
+        ("plugin as advice: crash beside a gate", beside_a_gate),
+        *((f"plugin in {language.name}: panic and leak", functools.partial(in_language, language)) for language in (GO, RUST)),
         ("plugins in four children", beside_children), ("plugin's own process", cost_of_a_child)]

@@ -83,7 +83,7 @@ private:
             if (kind_ != "fork") break;
             const auto pid = ::fork();
             if (pid == 0 && exits) std::exit(0);
-            while (pid == 0) ::pause();
+            if (pid == 0) ::_exit(::pause());
             if (!exits) ::kill(pid, SIGTERM);
             int status = 0;
             ::waitpid(pid, &status, 0);
