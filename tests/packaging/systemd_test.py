@@ -120,7 +120,7 @@ class UnderSystemd(PluginHostsTest):
             for member in members:
                 def journal(member=member, language=language):
                     return member.shell(f"journalctl -u conductord | grep -F {language.plugin} || true")
-                eventually(lambda: "more than 256 threads and processes" in journal())
+                eventually(lambda: "its process had more than" in journal())  # their descriptors count too
                 self.assertRegex(journal(), rf"panic.*{language.source}:\d+")
             drop_in(language.name, language.plugin)
             await_healthy()
