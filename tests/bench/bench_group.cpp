@@ -58,7 +58,7 @@ namespace {
 
 constexpr std::array cases{
     BenchCase{"breakdown", "the phases of one commit on leader and follower", breakdown_case},
-    BenchCase{"commit", "commits against the floor and op-conductor, four sizes, JSON and binary", commit_case},
+    BenchCase{"commit", "commits against the floor and op-conductor, six sizes, JSON and binary", commit_case},
     BenchCase{"young", "the same on a log whose segments are written for the first time", young_case},
     BenchCase{"failover", "SIGKILL of the leader, until another leads and has committed", failover_case},
     BenchCase{"silent", "the leader frozen, until another leads", silent_case},

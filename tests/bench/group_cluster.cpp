@@ -4,7 +4,9 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cstdio>
 #include <fstream>
+#include <sstream>
 #include <thread>
 
 #include "core/conductor/payload/transcode.hpp"
@@ -54,6 +56,12 @@ void rest_after(const RecordedBlock& block) {
 ClusterPlan of_op_conductor(ClusterPlan plan, const std::string& program) {
     plan.program = program;
     plan.op_conductor = true;
+    // Its fastest store. A program without that flag would only warn about the variable.
+    std::ostringstream bytes;
+    bytes << std::ifstream{program, std::ios::binary}.rdbuf();
+    const bool has_wal = bytes.view().find("raft.storage.backend") != std::string_view::npos;
+    if (has_wal) plan.environment["OP_CONDUCTOR_RAFT_STORAGE_BACKEND"] = "wal";
+    std::printf("op-conductor is %s, with its %s store\n", program.c_str(), has_wal ? "WAL" : "BoltDB");
     if (plan.node_flags.empty()) plan.node_flags = {"--block-time-ms=1000"};
     return plan;
 }

@@ -7,6 +7,7 @@
 #include <deque>
 #include <random>
 #include <thread>
+#include <utility>
 
 #include "tests/bench/group_cases.hpp"
 #include "tests/bench/group_cluster.hpp"
@@ -37,9 +38,17 @@ struct Size {
     const char* name;
     std::size_t ssz;
     int commits;  ///< a round
+    double must;  ///< times faster than op-conductor, for a binary commit
+    double aim;
 };
-constexpr Size sizes[] = {
-    {"0.5MB", 500'000, 40}, {"1.3MB", 1'300'000, 20}, {"2MB", 2'000'000, 15}, {"10MB", 10'000'000, 6}};
+constexpr Size sizes[] = {{"2KB", 2'000, 20, 1.1, 1.5},     {"0.1MB", 100'000, 20, 1.4, 2},
+                          {"0.5MB", 500'000, 40, 2.5, 3.5}, {"1.3MB", 1'300'000, 20, 2.5, 3.5},
+                          {"2MB", 2'000'000, 15, 2.5, 3.5}, {"10MB", 10'000'000, 6, 2.5, 3.5}};
+
+/// The size of a chain with five blocks a second.
+bool is_small(const RecordedBlock& block) {
+    return block.envelope.ssz.size() < 200'000;
+}
 
 int rounds_of(const CaseOptions& options, int usual) {
     return std::max(5, static_cast<int>(std::lround(usual * options.scale)));
@@ -81,11 +90,13 @@ struct Route {
 void run_round(std::vector<Route> routes, const RecordedBlock& block, int commits, bool back_to_back) {
     static std::mt19937 random{7};
     for (int i = 0; i < commits; ++i) {
+        const auto began = Clock::now();
         std::ranges::shuffle(routes, random);
         for (auto& route : routes) {
             route.round.push_back(succeeded(route.commit()));
             if (!back_to_back) rest_after(block);
         }
+        if (!back_to_back && is_small(block)) std::this_thread::sleep_until(began + 200ms);
     }
     for (const auto& route : routes) route.series->add_round(route.round);
 }
@@ -137,6 +148,8 @@ void measure_commits(Contenders& all, const std::string& log, const CaseOptions&
         std::vector<Route> go_routes;
         if (with_go) go_routes.push_back({&go, json_to(*all.go)});
         if (go_takes_binary) go_routes.push_back({&go_binary, binary_to(*all.go)});
+        // Small blocks leave it little work, and their ratio is too close to 1 for separate rounds.
+        if (is_small(block)) std::ranges::move(std::exchange(go_routes, {}), std::back_inserter(routes));
         for (int round = 0; round < rounds_of(options, 7); ++round) {
             run_round(routes, block, count, options.back_to_back);
             // In rounds of their own: its followers and its garbage collector work long after the response.
@@ -160,6 +173,13 @@ void measure_commits(Contenders& all, const std::string& log, const CaseOptions&
         if (with_go) report("op-conductor json", go);
         if (go_takes_binary) report("op-conductor binary", go_binary);
         const auto name = " commit " + (size.name + log);
+        if (go_takes_binary) {
+            results.add({"binary" + name + ", faster than op-conductor", "x", go_binary.p50() / binary.p50(),
+                         size.must, size.aim, true});
+            results.add({"binary" + name + ", p99 faster than op-conductor", "x",
+                         go_binary.p99() / binary.p99(), 1, 2, true});
+        }
+        if (is_small(block)) continue;  // the other limits are for costs that grow with the block
         results.add({"JSON" + name + ", p50 against floor", "x", json.p50() / raw.p50(), 2.0, 1.4});
         results.add({"JSON" + name + ", p99 against own p50", "x", json.p99() / json.p50(), 2.5, 2});
         results.add({"binary" + name + ", p50 against floor", "x", binary.p50() / raw.p50(), 2.0, 1.25});
@@ -170,9 +190,6 @@ void measure_commits(Contenders& all, const std::string& log, const CaseOptions&
         if (with_go)
             results.add(
                 {"JSON" + name + ", faster than op-conductor", "x", go.p50() / json.p50(), 10, 15, true});
-        if (go_takes_binary)
-            results.add({"binary" + name + ", faster than op-conductor", "x", go_binary.p50() / binary.p50(), 4,
-                         6, true});
     }
     print_table(rows);
 }
