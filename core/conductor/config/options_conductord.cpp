@@ -133,10 +133,16 @@ constexpr Option conductord_table[]{
            "raft.heartbeat-timeout, if the leader's host refuses connections or if all voters are conductord "
            "with the same raft.lease-timeout.",
            {.go_default = "false"}),
+    Option("raft.implementation", Type::choice, "hashicorp",
+           "The Raft library of Base's op-conductor. conductord speaks the protocol of hashicorp, and refuses "
+           "etcd.",
+           {.choices = "hashicorp etcd"}),
     Option("raft.join", Type::choice, "auto",
            "When a member with an empty data directory may vote. auto: if it may have been a voter, only after "
            "it has caught up. new: at once; only for an id that never had data.",
            {.choices = "auto new"}),
+    Option("raft.log-store-no-sync", Type::boolean, "false", "Do not flush the raft log.",
+           {.no_effect = "a block is acknowledged only after a quorum has flushed it"}),
     Option("raft.max-message-size", Type::size, "1GiB",
            "Largest request or snapshot accepted from another member. An op-conductor leader sends up to 64 "
            "payloads in one request."),

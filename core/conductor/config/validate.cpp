@@ -37,6 +37,11 @@ public:
         port("consensus.port", "invalid RPC port");
         not_empty("raft.server.id", "missing raft server ID");
         not_empty("raft.storage.dir", "missing raft storage directory");
+        if (values_.text("raft.implementation") == "etcd")
+            add_as_written(
+                "raft.implementation",
+                "conductord speaks the Raft protocol of hashicorp, so it cannot join members that use etcd; "
+                "for a cluster without such members, remove this setting");
         if (values_.flag("witness")) return;
         not_empty("node.rpc", "missing node RPC");
         not_empty("execution.rpc", "missing geth RPC");
