@@ -10,6 +10,7 @@
 #include <optional>
 #include <utility>
 
+#include "core/conductor/config/derived_limits.hpp"
 #include "core/lib/base/near_name.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/plugin/network_profile.hpp"
@@ -116,9 +117,12 @@ Result<ProfileContent, ErrorText> merge_profiles(const std::vector<ProfileText>&
         const auto read = read_profile_text(text->text, file_of(*text, name));
         if (!read) return read.error();
         for (const auto& [fact, value] : read->facts) {
-            const auto& shipped = merged.facts.try_emplace(fact, value).first->second;
+            auto& shipped = merged.facts.try_emplace(fact, value).first->second;
             const auto& provider = provider_of.try_emplace(fact, text->provider).first->second;
-            if (shipped != value)
+            // The rollup.json of a chain with faster blocks still has whole seconds, so the fraction counts.
+            if (fact == "block_time_s" && shipped.starts_with("0.") != value.starts_with("0."))
+                shipped = std::min(shipped, value);
+            else if (shipped != value)
                 return ErrorText{text::concat("profile of ", name, ": ", text->provider, " says that ", fact,
                                               " is ", value, ", ", provider, " that it is ", shipped,
                                               "; facts cannot be overridden")};
@@ -128,6 +132,7 @@ Result<ProfileContent, ErrorText> merge_profiles(const std::vector<ProfileText>&
             if (text->configured) merged.plugin_of[option] = text->provider;
         }
     }
+    config::derive_limits(merged);
     return merged;
 }
 
@@ -180,7 +185,8 @@ Result<ProfileContent, ErrorText> read_network(const std::string& name,
     std::string near;
     if (const auto meant = near_name(name, names)) near = "did you mean \"" + *meant + "\"? ";
     return ErrorText{near +
-                     "a network is added as /etc/conductord/networks.d/NAME.toml; without a name the limits "
+                     "a network is added as /etc/conductord/networks.d/NAME.toml, which `conductorctl profile "
+                     "create NAME rollup.json` writes; without a name the limits "
                      "of the health checks are set by their flags"};
 }
 

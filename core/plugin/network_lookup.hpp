@@ -58,7 +58,8 @@ struct ProfileText {
 using NetworkNames = std::map<std::string, std::string>;
 [[nodiscard]] Result<NetworkNames, ErrorText> network_names(const std::vector<NetworkProvider>& providers);
 
-/// Earlier texts take precedence. Fails if a text is invalid or two texts differ in a fact. Pure.
+/// Earlier texts take precedence, and the missing limits are derived. Fails if a text is invalid or two texts
+/// differ in a fact. Pure.
 [[nodiscard]] Result<ProfileContent, ErrorText> merge_profiles(const std::vector<ProfileText>& texts,
                                                                const std::string& name);
 

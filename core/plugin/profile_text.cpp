@@ -6,6 +6,7 @@
 #include <optional>
 #include <vector>
 
+#include "core/conductor/config/derived_limits.hpp"
 #include "core/conductor/config/go_values.hpp"
 #include "core/conductor/config/options.hpp"
 #include "core/conductor/config/tables.hpp"
@@ -23,6 +24,28 @@ constexpr std::array number_facts{
     "chain_id",          "l1_chain_id",       "block_time_s",         "genesis_l2_time",
     "genesis_l2_number", "genesis_l1_number", "seq_window_l1_blocks", "max_sequencer_drift_s"};
 constexpr std::array text_facts{"name", "display_name", "superchain", "data_availability", "genesis_l2_hash"};
+
+/// The fact that a key of rollup.json stands for. Any other key stays as it is.
+std::string fact_of_key(const std::string& key) {
+    constexpr std::array<std::pair<std::string_view, const char*>, 8> renamed{
+        {{"l2_chain_id", "chain_id"},
+         {"block_time", "block_time_s"},
+         {"max_sequencer_drift", "max_sequencer_drift_s"},
+         {"seq_window_size", "seq_window_l1_blocks"},
+         {"genesis.l2_time", "genesis_l2_time"},
+         {"genesis.l2.number", "genesis_l2_number"},
+         {"genesis.l2.hash", "genesis_l2_hash"},
+         {"genesis.l1.number", "genesis_l1_number"}}};
+    for (const auto& [theirs, ours] : renamed)
+        if (key == theirs) return ours;
+    constexpr std::string_view suffix = "_time";
+    if (!key.ends_with(suffix)) return key;
+    auto stem = key.substr(0, key.size() - suffix.size());
+    if (stem.starts_with(forks)) return stem;
+    auto fork = stem;
+    std::erase(fork, '_');
+    return config::is_known_fork(fork) ? std::string{forks} + stem : key;
+}
 
 ErrorText at(const config::Place& place, const std::string& problem) {
     return {config::to_string(place) + ": " + problem};
@@ -49,13 +72,14 @@ Result<void, ErrorText> check_fact(const std::string& name, const config::TomlEn
     const bool is_number = entry.node.as<std::int64_t>() != nullptr;
     const bool number = name.starts_with(forks) || std::ranges::count(number_facts, name) != 0;
     if (number && !is_number)
-        return at(entry.node.place,
-                  name + " is " + std::string{entry.node.kind()} + ", and must be a whole number");
+        return at(entry.node.place, (fact_of_key(entry.key) == name ? entry.key : name) + " is " +
+                                        std::string{entry.node.kind()} + ", and must be a whole number");
     if (entry.node.as<config::TomlArray>() != nullptr)
         return at(entry.node.place, name + " is an array, which no fact takes");
     if (number || std::ranges::count(text_facts, name) != 0) return {};
     Names known(number_facts.begin(), number_facts.end());
     known.insert(known.end(), text_facts.begin(), text_facts.end());
+    known.emplace_back("l2_chain_id");  // or its misspellings would lead to the id of L1
     if (const auto hint = config::suggestion(name, known); !hint.empty())
         return at(entry.key_place, "there is no fact \"" + name + "\"" + hint);
     return {};
@@ -83,7 +107,8 @@ Result<void, ErrorText> check_policy(const std::string& name, const config::Toml
 Result<void, ErrorText> flatten(const config::TomlTable& table, const std::string& prefix,
                                 decltype(check_fact)& check, config::Profile& out) {
     for (const auto& entry : table.entries) {
-        const auto name = prefix + entry.key;
+        const auto name = &check == &check_fact ? fact_of_key(prefix + entry.key) : prefix + entry.key;
+        if (name != prefix + entry.key && out.contains(name)) continue;  // our own spelling counts
         if (const auto* inner = entry.node.as<config::TomlTable>()) {
             if (auto flat = flatten(*inner, name + ".", check, out); !flat) return flat;
         } else if (const auto text = text_of(entry.node)) {

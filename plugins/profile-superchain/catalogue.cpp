@@ -1,8 +1,6 @@
 #include "plugins/profile-superchain/catalogue.hpp"
 
 #include <algorithm>
-#include <charconv>
-#include <cstdint>
 
 namespace {
 
@@ -48,18 +46,6 @@ std::string without_comments(std::string_view lines) {
         if (!kept.empty()) out.append(kept).push_back('\n');
     }
     return out;
-}
-
-// Default limits in seconds, derived from the block time. The unsafe interval must be longer than a failover,
-// because all members become unhealthy together when it expires.
-std::string policy(std::uint64_t block_time_s) {
-    return "[policy]\n"
-           "healthcheck.interval = 1\n"
-           "healthcheck.unsafe-interval = " +
-           std::to_string(4 * block_time_s + 4) +
-           "\n"
-           "healthcheck.safe-enabled = false\n"
-           "healthcheck.min-peer-count = 1\n";
 }
 
 }  // namespace
@@ -113,10 +99,7 @@ std::optional<std::string> Catalogue::profile(std::string_view requested) const 
     const auto found = networks_.find(name);
     if (found == networks_.end()) return std::nullopt;
 
-    std::uint64_t block_time_s = 2;
-    const auto text = value_of(found->second.facts, "block_time_s");
-    std::from_chars(text.data(), text.data() + text.size(), block_time_s);
     return "# " + name + ", as shipped\n[facts]\nname = \"" + name + "\"\n" +
            without_comments(found->second.facts) + "\n[facts.forks]\n" + without_comments(found->second.forks) +
-           "\n" + policy(block_time_s);
+           "\n[policy]\nhealthcheck.safe-enabled = false\n";
 }

@@ -37,7 +37,7 @@ TEST_CASE("55 networks and two aliases are known, each with a profile", "[plugin
     }
 }
 
-TEST_CASE("a profile has the facts of its network and limits that follow from the block time",
+TEST_CASE("a profile has the facts of its network, and leaves the limits to the daemon",
           "[plugins][profile-superchain]") {
     Provider provider;
     const auto text = provider.resolve("op-mainnet");
@@ -46,10 +46,7 @@ TEST_CASE("a profile has the facts of its network and limits that follow from th
     CHECK(has_line(*text, "chain_id = 10"));
     CHECK(has_line(*text, "ecotone = 1710374401"));
     CHECK(has_line(*text, "karst = 1783526401"));
-    CHECK(has_line(*text, "healthcheck.interval = 1"));
-    CHECK(has_line(*text, "healthcheck.unsafe-interval = 12"));
     CHECK(has_line(*text, "healthcheck.safe-enabled = false"));
-    CHECK(has_line(*text, "healthcheck.min-peer-count = 1"));
     CHECK(text->find("[networks.") == std::string::npos);
 }
 

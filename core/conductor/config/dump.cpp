@@ -23,6 +23,8 @@ std::string effective_json(const Resolved& values, const FileContents& file,
         auto entry = json::Object{}.add("value", value).add("from", source);
         if (const auto* overridden = values.overridden_profile(option.name))
             entry.add("profile", masked_value(option, write_value(option, *overridden)));
+        if (const auto& basis = values.derived_from(option.name); !basis.empty())
+            entry.add("derivedFrom", basis);
         by_name.add(option.name, entry);
     }
     json::Array peer_list;

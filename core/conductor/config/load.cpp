@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/conductor/config/addresses.hpp"
+#include "core/conductor/config/derived_limits.hpp"
 #include "core/conductor/config/dump.hpp"
 #include "core/conductor/config/flags.hpp"
 #include "core/conductor/config/help.hpp"
@@ -184,20 +185,42 @@ private:
             return;
         }
         const auto network = values_.text("network");
-        if (network.empty() || !deps_.profile) return;
+        if (network.empty()) return derive_from_rollup_config();
+        if (!deps_.profile) return;
         const auto profile = deps_.profile(network);
         if (!profile) return profile_failed(network, profile.error().text);
         facts_ = profile->facts;
-        for (const auto& [name, written] : profile->policy) {
-            const auto plugin = profile->plugin_of.find(name);
-            const auto from =
-                plugin == profile->plugin_of.end() ? "" : " of plugin " + go_quote(plugin->second);
-            const auto origin = text::concat("profile ", go_quote(network), from, ": ", name);
+        apply_policy(*profile, "profile " + go_quote(network));
+    }
+
+    // op-conductor requires the limits, and so does compat=go.
+    void derive_from_rollup_config() {
+        const auto& path = values_.text("rollup.config");
+        if (path.empty() || is_compat_go() || std::ranges::none_of(missing_options(values_), profile_sets))
+            return;
+        const auto file = deps_.files.read(path);
+        if (!file) return;  // read_rollup_config() warns
+        ProfileContent chain;
+        chain.facts["block_time_s"] =
+            json::View::parse(text::without_byte_order_mark(file->text))["block_time"].raw();
+        derive_limits(chain);
+        std::erase_if(chain.policy, [this](const auto& limit) { return values_.given(limit.first); });
+        apply_policy(chain, "rollup.config");
+    }
+
+    void apply_policy(const ProfileContent& profile, const std::string& source) {
+        for (const auto& [name, written] : profile.policy) {
+            const auto plugin = profile.plugin_of.find(name);
+            const auto from = plugin == profile.plugin_of.end() ? "" : " of plugin " + go_quote(plugin->second);
+            const auto origin = text::concat(source, from, ": ", name);
+            const auto basis = profile.derived_from.find(name);
             const auto* option = find_option(name);
             if (option == nullptr)
                 problems_.push_back({read_error_prefix, origin + ": no such option"});
             else if (const auto value = parse_value(*option, written))
-                values_.set({option, *value, Source::profile, origin});
+                values_.set(
+                    {option, *value, Source::profile, origin,
+                     basis == profile.derived_from.end() ? "" : text::concat(basis->second, " of ", source)});
             else
                 problems_.push_back({read_error_prefix, origin + ": " + value.error().reason});
         }

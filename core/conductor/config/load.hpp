@@ -21,9 +21,10 @@ namespace conductor::config {
 using Profile = std::map<std::string, std::string, std::less<>>;
 
 struct ProfileContent {
-    Profile facts{};      ///< `chain_id`, `forks.canyon`, … as text
-    Profile policy{};     ///< option name → value in flag syntax
-    Profile plugin_of{};  ///< option name → id, if a plugin of `plugins.profiles` has set the option
+    Profile facts{};         ///< `chain_id`, `forks.canyon`, … as text
+    Profile policy{};        ///< option name → value in flag syntax
+    Profile plugin_of{};     ///< option name → id, if a plugin of `plugins.profiles` has set the option
+    Profile derived_from{};  ///< option name → `the block time 2s`, if no provider has set the option
 };
 
 struct FileText {

@@ -24,6 +24,7 @@ struct Assignment {
     Source source{Source::default_value};
     std::string
         origin;  ///< as the user wrote it: `--rpc.port`, `OP_CONDUCTOR_RPC_PORT`, `a.toml:3:8: rpc.port`
+    std::string derived_from{};  ///< `the block time 2s of rollup.config`, if nobody has written the value
 };
 
 class Resolved {
@@ -41,6 +42,9 @@ public:
     [[nodiscard]] const Value& value(std::string_view name) const { return item(name).value; }
     [[nodiscard]] Source source(std::string_view name) const { return item(name).source; }
     [[nodiscard]] const std::string& origin(std::string_view name) const { return item(name).origin; }
+    [[nodiscard]] const std::string& derived_from(std::string_view name) const {
+        return item(name).derived_from;
+    }
     /// The network profile's value, if the option has got another one from a file, a variable or a flag; else
     /// null.
     [[nodiscard]] const Value* overridden_profile(std::string_view name) const;

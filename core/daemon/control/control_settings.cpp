@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/conductor/config/derived_limits.hpp"
 #include "core/opstack/bindings/plugin_requests.hpp"
 
 namespace conductor::daemon {
@@ -29,7 +30,7 @@ control::PolicySettings policy_settings(const config::Settings& settings, std::u
                                                settings.health.interval + 2 * settings.peers.poll_interval);
     // However fast the chain is, a sequencer that has stood still needs seconds for its first block.
     if (const auto fact = chain.find("block_time_s"); fact != chain.end())
-        out.turn = std::max<Duration>(out.turn, opstack::block_time_of(fact->second).value_or(0s) * 5 / 2);
+        out.turn = std::max<Duration>(out.turn, config::block_time_of(fact->second).value_or(0s) * 5 / 2);
     out.turn = std::min(out.turn, std::max<Duration>(settings.health.unsafe_interval, 1s));
     out.priority = values.count("priority");
     out.builder = opstack::checks_builder(settings);

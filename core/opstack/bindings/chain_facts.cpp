@@ -5,12 +5,14 @@
 #include <optional>
 #include <utility>
 
-#include "core/lib/base/go_duration.hpp"
+#include "core/conductor/config/derived_limits.hpp"
 #include "core/lib/base/json_view.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/plugin/text.hpp"
 
 namespace conductor::opstack {
+
+using config::block_time_of;
 
 namespace {
 
@@ -24,19 +26,29 @@ std::string normalized(std::string_view name) {
     return out;
 }
 
+bool is_hash(std::string_view text) {
+    return text.size() == 66 && text.starts_with("0x") &&
+           text.find_first_not_of("0123456789abcdef", 2) == text.npos;
+}
+
+}  // namespace
+
 // `null` means "not set": op-node writes it for a fork that is not scheduled.
-ChainFacts read_rollup_facts(const json::View& rollup, std::vector<std::string>& problems) {
+ChainFacts read_rollup_facts(const json::View& rollup, std::vector<RollupProblem>& problems) {
     ChainFacts out;
-    const auto wrong = [&problems](std::string_view key, const json::View& value, std::string_view wanted) {
+    const auto wrong = [&problems](std::string_view key, const json::View& value, std::string_view wanted,
+                                   bool known = true) {
         if (!value.is_null())
-            problems.push_back(text::concat(key, " must be ", wanted, ", not ",
-                                            plugin::sanitize_text(value.raw().substr(0, 40))));
+            problems.push_back({text::concat(key, " must be ", wanted, ", not ",
+                                             plugin::sanitize_text(value.raw().substr(0, 40))),
+                                value.raw(), known});
     };
-    const auto add = [&](const std::string& fact, std::string_view key, const json::View& value) {
+    const auto add = [&](const std::string& fact, std::string_view key, const json::View& value,
+                         bool known = true) {
         if (const auto number = value.u64())
             out[fact] = std::to_string(*number);
         else
-            wrong(key, value, "a whole number without quotes");
+            wrong(key, value, "a whole number without quotes", known);
     };
     const auto object = [&](std::string_view key, const json::View& value) {
         if (!value.is_object()) wrong(key, value, "an object");
@@ -46,44 +58,42 @@ ChainFacts read_rollup_facts(const json::View& rollup, std::vector<std::string>&
     const auto l2 = object("genesis.l2", genesis["l2"]);
     add("chain_id", "l2_chain_id", rollup["l2_chain_id"]);
     add("l1_chain_id", "l1_chain_id", rollup["l1_chain_id"]);
-    if (const auto written = rollup["block_time"].raw();
-        written.find('.') != std::string_view::npos && block_time_of(written))
-        out["block_time_s"] = written;
+    if (const auto time = rollup["block_time"]; block_time_of(time.raw()))
+        out["block_time_s"] = time.raw();
+    else if (time.raw().find_first_not_of("-0123456789.") == std::string_view::npos)
+        wrong("block_time", time, "above 0 and at most 86400");
     else
-        add("block_time_s", "block_time", rollup["block_time"]);
+        add("block_time_s", "block_time", time);
     add("max_sequencer_drift_s", "max_sequencer_drift", rollup["max_sequencer_drift"]);
     add("seq_window_l1_blocks", "seq_window_size", rollup["seq_window_size"]);
     add("genesis_l2_time", "genesis.l2_time", genesis["l2_time"]);
     add("genesis_l2_number", "genesis.l2.number", l2["number"]);
     add("genesis_l1_number", "genesis.l1.number", object("genesis.l1", genesis["l1"])["number"]);
-    if (const auto hash = l2["hash"].string())
+    if (const auto hash = l2["hash"].string(); hash && is_hash(normalized(*hash)))
         out["genesis_l2_hash"] = normalized(*hash);
     else
-        wrong("genesis.l2.hash", l2["hash"], "a string");
-    for (const auto& [key, value] : rollup.members())
-        if (key.ends_with(time_suffix) && key != "block_time")
-            add(std::string{fork_prefix} + normalized(key.substr(0, key.size() - time_suffix.size())), key,
-                value);
+        wrong("genesis.l2.hash", l2["hash"], hash ? "0x and 64 hex digits" : "a string");
+    for (const auto& [written, value] : rollup.members()) {
+        const auto key = text::lower(written);  // op-node reads keys in any letter case
+        if (!key.ends_with(time_suffix) || key == "block_time") continue;
+        const auto fork = normalized(key.substr(0, key.size() - time_suffix.size()));
+        if (!fork.empty() && fork.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789") == fork.npos)
+            add(std::string{fork_prefix} + fork, written, value, config::is_known_fork(fork));
+    }
     return out;
 }
 
-}  // namespace
-
-std::optional<Duration> block_time_of(std::string_view seconds) {
-    const auto time = parse_go_duration(std::string{seconds} + "s");
-    if (!time || *time <= Duration::zero() || *time > std::chrono::days{1}) return std::nullopt;
-    return *time;
-}
-
 ChainFacts facts_in_rollup_config(std::string_view json) {
-    std::vector<std::string> ignored;
+    std::vector<RollupProblem> ignored;
     return read_rollup_facts(json::View::parse(json), ignored);
 }
 
 std::vector<std::string> rollup_config_problems(std::string_view json) {
-    std::vector<std::string> problems;
+    std::vector<RollupProblem> found;
     const auto rollup = json::View::parse(json);
-    const auto facts = read_rollup_facts(rollup, problems);
+    const auto facts = read_rollup_facts(rollup, found);
+    std::vector<std::string> problems;
+    for (auto& problem : found) problems.push_back(std::move(problem.text));
     if (rollup["result"].is_object() && facts.empty())
         problems.emplace_back("it is a whole RPC response; save only its result, as with `jq .result`");
     else if (rollup["l2_chain_id"].is_null())

@@ -8,15 +8,20 @@
 #include <string_view>
 #include <vector>
 
-#include "core/lib/base/clock.hpp"
+#include "core/lib/base/json_view.hpp"
 
 namespace conductor::opstack {
 
 /// Keys as in a profile: `chain_id`, `block_time_s`, `forks.canyon`. Numbers are decimal.
 using ChainFacts = std::map<std::string, std::string, std::less<>>;
 
-/// Reads the value of `block_time_s`, such as `2` or `0.2`.
-[[nodiscard]] std::optional<Duration> block_time_of(std::string_view seconds);
+struct RollupProblem {
+    std::string text;        ///< names the key
+    std::string_view value;  ///< the place in the rollup configuration
+    bool known_key{true};    ///< false if only its ending `_time` suggests a fork
+};
+/// Leaves out each fact that has a problem.
+[[nodiscard]] ChainFacts read_rollup_facts(const json::View& rollup, std::vector<RollupProblem>& problems);
 
 /// From a result of `optimism_rollupConfig` or a rollup.json. Empty for any other text.
 [[nodiscard]] ChainFacts facts_in_rollup_config(std::string_view json);

@@ -17,6 +17,7 @@ struct OptionGroup {
     std::string source;
     std::optional<std::string> profile;
     std::optional<std::string> pending;
+    std::optional<std::string> derived_from;
     std::vector<std::string> members{};
 };
 using OptionGroups = std::map<std::string, std::vector<OptionGroup>>;  // by option
@@ -24,11 +25,12 @@ using OptionGroups = std::map<std::string, std::vector<OptionGroup>>;  // by opt
 void add_options(OptionGroups& all, const std::string& id, const json::View& options) {
     for (const auto& [name, option] : options.members()) {
         const OptionGroup own{option["value"].string().value_or(""), option["from"].string().value_or(""),
-                              option["profile"].string(), option["pending"].string()};
+                              option["profile"].string(), option["pending"].string(),
+                              option["derivedFrom"].string()};
         auto& groups = all[name];
         const auto same = std::ranges::find_if(groups, [&own](const OptionGroup& other) {
             return other.value == own.value && other.source == own.source && other.profile == own.profile &&
-                   other.pending == own.pending;
+                   other.pending == own.pending && other.derived_from == own.derived_from;
         });
         (same == groups.end() ? groups.emplace_back(own) : *same).members.push_back(id);
     }
@@ -37,6 +39,7 @@ void add_options(OptionGroups& all, const std::string& id, const json::View& opt
 std::string marks_of(const OptionGroup& group, bool differs) {
     const auto shown = [](const std::string& value) { return value.empty() ? "\"\"" : value; };
     std::vector<std::string> marks;
+    if (group.derived_from) marks.push_back("from " + cluster_view::printable(*group.derived_from));
     if (group.profile) marks.push_back("overrides the profile's " + shown(*group.profile));
     if (differs) marks.emplace_back("differs");
     if (group.pending) marks.push_back(shown(*group.pending) + " after a restart");
@@ -108,7 +111,8 @@ int show_config(const Context& context) {
                          .add("source", group.source)
                          .add("profile", group.profile)
                          .add("differs", differs)
-                         .add("pending", group.pending));
+                         .add("pending", group.pending)
+                         .add("derivedFrom", group.derived_from));
         }
     }
     json::Array missing;

@@ -47,7 +47,7 @@ TEST_CASE("a profile may have a block time below a second, and a block timeout",
     CHECK_FALSE(read_profile("[facts]\nblock_time_s = -0.2\n", "fast").has_value());
 }
 
-TEST_CASE("a profile without a policy sets nothing", "[daemon]") {
+TEST_CASE("a profile without a policy and a block time sets nothing", "[daemon]") {
     const auto profile = read_profile("[facts]\nchain_id = 10\n", "op-mainnet");
     REQUIRE(profile.has_value());
     CHECK(profile->policy.empty());
