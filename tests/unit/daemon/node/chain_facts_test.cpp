@@ -48,7 +48,9 @@ TEST_CASE("each fact that a node contradicts is named with both values", "[daemo
     change("\"block_time\":2", "\"block_time\":1");
     change("\"canyon_time\":1704992401", "\"canyon_time\":7");
     change("\"jovian_time\":1764691201", "\"jovian_time\":null");
-    CHECK(described(opstack::mismatches(base_mainnet(), opstack::facts_in_rollup_config(other))) ==
+    auto before_denim = base_mainnet();
+    CHECK(std::exchange(before_denim.at("block_time_s"), "2") == "0.2");
+    CHECK(described(opstack::mismatches(before_denim, opstack::facts_in_rollup_config(other))) ==
           "block_time_s: 2 / 1\nchain_id: 8453 / 84532\nforks.canyon: 1704992401 / 7\n"
           "forks.jovian: 1764691201 / not scheduled\n");
     CHECK(described(opstack::mismatches(base_mainnet(), opstack::facts_in_chain_id("\"0x385\""))) ==
