@@ -167,7 +167,7 @@ class DropIn(PluginHostsTest):
 
     def test_a_cluster_runs_with_the_values_of_its_own_profile(self):
         networks = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        (networks / "our-chain.toml").write_text(PROFILE.replace("= 12 ", "= 30 ") + 'control.block-timeout = "6s"\n')
+        (networks / "our-chain.toml").write_text(PROFILE.replace("= 20", "= 30") + 'control.block-timeout = "6s"\n')
         hosts = self.prepare(3, f'plugins.profiles = [{{ plugin = "io.conductord.profile-files", options = {{ directory = "{networks}" }} }}]\n',
                              NETWORK=FIRST_BLOCK["OP_CONDUCTOR_NETWORK"])
         for host in hosts.all:

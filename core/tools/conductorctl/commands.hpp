@@ -54,6 +54,7 @@ int plugin_inspect(const Context& context);
 int plugin_validate(const Context& context);
 int plugin_try(const Context& context);
 int profile_list(const Context& context);
+int profile_create(const Context& context);
 int profile_show(const Context& context);
 int profile_diff(const Context& context);
 

@@ -1,0 +1,141 @@
+// `profile create`: writes the facts of a rollup.json, or of a running op-node, as a profile file.
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <fstream>
+#include <ostream>
+
+#include "core/lib/base/go_text.hpp"
+#include "core/lib/base/json_view.hpp"
+#include "core/lib/base/json_write.hpp"
+#include "core/lib/base/text.hpp"
+#include "core/lib/base/text_file.hpp"
+#include "core/opstack/bindings/chain_facts.hpp"
+#include "core/plugin/network_lookup.hpp"
+#include "core/tools/conductorctl/cluster/surroundings.hpp"
+#include "core/tools/conductorctl/commands.hpp"
+
+namespace conductor::conductorctl {
+namespace {
+
+struct RollupText {
+    std::string name;  ///< for messages; it has no secret of a URL
+    std::string text;
+};
+
+RollupText read_rollup_text(const Context& context, const std::string& source) {
+    if (source.find("://") == std::string::npos) {
+        const auto file = config::disk_files().read(source);
+        if (!file) throw CommandError{"cannot read " + source + ": " + file.error().text};
+        return {source, file->text};
+    }
+    const auto node = value_or_fail(http::read_endpoint(source, context.value("--cert")), exit_usage);
+    http::RpcCall call{node, "optimism_rollupConfig"};
+    if (context.has("--timeout")) call.limit = context.duration("--timeout");
+    const auto answer = real_surroundings()->call_all({call}).front();
+    if (!answer)
+        throw CommandError{node.shown() + ": optimism_rollupConfig: " + answer.error().message,
+                           "Give the RPC address of op-node, not that of its engine or its conductor."};
+    return {node.shown(), *answer};
+}
+
+opstack::ChainFacts checked_facts(const RollupText& rollup) {
+    const auto fail = [&rollup](const std::string& problem) {
+        return CommandError{rollup.name + ":" + problem};
+    };
+    const auto file = text::without_byte_order_mark(rollup.text);
+    if (const auto problem = text::encoding_problem(rollup.text)) throw fail(*problem);
+    if (const auto problem = text::json_problem(file)) throw fail(*problem);
+    auto document = json::View::parse(file);
+    if (document["jsonrpc"].exists() && document["result"].is_object()) document = document["result"];
+
+    std::vector<opstack::RollupProblem> problems;
+    auto facts = opstack::read_rollup_facts(document, problems);
+    // A key that we do not know may end in `_time` without being the time of a fork.
+    std::erase_if(problems, [](const auto& problem) { return !problem.known_key; });
+    if (!problems.empty()) {
+        const auto offset = static_cast<std::size_t>(problems.front().value.data() - file.data());
+        throw fail(text::line_and_column(file, offset) + ": " + problems.front().text);
+    }
+    for (const auto& [fact, key] : {std::pair{"chain_id", "l2_chain_id"}, {"block_time_s", "block_time"}})
+        if (!facts.contains(fact))
+            throw fail(text::concat(" it has no ", key, "; is it op-node's rollup.json?"));
+    return facts;
+}
+
+std::string profile_text_of(const opstack::ChainFacts& facts) {
+    constexpr std::string_view fork = "forks.";
+    std::string plain;
+    std::string forks;
+    for (const auto& [fact, value] : facts) {
+        if (fact.starts_with(fork))
+            forks += text::concat(fact.substr(fork.size()), " = ", value, "\n");
+        else
+            plain += text::concat(fact, " = ", fact == "genesis_l2_hash" ? go_quote(value) : value, "\n");
+    }
+    return "# The health limits follow from block_time_s. A table [policy] can set any option "
+           "instead.\n[facts]\n" +
+           plain + (forks.empty() ? "" : "\n[facts.forks]\n" + forks);
+}
+
+/// The profile as the daemon would see it. The daemon refuses a file that contradicts a shipped profile.
+config::ProfileContent merged_with_shipped(const std::string& network, const std::string& profile) {
+    auto shipped = plugin::network_providers();
+    shipped.erase(shipped.begin());  // the operator's files
+    auto texts = value_or_fail(plugin::profile_texts(network, shipped));
+    texts.insert(texts.begin(), {"the rollup configuration", profile});
+    auto merged = plugin::merge_profiles(texts, network);
+    if (!merged) throw CommandError{merged.error().text, "Choose another name for the network."};
+    return std::move(*merged);
+}
+
+void write_profile(const std::filesystem::path& file, const std::string& profile, bool replace) {
+    const auto files = config::disk_files();
+    if (const auto earlier = files.read(file); earlier && earlier->text == profile) return;
+    if (files.exists(file) && !replace)
+        throw CommandError{file.string() + " exists, and has other content",
+                           "To replace it, with any policy that it has, add --force."};
+    ::umask(022);  // the daemon has another user
+    std::error_code error;
+    std::filesystem::create_directories(file.parent_path(), error);
+    const auto draft = file.parent_path() / ("." + file.filename().string() + ".new");
+    if (!error && !(std::ofstream{draft} << profile << std::flush))
+        error.assign(errno, std::generic_category());
+    if (!error) std::filesystem::rename(draft, file, error);
+    if (!error) return;
+    std::error_code ignored;
+    std::filesystem::remove(draft, ignored);
+    throw CommandError{"cannot write " + file.string() + ": " + error.message(),
+                       "Run this with sudo, or name another folder with --to."};
+}
+
+}  // namespace
+
+int profile_create(const Context& context) {
+    const auto network = text::lower(context.value("NETWORK"));
+    if (network.empty() || network.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_") != network.npos)
+        throw CommandError{"the network's name " + go_quote(context.value("NETWORK")) +
+                               " may have only letters, digits, - and _",
+                           "conductorctl profile create our-chain rollup.json", exit_usage};
+    const auto profile = profile_text_of(checked_facts(read_rollup_text(context, context.value("SOURCE"))));
+    const auto merged = merged_with_shipped(network, profile);
+    const auto file = std::filesystem::absolute(context.value("--to")) / (network + ".toml");
+    write_profile(file, profile, context.has("--force"));
+
+    json::Object values;
+    Table table{{"key", "value"}};
+    for (const auto& [part, entries] : {std::pair{"facts.", &merged.facts}, {"policy.", &merged.policy}})
+        for (const auto& [key, value] : *entries) {
+            values.add(part + key, value);
+            table.add({part + key, value});
+        }
+    if (context.json())
+        context.out << json::Object{}.add("path", file.string()).add("profile", values).text() << '\n';
+    else
+        context.out << table.text() << "\nThe profile is in " << file.string()
+                    << ". To use it, set OP_CONDUCTOR_NETWORK=" << network << ".\n";
+    return exit_ok;
+}
+
+}  // namespace conductor::conductorctl
