@@ -93,6 +93,7 @@ std::vector<std::string> rollup_config_problems(std::string_view json) {
     const auto rollup = json::View::parse(json);
     const auto facts = read_rollup_facts(rollup, found);
     std::vector<std::string> problems;
+    problems.reserve(found.size() + 1);
     for (auto& problem : found) problems.push_back(std::move(problem.text));
     if (rollup["result"].is_object() && facts.empty())
         problems.emplace_back("it is a whole RPC response; save only its result, as with `jq .result`");
