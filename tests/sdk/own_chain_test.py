@@ -1,12 +1,13 @@
 """From a rollup.json to a running cluster, without a limit that the user has typed."""
 import json
 import os
+import re
 import subprocess
 import tempfile
 import unittest
 from pathlib import Path
 
-from harness import rpc
+from harness import ROOT, rpc
 from hosts import ENVIRONMENT, run_tool
 from plugin_hosts import PluginHostsTest
 
@@ -14,6 +15,7 @@ ROLLUP = {"genesis": {"l1": {"hash": "0x" + "1" * 64, "number": 7}, "l2": {"hash
                       "system_config": {"gasLimit": 30000000}},
           "block_time": 2, "l1_chain_id": 1, "l2_chain_id": 424242, "canyon_time": 0, "jovian_time": None, "next_fork_time": 1800000000,
           "launch_time": "soon", "vendor": {"block_time": "9"}}
+COMMAND = re.search(r"```text\nsudo conductorctl (profile create .*)\n```", (ROOT / "docs/cluster.md").read_text())[1]
 UNSAFE = "healthcheck.unsafe-interval"
 
 
@@ -25,7 +27,7 @@ class OwnChain(PluginHostsTest):
 
     def create(self, rollup, code=0, more="", name="our-chain"):
         (self.folder / "rollup.json").write_text(json.dumps(rollup, indent=2))
-        return run_tool(f"profile create {name} rollup.json --to networks.d {more}", code, cwd=self.folder)
+        return run_tool(f"{COMMAND.replace('our-chain', name)} --to networks.d {more}", code, cwd=self.folder)
 
     def shown(self, profile, name="our-chain"):
         self.file.parent.mkdir(exist_ok=True)

@@ -76,7 +76,7 @@ class Runbook(HostsTest):
 
     def test_every_section_with_commands_is_followed(self):
         # tests/play takes the tour of the playground, which is a block of text.
-        # tests/sdk/drop_in_test.py runs the blocks of text, which are about profiles.
+        # tests/sdk/drop_in_test.py and own_chain_test.py run the blocks of text, which are about profiles.
         written = {title for page in PAGES for title, blocks in sections(page).items()
                    if any(language != "text" for language, _ in blocks)}
         self.assertEqual(written, set(re.findall(r'self\.follow\("([^"]+)"\)', Path(__file__).read_text())))
