@@ -82,8 +82,8 @@ class UnderSystemd(PluginHostsTest):
         run(*inside, "apt-get install -y --no-install-recommends gcc libc6-dev golang-go cargo-web /srv/conductor-sdk*.deb")
         for language in (GO, RUST):
             for name, commands in ((language.name, language.commands()), (f"{language.name}-bugs", language.commands_with_bugs())):
-                run(*inside, f"mkdir /root/{name}; cd /root/{name}\n{commands}")
-                shutil.copy(root / "root" / name / language.library, cls.template / f"srv/{name}.so")
+                run(*inside, f"mkdir /srv/{name}; cd /srv/{name}\n{commands}")
+                shutil.copy(root / "srv" / name / language.library, cls.template / f"srv/{name}.so")
         shutil.rmtree(root)
 
     def start_members(self):
