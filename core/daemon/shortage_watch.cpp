@@ -10,8 +10,7 @@ namespace conductor::daemon {
 
 void ShortageWatch::watch() {
     look();
-    // The kernel gives orphans to the main thread. The children of other threads have someone who waits for
-    // them.
+    // The kernel gives orphans to the main thread. Each other thread waits for its own children.
     while (::getpid() == 1 && ::waitpid(-1, nullptr, WNOHANG | __WNOTHREAD) > 0) {
     }
     timer_.expires_after(std::chrono::seconds{1});

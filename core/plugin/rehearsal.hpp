@@ -15,7 +15,7 @@ namespace conductor::plugin {
 
 class Rehearsal {
 public:
-    /// Finds the service's user. The first rehearsal of a process says on standard error who runs the plugins.
+    /// Finds the service's user. The first rehearsal of a process names the plugins' user on standard error.
     Rehearsal(const config::Resolved& values, const config::PluginTables& tables);
 
     /// Limits this process to the rights of the service's user, if there is one. Call it before the plugin's

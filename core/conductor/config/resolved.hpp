@@ -24,7 +24,7 @@ struct Assignment {
     Source source{Source::default_value};
     std::string
         origin;  ///< as the user wrote it: `--rpc.port`, `OP_CONDUCTOR_RPC_PORT`, `a.toml:3:8: rpc.port`
-    std::string derived_from{};  ///< `the block time 2s of rollup.config`, if nobody has written the value
+    std::string derived_from{};  ///< `the block time 2s of rollup.config`, for a derived value
 };
 
 class Resolved {
