@@ -1,5 +1,5 @@
 // A profile plugin whose library creates the file that STAMP names as soon as it is loaded. The owner of that
-// file shows who has run the library's first instruction.
+// file is the user under which the library's first instruction ran.
 #include <conductor/cpp/health_check.hpp>
 #include <conductor/cpp/network_profile.hpp>
 
