@@ -104,20 +104,19 @@ void Chain::cut_above(std::uint64_t number) {
 
 void Chain::append(const Envelope& block) {
     canonical_.insert_or_assign(block.number.value(), block);
-    if (all_.emplace(block.hash, block).second) bytes_ += block.ssz.size();
+    if (!all_.emplace(block.hash, block).second || block.number.value() == 0) return;
+    numbers_.emplace(block.number.value(), block.hash);
+    bytes_ += block.ssz.size();
     prune();
 }
 
 void Chain::prune() {
-    while (bytes_ > limits_.bytes && canonical_.size() > limits_.blocks) {
-        const auto oldest = std::next(canonical_.begin());
-        const auto number = oldest->second.number;
+    while (canonical_.size() > limits_.blocks &&
+           (bytes_ > limits_.bytes || canonical_.size() > limits_.most_blocks)) {
+        const auto oldest = std::next(canonical_.begin())->first;
         canonical_.erase(oldest);
-        std::erase_if(all_, [&](const auto& entry) {
-            const bool gone = entry.second.number <= number && entry.second.number.value() > 0;
-            if (gone) bytes_ -= entry.second.ssz.size();
-            return gone;
-        });
+        for (; !numbers_.empty() && numbers_.begin()->first <= oldest; numbers_.erase(numbers_.begin()))
+            bytes_ -= all_.extract(numbers_.begin()->second).mapped().ssz.size();
     }
 }
 

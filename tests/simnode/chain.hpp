@@ -23,10 +23,11 @@ enum class Imported : std::uint8_t {
     invalid,   ///< the engine refuses it
 };
 
-/// The chain keeps at least `blocks` blocks, and more while their size is below `bytes`.
+/// The chain keeps at least `blocks` blocks, and up to `most_blocks` while their size is below `bytes`.
 struct ChainLimits {
     std::size_t bytes{std::size_t{192} << 20U};
     std::size_t blocks{64};
+    std::size_t most_blocks{16'384};
 };
 
 class Chain {
@@ -75,8 +76,9 @@ private:
     ChainLimits limits_;
     std::map<std::uint64_t, Envelope> canonical_;
     std::map<BlockHash, Envelope> all_;
-    std::multimap<BlockHash, Envelope> waiting_;  ///< by parent
-    std::optional<std::uint64_t> own_;            ///< set while the own head is below the engine's
+    std::multimap<std::uint64_t, BlockHash> numbers_;  ///< of all_, without genesis
+    std::multimap<BlockHash, Envelope> waiting_;       ///< by parent
+    std::optional<std::uint64_t> own_;                 ///< set while the own head is below the engine's
     std::uint64_t safe_{0};
     std::size_t bytes_{0};
 };

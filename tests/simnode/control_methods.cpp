@@ -78,6 +78,7 @@ std::string heads_json(const HeadLog& log, std::uint64_t after) {
         item.number("number", entry.number);
         item.text("hash", to_hex(entry.hash));
         item.number("unix_ms", entry.unix_ms);
+        item.number("commit_us", static_cast<std::uint64_t>(entry.commit.count()));
         if (out.size() > 1) out += ',';
         out += item.done();
     }

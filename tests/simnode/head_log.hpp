@@ -15,10 +15,11 @@ public:
         std::uint64_t number{0};
         BlockHash hash;
         std::uint64_t unix_ms{0};
+        std::chrono::microseconds commit{0};  ///< how long the node waited for its conductor
     };
 
-    void add(const Envelope& head) {
-        entries_.push_back({++sequence_, head.number.value(), head.hash, unix_ms()});
+    void add(const Envelope& head, std::chrono::microseconds commit = {}) {
+        entries_.push_back({++sequence_, head.number.value(), head.hash, unix_ms(), commit});
         if (entries_.size() > max_entries) entries_.pop_front();
     }
     [[nodiscard]] const std::deque<Entry>& entries() const noexcept { return entries_; }

@@ -146,9 +146,11 @@ asio::awaitable<bool> Node::produce() {
     const auto block = *sealed_;
     const auto restarts = restarts_;
     if (is_kona() && is_valid(block)) chain_.adopt(block);
+    const auto began = now();
     auto committing = conductor.commit(block);
     committing_ = true;
     const auto committed = co_await std::move(committing);
+    const auto took = std::chrono::duration_cast<std::chrono::microseconds>(now() - began);
     while (consensus_ == ProgramState::frozen) co_await sleep(idle_look);
     committing_ = false;
     if (restarts != restarts_) co_return false;
@@ -167,7 +169,7 @@ asio::awaitable<bool> Node::produce() {
     if (stored == Stored::yes) batch_up_to(block.number.value());
     head_since_ = now();
     ++counts.sealed;
-    produced_.add(block);
+    produced_.add(block, took);
     journal.published(block, !committed);
     gossip.publish(block, stored);
     co_return true;
