@@ -1,4 +1,4 @@
-# Prometheus alerts for one cluster. The thresholds suit a block time of 2 s and the default limits.
+# Prometheus alerts for one cluster. The thresholds suit block times up to 2 s and the default limits.
 # A failed scrape removes all series of its target. Rules that must fire when all conductors are down therefore use absent().
 groups:
   - name: conductord
@@ -89,11 +89,13 @@ groups:
         annotations:
           summary: Leadership was transferred more than 5 times in 10 minutes
       - alert: CommitsSlow
-        expr: histogram_quantile(0.99, sum by (le) (rate(op_conductor_commit_duration_seconds_bucket[5m]))) > 0.25
+        expr: >-
+          histogram_quantile(0.99, sum by (le) (rate(op_conductor_commit_duration_seconds_bucket[5m])))
+          > clamp_max(0.5 / sum(rate(op_conductor_commit_duration_seconds_count[5m])), 0.25)
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: One commit in a hundred takes more than 250 ms
+          summary: One commit in a hundred takes more than 250 ms or half a block time
       - alert: MemberUnreachable
         expr: op_conductor_raft_last_contact_seconds > 15 and on (job, instance) op_conductor_leader == 1
         for: 15s
