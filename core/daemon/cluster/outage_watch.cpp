@@ -26,16 +26,18 @@ std::optional<Duration> OutageWatch::head_moved(Instant now, LogIndex index) {
 }
 
 void OutageWatch::block_stored(Instant now, BlockNumber number, std::uint64_t timestamp_s) {
-    constexpr std::uint64_t longest_block_time_s = 60;
-    const auto step_s = timestamp_s - std::exchange(stored_timestamp_s_, timestamp_s);
-    if (number == std::exchange(stored_, number).next() && step_s <= longest_block_time_s)
-        block_time_ = std::chrono::seconds{std::max<std::uint64_t>(step_s, 1)};
+    block_time_.block_stored(number.value(), timestamp_s);
+    stored_ = number;
     count_until(now);
     last_block_at_ = now;
+    seen_by_sample_ = false;
 }
 
 Duration OutageWatch::sample(Instant now, BlockNumber node_head) {
-    if (!last_block_at_ || node_head > std::max(node_head_, stored_)) last_block_at_ = now;
+    if (!last_block_at_ || node_head > std::max(node_head_, stored_)) {
+        last_block_at_ = now;
+        seen_by_sample_ = true;
+    }
     if (node_head != BlockNumber{}) node_head_ = node_head;
     count_until(now);
     return std::exchange(unreturned_, {});
@@ -43,8 +45,10 @@ Duration OutageWatch::sample(Instant now, BlockNumber node_head) {
 
 // A late block is no outage. Once a whole slot is empty, the time counts from when the block was due.
 void OutageWatch::count_until(Instant now) {
-    if (!last_block_at_ || now - *last_block_at_ <= 2 * block_time_) return;
-    unreturned_ += now - std::max(*last_block_at_ + block_time_, counted_until_);
+    using namespace std::chrono_literals;
+    const Duration slot = std::max<Duration>(block_time_.median().value_or(2s), seen_by_sample_ ? 1s : 0s);
+    if (!last_block_at_ || now - *last_block_at_ <= 2 * slot) return;
+    unreturned_ += now - std::max(*last_block_at_ + slot, counted_until_);
     counted_until_ = now;
 }
 

@@ -4,6 +4,7 @@
 
 #include <optional>
 
+#include "core/conductor/control/block_time.hpp"
 #include "core/lib/base/clock.hpp"
 #include "core/lib/base/ordinal.hpp"
 
@@ -32,9 +33,9 @@ private:
     std::optional<Instant> last_block_at_;
     Instant counted_until_{};
     Duration unreturned_{};
-    Duration block_time_{std::chrono::seconds{2}};
+    bool seen_by_sample_{false};  ///< the last block, so shorter gaps than a second do not show
+    control::BlockTime block_time_;
     BlockNumber stored_;
-    std::uint64_t stored_timestamp_s_{0};
     BlockNumber node_head_;
 };
 

@@ -33,6 +33,20 @@ TEST_CASE("a failover that another member ends is not measured here", "[daemon][
         watch.head_moved(outage_began + 3s, LogIndex{9}).has_value());  // a leader was known all the time
 }
 
+TEST_CASE("a failover on a chain with five blocks a second counts as time without blocks", "[daemon][outage]") {
+    OutageWatch watch;
+    for (unsigned i = 0; i <= 20; ++i)
+        watch.block_stored(outage_began + i * 200ms, BlockNumber{1 + i}, 100 + i / 5);
+    CHECK(watch.sample(outage_began + 4100ms, BlockNumber{21}) == 0s);
+    watch.block_stored(outage_began + 4700ms, BlockNumber{22}, 104);
+    CHECK(watch.sample(outage_began + 4800ms, BlockNumber{22}) == 500ms);
+
+    // Under an override the blocks show only in the node's head, and two samples can see the same one.
+    CHECK(watch.sample(outage_began + 5800ms, BlockNumber{27}) == 0s);
+    CHECK(watch.sample(outage_began + 6800ms, BlockNumber{27}) == 0s);
+    CHECK(watch.sample(outage_began + 7800ms, BlockNumber{37}) == 0s);
+}
+
 TEST_CASE("the time without blocks counts from when a block was due", "[daemon][outage]") {
     OutageWatch watch;
     watch.block_stored(outage_began - 2s, BlockNumber{1}, 100);
