@@ -2,7 +2,9 @@
 
 It needs root and systemd-nspawn. The nodes and the chat run outside the containers, in the test's private network.
 """
+import json
 import os
+import re
 import shutil
 import signal
 import subprocess
@@ -12,7 +14,7 @@ import time
 import unittest
 from pathlib import Path
 
-from harness import ROOT
+from harness import ROOT, rpc
 from hosts import eventually
 from languages import GO, RUST, l1_block, l1_tables
 from outside import run
@@ -87,16 +89,28 @@ class UnderSystemd(PluginHostsTest):
         shutil.rmtree(root)
 
     def start_members(self):
+        """Takes the README's steps, for a chain that has no built-in profile."""
+        commands = re.findall(r"^sudo ((?:conductorctl|systemctl) [^#\n]*)", (ROOT / "README.md").read_text(), re.M)
+        create, enable, bootstrap = (next(line for line in commands if word in line) for word in ("profile create", "enable", "bootstrap"))
         hosts = self.make_hosts(block_ms=2000, network=True)
         members = []
         for host in hosts.all:
             members.append(member := Container(host, self.template))
             self.addCleanup(member.close)
-            host.set(RAFT_STORAGE_DIR="/var/lib/conductord")
+            self.use_first_block_only(host)
+            host.set(NETWORK="our-chain", RAFT_STORAGE_DIR="/var/lib/conductord")
+            (member.root / "srv/rollup.json").write_text(json.dumps(rpc(host.node_url, "optimism_rollupConfig"), indent=2))
             shutil.copyfile(host.env_file, member.root / "etc/conductord/conductord.env")
-            member.shell("until systemctl is-active multi-user.target; do sleep 0.2; done; systemctl enable --now conductord")
-        members[0].shell("conductorctl bootstrap")
+            member.shell(f"until systemctl is-active multi-user.target; do sleep 0.2; done; cd /srv; {create}; {enable}")
+        members[0].shell(bootstrap)
         return hosts, members
+
+    def test_the_steps_of_the_readme_give_a_producing_cluster_without_a_typed_limit(self):
+        hosts, members = self.start_members()
+        self.assertNotIn("HEALTHCHECK", hosts[1].env_file.read_text())
+        self.assert_one_growing_chain()
+        self.assertRegex(members[0].shell("conductorctl config"), r"healthcheck.unsafe-interval +all +profile +12 +\(from the block time 2s")
+        self.assertIn("survives the loss of 1", members[1].shell("conductorctl status"))
 
     def test_checks_in_go_and_rust_panic_and_leak_without_an_empty_slot(self):
         hosts, members = self.start_members()
