@@ -138,7 +138,10 @@ template <class Work, class Done>
 class Instance::CallJob final : public Job {
 public:
     CallJob(const char* name, Limit limit, std::shared_ptr<State> state, Work work, Done done)
-        : Job{limit, name}, state_{std::move(state)}, work_{std::move(work)}, done_{std::move(done)} {}
+        : Job{limit, name},
+          state_{std::move(state)},
+          work_{std::move(work)},
+          done_{std::make_unique<Done>(std::move(done))} {}
 
     void run() override {
         try {
@@ -149,8 +152,11 @@ public:
             threw_ = true;
         }
     }
+    // The callback may own the instance. The worker may be the last to hold this job, and cannot destroy
+    // itself.
     void deliver(CallOutcome outcome) override {
-        if (outcome == CallOutcome::finished && status_ >= 0) return done_(status_, nullptr);
+        const auto done = std::move(done_);
+        if (outcome == CallOutcome::finished && status_ >= 0) return (*done)(status_, nullptr);
         CallError error{outcome, CONDUCTOR_TIMED_OUT, to_text(outcome)};
         if (outcome == CallOutcome::finished) {
             error.status = status_;
@@ -158,13 +164,13 @@ public:
                                 : sanitize_text(frame.error_text(), state_->services->secrets());
             if (error.text.empty()) error.text = std::string{"failed: "} + status_name(status_);
         }
-        done_(error.status, &error);
+        (*done)(error.status, &error);
     }
 
 private:
     std::shared_ptr<State> state_;
     Work work_;
-    Done done_;
+    std::unique_ptr<Done> done_;
     conductor_status status_{CONDUCTOR_INTERNAL};
     bool threw_{false};
 };

@@ -102,6 +102,22 @@ TEST_CASE("a check that hangs is abandoned at its deadline while other checks co
     world.close(*healthy);
 }
 
+// A callback may own the instance, whose worker would wait for itself if it destroyed that callback.
+TEST_CASE("the worker keeps no callback that has been called", "[plugin][health]") {
+    PluginHostFixture world;
+    const TemporaryDirectory directory;
+    const auto release = (directory.path() / "release").string();
+    const auto hanging = world.sample("hang", {raw("release", release)}, {.grace = 5ms});
+    const auto called = std::make_shared<bool>();
+    HealthCheck{*hanging}.judge(200ms, [called](const auto&) { *called = true; });
+    REQUIRE(world.core.run_until([&] { return *called; }));
+    CHECK(called.use_count() == 1);
+
+    std::ofstream{release} << "";
+    while (hanging->busy()) std::this_thread::sleep_for(1ms);
+    world.close(*hanging);
+}
+
 TEST_CASE("a check that polls cancel_fd returns at its deadline", "[plugin][health]") {
     PluginHostFixture world;
     const auto instance = world.sample("wait", {}, {.grace = 1s, .abandoned_in_row = 1});
