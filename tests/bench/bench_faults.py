@@ -157,11 +157,13 @@ def table(only, program):
 
 
 def soak(options):
-    """No fault: every further start of a sequencer is a needless transfer."""
-    with Scene(block_bytes=options.block_bytes) as scene:
+    """No fault: every further start of a sequencer is a needless transfer. A second cluster shows the price of a short lease."""
+    with Scene(block_bytes=options.block_bytes) as scene, \
+            common_faults.cluster(None, node_flags=[f"--payload-bytes={options.block_bytes}"], **common_faults.SHORT_LEASE) as short:
         def starts():
             return sum(host.sim("status")["cl_calls"].get("admin_startSequencer", 0) for host in scene.hosts.all)
         before, blocks = starts(), len(scene.hosts.published())
+        terms = [common_faults.term(hosts) for hosts in (scene.hosts, short)]
         load = [subprocess.Popen([sys.executable, "-c", "while True: pass"]) for _ in range(options.load)]
         try:
             time.sleep(60 * options.minutes)
@@ -172,7 +174,8 @@ def soak(options):
         needless = starts() - before
         print(f"needless transfers in {options.minutes:g} minutes: {needless} (must 0); "
               f"{len(scene.hosts.published()) - blocks} blocks of {options.block_bytes} bytes")
-        for host in scene.hosts.all:
+        print(f"needless elections: {common_faults.term(scene.hosts) - terms[0]}; with a lease of 200 ms: {common_faults.term(short) - terms[1]}")
+        for host in scene.hosts.all + short.all:
             print(*(line for line in host.log().splitlines(True) if "handing over" in line or "event=stepped_down" in line), sep="", end="")
         return needless > 0 or bool(scene.hosts.ledger.violations())
 

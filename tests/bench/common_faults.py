@@ -24,6 +24,7 @@ from namespaces import leave_the_real_network
 BLOCK_S = 0.2
 TRIES = 20
 PATIENCE_S = 60
+SHORT_LEASE = {"RAFT_LEASE_TIMEOUT": "200ms"}
 
 
 class Figure(NamedTuple):
@@ -229,6 +230,15 @@ def failover_beside_observers(op_conductor: Path | None) -> list[Figure]:
         return [Figure(f"times {without:.3f} s", beside / without, 1.05, 1.05)]
 
 
+def short_lease(op_conductor: Path | None) -> list[Figure]:
+    """Two clusters lose their leaders in turn. bench_faults.soak() measures the price."""
+    if op_conductor:
+        return []  # its elections wait for the heartbeat timeout, whatever the lease
+    with cluster(None) as usual, cluster(None, **SHORT_LEASE) as short:
+        slow, fast = map(statistics.median, zip(*((failover(usual), failover(short)) for _ in range(30)), strict=True))
+        return [Figure(f"s; {slow:.2f} s with the default lease", fast, 0.35, 0.25)]
+
+
 Rows = list[tuple[str, Callable[[Path | None], list[Figure]]]]
 ROWS: Rows = [
     ("power failure, nodes 100 blocks short", power_failure),
@@ -240,6 +250,7 @@ ROWS: Rows = [
     ("the leader stalls for 0.4 s", lambda program: stalls(program, 0.4, only_leader=True)),
     ("flashblocks in planned transfers", planned_transfers),
     ("failover beside failing observers", failover_beside_observers),
+    ("leader killed, with a lease of 200 ms", short_lease),
 ]
 
 

@@ -110,7 +110,7 @@ void print_breakdown(Cluster& cluster, CallTrace& trace, std::size_t ssz, bool b
         };
         if (std::ranges::all_of(phases, observed)) samples.push_back(std::move(phases));
     }
-    std::printf("\n%.1f MB, %s: %zu of %d commits fully traced; ms, phases overlap\n%-40s %8s %8s %8s\n",
+    std::printf("\n%g MB, %s: %zu of %d commits fully traced; ms, phases overlap\n%-40s %8s %8s %8s\n",
                 static_cast<double>(ssz) / 1e6, binary ? "binary" : "JSON", samples.size(), commits, "phase",
                 "starts", "p50", "p99");
     if (samples.empty()) fail("no commit was fully traced");
@@ -142,7 +142,7 @@ void breakdown_case(const CaseOptions& options, Results& /*results*/) {
     Cluster cluster{"breakdown", plan};
     ::shm_unlink(name.c_str());
     cluster.warm_up(options.scale);
-    for (const std::size_t ssz : {500'000U, 1'300'000U, 2'000'000U, 10'000'000U})
+    for (const std::size_t ssz : {2'000U, 100'000U, 500'000U, 1'300'000U, 2'000'000U, 10'000'000U})
         for (const bool binary : {false, true})
             print_breakdown(cluster, *static_cast<CallTrace*>(trace), ssz, binary,
                             options.repetitions > 0 ? options.repetitions : 50);
