@@ -91,7 +91,7 @@ groups:
       - alert: CommitsSlow
         expr: >-
           histogram_quantile(0.99, sum by (le) (rate(op_conductor_commit_duration_seconds_bucket[5m])))
-          > clamp_max(0.5 / sum(rate(op_conductor_commit_duration_seconds_count[5m])), 0.25)
+          > clamp_max(0.5 / sum(rate(op_conductor_commit_duration_seconds_bucket{le="+Inf"}[5m])), 0.25)
         for: 5m
         labels: {severity: warning}
         annotations:

@@ -86,7 +86,7 @@ class Alerts(unittest.TestCase):
     def test_commits_are_slow_sooner_if_blocks_are_fast(self):
         def commits_of_150_ms(per_scrape):
             name, rising = "op_conductor_commit_duration_seconds", f"0+{per_scrape}x140"
-            return [{"series": f"{name}_count", "values": rising}, {"series": f'{name}_bucket{{le="0.1"}}', "values": "0x140"},
+            return [{"series": f'{name}_bucket{{le="0.1"}}', "values": "0x140"},
                     *({"series": f'{name}_bucket{{le="{limit}"}}', "values": rising} for limit in ("0.25", "+Inf"))]
         self.expect({}, [], extra=commits_of_150_ms(7))
         self.expect({}, ["CommitsSlow"], minutes=[12], extra=commits_of_150_ms(75))
