@@ -69,7 +69,7 @@ constexpr Option conductord_table[]{
     Option("control.stop-soft-timeout", Type::duration, "1s",
            "How long a leadership transfer waits for the sequencer to stop.", {.least = "0s"}),
     Option("control.warn-active-sequencer", Type::boolean, "true",
-           "When this member becomes leader, log a warning if another sequencer is still active. That "
+           "When this member has led for 3s, log a warning if another sequencer is still active. That "
            "sequencer is not stopped."),
     Option("execution.header-cache-size", Type::integer, "1000", "Number of block headers to cache.",
            {.no_effect = "this program caches no headers"}),
@@ -83,7 +83,9 @@ constexpr Option conductord_table[]{
            "Consecutive passed checks after which the node is healthy again.", {.least = "1"}),
     Option("healthcheck.timeout", Type::duration, "5s",
            "Timeout of a health check. A check that times out has failed.", {.positive = true}),
-    Option("log.compat", Type::boolean, "true", "Keep the op-conductor log messages that alert rules match."),
+    Option("log.compat", Type::boolean, "true",
+           "Keep the op-conductor log messages that alert rules match. Otherwise a healthy check is logged "
+           "only after a change, and a node that lacks a block at its start is no warning."),
     Option("node.rpc-timeout", Type::duration, "10s", "Timeout of a call to op-node.", {.positive = true}),
     Option("paused.persist", Type::boolean, "false", "Keep the paused state across restarts."),
     Option("paused.yield-leadership", Type::boolean, "true",

@@ -57,7 +57,7 @@ void Orders::save(std::optional<OrderRecord> SavedOrders::* file, std::optional<
 Orders::Effects Orders::restore(const OrderFacts& facts, const SavedOrders& saved) {
     if (saved.paused && !state_.paused && (settings_.keep_pause || saved.paused->after_override)) {
         state_.paused = saved.paused;
-        out_.emplace_back(Line{Level::warn,
+        out_.emplace_back(Line{saved.paused->drained ? Level::info : Level::warn,
                                "still paused by an operator, from before the restart",
                                "pause_stands",
                                {age_field(facts, *saved.paused), {"by", saved.paused->by}}});

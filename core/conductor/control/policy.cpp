@@ -17,6 +17,7 @@ constexpr Duration longest_gossip_grace = std::chrono::seconds{2};
 constexpr Duration go_table_pace = std::chrono::milliseconds{100};
 // Beyond so many elections, each needs one `pace`. That allows 10 in the first minute, and 6 in each later one.
 constexpr int unpaced_elections = 5;
+constexpr Duration time_to_stop = std::chrono::seconds{3};
 
 }  // namespace
 
@@ -141,9 +142,16 @@ void Policy::leadership_gained(const RoleChanged& event) {
     if (plan_ == Plan::feed) abort_plan();
     // Leadership has returned without a block, so that target counts as failed.
     if (!last_target_.empty()) failed_targets_[std::exchange(last_target_, {})] = now_;
+}
+
+// The last leader stops its sequencer only after the election, so an earlier report proves nothing. The start
+// does not wait for that sequencer, because it cannot commit its blocks.
+void Policy::warn_of_active_sequencers() {
+    if (!s_.leads || !settings_.warn_active_sequencer || reign_.warned_two_active) return;
     for (const auto& row : s_.peers.rows) {
-        if (!settings_.warn_active_sequencer || row.status.active != peer_status::Tristate::yes) continue;
-        // The start does not wait for that sequencer, because it cannot commit its blocks.
+        if (row.status.active != peer_status::Tristate::yes || row.asked_at < reign_.elected_at + time_to_stop)
+            continue;
+        reign_.warned_two_active = true;
         out_.counts.push_back({Counter::two_active, true});
         log(Level::warn, "another sequencer is still active", "two_active", {{"peer", row.member.id.text()}});
     }
@@ -179,6 +187,7 @@ void Policy::on(const PeersSeen& event) {
     s_.peers.expire(now_);
     if (contacts_) mark_contacts(s_.peers, *contacts_);
     if (changed && reign_.start_failure && reign_.start_failure->hold) retry_at_.reset();
+    warn_of_active_sequencers();
 }
 
 void Policy::on(const HeadMoved& event) {

@@ -214,6 +214,7 @@ private:
         bool elected_idle{false};  ///< paused or not ready ever since the election
         bool yielded{false};       ///< has tried to yield
         bool warned_no_successor{false};
+        bool warned_two_active{false};
     };
     /// What holds until the replicated head moves, whoever leads.
     struct AtHead {
@@ -251,6 +252,7 @@ private:
     void reset_backoff();
     void expire();
     void deliver(const Task& task, const Answer& answer);
+    void warn_of_active_sequencers();
 
     // The choice of the next action (policy.cpp).
     void advance();

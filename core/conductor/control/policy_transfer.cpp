@@ -231,6 +231,12 @@ void Policy::explain_hand_over() {
             {{"why", std::move(why)}, {"err", error}});
         mark(Milestone::start_given_up, error);
     };
+    // Alert rules match this line of op-conductor, whichever rule has ended the attempt here.
+    const bool lacks_blocks = newest_ && feed_.node_head() && feed_.node_head() < newest_->number;
+    if (!s_.health.healthy && (reign_.start_failure || (lacks_blocks && s_.active == Active::no)))
+        log(Level::error, "failed to start sequencer, transferring leadership instead", "seq_start_failed",
+            {{"server", settings_.self.text()},
+             {"err", reign_.start_failure ? reign_.start_failure->text : "unsafe head mismatch"}});
     if (motive == Motive::overdue || motive == Motive::gossip) {
         const bool gossip = motive == Motive::gossip;
         const auto limit = go_duration(watch_.limit(fitness()));
@@ -251,8 +257,6 @@ void Policy::explain_hand_over() {
     } else if (motive == Motive::unable && reign_.start_failure) {
         hands_on(name_of(reign_.start_failure->why), reign_.start_failure->text);
     } else if (reign_.start_failure && !s_.health.healthy) {
-        log(Level::error, "failed to start sequencer, transferring leadership instead", "seq_start_failed",
-            {{"server", settings_.self.text()}, {"err", reign_.start_failure->text}});
         mark(Milestone::start_given_up, reign_.start_failure->text);
     } else if (s_.health.healthy) {
         const auto better = verdict_.successors.front().front().text();

@@ -8,7 +8,7 @@
 #include "core/lib/base/go_text.hpp"
 #include "core/lib/base/masked_url.hpp"
 #include "core/lib/http/endpoint.hpp"
-#include "core/lib/runtime/logging.hpp"
+#include "core/lib/runtime/clock.hpp"
 
 namespace conductor::daemon {
 
@@ -50,7 +50,11 @@ void PeerWatch::fill(peer_status::Table& table, std::function<void()> polled) {
     poller_.emplace(
         core_, ServerId{settings_.raft.server_id},
         peer_status::PollerSettings{settings_.peers.poll_interval, settings_.peers.poll_timeout}, table,
-        peer_status::Poller::Callbacks{[this](const peer_status::Note& note) { log(note); }, std::move(polled),
+        peer_status::Poller::Callbacks{[this](const peer_status::Note& note) { take(note); },
+                                       [this, polled = std::move(polled)] {
+                                           warn_of_absences();
+                                           polled();
+                                       },
                                        [this](const ServerId& id, transport::ReportDone done) {
                                            links_->ask_for_report(id, std::move(done));
                                        },
@@ -101,15 +105,30 @@ std::string PeerWatch::rpc_url(const ServerId& id) const {
     return {};
 }
 
-void PeerWatch::log(const peer_status::Note& note) const {
+void PeerWatch::take(const peer_status::Note& note) {
+    if (note.kind == NoteKind::silent)
+        absent_.insert_or_assign(note.id, std::pair{note, raft_node::Absence{now()}});
+    if (note.kind == NoteKind::back) absent_.erase(note.id);
+    log(note, logging::Level::info);
+}
+
+void PeerWatch::warn_of_absences() {
+    std::erase_if(absent_, [this](const auto& entry) {
+        return std::ranges::count(servers_, entry.first, &consensus::Server::id) == 0;
+    });
+    for (auto& [id, entry] : absent_)
+        if (entry.second.becomes_warning(now())) log(entry.first, logging::Level::warn);
+}
+
+void PeerWatch::log(const peer_status::Note& note, logging::Level of_silence) const {
     std::string rpc;
     for (const auto& contact : contacts_)
         if (contact.member.id == note.id && contact.member.reach != Reach::none)
             rpc = contact.url.place() + (contact.member.reach == Reach::guessed ? " (guessed)" : "");
     switch (note.kind) {
         case NoteKind::silent:
-            return logging::warn(
-                "another conductor does not answer, its state is unknown",
+            return logging::log(
+                of_silence, "another conductor does not answer, its state is unknown",
                 {{"peer", note.id}, {"rpc", rpc}, {"why", note.detail}, {"event", "peer_unknown"}});
         case NoteKind::back:
             return logging::info("another conductor answers again",

@@ -5,6 +5,7 @@
 #include <boost/asio/awaitable.hpp>
 #include <boost/asio/io_context.hpp>
 #include <functional>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -14,6 +15,7 @@
 #include "core/daemon/cluster/allow_check.hpp"
 #include "core/daemon/cluster/membership_queries.hpp"
 #include "core/lib/raft/node/raft_links.hpp"
+#include "core/lib/runtime/logging.hpp"
 
 namespace conductor::daemon {
 
@@ -45,7 +47,9 @@ public:
 
 private:
     void learn(const peer_status::Status& status);
-    void log(const peer_status::Note& note) const;
+    void take(const peer_status::Note& note);
+    void warn_of_absences();
+    void log(const peer_status::Note& note, logging::Level of_silence) const;
 
     boost::asio::io_context& core_;
     const config::Settings& settings_;
@@ -53,6 +57,7 @@ private:
     raft_node::RaftLinks* links_{nullptr};
     std::vector<consensus::Server> servers_;
     std::vector<peer_status::Contact> contacts_;
+    std::map<ServerId, std::pair<peer_status::Note, raft_node::Absence>> absent_;
     std::optional<peer_status::Poller> poller_;
     MembershipQueries queries_{core_, settings_, book_};
     AllowCheck allowed_{core_, settings_.raft};

@@ -38,13 +38,16 @@ void ControlLog::count(const control::Count& counted) {
 
 void ControlLog::write_log(const control::Line& line) {
     auto& logger = logging::global();
-    if (!logger.enabled(line.level)) return;
+    // A new leader's node often lacks the last block, and the start then posts it.
+    const bool ordinary = !compat_ && std::string_view{line.event} == "head_mismatch";
+    const auto level = ordinary ? logging::Level::info : line.level;
+    if (!logger.enabled(level)) return;
     std::vector<logging::Field> fields;
     fields.reserve(line.fields.size() + 1);
     for (const auto& field : line.fields)
         std::visit([&](const auto& value) { fields.push_back({field.key, value}); }, field.value);
     if (*line.event != '\0') fields.push_back({"event", line.event});
-    logger.log(line.level, line.message, fields);
+    logger.log(level, line.message, fields);
 }
 
 // The health status has one of a few fixed texts, for alerts and labels. These lines add the check and its

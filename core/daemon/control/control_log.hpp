@@ -11,7 +11,7 @@ namespace conductor::daemon {
 
 class ControlLog final : public control::ControlObserver {
 public:
-    /// `compat` is `log.compat`: log every healthy round as op-conductor does, not only the first.
+    /// `compat` is `log.compat`: keep op-conductor's lines and levels for ordinary events.
     ControlLog(bool compat, metrics::Metrics& metrics) : compat_{compat}, metrics_{metrics} {}
 
     void write_log(const control::Line& line) override;

@@ -406,22 +406,22 @@ TEST_CASE("a start that another member prevents causes no useless transfer", "[c
     CHECK(loop.is_pending("confirm"));  // at once, not when the back-off ends
 }
 
-TEST_CASE("a new leader logs and counts another active sequencer, and does not wait for it",
+TEST_CASE("a new leader logs and counts another sequencer that stays active, and does not wait for it",
           "[control][policy]") {
     auto active = peer(peer_b);
     active.status.active = peer_status::Tristate::yes;
-    PolicyDriver loop{settings(), {active}};
+    auto chosen = settings();
+    chosen.warn_active_sequencer = GENERATE(true, false);
+    PolicyDriver loop{chosen, {active}};
     loop.lead();
-    CHECK(loop.counted(Counter::two_active, true) == 1);
-    CHECK(loop.field("another sequencer is still active", "peer") == "seq-1");
     CHECK(loop.is_pending("confirm"));
-
-    auto silent = settings();
-    silent.warn_active_sequencer = false;
-    PolicyDriver other{silent, {active}};
-    other.lead();
-    CHECK(other.counted(Counter::two_active, true) == 0);
-    CHECK(other.line("another sequencer is still active") == nullptr);
+    for (int second = 0; second < 6; ++second) {
+        active.asked_at = loop.now;
+        loop.see({active});
+        CHECK(loop.counted(Counter::two_active, true) == (chosen.warn_active_sequencer && second >= 3 ? 1 : 0));
+        loop.pass(1s);
+    }
+    if (chosen.warn_active_sequencer) CHECK(loop.field("another sequencer is still active", "peer") == "seq-1");
 }
 
 TEST_CASE("late and unknown answers change nothing", "[control][policy]") {

@@ -21,6 +21,7 @@ namespace {
 
 // hashicorp/raft starts an election at least every 2 s.
 constexpr std::chrono::seconds remembered_candidacy{10};
+constexpr std::chrono::seconds longest_retry{15};  // of a request that fails
 
 transport::AcceptorOptions inbound_options(const RaftLinks::Options& options) {
     auto inbound = options.inbound;
@@ -284,22 +285,29 @@ bool RaftLinks::lacks_pre_vote(const Peer& peer, consensus::Exchange exchange, t
            now() - *peer.direct_vote < remembered_candidacy;
 }
 
-// Logs once when a member stops responding and once when it responds again.
+// Logs when a member stops responding, warns if that lasts, and logs when it responds again.
 void RaftLinks::handle_unanswered(const ServerId& id, consensus::Exchange exchange, const std::string& why,
                                   transport::Sent sent) {
     if (stopped_) return;
     const auto peer = peers_.find(id);
     if (peer != peers_.end() && lacks_pre_vote(peer->second, exchange, sent))  // treat as an explicit error
         return raft_node_->receive({exchange, {id, {}}, consensus::ErrorReply{"unexpected command"}, {}});
-    if (peer != peers_.end() && !std::exchange(peer->second.unresponsive, true))
-        logging::warn("raft member does not answer",
-                      {{"id", id}, {"addr", peer->second.link->address()}, {"err", why}});
+    if (peer != peers_.end()) {
+        auto& absence = peer->second.absence;
+        // A follower sends no requests, so it has not seen whether the member was back meanwhile.
+        if (absence && !absence->warned && now() - absence->since > longest_retry) absence.reset();
+        const bool begins = !absence;
+        if (begins) absence = Absence{now()};
+        if (begins || absence->becomes_warning(now()))
+            logging::log(begins ? logging::Level::info : logging::Level::warn, "raft member does not answer",
+                         {{"id", id}, {"addr", peer->second.link->address()}, {"err", why}});
+    }
     raft_node_->unanswered({id, exchange, why, sent == transport::Sent::never});
 }
 
 void RaftLinks::mark_responsive(const ServerId& id) {
     if (const auto peer = peers_.find(id);
-        peer != peers_.end() && !peer->second.misplaced && std::exchange(peer->second.unresponsive, false))
+        peer != peers_.end() && !peer->second.misplaced && std::exchange(peer->second.absence, std::nullopt))
         logging::info("raft member answers again", {{"id", id}, {"addr", peer->second.link->address()}});
 }
 

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "core/lib/base/clock.hpp"
+#include "core/lib/raft/node/absence.hpp"
 #include "core/lib/raft/node/identity_guard.hpp"
 #include "core/lib/raft/node/leader_watch.hpp"
 #include "core/lib/raft/node/links.hpp"
@@ -80,7 +81,7 @@ private:
     struct Peer {
         std::unique_ptr<transport::PeerLink> link;
         std::optional<std::uint64_t> removal;  ///< identifies the pending close of a removed member's link
-        bool unresponsive{false};              ///< the last request got no response
+        std::optional<Absence> absence;        ///< the last request got no response
         bool misplaced{false};                 ///< another server responds at its address, and that was logged
 
         std::optional<consensus::Exchange> pre_vote;  ///< the last pre-vote sent to this peer
