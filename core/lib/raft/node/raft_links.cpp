@@ -89,12 +89,15 @@ transport::AcceptorEvents RaftLinks::acceptor_events() {
             record_candidacy(from.id, *request);
         raft_node_->receive({exchange, from, std::move(message), connection});
     };
-    events.on_question = [this](consensus::Exchange exchange, const consensus::Sender& from, bool first) {
-        if (!reporter_ || stopped_) return false;
+    events.on_question = [this](consensus::Exchange exchange, const consensus::Sender& from,
+                                const transport::AskedQuestion& asked) {
+        const auto& reporter = asked.question.full ? full_reporter_ : reporter_;
+        if (!reporter || stopped_) return false;
         const auto own = guard_ != nullptr ? guard_->mark() : consensus::ClusterId{};
         if (!own.empty() && from.cluster && !from.cluster->empty() && from.cluster != own) return false;
-        if (first && raft_node_ != nullptr) raft_node_->sign_of_life(from.id);
-        reporter_([this, exchange](const std::string& text) { acceptor_.send_report(exchange, text); });
+        if (asked.first && raft_node_ != nullptr) raft_node_->sign_of_life(from.id);
+        if (asked.question.full && !admits_(asked)) return false;
+        reporter([this, exchange](const std::string& text) { acceptor_.send_report(exchange, text); });
         return true;
     };
     events.on_left = [this](const ServerId& member) {
@@ -209,11 +212,12 @@ void RaftLinks::post(consensus::OutgoingMessage outgoing, RequestBody body) {
     });
 }
 
-void RaftLinks::ask_for_report(const ServerId& member, transport::ReportDone done) {
+void RaftLinks::ask_for_report(const ServerId& member, transport::ReportDone done,
+                               const wire::Question& question) {
     const auto peer = peers_.find(member);
     if (stopped_ || peer == peers_.end()) return done(ErrorText{"not a member"});
     update_mark();
-    peer->second.link->ask_for_report(std::move(done));
+    peer->second.link->ask_for_report(question, std::move(done));
 }
 
 // The link closes like that of a removed member: at the next question, or with the next configuration.

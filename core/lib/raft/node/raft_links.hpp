@@ -67,8 +67,15 @@ public:
     using Reporter = std::function<void(std::function<void(const std::string&)>)>;
     /// From now on the members of this cluster can ask for a report. An empty function ends that.
     void serve_reports(Reporter reporter) { reporter_ = std::move(reporter); }
+    /// The same for the full report, which only those members get that `admits` accepts.
+    using Admission = std::function<bool(const transport::AskedQuestion&)>;
+    void serve_full_reports(Reporter reporter, Admission admits) {
+        full_reporter_ = std::move(reporter);
+        admits_ = std::move(admits);
+    }
     /// As in PeerLink, but for a server that is no member `done` runs at once.
-    void ask_for_report(const ServerId& member, transport::ReportDone done);
+    void ask_for_report(const ServerId& member, transport::ReportDone done,
+                        const wire::Question& question = {});
     /// The same for a server that this one does not know yet. One such question at a time.
     void ask_stranger(const consensus::Sender& server, transport::ReportDone done);
 
@@ -116,6 +123,8 @@ private:
     NodeLoop* raft_node_{nullptr};
     IdentityGuard* guard_{nullptr};
     Reporter reporter_;
+    Reporter full_reporter_;
+    Admission admits_;
     consensus::Configuration members_;
     std::map<ServerId, Peer> peers_;
     std::uint64_t last_removal_{0};

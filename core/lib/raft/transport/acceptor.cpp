@@ -270,9 +270,11 @@ void Acceptor::identify(const Peer& peer, const std::string& id, const std::stri
 void Acceptor::deliver(const Peer& peer, wire::Rpc rpc, wire::DecodedRequest decoded, std::size_t bytes) {
     const Exchange exchange{++last_exchange_};
     peer->add_pending({exchange, rpc, bytes, std::nullopt});
-    if (decoded.asks_for_report && !peer->unidentified && events_.on_question) {
+    if (decoded.question && !peer->unidentified && events_.on_question) {
         connection_of_.emplace(exchange, peer->id());
-        if (events_.on_question(exchange, decoded.from, !std::exchange(peer->has_asked, true))) return;
+        const AskedQuestion asked{*decoded.question, !std::exchange(peer->has_asked, true),
+                                  peer->stream().peer().has_value()};
+        if (events_.on_question(exchange, decoded.from, asked)) return;
         connection_of_.erase(exchange);
     }
     if (decoded.refusal) return peer->answer(exchange, wire::encode(*decoded.refusal));

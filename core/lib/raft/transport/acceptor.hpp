@@ -49,6 +49,12 @@ struct AcceptorOptions {
     std::chrono::milliseconds timeout_now_max_age{900};
 };
 
+struct AskedQuestion {
+    wire::Question question;
+    bool first{false};      ///< of its connection
+    bool certified{false};  ///< the sender has shown a member's certificate
+};
+
 struct AcceptorEvents {
     /// A request; a snapshot comes with its payload. Ends in reply() or close_connection(), or the connection
     /// dies.
@@ -63,8 +69,7 @@ struct AcceptorEvents {
     /// Optional. This server has connected with its certificate.
     std::function<void(const ServerId&)> on_certified;
     /// Optional. A member asks for this server's report. If this returns true, send_report() must follow.
-    /// `first` marks the first question of a connection.
-    std::function<bool(consensus::Exchange, const consensus::Sender&, bool first)> on_question{};
+    std::function<bool(consensus::Exchange, const consensus::Sender&, const AskedQuestion&)> on_question{};
 };
 
 struct AcceptorStats {

@@ -177,11 +177,11 @@ LinkEvents PeerLink::report_events() {
     return events;
 }
 
-void PeerLink::ask_for_report(ReportDone done) {
+void PeerLink::ask_for_report(const wire::Question& question, ReportDone done) {
     OutgoingRequest outgoing;
     outgoing.exchange = last_question_ = last_question_.next();
     outgoing.rpc = wire::Rpc::request_vote;
-    outgoing.bytes = wire::encode(wire::report_request(self_));
+    outgoing.bytes = wire::encode(wire::report_request(self_, question));
     awaited_reports_.emplace(last_question_, std::move(done));
     (void)reports_.ask(std::move(outgoing));  // a request without a size always has room
 }

@@ -16,6 +16,7 @@
 #include "core/lib/raft/consensus/message.hpp"
 #include "core/lib/raft/transport/rpc_connection.hpp"
 #include "core/lib/raft/wire/entry.hpp"
+#include "core/lib/raft/wire/protocol.hpp"
 #include "core/lib/runtime/task_group.hpp"
 
 namespace conductor::transport {
@@ -34,7 +35,7 @@ public:
     void send(consensus::Exchange exchange, const consensus::Message& request,
               std::span<const wire::EncodedEntry> entries = {}, Bytes payload = {});
     /// `done` runs once, within a few seconds, unless stop() comes first. The caller limits the open questions.
-    void ask_for_report(ReportDone done);
+    void ask_for_report(const wire::Question& question, ReportDone done);
     /// Applies to the next request.
     void introduce(consensus::Sender self) { self_ = std::move(self); }
     /// Applies to the next dial. An open connection stays until it breaks or returns an error.

@@ -20,6 +20,7 @@ constexpr const char* wrong_protocol = "operation not supported with current pro
 // hashicorp/raft and older members answer a version that they do not know with an error, before they look at
 // the request. An unknown type byte would cost the connection, and an error in their log.
 constexpr std::int64_t report_version = 1001;
+constexpr std::int64_t full_report_version = 1002;
 
 // The mark travels in an address field that no receiver reads (docs/formats/wire.md#cluster-id). No address
 // contains a slash.
@@ -224,7 +225,10 @@ Result<DecodedRequest, ErrorText> to_consensus(Request request) {
     decoded.from = std::visit([](const auto& message) { return sender_of(message); }, request);
     decoded.refusal = header_check(request);
     const auto* vote = std::get_if<RequestVote>(&request);
-    decoded.asks_for_report = vote != nullptr && vote->header.version == report_version;
+    if (vote != nullptr &&
+        (vote->header.version == report_version || vote->header.version == full_report_version))
+        decoded.question = {vote->header.version == full_report_version,
+                            {vote->last_index.value(), vote->last_term.value()}};
 
     if (const auto* snapshot = std::get_if<InstallSnapshot>(&request)) {
         if (snapshot->size > 0) decoded.snapshot_bytes = static_cast<std::uint64_t>(snapshot->size);
@@ -282,10 +286,11 @@ Reply reply_of(const Sender& self, Rpc rpc, const Message& message) {
     return reply;
 }
 
-Request report_request(const Sender& self) {
+Request report_request(const Sender& self, const Question& question) {
     auto header = header_of(self);
-    header.version = report_version;
-    return RequestVote{header, {}, mark_or_address(self), {}, {}, false};
+    header.version = question.full ? full_report_version : report_version;
+    return RequestVote{header, {}, mark_or_address(self), LogIndex{question.proof[0]}, Term{question.proof[1]},
+                       false};
 }
 
 Reply report_reply(const Sender& self, std::string_view text) {

@@ -2,6 +2,7 @@
 // entries are contiguous, and decodes configurations. Pure.
 #pragma once
 
+#include <array>
 #include <optional>
 
 #include "core/lib/base/result.hpp"
@@ -16,13 +17,20 @@ namespace conductor::wire {
 /// Whether hashicorp/raft would answer this append outside its main loop, without checking the header.
 [[nodiscard]] bool is_heartbeat(const AppendEntries& message);
 
+/// A question for the short report of a server, or for its full one.
+struct Question {
+    using Proof = std::array<std::uint64_t, 2>;
+    bool full{false};
+    Proof proof{};  ///< of a credential; only the application reads it
+};
+
 /// A request for consensus.
 struct DecodedRequest {
     consensus::Sender from;
-    consensus::Message message;       ///< a SnapshotRequest still without its payload
-    std::uint64_t snapshot_bytes{0};  ///< that follow on the connection and must be read before any answer
-    bool asks_for_report{false};      ///< `refusal` is then the response of a server that gives none
-    std::optional<Reply> refusal;     ///< if set, send this response without involving consensus
+    consensus::Message message;        ///< a SnapshotRequest still without its payload
+    std::uint64_t snapshot_bytes{0};   ///< that follow on the connection and must be read before any answer
+    std::optional<Question> question;  ///< `refusal` is then the response of a server that gives no report
+    std::optional<Reply> refusal;      ///< if set, send this response without involving consensus
 };
 
 /// Converts a request; entries keep sharing the receive buffer. The connection must be closed on an error: a
@@ -45,7 +53,7 @@ struct DecodedRequest {
 [[nodiscard]] Reply reply_of(const consensus::Sender& self, Rpc rpc, const consensus::Message& message);
 
 // A report is a text of the application, which consensus never sees (docs/formats/wire.md#reports).
-[[nodiscard]] Request report_request(const consensus::Sender& self);
+[[nodiscard]] Request report_request(const consensus::Sender& self, const Question& question);
 [[nodiscard]] Reply report_reply(const consensus::Sender& self, std::string_view text);
 /// Empty if the server has given none.
 [[nodiscard]] std::optional<std::string> report_in(const Reply& reply);
