@@ -145,7 +145,8 @@ HealthStatus HealthAggregator::health(Instant now) const {
             health.detail = state.finding->detail;
         } else {
             health.text = error_text(fault, check.settings.names_reason ? "other" : "");
-            health.detail = "check " + check.settings.instance + " could not tell";
+            health.detail = "check " + check.settings.instance + " could not tell" +
+                            (check.error.empty() ? "" : ": " + check.error);
         }
     }
     if (health.healthy) return health;

@@ -11,12 +11,19 @@ namespace {
 
 constexpr std::size_t longest_reason = 400;
 
-std::string reason_to_give_up(const control::Situation& situation) {
+// The text is one of op-conductor's, and says nothing about a check that has no result.
+std::string health_reason(const control::HealthStatus& health) {
+    if (health.only_faults) return health.detail;
+    return health.detail.empty() ? health.text : health.text + ": " + health.detail;
+}
+
+// The sequencer may be healthy again by the time that it has stopped.
+std::string reason_to_give_up(const control::Situation& situation, const std::string& last_fault) {
     if (situation.stopping) return "the conductor is shutting down";
     if (!situation.leads) return "it is not the leader";
     if (situation.paused) return "it is paused";
     if (!situation.ready) return "it is not ready";
-    return situation.health.text;
+    return situation.health.healthy ? last_fault : health_reason(situation.health);
 }
 
 }  // namespace
@@ -24,7 +31,20 @@ std::string reason_to_give_up(const control::Situation& situation) {
 void LeadershipHistory::elected(bool by_transfer) {
     const auto previous = std::exchange(previous_leader_, {});
     const auto* const how = by_transfer ? "was handed leadership by " : "took over from ";
-    add("elected", previous.empty() ? "won the election" : how + previous.text()).planned = by_transfer;
+    auto& event = add("elected", previous.empty() ? "won the election" : how + previous.text());
+    event.planned = by_transfer;
+    event.last_block_ms = last_block_ms_;
+    awaits_block_ = true;
+}
+
+// A new leader applies the last block of the old one only after its election, which says nothing of its time.
+void LeadershipHistory::block_stored(bool own) {
+    if (own || !followed_.empty()) last_block_ms_ = stamp_().unix_ms;
+    if (!own || !std::exchange(awaits_block_, false)) return;
+    const auto election = std::find_if(events_.rbegin(), events_.rend(),
+                                       [](const auto& event) { return event.kind == "elected"; });
+    if (election != events_.rend()) election->first_block_ms = last_block_ms_;
+    unsaved_ = true;
 }
 
 void LeadershipHistory::stepped_down(Term term, std::string reason) {
@@ -114,8 +134,9 @@ void LeadershipHistory::observe(const control::Line& line, const control::Situat
         case none:
             return;
         case health_changed:
-            if (situation.leads && !health.healthy)
-                add("unhealthy", health.detail.empty() ? health.text : health.text + ": " + health.detail);
+            if (health.healthy) return;
+            last_fault_ = health_reason(health);
+            if (situation.leads) add("unhealthy", last_fault_);
             return;
         case start_given_up:
         case outranked:
@@ -123,17 +144,20 @@ void LeadershipHistory::observe(const control::Line& line, const control::Situat
             start_error_ = line.cause;
             return;
         case transfer_begun:
-            add("transfer",
-                start_error_.empty() ? reason_to_give_up(situation) : std::exchange(start_error_, {}))
+            add("transfer", start_error_.empty() ? reason_to_give_up(situation, last_fault_)
+                                                 : std::exchange(start_error_, {}))
                 .planned = std::exchange(outranked_, false) || situation.stopping;
             return;
         case leadership_lost:
             outranked_ = false;
+            if (health.healthy) last_fault_.clear();
             return start_error_.clear();
         case sequencer_stopped:
-            add("sequencer_stopped", start_error_.empty() ? reason_to_give_up(situation) : start_error_);
+            add("sequencer_stopped",
+                start_error_.empty() ? reason_to_give_up(situation, last_fault_) : start_error_);
             return;
         case sequencer_started:
+            if (health.healthy) last_fault_.clear();
             add("sequencer_started", {});
             return;
         case reorganised:

@@ -26,6 +26,8 @@ public:
     explicit LeadershipHistory(std::function<cluster_view::Event()> stamp) : stamp_{std::move(stamp)} {}
 
     void elected(bool by_transfer = false);
+    /// `own`: this member has proposed the block in its present term.
+    void block_stored(bool own);
     /// `term` is the term that this member led.
     void stepped_down(Term term, std::string reason);
     /// An empty `leader` means that no leader is known. The loss is dated back by `silence`, to the beginning
@@ -63,6 +65,9 @@ private:
     ServerId previous_leader_;  ///< the last other member that led
     std::string start_error_;   ///< the reason for the transfer that follows
     bool outranked_{false};     ///< that reason is no fault
+    std::string last_fault_;    ///< of its health
+    std::int64_t last_block_ms_{0};
+    bool awaits_block_{false};  ///< since the last election of this member
     std::set<std::string> members_;
     std::set<std::string> removed_;  ///< by this leader, and not recorded yet
     bool unsaved_{false};

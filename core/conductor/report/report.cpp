@@ -101,35 +101,6 @@ std::vector<PluginFault> read_faults(const json::View& faults) {
     return out;
 }
 
-json::Array observers_json(const std::vector<ObserverState>& observers) {
-    json::Array out;
-    for (const auto& observer : observers) {
-        json::Array open;
-        for (const auto& told : observer.open)
-            open.add(json::Object{}
-                         .add("key", told.key)
-                         .add("code", told.code)
-                         .add("member", told.member)
-                         .add("text", told.text)
-                         .add("fix", told.fix)
-                         .add("critical", told.critical));
-        out.add(json::Object{}.add("name", observer.name).add("sinceMs", observer.since_ms).add("open", open));
-    }
-    return out;
-}
-
-std::vector<ObserverState> read_observers(const json::View& observers) {
-    std::vector<ObserverState> out;
-    for (const auto& observer : observers.elements()) {
-        out.push_back({string_at(observer, "name"), observer["sinceMs"].i64().value_or(0)});
-        for (const auto& told : observer["open"].elements())
-            out.back().open.push_back({string_at(told, "key"), string_at(told, "code"),
-                                       string_at(told, "member"), string_at(told, "text"),
-                                       string_at(told, "fix"), told["critical"].boolean() == true});
-    }
-    return out;
-}
-
 std::string branch_json(Branch branch) {
     if (branch == Branch::unknown) return "null";
     return json::quote(branch == Branch::forked ? "forked" : "on_chain");
@@ -172,6 +143,8 @@ std::string events_json(const std::vector<Event>& events) {
         entry.add("member", event.member).add("reason", event.reason);
         if (!event.by.empty()) entry.add("by", event.by);
         if (event.planned) entry.add("planned", true);
+        if (event.last_block_ms != 0) entry.add("lastBlockMs", event.last_block_ms);
+        if (event.first_block_ms != 0) entry.add("firstBlockMs", event.first_block_ms);
         out.add(entry);
     }
     return out.text();
@@ -182,8 +155,48 @@ std::vector<Event> read_events(std::string_view text) {
     for (const auto& event : json::View::parse(text).elements())
         events.push_back({event["unixMs"].i64().value_or(0), event["term"].u64().value_or(0),
                           string_at(event, "kind"), string_at(event, "member"), string_at(event, "reason"),
-                          string_at(event, "by"), event["planned"].boolean().value_or(false)});
+                          string_at(event, "by"), event["planned"].boolean().value_or(false),
+                          event["lastBlockMs"].i64().value_or(0), event["firstBlockMs"].i64().value_or(0)});
     return events;
+}
+
+std::string observers_json(const std::vector<ObserverState>& observers) {
+    json::Array out;
+    for (const auto& observer : observers) {
+        json::Array open;
+        for (const auto& told : observer.open)
+            open.add(json::Object{}
+                         .add("key", told.key)
+                         .add("code", told.code)
+                         .add("member", told.member)
+                         .add("text", told.text)
+                         .add("fix", told.fix)
+                         .add("critical", told.critical)
+                         .add("toldMs", told.told_ms)
+                         .add("seen", told.seen));
+        json::Object ended;
+        for (const auto& [key, at] : observer.ended) ended.add(key, at);
+        out.add(json::Object{}
+                    .add("name", observer.name)
+                    .add("sinceMs", observer.since_ms)
+                    .add("open", open)
+                    .add("ended", ended));
+    }
+    return out.text();
+}
+
+std::vector<ObserverState> read_observers(std::string_view text) {
+    std::vector<ObserverState> out;
+    for (const auto& observer : json::View::parse(text).elements()) {
+        out.push_back({string_at(observer, "name"), observer["sinceMs"].i64().value_or(0)});
+        for (const auto& told : observer["open"].elements())
+            out.back().open.push_back(
+                {string_at(told, "key"), string_at(told, "code"), string_at(told, "member"),
+                 string_at(told, "text"), string_at(told, "fix"), told["critical"].boolean() == true,
+                 told["toldMs"].i64().value_or(1), told["seen"].boolean().value_or(true)});
+        for (const auto& [key, at] : observer["ended"].members()) out.back().ended[key] = at.i64().value_or(0);
+    }
+    return out;
 }
 
 std::string to_json(const Report& report) {
@@ -261,7 +274,7 @@ std::string to_json(const Report& report) {
         .add("restartPending", report.restart_pending)
         .add("checks", checks_json(report.checks))
         .add("pluginFaults", faults_json(report.plugin_faults))
-        .add("observers", observers_json(report.observers))
+        .raw("observers", observers_json(report.observers))
         .add("relapseWaitMs", report.relapse_wait_ms)
         .add("loopbackPeers", report.loopback_peers)
         .text();
@@ -349,7 +362,7 @@ std::optional<Report> read_report(std::string_view text) {
     report.restart_pending = strings_at(in, "restartPending");
     report.checks = read_checks(in["checks"]);
     report.plugin_faults = read_faults(in["pluginFaults"]);
-    report.observers = read_observers(in["observers"]);
+    report.observers = read_observers(in["observers"].raw());
     return report;
 }
 

@@ -38,6 +38,9 @@ struct Event {
     std::string reason{};
     std::string by{};     ///< the caller, as `host:port` or `name@host:port`
     bool planned{false};  ///< a transfer without a fault, or an election that the old leader has asked for
+    // Only of `elected`: when this member stored the last block before, and its own first one. 0: unknown.
+    std::int64_t last_block_ms{0};
+    std::int64_t first_block_ms{0};
     friend bool operator==(const Event&, const Event&) = default;
 };
 
@@ -93,6 +96,8 @@ struct ToldProblem {
     std::string text{};
     std::string fix{};
     bool critical{false};
+    std::int64_t told_ms{1};  ///< unix time, or just after the last end of this key if that is later
+    bool seen{true};          ///< by this member's latest diagnosis
     friend bool operator==(const ToldProblem&, const ToldProblem&) = default;
 };
 
@@ -100,7 +105,9 @@ struct ToldProblem {
 struct ObserverState {
     std::string name{};
     std::int64_t since_ms{0};         ///< unix time at which this member began to watch for it
-    std::vector<ToldProblem> open{};  ///< this member will tell their end
+    std::vector<ToldProblem> open{};  ///< some member has delivered their beginning
+    std::map<std::string, std::int64_t>
+        ended{};  ///< by key: the end of all that was told until then is delivered
     friend bool operator==(const ObserverState&, const ObserverState&) = default;
 };
 
@@ -208,6 +215,9 @@ struct Report {
 
 [[nodiscard]] std::string events_json(const std::vector<Event>& events);
 [[nodiscard]] std::vector<Event> read_events(std::string_view text);
+
+[[nodiscard]] std::string observers_json(const std::vector<ObserverState>& observers);
+[[nodiscard]] std::vector<ObserverState> read_observers(std::string_view text);
 
 [[nodiscard]] std::string to_json(const Report& report);
 /// Empty unless `text` is a report. Unknown keys are ignored, because a later version may add some.

@@ -59,12 +59,14 @@ void ControlRuntime::exchange_reports(raft_node::RaftLinks& links) {
 
 void ControlRuntime::listen_to(chain_log::Events& events) {
     events.elected = [this](Term term) {
-        outage_.elected(raft_node_->raft().last().index);
+        elected_at_ = raft_node_->raft().last().index;
+        outage_.elected(*elected_at_);
         deps_.plugins.set_role(CONDUCTOR_LEADER);
         member_.elected(term);
     };
     events.stepped_down = [this, log = std::move(events.stepped_down)](const consensus::SteppedDown& down) {
         log(down);
+        elected_at_.reset();
         outage_.leader_known(now(), false);
         deps_.plugins.set_role(CONDUCTOR_FOLLOWER);
         member_.stepped_down(down);
@@ -75,9 +77,11 @@ void ControlRuntime::listen_to(chain_log::Events& events) {
     };
     events.head_moved = [this, log = std::move(events.head_moved)](const payload::Envelope& head) {
         log(head);
-        if (const auto newest = raft_node_ == nullptr ? std::nullopt : raft_node_->head_position())
+        if (const auto newest = raft_node_ == nullptr ? std::nullopt : raft_node_->head_position()) {
             if (const auto took = outage_.head_moved(now(), newest->index))
                 deps_.metrics.failover_time.observe(*took);
+            member_.history().block_stored(elected_at_ && newest->index > *elected_at_);
+        }
         outage_.block_stored(now(), head.number, head.timestamp_s);
         member_.head_moved(head);
     };

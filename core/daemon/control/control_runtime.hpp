@@ -90,6 +90,7 @@ private:
     Dependencies deps_;
     chain_log::ChainLog* raft_node_{nullptr};
     std::string rpc_address_;
+    std::optional<LogIndex> elected_at_;  ///< the end of the log at the election, while this member leads
     bool stopping_{false};
     bool probe_succeeded_{false};
     AsioLoop clock_{deps_.core};

@@ -47,6 +47,37 @@ bool was_handed_over(const Elections& elections, const Event& loss) {
     return next != elections.end() && next->first <= loss.term + 1 && next->second.planned;
 }
 
+bool is_start(const Event& event) {
+    return event.kind == "sequencer_started";
+}
+
+bool is_step_of_failover(const Event& event) {
+    static const std::set<std::string_view> others{"unhealthy", "transfer", "sequencer_stopped", "stepped_down",
+                                                   "leader_lost"};
+    return is_election(event) || is_start(event) || others.contains(event.kind);
+}
+
+/// In ms. The times come from other members, and may have any value.
+double between(std::int64_t earlier, std::int64_t later) {
+    return static_cast<double>(later) - static_cast<double>(earlier);
+}
+
+// Leaders that have made no block are part of the same failover. A leader goes on producing while it is
+// unhealthy or its transfer fails, so these events count only if the next step follows at once.
+std::vector<Event>::iterator first_step(std::vector<Event>& events, std::vector<Event>::iterator election) {
+    const auto last_block = election->last_block_ms;
+    auto first = election;
+    for (; first != events.begin(); --first) {
+        const auto& event = *std::prev(first);
+        if (last_block != 0 && event.unix_ms > last_block) continue;
+        const auto gap_ms = between(event.unix_ms, first->unix_ms);
+        if (is_election(event) || is_start(event) || (event.kind == "unhealthy" && gap_ms > 1000) ||
+            (event.kind == "transfer" && gap_ms > 5000))
+            break;
+    }
+    return first;
+}
+
 }  // namespace
 
 bool needs_other_members(const Event& event) {
@@ -98,17 +129,32 @@ std::vector<Event> history(const Cluster& cluster) {
     return out;
 }
 
-// It begins after the previous leader's election or start, and ends with the new leader's start.
 std::vector<Event> last_failover(const Cluster& cluster) {
     auto events = history(cluster);
-    std::erase_if(events, [](const Event& event) { return !event.by.empty() && event.kind != "transfer"; });
-    const auto is_start = [](const Event& event) { return event.kind == "sequencer_started"; };
-    const auto election = std::find_if(events.rbegin(), events.rend(), is_election);
-    if (election == events.rend()) return {};
-    const auto before = std::find_if(std::next(election), events.rend(),
-                                     [&](const Event& event) { return is_election(event) || is_start(event); });
-    const auto start = std::find_if(election.base(), events.end(), is_start);
-    return {before.base(), start == events.end() ? start : std::next(start)};
+    std::erase_if(events, [](const Event& event) { return !is_step_of_failover(event); });
+    const auto found = std::find_if(events.rbegin(), events.rend(), is_election);
+    if (found == events.rend()) return {};
+    const auto election = *found;
+    const auto start = std::find_if(found.base(), events.end(), is_start);
+    auto end = start == events.end() ? start : std::next(start);
+    // The node may commit its first block before it has confirmed the start.
+    if (election.first_block_ms != 0)
+        end = std::find_if(found.base(), events.end(), [&](const Event& event) {
+            return between(election.first_block_ms, event.unix_ms) > (is_start(event) ? 1000 : 0);
+        });
+    std::vector<Event> out{first_step(events, std::prev(found.base())), end};
+
+    const auto add_block = [&](auto place, const char* kind, std::int64_t at) {
+        out.insert(place, Event{at, election.term, kind, election.member});
+    };
+    // A node that builds nothing is noticed long after the chain has stopped.
+    if (election.last_block_ms != 0 && !is_planned(out) &&
+        between(election.last_block_ms, out.front().unix_ms) >
+            2.0 * static_cast<double>(cluster.block_time_ms().value_or(2000)))
+        add_block(out.begin(), "last_block", election.last_block_ms);
+    if (election.first_block_ms != 0)
+        add_block(out.end(), "first_block", std::max(election.first_block_ms, out.back().unix_ms));
+    return out;
 }
 
 bool is_planned(const std::vector<Event>& events) {
@@ -157,6 +203,8 @@ std::string describe(const Event& event) {
         {"elected", "was elected"},
         {"new_leader", "became leader"},
         {"sequencer_started", "started its sequencer"},
+        {"last_block", "got the last block of the old leader"},
+        {"first_block", "stored its first block"},
         {"paused", "was paused"},
         {"drained", "was drained"},
         {"resumed", "was resumed"},

@@ -12,7 +12,7 @@ namespace conductor::cluster_view {
 
 /// Oldest first. An event that several members saw appears once.
 [[nodiscard]] std::vector<Event> history(const Cluster& cluster);
-/// The part of history() that belongs to the latest election.
+/// The steps from the failure or the transfer before the latest election to the next block.
 [[nodiscard]] std::vector<Event> last_failover(const Cluster& cluster);
 /// Whether these events of one election show a transfer that no fault has caused.
 [[nodiscard]] bool is_planned(const std::vector<Event>& events);
