@@ -22,6 +22,7 @@
 #include "core/daemon/cluster/hash_check.hpp"
 #include "core/daemon/cluster/raft_node_gate.hpp"
 #include "core/daemon/cluster/raft_port.hpp"
+#include "core/daemon/cluster/report_exchange.hpp"
 #include "core/daemon/control/control_runtime.hpp"
 #include "core/daemon/locks/locks.hpp"
 #include "core/daemon/locks/renewal_watch.hpp"
@@ -112,6 +113,8 @@ private:
     // daemon_rpc.cpp
     [[nodiscard]] Started start_rpc();
     void add_conductorctl_methods();
+    /// The response of `conductor_status`. Any thread; `done` runs on the core thread.
+    void report(std::function<void(cluster_view::Report)> done);
     [[nodiscard]] opstack::NodeAdmin node_admin();
     [[nodiscard]] Started add_proxy(const boost::asio::any_io_executor& thread,
                                     std::shared_ptr<http::MemoryBudget> answers);
@@ -170,6 +173,8 @@ private:
     std::unique_ptr<rpc::Upstream> upstream_;
     std::optional<cluster_view::LivePage> page_;
     std::optional<Announcer> announcer_;
+    ReportExchange reports_{core_, ServerId{settings_.raft.server_id}, locks_.auth(),
+                            std::bind_front(&Daemon::report, this)};
     rpc::MethodTable methods_;
     std::optional<rpc::Routes> routes_;
     std::optional<http::HttpServer> server_;

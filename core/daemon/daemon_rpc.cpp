@@ -52,6 +52,10 @@ boost::asio::any_io_executor with_low_priority(boost::asio::any_io_executor thre
     return thread;
 }
 
+std::string as_it_is(const std::string& json) {
+    return json;
+}
+
 rpc::Answer bootstrap_response(const std::string& error) {
     if (!error.empty()) return rpc::application_error(error);
     return std::string{"null"};
@@ -133,28 +137,40 @@ Daemon::Started Daemon::start_rpc() {
     return {};
 }
 
-// `conductor_status` returns everything that conductorctl shows about one member. `conductor_bootstrap` creates
-// a cluster without a restart.
+void Daemon::report(std::function<void(cluster_view::Report)> done) {
+    control_->report([this, done = std::move(done)](cluster_view::Report state) {
+        if (relay_) state.relay_connected = relay_->builder_connected();
+        locks_.fill(state);
+        reload_state_.fill(state);
+        state.exhausted = shortages_.last_seen();
+        announcer_->fill(state);
+        done(std::move(state));
+    });
+}
+
+// `conductor_status` returns everything that conductorctl shows about one member, and `conductor_clusterStatus`
+// the same of all members that report to this one. `conductor_bootstrap` creates a cluster without a restart.
 void Daemon::add_conductorctl_methods() {
     opstack::add_node_admin_method(methods_, node_admin());
-    const auto report = [this](const auto& done) {
-        control_->report([this, done](cluster_view::Report state) {
-            if (relay_) state.relay_connected = relay_->builder_connected();
-            locks_.fill(state);
-            reload_state_.fill(state);
-            state.exhausted = shortages_.last_seen();
-            announcer_->fill(state);
-            done(std::move(state));
+    const auto readers = rpc::Access::read(auth::Role::monitor | auth::Role::member);
+    methods_.add<>("conductor_status", readers, [this] {
+        return rpc::answer_from_callback(std::bind_front(&Daemon::report, this), &cluster_view::to_json);
+    });
+    const auto gather = [this](const ReportExchange::Done& done) {
+        control_->peers([this, done](const peer_status::View& view) {
+            std::vector<ServerId> others;
+            for (const auto& row : view.rows)
+                if (row.known || !row.asked) others.push_back(row.member.id);
+            reports_.gather(std::move(others), done);
         });
     };
-    methods_.add<>("conductor_status", rpc::Access::read(auth::Role::monitor | auth::Role::member),
-                   [report] { return rpc::answer_from_callback(report, &cluster_view::to_json); });
+    methods_.add<>("conductor_clusterStatus", readers,
+                   [gather] { return rpc::answer_from_callback(gather, &as_it_is); });
     const auto config = [this](const auto& done) {
         boost::asio::post(core_, [this, done] { done(reloader_->options_in_effect()); });
     };
-    methods_.add<>("conductor_config", rpc::Access::read(auth::Role::monitor), [config] {
-        return rpc::answer_from_callback(config, +[](const std::string& json) { return json; });
-    });
+    methods_.add<>("conductor_config", rpc::Access::read(auth::Role::monitor),
+                   [config] { return rpc::answer_from_callback(config, &as_it_is); });
     const auto bootstrap = [this](const control::OperatorDone& done) {
         boost::asio::post(core_, [this, done] { control_->member().bootstrap(done); });
     };

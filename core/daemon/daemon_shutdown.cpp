@@ -87,6 +87,7 @@ void Daemon::stop(int code) {
 asio::awaitable<void> Daemon::stop_parts() {
     co_await start_task_.stop();
     if (announcer_) co_await announcer_->stop();
+    reports_.stop();
     if (relay_) {
         logging::info("stopping flashblocks handler");
         relay_->stop();

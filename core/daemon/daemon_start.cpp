@@ -187,6 +187,7 @@ asio::awaitable<Result<RaftAddress, ErrorText>> Daemon::ask_members_and_open_raf
     options.inbound.max_connections = descriptor_plan(settings_).raft;
     links_.emplace(core_, ServerId{settings_.raft.server_id}, std::move(options));
     control_->exchange_reports(*links_);
+    reports_.open(*links_);
     const rpc::Pending<bool> responses{core_.get_executor()};
     bool asking = control_->member().asks_before_listening(store.recovered());
     if (asking) {

@@ -177,6 +177,11 @@ std::string silence_of(const Member& member) {
            (member.id == member.rpc ? "" : " at " + member.rpc) + ": " + member.error;
 }
 
+std::string closed_port_of(const Member& member) {
+    return member.id + " reports through Raft, but this command needs its RPC port" +
+           (member.rpc.empty() ? "" : " at " + member.rpc) + ": " + member.rpc_error;
+}
+
 std::string utc_text(std::int64_t unix_ms) {
     const std::time_t seconds = unix_ms / 1000;
     std::tm parts{};

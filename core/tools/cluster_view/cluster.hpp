@@ -41,8 +41,12 @@ struct Member {
     std::optional<Report> foreign{};
     std::string unlock{};  ///< for NoReport::locked: the fix, if the one who asked knows it
     bool hangs{false};     ///< for NoReport::timed_out: its host has accepted the connection
+    /// Why its RPC port cannot be asked, if its report has come through another member. `cause` has the kind.
+    std::string rpc_error{};
 
     [[nodiscard]] bool is_witness() const { return report && report->witness; }
+    /// Its RPC port has responded.
+    [[nodiscard]] bool takes_calls() const { return report && rpc_error.empty(); }
     [[nodiscard]] bool locked() const { return cause == NoReport::locked; }
 };
 
@@ -87,6 +91,9 @@ struct Cluster {
 [[nodiscard]] std::string_view role_of(const Member& member);
 /// Why a member has no report, as a sentence without its full stop.
 [[nodiscard]] std::string silence_of(const Member& member);
+
+/// For a member with `rpc_error`.
+[[nodiscard]] std::string closed_port_of(const Member& member);
 
 /// `2026-01-31 23:59:59.123`, in UTC.
 [[nodiscard]] std::string utc_text(std::int64_t unix_ms);

@@ -31,7 +31,7 @@ std::optional<std::string> LivePage::reuse_or_claim() {
     const auto now = std::chrono::steady_clock::now();
     if (now < valid_until_) return page_;
     page_.clear();
-    valid_until_ = now + 4s;  // longer than the three rounds of a survey
+    valid_until_ = now + 5s;  // longer than the four rounds of a survey
     return std::nullopt;
 }
 

@@ -11,6 +11,10 @@ namespace conductor::cluster_view {
 boost::asio::awaitable<void> query_member(http::Client& client, const Contact& contact, Duration timeout,
                                           Member& member);
 
+/// The reports that this member can get through Raft, and its own. Empty if it fails, or is an older version.
+boost::asio::awaitable<std::vector<Report>> query_cluster(http::Client& client, const Contact& contact,
+                                                          Duration timeout);
+
 /// A server is there, but it wants another credential or TLS, or its certificate is not trusted.
 [[nodiscard]] bool is_lockout(const http::RpcFailure& failure);
 

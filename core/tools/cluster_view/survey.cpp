@@ -21,10 +21,18 @@ namespace asio = boost::asio;
 // The given contacts, the members that they list, and the members that only the leader lists yet.
 constexpr int most_rounds = 3;
 constexpr std::size_t most_queries = 64;
+constexpr Duration time_to_gather = std::chrono::seconds{1};
 
 using Queries = std::vector<Query>;
 
-asio::awaitable<void> run_at_once(http::Client& client, std::span<Query> queries, Duration timeout) {
+const Report* report_of(const std::string& id, const std::vector<Report>& reports) {
+    const auto found = std::ranges::find(reports, id, &Report::id);
+    return found == reports.end() ? nullptr : &*found;
+}
+
+/// Does not ask the members whose reports are `known`.
+asio::awaitable<void> run_at_once(http::Client& client, std::span<Query> queries, Duration timeout,
+                                  const std::vector<Report>& known) {
     const auto executor = co_await asio::this_coro::executor;
     const auto prepare = [&](Query& query) {
         return asio::co_spawn(executor, query_member(client, query.contact, timeout, query.member),
@@ -32,7 +40,15 @@ asio::awaitable<void> run_at_once(http::Client& client, std::span<Query> queries
     };
     std::vector<decltype(prepare(queries.front()))> operations;
     operations.reserve(queries.size());
-    for (auto& query : queries) operations.push_back(prepare(query));
+    for (auto& query : queries) {
+        if (const auto* report = report_of(query.contact.id, known)) {
+            query.member.report = *report;
+            query.member.conductord = true;
+        } else {
+            operations.push_back(prepare(query));
+        }
+    }
+    if (operations.empty()) co_return;
     auto group = asio::experimental::make_parallel_group(std::move(operations));
     const asio::experimental::wait_for_all all;
     const auto [order, failures] = co_await group.async_wait(all, asio::use_awaitable);
@@ -102,18 +118,30 @@ Member& add_row(Survey& out, const Query& query) {
     return member;
 }
 
-// Such a member looks dead from another host, and the advice for a lost majority would fork the chain.
-void explain_loopback(Member& member, const Queries& queries) {
-    const auto hears_it = [&](const Query& query) {
-        const auto& report = query.member.report;
-        return report && std::ranges::count(report->loopback_peers, member.id) > 0 &&
-               std::ranges::count(report->unknown_peers, member.id) == 0;
-    };
-    if (member.report || member.locked() || std::ranges::none_of(queries, hears_it)) return;
-    member.cause = NoReport::locked;
-    member.error = "its RPC port listens on loopback only";
-    member.unlock =
-        "Failover does not need that port. To see and command all members from one host, set rpc.addr.";
+bool hears(const Member& member, const std::string& id) {
+    return member.report && member.conductord &&
+           std::ranges::count(member.report->servers, id, &Server::id) > 0 &&
+           std::ranges::count(member.report->unknown_peers, id) == 0;
+}
+
+// A caller that a member refuses must not get that member's report from another one.
+bool may_be_relayed(const Member& member) {
+    return member.listed && !member.report && !member.locked() && !member.foreign;
+}
+
+// Version 0.4 gives no full report through Raft. Such a member looks dead from another host, and the advice for
+// a lost majority would fork the chain.
+void explain_loopback(Cluster& cluster) {
+    for (auto& member : cluster.members) {
+        const auto knows_why = [&](const Member& other) {
+            return hears(other, member.id) && std::ranges::count(other.report->loopback_peers, member.id) > 0;
+        };
+        if (!may_be_relayed(member) || std::ranges::none_of(cluster.members, knows_why)) continue;
+        member.cause = NoReport::locked;
+        member.error = "its RPC port listens on loopback only";
+        member.unlock =
+            "Failover does not need that port. To see and command all members from one host, set rpc.addr.";
+    }
 }
 
 Survey assemble(Queries& queries) {
@@ -132,7 +160,6 @@ Survey assemble(Queries& queries) {
             member.address = server.address;
             member.listed = true;
             member.voter = server.voter;
-            explain_loopback(member, queries);
         }
     }
     const bool any_listed_responds = out.cluster.responding_voters() > 0;
@@ -155,6 +182,14 @@ void take_response(Query& query) {
     member.cause = NoReport::other_id;
     member.found_id = member.report->id;
     member.report.reset();
+}
+
+asio::awaitable<Survey> ask_in_rounds(http::Client& client, SurveyPlan plan, const std::vector<Report>& known) {
+    const auto timeout = plan.timeout;
+    SurveyRounds rounds{std::move(plan)};
+    for (auto waiting = rounds.next(); !waiting.empty(); waiting = rounds.next())
+        co_await run_at_once(client, waiting, timeout, known);
+    co_return rounds.result();
 }
 
 }  // namespace
@@ -180,16 +215,49 @@ Survey SurveyRounds::result() {
     return out;
 }
 
+const Contact* go_between(const Survey& survey) {
+    const auto& members = survey.cluster.members;
+    const Contact* best = nullptr;
+    std::ptrdiff_t most = 0;
+    for (const auto& source : members) {
+        const auto heard = std::ranges::count_if(
+            members, [&](const Member& other) { return may_be_relayed(other) && hears(source, other.id); });
+        if (heard <= most) continue;
+        most = heard;
+        best = &survey.contacts.at(source.id);
+    }
+    return best;
+}
+
+// The direct reports are replaced too. They are older by a timeout, and their nodes would seem to be behind.
+void add_relayed(Cluster& cluster, const std::vector<Report>& reports) {
+    for (auto& member : cluster.members) {
+        const auto* report = report_of(member.id, reports);
+        if (report == nullptr || !(member.report || may_be_relayed(member))) continue;
+        if (!member.report) member.rpc_error = std::exchange(member.error, {});
+        member.report = *report;
+        member.conductord = true;
+    }
+}
+
 asio::awaitable<Survey> survey(http::Client& client, SurveyPlan plan) {
     const auto timeout = plan.timeout;
-    SurveyRounds rounds{std::move(plan)};
-    for (auto waiting = rounds.next(); !waiting.empty(); waiting = rounds.next())
-        co_await run_at_once(client, waiting, timeout);
-    co_return rounds.result();
+    const bool discover = plan.discover;
+    const std::vector<Report> none;
+    auto found = co_await ask_in_rounds(client, std::move(plan), none);
+    if (const auto* source = discover ? go_between(found) : nullptr) {
+        const auto reports = co_await query_cluster(client, *source, std::max(timeout, time_to_gather));
+        add_relayed(found.cluster, reports);
+    }
+    explain_loopback(found.cluster);
+    co_return found;
 }
 
 asio::awaitable<Cluster> survey_from_within(http::Client& client, SurveyPlan plan) {
-    auto found = co_await survey(client, std::move(plan));
+    const auto reports = co_await query_cluster(client, plan.contacts.front(), plan.timeout);
+    auto found = co_await ask_in_rounds(client, std::move(plan), reports);
+    add_relayed(found.cluster, reports);
+    explain_loopback(found.cluster);
     std::erase_if(found.cluster.members, [](const Member& member) { return !member.listed && !member.report; });
     co_return std::move(found.cluster);
 }

@@ -55,10 +55,16 @@ private:
     int round_{0};
 };
 
-/// Asks in three rounds at most, each within the timeout. A member that is dead, hangs or is no conductor
-/// becomes a row with an error.
+/// A member that hears another one through Raft which has no report in `survey`. Null if there is none.
+[[nodiscard]] const Contact* go_between(const Survey& survey);
+/// Takes the reports that a member has gathered.
+void add_relayed(Cluster& cluster, const std::vector<Report>& reports);
+
+/// Asks in three rounds at most, each within the timeout, and then a go-between. A member that is dead, hangs
+/// or is no conductor becomes a row with an error.
 boost::asio::awaitable<Survey> survey(http::Client& client, SurveyPlan plan);
-/// For a member, whose `peers.rpc` may still name others that were removed. These get no row.
+/// For the member of the first contact. It asks at their RPC ports only those that give no report through Raft.
+/// Its `peers.rpc` may still name members that were removed, and these get no row.
 boost::asio::awaitable<Cluster> survey_from_within(http::Client& client, SurveyPlan plan);
 
 }  // namespace conductor::cluster_view

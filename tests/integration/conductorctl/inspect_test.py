@@ -53,11 +53,13 @@ class Inspect(HostsTest):
     def test_members_that_hang_or_send_nonsense_become_rows(self):
         for body in (None, b"<html>", b"", b"[" * 100000, {"result": 7}, {"result": {"id": 3}},
                      {"error": {"code": 1, "message": "\x1b[2J"}}):
-            file = self.hosts.cluster_file(urls={n: serve(self, lambda _, body=body: body) for n in (2, 3)})
+            url = serve(self, lambda _, body=body: body)
+            file = self.hosts.cluster_file(urls={2: url}, more=f'[sequencers.seq-9]\nconductor_rpc_url = "{url}/9"\n')
+            file.write_text(file.read_text().replace('"seq-3"]', '"seq-3", "seq-9"]'))
             done = run_tool(f"-c {file} status --timeout 1s", 3)
-            self.assertRegex(done.stdout, r"seq-2 +unreachable.*\nseq-3 +unreachable")
+            self.assertRegex(done.stdout, r"seq-2 +follower.*\nseq-3 .*\nseq-9 +unreachable")  # seq-2 reports through Raft
             self.assertNotIn("\x1b", done.text)
-        self.assert_prints(run_tool(f"-c {file} transfer", 1), "does not respond")
+        self.assert_prints(run_tool(f"-c {file} pause seq-2", 1), "needs its RPC port")
         self.assert_shape("status", run_tool(f"-c {file} status -o json", 3))
 
     def test_all_members_are_asked_at_once(self):

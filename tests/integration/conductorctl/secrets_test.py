@@ -111,8 +111,9 @@ class Secrets(HostsTest):
         self.assert_clean("log", host.log())
 
         # Without the local configuration, the tool cannot know the path.
-        self.assert_prints(run_tool(f"status --rpc {host.url}", None), "its URL has a path", "--cluster FILE")
-        self.assert_prints(run_tool(f"pause seq-2 --rpc {host.url}", 1), "its URL has a path")
+        self.assert_clean("status through Raft", run_tool(f"status --rpc {host.url}", None).text)
+        self.assert_clean("conductor_clusterStatus", str(host.call("conductor_clusterStatus")))
+        self.assert_prints(run_tool(f"pause seq-2 --rpc {host.url}", 1), "its URL has a path", "--cluster FILE")
 
     def test_the_tool_and_the_monitor_show_no_secret(self):
         place = self.echo()

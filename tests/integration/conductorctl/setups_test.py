@@ -88,7 +88,8 @@ class WithoutPeersRpc(HostsTest):
         hosts[3].stop()
         hosts[3].set(RPC_ADDR="127.0.0.1")
         hosts[3].start()
-        self.assertIn("loopback only", self.problem(hosts[1], "locked")["text"])
+        eventually(lambda: hosts[1].ctl("status", None).returncode == 0)
+        self.assert_prints(hosts[1].ctl("drain seq-3", 1), "needs its RPC port")
         time.sleep(3)
         self.assertTrue(knows_all(hosts[1]))
 

@@ -74,7 +74,10 @@ public:
                 [&](std::size_t i, Result<Report, Loss> report) {
                     take(queries[i].member, std::move(report));
                 });
-        return rounds.result();
+        auto found = rounds.result();
+        if (const auto* source = plan.discover ? go_between(found) : nullptr)
+            add_relayed(found.cluster, gathered_by(*host_at(source->conductor.url.host)));
+        return found;
     }
 
     std::vector<ctl::Response> call_all(const std::vector<http::RpcCall>& calls) override {
@@ -142,6 +145,24 @@ private:
                                });
         }
         world_.actors.await(ended);
+    }
+
+    /// As `conductor_clusterStatus`.
+    std::vector<Report> gathered_by(Host& source) {
+        std::vector<Report> reports;
+        auto left = source.peers.size();
+        bool ended = false;
+        for (auto* other : source.peers)
+            world_.call<Report>(
+                source, other == &source || !(other->mute || source.mute) ? other : nullptr,
+                std::chrono::milliseconds{700},
+                [](Conductor& conductor, const Respond<Report>& respond) { conductor.report(respond); },
+                [&, other](Result<Report, Loss> report) {
+                    if (report && report->id == other->id) reports.push_back(std::move(*report));
+                    ended = --left == 0;
+                });
+        world_.actors.await(ended);
+        return reports;
     }
 
     static void take(cluster_view::Member& member, Result<Report, Loss> report) {

@@ -110,6 +110,7 @@ std::string Change::plan_after_election(const std::function<void(Change&)>& plan
 
 void Change::execute() {
     std::vector<std::string> failures;
+    std::string fix;
     std::size_t number = 0;
     for (auto& next : steps_) {
         if (!next.independent && !failures.empty()) break;
@@ -119,10 +120,12 @@ void Change::execute() {
             next.done = true;
         } catch (const CommandError& error) {
             if (!next.independent) throw;
+            fix = failures.empty() || fix == error.fix ? error.fix : "";
             failures.emplace_back(error.what());
         }
     }
-    if (!failures.empty()) throw CommandError{text::join(failures, "; "), "conductorctl status"};
+    if (!failures.empty())
+        throw CommandError{text::join(failures, "; "), fix.empty() ? "conductorctl status" : fix};
 }
 
 void Change::print(const std::string& text) const {

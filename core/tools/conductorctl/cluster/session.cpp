@@ -214,7 +214,7 @@ const Cluster& Session::refresh() {
 
     // Remember the members that responded: the given address may be the next one to fail.
     for (const auto& row : survey_.cluster.members) {
-        if (!row.report || row.id == row.rpc) continue;
+        if (!row.takes_calls() || row.id == row.rpc) continue;
         const auto& asked = contact(row.id);
         known_.insert_or_assign(row.id, asked);
         for (auto& given : given_) {
@@ -273,6 +273,15 @@ std::string Session::chosen_id() const {
 }
 
 const Contact& Session::contact(const std::string& id) const {
+    if (const auto* row = cluster().find(id); row != nullptr && !row->rpc_error.empty())
+        throw CommandError{closed_port_of(*row), row->cause == cluster_view::NoReport::secret_path
+                                                     ? cluster_view::secret_path_remedy
+                                                     : "Run the command on the host of " + id +
+                                                           ", or open that port: see rpc.addr and peers.rpc."};
+    return address_of(id);
+}
+
+const Contact& Session::address_of(const std::string& id) const {
     if (const auto found = survey_.contacts.find(id); found != survey_.contacts.end()) return found->second;
     if (const auto* row = cluster().find(id);
         row != nullptr && row->cause == cluster_view::NoReport::secret_path)
@@ -345,9 +354,9 @@ Response Session::call_node(const std::string& id, const std::string& method, co
         method == "optimism_syncStatus" || method == "admin_sequencerActive" || method == "block_at";
     const auto limit = reads ? Duration{} : change_timeout;
     leave_shared_addresses();
-    const auto& target = contact(id);
+    const auto& target = address_of(id);
     if (member(id).foreign) throw CommandError{id + " belongs to another cluster", "conductorctl status"};
-    if (member(id).conductord) {
+    if (member(id).conductord && (member(id).takes_calls() || !target.node)) {
         const auto params = hash.empty() ? params_of(method) : params_of(method, hash);
         auto response = reads ? call(addressed_to(id), "conductor_callNode", params)
                               : try_command(id, "conductor_callNode", params);

@@ -55,6 +55,8 @@ public:
     /// The argument `ID`, or else the member that `--rpc` or the local configuration addresses.
     [[nodiscard]] std::string chosen_id() const;
     /// Throws if the member's RPC address is unknown.
+    [[nodiscard]] const Contact& address_of(const std::string& id) const;
+    /// For a call. It also throws if the member has reported only through Raft.
     [[nodiscard]] const Contact& contact(const std::string& id) const;
     /// The address of `--rpc` or of the local daemon, or else the first one of the cluster file.
     [[nodiscard]] const Contact& first_contact() const { return given_.front(); }

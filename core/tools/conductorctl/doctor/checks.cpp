@@ -127,19 +127,28 @@ private:
     }
 
     void check_ports(const json::View& connections) {
+        const auto& report = cluster_.find(id_)->report;
         std::set<std::string> others;
+        bool on_loopback = false;
         for (const auto& link : connections["links"].elements()) {
+            // Its operator has chosen that, and failover does not need the port.
+            if (string_of(link["port"]) != "raft" && report &&
+                std::ranges::count(report->loopback_peers, string_of(link["id"])) > 0) {
+                on_loopback = true;
+                continue;
+            }
             others.insert(string_of(link["id"]));
             if (string_of(link["result"]) != "ok")
                 report_link(link);
             else if (string_of(link["port"]) == "raft")
                 check_plain_link(connections, string_of(link["id"]));
         }
-        const auto& report = cluster_.find(id_)->report;
         const bool joined = report && !report->servers.empty();
-        otherwise_ok(others.empty()
-                         ? "knows no other member"
-                         : (joined ? "reaches Raft and RPC of " : "reaches the RPC of ") + text::join(others));
+        otherwise_ok(others.empty() ? "knows no other member"
+                                    : (on_loopback ? "reaches Raft of "
+                                       : joined    ? "reaches Raft and RPC of "
+                                                   : "reaches the RPC of ") +
+                                          text::join(others));
     }
 
     // A port that requires TLS cannot tell that a silent probe is plain, so such a probe succeeds.
@@ -438,6 +447,7 @@ private:
 std::string why_skipped(const Member& member, const MemberFacts& facts) {
     if (!facts.error.empty()) return "conductor_diagnostics failed";
     if (member.locked()) return "it does not admit this command";
+    if (!member.rpc_error.empty()) return "this check needs its RPC port: " + member.rpc_error;
     return member.report ? "its version cannot report this" : "it does not respond";
 }
 

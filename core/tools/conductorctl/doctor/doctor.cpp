@@ -59,7 +59,7 @@ std::map<std::string, MemberFacts> collect(const Session& session, Duration time
     TaskGroup tasks;
     for (const auto& member : session.cluster().members) {
         auto& facts = all[member.id];
-        if (member.rpc.empty()) continue;
+        if (member.rpc.empty() || !member.rpc_error.empty()) continue;
         const auto& endpoint = session.contact(member.id).conductor;
         // The system's authorities do not know a member's own certificate. The check `locks` judges that.
         const auto& own = endpoint.member.credentials;

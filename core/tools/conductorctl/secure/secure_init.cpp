@@ -64,7 +64,7 @@ HostsById members_of_cluster(const Context& context) {
         }
         auto& hosts = out[member.id];
         if (const auto raft = transport::split_address(member.address)) hosts.insert(raft->host);
-        if (!member.rpc.empty()) hosts.insert(session.contact(member.id).conductor.url.host);
+        if (!member.rpc.empty()) hosts.insert(session.address_of(member.id).conductor.url.host);
         // A renewal must keep the names under which only clients reach the member.
         if (member.report)
             for (const auto& host : member.report->certificate_hosts)

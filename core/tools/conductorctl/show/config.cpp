@@ -55,13 +55,13 @@ struct AskedOptions {
 AskedOptions ask_for_options(Session& session, const std::vector<Member>& members) {
     std::vector<http::RpcCall> calls;
     for (const auto& member : members)
-        if (member.report) calls.emplace_back(session.contact(member.id).conductor, "conductor_config");
+        if (member.takes_calls()) calls.emplace_back(session.contact(member.id).conductor, "conductor_config");
     const auto responses = session.call_all(std::move(calls));
     AskedOptions out;
     auto next = responses.begin();
     for (const auto& member : members) {
-        if (!member.report) {
-            out.errors[member.id] = member.error;
+        if (!member.takes_calls()) {
+            out.errors[member.id] = member.report ? closed_port_of(member) : member.error;
         } else if (const auto& response = *next++; response) {
             for (const auto* part : {"options", "tables"})
                 add_options(out.groups, member.id, json::View::parse(*response)[part]);

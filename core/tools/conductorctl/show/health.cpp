@@ -39,7 +39,8 @@ int show_health(const Context& context) {
     for (const auto& id : context.list("ID")) members.push_back(session.member(id));
     std::vector<http::RpcCall> calls;
     for (const auto& member : members)
-        if (member.report) calls.emplace_back(session.contact(member.id).conductor, "conductor_healthReport");
+        if (member.takes_calls())
+            calls.emplace_back(session.contact(member.id).conductor, "conductor_healthReport");
     const auto responses = session.call_all(std::move(calls));
 
     Table table{{"member", "check", "role", "result", "since (UTC)", "took", "reason"}};
@@ -48,9 +49,9 @@ int show_health(const Context& context) {
     auto response = responses.begin();
     for (const auto& member : members) {
         const auto health = member.report ? member.report->health : member.locked() ? "locked" : "unreachable";
-        auto error = member.error;
+        auto error = member.rpc_error.empty() ? member.error : closed_port_of(member);
         std::vector<json::Object> checks;
-        if (member.report) {
+        if (member.takes_calls()) {
             if (*response) {
                 if (member.is_witness()) error = "a witness has no node to check";
                 for (const auto& check : json::View::parse(**response)["checks"].elements())
