@@ -129,6 +129,8 @@ Daemon::Started Daemon::start_rpc() {
                                                settings_,
                                                *plugins_,
                                                member.history(),
+                                               control_->saved_state(),
+                                               [this] { return raft_node_.has_value(); },
                                                *metrics_,
                                                {.contacts = contacts, .credentials = locks_.credentials()}});
     std::error_code ignored;

@@ -27,6 +27,19 @@ std::string for_chat(std::string_view line) {
     return out;
 }
 
+// Discord refuses more than 2,000 characters. The middle is left out, because the end has the fix.
+std::string shortened(std::string text) {
+    constexpr std::size_t head = 1300, tail = 600;
+    if (text.size() <= head + tail + 100) return text;
+    const auto start_of_character = [&](std::size_t at) {
+        while ((text[at] & 0xc0) == 0x80) --at;
+        const auto entity = text.find_last_of("&;", at - 1);
+        return entity != std::string::npos && text[entity] == '&' ? entity : at;
+    };
+    const auto from = start_of_character(head);
+    return text.replace(from, start_of_character(text.size() - tail) - from, " … ");
+}
+
 }  // namespace
 
 ObservedEvent completed(ObservedEvent event, const std::string& sender, const std::string& network,
@@ -34,7 +47,7 @@ ObservedEvent completed(ObservedEvent event, const std::string& sender, const st
     if (!network.empty()) event.line = network + ": " + event.line;
     for (auto* words : {&event.member, &event.reason, &event.by, &event.line}) *words = sanitize_text(*words);
     json::Object all;
-    all.add("text", for_chat(event.line))
+    all.add("text", shortened(for_chat(event.line)))
         .add("kind", event.kind)
         .add("member", event.member)
         .add("reason", event.reason)

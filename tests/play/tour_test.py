@@ -8,6 +8,7 @@ import socket
 import subprocess
 import sys
 import tempfile
+import time
 import unittest
 from pathlib import Path
 
@@ -56,6 +57,15 @@ class Playground(unittest.TestCase):
             self.type(*step.splitlines())
             if step.startswith("kill"):
                 until(lambda: "seq-1 was lost as leader" in browser.execute_script("return document.body.innerText"))
+        time.sleep(10)  # a further post would have come by then
+        posts = re.findall(r"\[chat\] ((?:Warning|CRITICAL|This problem).*)", self.output())
+        self.assertEqual(len([post for post in posts if "seq-1 does not respond" not in post]), 2, posts)
+        self.type("conductorctl log", "seq-… has a failing plugin")
+        self.assertNotIn("not healthy: other", self.output())
+        steps = re.findall(r"\+(\d+) ms\s*(.*)", browser.execute_script("return document.querySelector('ol').innerText"))
+        self.assertRegex(steps[0][1], "lost as leader|became unhealthy|(stopped its sequencer|began to transfer leadership): .")
+        self.assertIn("stored its first block", steps[-1][1])
+        self.assertLess(int(steps[-1][0]), 10_000, steps)  # the tour's steps lie further apart
         self.assertLess(sum(file.stat().st_blocks * 512 for file in self.folder.rglob("*")), 200e6)
         self.interrupt()
 

@@ -13,8 +13,8 @@ add_test(NAME sdk_from_git COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/from_git.sh ${PRO
 # Real daemons with plugins that are built from the installed SDK. One case by hand:
 #   PYTHONPATH=tests/support:tests/integration/conductorctl CONDUCTOR_BIN=build/…/bin python3 -B tests/sdk/profiles_test.py -k reload
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
-foreach(name IN ITEMS chat checks cluster debugging declarations drop_in exhaustion go isolation languages leftovers own_chain
-    profiles programs rights rust strategy)
+foreach(name IN ITEMS chat checks cluster debugging declarations delivery drop_in exhaustion go isolation languages leftovers own_chain
+    private_ports profiles programs rights rust strategy)
   add_test(NAME sdk_${name} COMMAND ${CMAKE_COMMAND} -E env CONDUCTOR_BIN=$<TARGET_FILE_DIR:conductord> CMAKE=${CMAKE_COMMAND}
     ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py -v)
   set_tests_properties(sdk_${name} PROPERTIES TIMEOUT 900 LABELS integration

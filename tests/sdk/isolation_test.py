@@ -41,12 +41,13 @@ class Isolation(PluginHostsTest):
         tables, began = faulty("crash", "gate") + CHAT.replace("https://chat.example.org", chat.url), time.time()
 
         def told(kind):
-            return sorted(post["member"] for post in chat.accepted() if (post["kind"], post.get("code")) == (kind, "plugin_crashed"))
+            return [(post["code"], set(re.findall(r"seq-\d", post["reason"]))) for post in chat.accepted() if post["kind"] == kind]
 
+        once = [("plugin_crashed", {"seq-1", "seq-2", "seq-3"})]
         self.copy_over("faulty")
         for host in hosts.all:
             self.reload(host, tables)
-        eventually(lambda: told("problem_began") == ["seq-1", "seq-2", "seq-3"])
+        self.assertEqual(eventually(lambda: told("problem_began")), once)
         for shown in (*(hosts[1].ctl(command, None).stdout for command in ("status", "doctor", "log", "plugin list")),
                       fetch(hosts[2].url, "/status")):
             self.assertRegex(shown, "org.example.faulty.*crashed in judge: segmentation fault")
@@ -59,7 +60,7 @@ class Isolation(PluginHostsTest):
         for host in hosts.all:
             self.reload(host, tables, "reloaded=mine")
             self.assertEqual('version of health "mine" differs' in host.ctl("doctor", None).stdout, host is not hosts[3])
-        eventually(lambda: told("problem_ended") == ["seq-1", "seq-2", "seq-3"])
+        self.assertEqual((eventually(lambda: told("problem_ended")), told("problem_began")), (once, once))
         self.assertEqual([(host.call("conductor_paused"), len(children(host))) for host in hosts.all], [(False, 1)] * 3)
         self.assert_no_empty_slot(began, 2)
 

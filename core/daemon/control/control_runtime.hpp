@@ -53,6 +53,7 @@ public:
     [[nodiscard]] ClusterAdmin& cluster_admin() { return cluster_admin_; }
     [[nodiscard]] opstack::NodeCalls& node_calls() { return node_calls_; }
     [[nodiscard]] PeerWatch& peer_watch() { return peers_; }
+    [[nodiscard]] member::SavedState& saved_state() { return saved_; }
 
     /// The response of `conductor_status`. Any thread; `done` runs on the core thread.
     void report(std::function<void(cluster_view::Report)> done);

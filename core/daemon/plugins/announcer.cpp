@@ -2,6 +2,7 @@
 
 #include <boost/asio/post.hpp>
 
+#include "core/conductor/member/saved_state.hpp"
 #include "core/conductor/rpc/pending.hpp"
 #include "core/lib/runtime/clock.hpp"
 #include "core/lib/runtime/deadline.hpp"
@@ -18,6 +19,11 @@ namespace {
 constexpr auto election_wait = 50ms;
 constexpr auto correction_limit = 200ms;
 constexpr std::size_t most_held = 32;
+constexpr std::size_t most_saved_bytes = std::size_t{60} << 10U;
+
+std::int64_t unix_ms() {
+    return wall_clock().time_since_epoch() / 1ms;
+}
 
 asio::awaitable<void> survey_into(http::Client& client, cluster_view::SurveyPlan plan,
                                   rpc::Pending<cluster_view::Cluster> result) {
@@ -27,14 +33,15 @@ asio::awaitable<void> survey_into(http::Client& client, cluster_view::SurveyPlan
 
 }  // namespace
 
-Announcer::Announcer(Dependencies deps) : deps_{std::move(deps)} {
+Announcer::Announcer(Dependencies deps)
+    : deps_{std::move(deps)}, saved_{deps_.saved.read(member::saved_name::problems).value_or("[]")} {
     deps_.history.on_event([this] { asio::post(deps_.core, [this] { take_events(); }); });
     tasks_.spawn(deps_.core, watch());
 }
 
 void Announcer::fill(cluster_view::Report& report) const {
     report.plugin_faults = deps_.plugins.faults();
-    for (const auto& [name, feed] : feeds_) report.observers.push_back(feed.state());
+    for (const auto& [name, feed] : feeds_) report.observers.push_back(feed->state());
 }
 
 asio::awaitable<void> Announcer::stop() {
@@ -85,17 +92,29 @@ void Announcer::tell(const cluster_view::Event& event) {
 // ---- problems
 
 asio::awaitable<void> Announcer::watch() {
-    while (true) {
-        co_await pause_for(cluster_view::ProblemFeed::interval);
+    for (auto began = now();;) {
+        // A silent member makes a survey slow, and must not delay its own problem.
+        co_await pause_for(std::max<Duration>(began + cluster_view::ProblemFeed::interval - now(), 100ms));
+        began = now();
         note_faults();
-        const auto observers = deps_.plugins.observers();
-        std::erase_if(feeds_, [&](const auto& feed) { return std::ranges::count(observers, feed.first) == 0; });
-        for (const auto& name : observers)
-            feeds_.try_emplace(name, deps_.settings.raft.server_id, name,
-                               wall_clock().time_since_epoch() / 1ms);
+        renew_feeds();
         if (feeds_.empty()) continue;
         const auto cluster = co_await survey(1s);
         if (!cluster.members.empty()) tell_problems(cluster);
+    }
+}
+
+void Announcer::renew_feeds() {
+    const auto observers = deps_.plugins.observers();
+    std::erase_if(feeds_, [&](const auto& feed) { return std::ranges::count(observers, feed.first) == 0; });
+    for (const auto& name : observers) {
+        if (feeds_.contains(name)) continue;
+        cluster_view::ObserverState state{name};
+        for (auto& earlier : cluster_view::read_observers(saved_))
+            if (earlier.name == name) state = std::move(earlier);
+        state.since_ms = unix_ms();
+        feeds_[name] =
+            std::make_shared<cluster_view::ProblemFeed>(deps_.settings.raft.server_id, std::move(state));
     }
 }
 
@@ -114,27 +133,48 @@ void Announcer::note_faults() {
 }
 
 void Announcer::tell_problems(const cluster_view::Cluster& cluster) {
-    const auto& self = deps_.settings.raft.server_id;
-    const auto* own = cluster.find(self);
+    const auto* own = cluster.find(deps_.settings.raft.server_id);
+    const auto term = own != nullptr && own->report ? own->report->term.value_or(0) : 0;
     const auto problems = diagnose(cluster);
-    for (auto& [observer, feed] : feeds_)
-        for (const auto& [began, problem] : feed.look(now(), cluster, problems)) {
-            const auto sentence = problem.text + (problem.text.ends_with('.') ? "" : ".");
-            const plugin::ObservedEvent event{
-                .unix_ms = wall_clock().time_since_epoch() / 1ms,
-                .term = own != nullptr && own->report ? own->report->term.value_or(0) : 0,
-                .kind = began ? "problem_began" : "problem_ended",
-                .member = problem.member,
-                .reason = problem.text,
-                .line =
-                    began ? (problem.critical ? "CRITICAL: " : "Warning: ") + sentence + " Fix: " + problem.fix
-                          : "This problem has ended: " + sentence};
-            const auto more = json::Object{}
-                                  .add("code", problem.code)
-                                  .add("critical", problem.critical)
-                                  .add("fix", problem.fix);
-            deps_.plugins.tell(plugin::completed(event, self, deps_.settings.network.profile, more), observer);
-        }
+    for (const auto& [observer, feed] : feeds_)
+        for (const auto& due : feed->look(now(), unix_ms(), cluster, problems)) post(observer, due, term);
+    save();
+}
+
+void Announcer::post(const std::string& observer, const cluster_view::Post& post, std::uint64_t term) {
+    const auto& problem = post.problem;
+    const auto sentence = problem.text + (problem.text.ends_with('.') ? "" : ".");
+    const plugin::ObservedEvent event{
+        .unix_ms = unix_ms(),
+        .term = term,
+        .kind = post.began ? "problem_began" : "problem_ended",
+        .member = problem.member,
+        .reason = problem.text,
+        .line = post.began ? (problem.critical ? "CRITICAL: " : "Warning: ") + sentence + " Fix: " + problem.fix
+                           : "This problem has ended: " + sentence};
+    const auto more =
+        json::Object{}.add("code", problem.code).add("critical", problem.critical).add("fix", problem.fix);
+    const auto feed = feeds_.at(observer);
+    const Receipt receipt{[feed, post] { return feed->is_outdated(post); },
+                          [this, feed, post](bool delivered) {
+                              feed->settled(now(), unix_ms(), post, delivered);
+                              save();
+                          }};
+    deps_.plugins.tell(
+        plugin::completed(event, deps_.settings.raft.server_id, deps_.settings.network.profile, more), observer,
+        receipt);
+}
+
+// Until the log is open, the directory may be another program's.
+void Announcer::save() {
+    if (!deps_.log_is_open()) return;
+    std::vector<cluster_view::ObserverState> states;
+    for (const auto& [name, feed] : feeds_)
+        if (!feed->state().open.empty() || !feed->state().ended.empty()) states.push_back(feed->state());
+    auto text = observers_json(states);
+    for (; text.size() > most_saved_bytes; text = observers_json(states))
+        states.back().open.empty() ? states.pop_back() : states.back().open.pop_back();
+    if (text != std::exchange(saved_, text)) deps_.saved.store(member::saved_name::problems, saved_);
 }
 
 }  // namespace conductor::daemon

@@ -6,6 +6,7 @@
 #include <deque>
 
 #include "core/conductor/member/leadership_history.hpp"
+#include "core/conductor/member/ports.hpp"
 #include "core/daemon/plugins/plugin_manager.hpp"
 #include "core/lib/runtime/task_group.hpp"
 #include "core/tools/cluster_view/problem_feed.hpp"
@@ -22,6 +23,8 @@ public:
         const config::Settings& settings;
         PluginManager& plugins;
         member::LeadershipHistory& history;
+        member::SavedState& saved;
+        std::function<bool()> log_is_open;
         metrics::Metrics& metrics;
         cluster_view::SurveyPlan survey;
     };
@@ -41,12 +44,16 @@ private:
     boost::asio::awaitable<void> correct_and_tell();
     boost::asio::awaitable<void> watch();
     void note_faults();
+    void renew_feeds();
     void tell_problems(const cluster_view::Cluster& cluster);
+    void post(const std::string& observer, const cluster_view::Post& post, std::uint64_t term);
+    void save();
 
     Dependencies deps_;
-    http::Client client_;                                     ///< of the side thread
-    std::deque<cluster_view::Event> held_;                    ///< the first one waits for a survey
-    std::map<std::string, cluster_view::ProblemFeed> feeds_;  ///< by observer
+    http::Client client_;                   ///< of the side thread
+    std::deque<cluster_view::Event> held_;  ///< the first one waits for a survey
+    std::map<std::string, std::shared_ptr<cluster_view::ProblemFeed>> feeds_;  ///< by observer
+    std::string saved_;  ///< the feeds, as they were last saved
     std::set<std::string> crashed_;
     bool stopped_{false};
     TaskGroup tasks_;

@@ -18,9 +18,9 @@ void ObserverQueue::begin() {
     send();
 }
 
-void ObserverQueue::add(plugin::ObservedEvent event) {
+void ObserverQueue::add(plugin::ObservedEvent event, Receipt receipt) {
     if (waiting_.size() >= limits_.events) lose(1, "the queue is full");
-    waiting_.push_back({std::move(event), now()});
+    waiting_.push_back({std::move(event), now(), std::move(receipt)});
     if (waiting_.size() == 1) send();
 }
 
@@ -49,7 +49,23 @@ void ObserverQueue::send_after(Duration pause) {
     });
 }
 
+void ObserverQueue::drop_outdated() {
+    while (!waiting_.empty() && waiting_.front().receipt.outdated && waiting_.front().receipt.outdated()) {
+        // The observer still counts as failing.
+        if (std::exchange(next_retry_, {}) != Duration::zero())
+            last_loss_ = {waiting_.front().event.kind, error_, now()};
+        settle(0, false);
+    }
+}
+
+void ObserverQueue::settle(std::size_t position, bool delivered) {
+    const auto done = waiting_.begin() + static_cast<std::ptrdiff_t>(position);
+    if (done->receipt.settled) done->receipt.settled(delivered);
+    waiting_.erase(done);
+}
+
 void ObserverQueue::send() {
+    if (running_) drop_outdated();
     if (!running_ || waiting_.empty()) return;
     sent_at_ = plugin::SteadyTime::clock::now();
     // Retry-After binds the following events too. The wait has steps, because a reload may replace the
@@ -70,7 +86,7 @@ void ObserverQueue::sent(const Result<conductor_status, plugin::CallError>& outc
         if (last_loss_ &&
             (last_loss_->kind == waiting_.front().event.kind || instance_.server_free_at() >= sent_at_))
             last_loss_.reset();
-        waiting_.pop_front();
+        settle(0, true);
     } else if (!may_pass(outcome.error()) || now() - waiting_.front().since >= limits_.retried_for) {
         last_loss_ = {waiting_.front().event.kind, error_, now()};
         lose(0, error_);
@@ -91,11 +107,11 @@ void ObserverQueue::count(const char* result, std::size_t events) {
 
 // The line has the event, so that the log keeps what the observer has missed.
 void ObserverQueue::lose(std::size_t position, const std::string& why) {
-    const auto lost = waiting_.begin() + static_cast<std::ptrdiff_t>(position);
-    logging::warn(
-        "observer misses an event",
-        {{"plugin", instance_.name()}, {"text", lost->event.line}, {"err", why}, {"event", "observer_lost"}});
-    waiting_.erase(lost);
+    logging::warn("observer misses an event", {{"plugin", instance_.name()},
+                                               {"text", waiting_[position].event.line},
+                                               {"err", why},
+                                               {"event", "observer_lost"}});
+    settle(position, false);
     ++lost_;
     count("lost");
 }

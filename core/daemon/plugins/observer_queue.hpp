@@ -5,6 +5,7 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <deque>
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -22,6 +23,12 @@ struct ObserverLimits {
     Duration loss_counts_for{std::chrono::hours{1}};
 };
 
+/// For an event whose sender wants to know its fate. Both functions are optional.
+struct Receipt {
+    std::function<bool()> outdated{};  ///< it is asked before each attempt; such an event is dropped
+    std::function<void(bool delivered)> settled{};
+};
+
 class ObserverQueue {
 public:
     /// The references outlive this object.
@@ -32,7 +39,7 @@ public:
 
     /// The instance is open. Earlier events have waited.
     void begin();
-    void add(plugin::ObservedEvent event);
+    void add(plugin::ObservedEvent event, Receipt receipt = {});
     /// Counts and logs the events that still wait. Call before the instance is closed.
     void end();
 
@@ -51,6 +58,7 @@ private:
     struct Waiting {
         plugin::ObservedEvent event;
         Instant since;
+        Receipt receipt;
     };
     struct Loss {
         std::string kind;
@@ -58,7 +66,9 @@ private:
         Instant at;
     };
 
+    void drop_outdated();
     void send();
+    void settle(std::size_t position, bool delivered);
     void send_after(Duration pause);
     void sent(const Result<conductor_status, plugin::CallError>& outcome);
     void count(const char* result, std::size_t events = 1);

@@ -220,9 +220,11 @@ std::vector<std::string> PluginManager::observers() const {
     return names;
 }
 
-void PluginManager::tell(const plugin::ObservedEvent& event, std::string_view observer) {
+void PluginManager::tell(const plugin::ObservedEvent& event, std::string_view observer,
+                         const Receipt& receipt) {
     for (const auto& slot : slots_)
-        if (slot.queue && (observer.empty() || observer == slot.resolved.name())) slot.queue->add(event);
+        if (slot.queue && (observer.empty() || observer == slot.resolved.name()))
+            slot.queue->add(event, receipt);
 }
 
 // ---- status ------------------------------------------------------------------------------------------------

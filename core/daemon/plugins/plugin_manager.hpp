@@ -56,7 +56,7 @@ public:
 
     [[nodiscard]] std::vector<std::string> observers() const;
     /// Queues the event for the observer of this name, or for all.
-    void tell(const plugin::ObservedEvent& event, std::string_view observer = {});
+    void tell(const plugin::ObservedEvent& event, std::string_view observer = {}, const Receipt& receipt = {});
     /// CONDUCTOR_LEADER or CONDUCTOR_FOLLOWER.
     void set_role(std::uint32_t role) { *ports_.role = role; }
     [[nodiscard]] plugin::StoredBlocks& stored_blocks() { return *ports_.stored_blocks; }

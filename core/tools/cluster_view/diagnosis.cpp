@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/lib/base/text.hpp"
+#include "core/tools/cluster_view/causes.hpp"
 #include "core/tools/cluster_view/diagnosis_parts.hpp"
 #include "core/tools/cluster_view/progress.hpp"
 
@@ -92,6 +93,7 @@ Advice advice_for_silent(const Members& members) {
 std::vector<Problem> diagnose(const Cluster& cluster) {
     Diagnosis diagnosis{cluster};
     check_certificates(diagnosis);
+    check_addresses(diagnosis);
     check_strangers(diagnosis);
     check_leadership(diagnosis);
     check_chain(diagnosis);
@@ -99,7 +101,7 @@ std::vector<Problem> diagnose(const Cluster& cluster) {
     check_reserve(diagnosis);
     check_plugins(diagnosis);
     check_changes(diagnosis);
-    return std::move(diagnosis.problems);
+    return by_cause(cluster, std::move(diagnosis.problems));
 }
 
 ChainState chain_state(const Cluster& cluster, const std::vector<Problem>& problems) {

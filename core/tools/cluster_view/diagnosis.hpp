@@ -18,6 +18,8 @@ struct Problem {
     Advice advice{};           ///< `fix` as data
     bool stopped{false};       ///< the chain has stopped
     std::string instance{};    ///< of the plugin that it is about
+    std::string effect_of{};   ///< the code of an earlier problem that explains it
+    std::string likeness{};    ///< equal in the problems that one cause has given several members
 };
 
 /// Critical problems first, and causes before their effects: the advice of the first problem is the next step.

@@ -15,6 +15,11 @@ bool has_expired(const Member& member) {
     return member.error.find("certificate has expired") != std::string::npos;
 }
 
+bool is_gate(const Report& report, const std::string& instance) {
+    return std::ranges::any_of(report.checks,
+                               [&](const CheckState& check) { return check.gate && check.name == instance; });
+}
+
 void report_fault(Diagnosis& d, const Member& member, const PluginFault& fault) {
     const auto& id = member.id;
     const auto what = fault.instance + " (" + fault.plugin + ") fails on " + id + ": " + fault.error;
@@ -54,6 +59,12 @@ void check_certificates(Diagnosis& d) {
           {Action::configure, ids_of(expired), {}, expiry_remedy});
 }
 
+void check_crashed_gates(Diagnosis& d) {
+    for (const auto* member : d.responding)
+        for (const auto& fault : member->report->plugin_faults)
+            if (is_gate(*member->report, fault.instance)) report_fault(d, *member, fault);
+}
+
 void check_plugins(Diagnosis& d) {
     for (const auto* member : d.responding) {
         if (const auto& limit = member->report->exhausted; !limit.empty())
@@ -67,7 +78,8 @@ void check_plugins(Diagnosis& d) {
                        ", find what uses them up (systemctl status conductord), or raise TasksMax or "
                        "LimitNOFILE."});
         const auto& faults = member->report->plugin_faults;
-        for (const auto& fault : faults) report_fault(d, *member, fault);
+        for (const auto& fault : faults)
+            if (!is_gate(*member->report, fault.instance)) report_fault(d, *member, fault);
         for (const auto& check : member->report->checks) {
             const bool explained =
                 check.broken && std::ranges::count(faults, check.name, &PluginFault::instance) != 0;

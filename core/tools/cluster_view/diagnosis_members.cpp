@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <tuple>
 
+#include "core/lib/base/text.hpp"
 #include "core/tools/cluster_view/diagnosis_parts.hpp"
 #include "core/tools/cluster_view/progress.hpp"
 
@@ -202,6 +203,29 @@ bool check_node_obstacle(Diagnosis& d, const Member& member, Severity severity) 
     return true;
 }
 
+// Such a member is reached by the messages for the other one, so it does not notice that it has moved.
+void check_addresses(Diagnosis& d) {
+    std::vector<std::string> ids, sentences;
+    for (const auto* member : d.responding) {
+        const auto& own = member->report->address;
+        const auto owner = std::ranges::find_if(
+            d.cluster.members, [&](const Member& other) { return other.listed && other.address == own; });
+        if (!member->listed || own == member->address || owner == d.cluster.members.end()) continue;
+        ids.push_back(member->id);
+        sentences.push_back(member->id + " advertises " + own + ", which is the Raft address of " + owner->id +
+                            ". Its own is " + member->address + ".");
+    }
+    if (ids.empty()) return;
+    d.add(d.leader == nullptr ? Severity::critical : Severity::warning, "wrong_address",
+          d.cluster.find(ids.front()), text::join(sentences, " "),
+          {Action::configure,
+           ids,
+           {},
+           "Give " + text::join(ids) +
+               " the listed address again, in consensus.advertised and consensus.addr, and restart the "
+               "conductor."});
+}
+
 void check_strangers(Diagnosis& d) {
     for (const auto& member : d.cluster.members) {
         if (!member.foreign) continue;
@@ -228,6 +252,7 @@ void check_members(Diagnosis& d) {
               "Leadership is overridden on " + member->id + ". Its blocks are not replicated." +
                   expiry_details(*member->report),
               advice_for_override(d, *member));
+    check_crashed_gates(d);
     for (const auto& member : d.cluster.members) {
         if (member.foreign) continue;
         if (!member.report) {

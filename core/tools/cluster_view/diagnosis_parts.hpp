@@ -40,6 +40,8 @@ public:
 
 /// Expired certificates. They come first, because they explain every broken link.
 void check_certificates(Diagnosis& diagnosis);
+/// Members that have taken the Raft address of another one.
+void check_addresses(Diagnosis& diagnosis);
 /// Members of other clusters.
 void check_strangers(Diagnosis& diagnosis);
 /// Why there is not exactly one leader.
@@ -52,7 +54,9 @@ bool check_node_obstacle(Diagnosis& diagnosis, const Member& member, Severity se
 void check_members(Diagnosis& diagnosis);
 /// What works now, but would not survive the loss of one member; and the leader's builder.
 void check_reserve(Diagnosis& diagnosis);
-/// Crashed plugins, failing observers and failing advice.
+/// They come before the members that they make unhealthy.
+void check_crashed_gates(Diagnosis& d);
+/// Other crashed plugins, failing observers and failing advice.
 void check_plugins(Diagnosis& d);
 /// Refused reloads, and changes that wait for a restart.
 void check_changes(Diagnosis& diagnosis);

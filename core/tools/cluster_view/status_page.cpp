@@ -1,5 +1,6 @@
 #include "core/tools/cluster_view/status_page.hpp"
 
+#include "core/tools/cluster_view/causes.hpp"
 #include "core/tools/cluster_view/history.hpp"
 #include "core/tools/cluster_view/status_table.hpp"
 
@@ -108,7 +109,7 @@ std::string_view severity_of(const Problem& problem) {
 std::string problems_html(const std::vector<Problem>& problems) {
     if (problems.empty()) return {};
     std::string out{"<h2>Problems</h2><ul>"};
-    for (const auto& problem : problems)
+    for (const auto& problem : folded(problems))
         out += "<li>" + element("b", severity_of(problem), severity_of(problem)) + " " +
                element("span", problem.text) + element("code", problem.fix) + "</li>\n";
     return out + "</ul>";

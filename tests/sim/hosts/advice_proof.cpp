@@ -4,6 +4,7 @@
 #include <array>
 
 #include "core/lib/base/text.hpp"
+#include "core/tools/cluster_view/problem_feed.hpp"
 #include "reorganisation_stories.hpp"
 #include "scene.hpp"
 
@@ -15,6 +16,9 @@ namespace {
 
 struct Ailment {
     std::string_view name;
+    /// The codes of which one must come first if this is the only fault. `-`: the cluster may mend it by
+    /// itself.
+    std::string_view causes;
     void (*strike)(Host& host);
     bool of_all{false};       ///< it concerns the whole cluster
     bool needs_reset{false};  ///< on its own it stops the chain until an operator resets the head
@@ -53,73 +57,73 @@ void trust_wrong_l1(Host& host) {
 }
 
 constexpr std::array<Ailment, 27> ailments{{
-    {"conductor killed", [](Host& host) { host.kill(); }},
-    {"host off", [](Host& host) { host.power_off(); }},
-    {"conductor hangs", [](Host& host) { host.freeze(1h); }},
-    {"cut off", [](Host& host) { host.world.isolate(host); }},
-    {"node down", [](Host& host) { host.node.kill(); }},
-    {"node stalled", [](Host& host) { host.node.stalled = true; }},
-    {"node unhealthy", [](Host& host) { host.node.unhealthy = true; }},
-    {"no gossip", [](Host& host) { host.node.gossips = false; }},
-    {"short branch", [](Host& host) { fork_node(host, 2); }},
-    {"long branch", [](Host& host) { fork_node(host, 100); }},
-    {"node back active and short",
+    {"conductor killed", "unreachable", [](Host& host) { host.kill(); }},
+    {"host off", "unreachable", [](Host& host) { host.power_off(); }},
+    {"conductor hangs", "unreachable", [](Host& host) { host.freeze(1h); }},
+    {"cut off", "unreachable", [](Host& host) { host.world.isolate(host); }},
+    {"node down", "unhealthy", [](Host& host) { host.node.kill(); }},
+    {"node stalled", "-", [](Host& host) { host.node.stalled = true; }},
+    {"node unhealthy", "unhealthy", [](Host& host) { host.node.unhealthy = true; }},
+    {"no gossip", "gossip_missing", [](Host& host) { host.node.gossips = false; }},
+    {"short branch", "forked -", [](Host& host) { fork_node(host, 2); }},
+    {"long branch", "forked -", [](Host& host) { fork_node(host, 100); }},
+    {"node back active and short", "-",
      [](Host& host) {
          if (host.powered) host.node.restart(true, 3);
      }},
-    {"disk lost",
+    {"disk lost", "-",
      [](Host& host) {
          if (host.powered) empty_directory(host);
      }},
-    {"paused", [](Host& host) { try_command(host, {"pause", host.id}); }},
-    {"drained", [](Host& host) { try_command(host, {"drain", host.id}); }},
-    {"demoted", [](Host& host) { try_command(host, {"member", "demote", host.id}); }},
-    {"left overridden", override_and_return},
-    {"all paused", [](Host& host) { try_command(host, {"pause", "--all"}); }, true},
-    {"all nodes stalled",
+    {"paused", "paused", [](Host& host) { try_command(host, {"pause", host.id}); }},
+    {"drained", "paused", [](Host& host) { try_command(host, {"drain", host.id}); }},
+    {"demoted", "no_reserve", [](Host& host) { try_command(host, {"member", "demote", host.id}); }},
+    {"left overridden", "overridden unstored_blocks", override_and_return},
+    {"all paused", "all_paused", [](Host& host) { try_command(host, {"pause", "--all"}); }, true},
+    {"all nodes stalled", "chain_stalled",
      [](Host& host) {
          for (auto* each : host.peers) each->node.stalled = true;
      },
      true},
-    {"left overridden, last gossip lost",
+    {"left overridden, last gossip lost", "overridden unstored_blocks",
      [](Host& host) {
          override_and_return(host);
          host.node.loses_last_gossip = true;
      }},
-    {"L1 reorganised", [](Host& host) { reorganise_l1(host.peers, 2); }, true},
-    {"L1 reorganised, old drivers",
+    {"L1 reorganised", "-", [](Host& host) { reorganise_l1(host.peers, 2); }, true},
+    {"L1 reorganised, old drivers", "head_lost",
      [](Host& host) {
          set_on_all_nodes(host, &Node::gives_evidence, false);
          reorganise_l1(host.peers, 2);
      },
      true, true},
-    {"L1 reorganised, one node left",
+    {"L1 reorganised, one node left", "head_lost",
      [](Host& host) {
          for (auto* other : host.peers)
              if (other != &host) other->node.kill();
          reorganise_l1(host.peers, 2);
      },
      true, true},
-    {"L1 reorganised, engines go back",
+    {"L1 reorganised, engines go back", "head_lost -",
      [](Host& host) {
          set_on_all_nodes(host, &Node::engine_rewinds, true);
          reorganise_l1(host.peers, 2);
      },
      true},
-    {"invalid block",
+    {"invalid block", "head_lost",
      [](Host& host) {
          host.chain.spoils_next_block = true;
          host.world.actors.sleep(block_time);  // or a later override would build it, which is a known gap
      },
      true, true},
-    {"window expired", [](Host& host) { expire_window(host.peers, 3, 1); }, true},
-    {"window expired, old drivers",
+    {"window expired", "-", [](Host& host) { expire_window(host.peers, 3, 1); }, true},
+    {"window expired, old drivers", "head_lost",
      [](Host& host) {
          set_on_all_nodes(host, &Node::gives_evidence, false);
          expire_window(host.peers, 3, 1);
      },
      true, true},
-    {"wrong L1 endpoint", trust_wrong_l1},
+    {"wrong L1 endpoint", "forked", trust_wrong_l1},
 }};
 
 struct Blow {
@@ -179,6 +183,61 @@ void check_sight(Host& at, const Sight& sight, bool stopped_for_long) {
                 "advice: the chain has stopped, and " + first);
 }
 
+void check_cause(const Blow& blow, const Host& struck, const Sight& sight) {
+    const auto causes = text::split(blow.ailment->causes, ' ');
+    if (sight.problems.empty())
+        return require(std::ranges::count(causes, "-") > 0, "cause: no problem is shown");
+    const auto& first = sight.problems.front();
+    // If the leader's gossip is lost, only the other nodes show it.
+    const bool of_host =
+        !blow.ailment->of_all && !first.member.empty() && !(first.code == "gossip_missing" && blow.host == 0);
+    require(std::ranges::count(causes, first.code) > 0 && (!of_host || first.member == struck.id),
+            "cause: the first problem is " + describe(first));
+    for (const auto& other : sight.problems)
+        require(&other == &first || !other.effect_of.empty() ||
+                    (!other.likeness.empty() && other.likeness == first.likeness),
+                "cause: " + describe(other) + " stands beside " + describe(first));
+}
+
+/// A chat that one member's observer posts to.
+class Chat {
+public:
+    explicit Chat(Host& at) : at_{at}, feed_{at.id, {"chat"}} {}
+
+    void watch(Duration time) {
+        auto& world = at_.world;
+        for (const auto end = world.schedule.now() + time; world.schedule.now() < end;) {
+            world.actors.sleep(cluster_view::ProblemFeed::interval);
+            const auto sight = status(at_);
+            if (!sight) continue;
+            for (const auto& post :
+                 feed_.look(world.schedule.now(), world.unix_ms(), sight->cluster, sight->problems))
+                feed_.settled(world.schedule.now(), world.unix_ms(), post, true);
+        }
+    }
+    [[nodiscard]] const std::vector<cluster_view::ToldProblem>& open() const { return feed_.state().open; }
+
+private:
+    Host& at_;
+    cluster_view::ProblemFeed feed_;
+};
+
+// The operator undoes the fault, and does what `status` still asks for.
+void repair(const Hosts& hosts, Chat& chat) {
+    for (auto* host : hosts) {
+        if (std::exchange(host->node.distrusted, nullptr) != nullptr) host->node.restart();
+        if (!host->awake()) host->kill();
+        host->frozen_until = {};
+    }
+    mend(hosts);
+    for (auto* host : hosts) command(*hosts.front(), {"member", "promote", host->id});
+    chat.watch(20s);
+    for (auto* host : hosts)
+        if (const auto problems = status(*host).value_or(Sight{}).problems; !problems.empty())
+            throw Violation{"repair: " + host->id + " still says " + describe(problems.front())};
+    require(chat.open().empty(), "repair: the chat has not been told the end of a problem");
+}
+
 /// Whether a reset from `stored` to the block with that hash loses a block that L1 has not dropped.
 bool gives_up_sound_block(const Chain& chain, const Block& stored, const std::string& hash) {
     const auto* kept = chain.find(hash);
@@ -224,6 +283,47 @@ void reset_as_advised(Host& at, const Sight& sight) {
             "advice: the reset fails: " + describe(problem) + "\n" + outcome.output);
 }
 
+std::string follow_advice(Host& at, bool needs_reset) {
+    auto& world = at.world;
+    const auto& chain = at.chain;
+    int resets = 0;
+    std::vector<std::string> followed;
+    for (int waits = 0;;) {
+        require_one_chain(world);
+        const bool ran = chain.runs();
+        const auto sight = status(at);
+        require(sight.has_value(), "advice: after it no conductor responds");
+        if (needs_reset && resets > 0) require(ran, "advice: no blocks after the reset");
+        if (needs_reset && resets == 0)
+            require(!sight->problems.empty() && sight->problems.front().code == "head_lost",
+                    "advice: it does not begin with the lost head");
+        if (sight->problems.empty() && ran) return "the chain runs";
+        if (sight->problems.empty() || sight->problems.front().advice.action == cluster_view::Action::wait) {
+            require(++waits < 8, "advice: it says to wait, again and again");
+            world.actors.sleep(5s);
+            continue;
+        }
+        const auto& problem = sight->problems.front();
+        if (problem.code == "head_lost") {
+            require(!ran, "advice: it gives up blocks of a running chain: " + describe(problem));
+            require(++resets <= 2, "advice: it asks for one reset after the other");
+            reset_as_advised(at, *sight);
+            world.actors.sleep(5s);
+            continue;
+        }
+        if (problem.advice.needs_person())
+            return ran ? "the chain runs" : "a person is needed: " + problem.code;
+        const auto typed = text::join(problem.advice.command, " ");
+        require(std::ranges::count(followed, typed) < 2,
+                "advice: it goes round in a circle: " + describe(problem));
+        require(ran || followed.size() < 3, "advice: no blocks after " + text::join(followed, "; "));
+        followed.push_back(typed);
+        command(at, problem.advice.command);
+        world.actors.sleep(5s);
+        require(!ran || chain.runs(), "advice: it stops the chain: " + describe(problem));
+    }
+}
+
 }  // namespace
 
 std::size_t advice_cases() {
@@ -243,12 +343,17 @@ std::string advice_case_name(std::size_t number) {
 std::string prove_advice(World& world, std::size_t number) {
     const auto hosts = found_cluster(world, NodeKind::op_node);
     const auto& chain = hosts.front()->chain;
-    for (const auto& [ailment, host] : all_cases().at(number)) {
+    const auto& struck = all_cases().at(number);
+    const bool single = struck.size() == 1;
+    for (const auto& [ailment, host] : struck) {
         hosts[host]->say(std::string{ailment->name});
         ailment->strike(*hosts[host]);
         world.actors.sleep(world.one_in(2) ? 100ms : 4s);
     }
-    world.actors.sleep(20s);  // longer than `healthcheck.unsafe-interval`: the cluster has done what it can
+    Chat chat{*hosts.back()};
+    // Longer than `healthcheck.unsafe-interval`: the cluster has done what it can.
+    single ? chat.watch(20s) : world.actors.sleep(20s);
+    if (single) check_cause(struck.front(), *hosts[struck.front().host], status(*hosts.back()).value());
 
     Host* at = nullptr;
     for (std::size_t i = 0; i < hosts.size(); ++i) {
@@ -261,44 +366,9 @@ std::string prove_advice(World& world, std::size_t number) {
     }
     if (at == nullptr) return "no conductor responds";
 
-    const auto& struck = all_cases().at(number);
-    const bool needs_reset = struck.size() == 1 && struck.front().ailment->needs_reset;
-    int resets = 0;
-    std::vector<std::string> followed;
-    for (int waits = 0;;) {
-        require_one_chain(world);
-        const bool ran = chain.runs();
-        const auto sight = status(*at);
-        require(sight.has_value(), "advice: after it no conductor responds");
-        if (needs_reset && resets > 0) require(ran, "advice: no blocks after the reset");
-        if (needs_reset && resets == 0)
-            require(!sight->problems.empty() && sight->problems.front().code == "head_lost",
-                    "advice: it does not begin with the lost head");
-        if (sight->problems.empty() && ran) return "the chain runs";
-        if (sight->problems.empty() || sight->problems.front().advice.action == cluster_view::Action::wait) {
-            require(++waits < 8, "advice: it says to wait, again and again");
-            world.actors.sleep(5s);
-            continue;
-        }
-        const auto& problem = sight->problems.front();
-        if (problem.code == "head_lost") {
-            require(!ran, "advice: it gives up blocks of a running chain: " + describe(problem));
-            require(++resets <= 2, "advice: it asks for one reset after the other");
-            reset_as_advised(*at, *sight);
-            world.actors.sleep(5s);
-            continue;
-        }
-        if (problem.advice.needs_person())
-            return ran ? "the chain runs" : "a person is needed: " + problem.code;
-        const auto typed = text::join(problem.advice.command, " ");
-        require(std::ranges::count(followed, typed) < 2,
-                "advice: it goes round in a circle: " + describe(problem));
-        require(ran || followed.size() < 3, "advice: no blocks after " + text::join(followed, "; "));
-        followed.push_back(typed);
-        command(*at, problem.advice.command);
-        world.actors.sleep(5s);
-        require(!ran || chain.runs(), "advice: it stops the chain: " + describe(problem));
-    }
+    const auto ending = follow_advice(*at, single && struck.front().ailment->needs_reset);
+    if (single) repair(hosts, chat);
+    return ending;
 }
 
 }  // namespace conductor::sim::hosts

@@ -2,6 +2,8 @@
 // what the first problem says, again and again. Within three commands the chain must run, or the advice must
 // name what only a person can do. The advice must not fork the chain, stop a running one, or go round in a
 // circle. If it says that no node has the replicated head, that must be true, and the named reset must work.
+// After a single fault the first problem must name its cause, and explain all others. After its repair no
+// problem may stay open, neither in `status` nor in a chat.
 #pragma once
 
 #include <cstddef>

@@ -1,7 +1,7 @@
 // The pure parts. tests/integration/conductorctl tests the survey with real conductors.
 #include <catch2/catch.hpp>
 
-#include "core/tools/cluster_view/diagnosis.hpp"
+#include "core/tools/cluster_view/causes.hpp"
 #include "core/tools/cluster_view/history.hpp"
 #include "core/tools/cluster_view/status_page.hpp"
 
@@ -122,6 +122,51 @@ TEST_CASE("the last failover runs from its cause to the next start, with each ev
     for (const auto& event : last_failover(cluster)) steps.push_back(describe(event));
     CHECK(steps == Texts{"c was lost as leader: timeout", "a was elected", "a started its sequencer"});
     CHECK(utc_text(86'400'007) == "1970-01-02 00:00:00.007");
+}
+
+TEST_CASE("a failover's timeline has no step from the time in which the old leader still produced",
+          "[cluster_view]") {
+    auto cluster = healthy_cluster();
+    auto& old = cluster.members[2].report->events;
+    old = {{1, 1, "elected", "c"},       {2, 1, "sequencer_started", "c"},
+           {3000, 1, "unhealthy", "c"},  {4000, 1, "plugin_crashed", "c"},
+           {80'000, 1, "transfer", "c"}, {80'010, 1, "stepped_down", "c"}};
+    auto& next = cluster.members[0].report->events;
+    next = {{80'020, 2, "elected", "a", "", "", true, 79'900, 80'048},
+            {80'030, 2, "sequencer_started", "a"},
+            {99'000, 2, "unhealthy", "a"}};
+    const auto steps = [&] {
+        Texts out;
+        for (const auto& event : last_failover(cluster)) out.push_back(event.kind);
+        return out;
+    };
+    CHECK(steps() == Texts{"transfer", "stepped_down", "elected", "sequencer_started", "first_block"});
+    CHECK(last_failover(cluster).back().unix_ms == 80'048);
+
+    old[2].unix_ms = 79'990;
+    next[0].last_block_ms = 68'000;
+    CHECK(steps() == Texts{"last_block", "unhealthy", "transfer", "stepped_down", "elected",
+                           "sequencer_started", "first_block"});
+}
+
+TEST_CASE("a plugin that crashes on all members is one problem, before the health that it costs",
+          "[cluster_view]") {
+    auto cluster = healthy_cluster();
+    for (auto& member : cluster.members) {
+        member.report->health = "unhealthy";
+        member.report->checks = {{.name = "mine", .verdict = "unhealthy", .broken = true}};
+        member.report->plugin_faults = {{"mine", "org.example.mine", true, "segmentation fault"}};
+    }
+    CHECK(codes(cluster) == Texts{"plugin_crashed a", "plugin_crashed b", "plugin_crashed c", "unhealthy a",
+                                  "unhealthy b", "unhealthy c"});
+    const auto shown = folded(diagnose(cluster));
+    REQUIRE(shown.size() == 2);
+    CHECK(shown[0].text.ends_with("fails on a: segmentation fault. b, c have the same problem."));
+    CHECK(shown[0].fix.starts_with("On a, b, c, copy"));
+    CHECK(shown[1].effect_of == "plugin_crashed");
+
+    cluster.members[1].report->checks.push_back({.name = "other", .verdict = "unhealthy"});
+    CHECK(diagnose(cluster).back().effect_of.empty());
 }
 
 TEST_CASE("a report survives JSON, and other JSON is no report", "[cluster_view]") {

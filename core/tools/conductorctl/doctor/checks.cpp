@@ -7,7 +7,7 @@
 #include "core/lib/base/go_duration.hpp"
 #include "core/lib/base/json_view.hpp"
 #include "core/lib/base/text.hpp"
-#include "core/tools/cluster_view/diagnosis.hpp"
+#include "core/tools/cluster_view/causes.hpp"
 
 namespace conductor::conductorctl::doctor {
 
@@ -109,7 +109,7 @@ private:
     }
 
     void check_cluster() {
-        for (const auto& problem : cluster_view::diagnose(cluster_)) {
+        for (const auto& problem : folded(cluster_view::diagnose(cluster_))) {
             begin("cluster", problem.member);
             add(problem.critical ? Grade::error : Grade::warning, problem.text,
                 problem.needs_doctor

@@ -7,6 +7,7 @@
 #include <thread>
 
 #include "core/lib/runtime/clock.hpp"
+#include "core/tools/cluster_view/causes.hpp"
 #include "core/tools/cluster_view/history.hpp"
 #include "core/tools/cluster_view/progress.hpp"
 #include "core/tools/cluster_view/status_table.hpp"
@@ -55,7 +56,11 @@ const char* severity_of(const Problem& problem) {
     return problem.critical ? "critical" : "warning";
 }
 
-json::Object problem_json(const Problem& problem) {
+// Each member keeps its own entry, because scripts look for it.
+json::Object problem_json(const Problem& problem, const std::vector<Problem>& all) {
+    std::vector<std::string> members;
+    for (const auto* alike : alike_of(problem, all))
+        if (!alike->member.empty()) members.push_back(alike->member);
     const auto& advice = problem.advice;
     return json::Object{}
         .add("severity", severity_of(problem))
@@ -66,7 +71,9 @@ json::Object problem_json(const Problem& problem) {
         .add("advice", json::Object{}
                            .add("action", name_of(advice.action))
                            .add("members", advice.members)
-                           .add("command", advice.command));
+                           .add("command", advice.command))
+        .add("members", members)
+        .add("effectOf", unless_empty(problem.effect_of));
 }
 
 int status_code(const Session& session) {
@@ -211,7 +218,7 @@ std::string member_table(const Context& context, const Cluster& cluster) {
 std::string problem_list(const Context& context, const std::vector<Problem>& problems) {
     constexpr std::size_t indent = 10;
     std::string out;
-    for (const auto& problem : problems) {
+    for (const auto& problem : folded(problems)) {
         out +=
             problem.critical ? context.paint("CRITICAL", Color::red) : context.paint("WARNING ", Color::yellow);
         out += "  " + wrapped(problem.text, indent, context.line_width()) + '\n';
@@ -226,7 +233,7 @@ std::string status_json(const Session& session) {
     json::Array members, problems;
     for (const auto& member : cluster.members) members.add(member_json(cluster, member));
     const auto found = problems_of(session);
-    for (const auto& problem : found) problems.add(problem_json(problem));
+    for (const auto& problem : found) problems.add(problem_json(problem, found));
     using cluster_view::ChainState;
     const std::map<ChainState, std::string> chains{
         {ChainState::running, "running"}, {ChainState::stopped, "stopped"}, {ChainState::unknown, "unknown"}};

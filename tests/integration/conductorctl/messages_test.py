@@ -1,0 +1,91 @@
+"""The log and `status` name the true cause of a fault, and a sound cluster is quiet."""
+import json
+import re
+import time
+import unittest
+
+from hosts import PATIENT, HostsTest, eventually
+
+
+class Messages(HostsTest):
+    def cluster(self, block_ms=500, **variables):
+        hosts = self.make_hosts(block_ms=block_ms, LOG_FORMAT="logfmt", **variables).bootstrap()
+        self.await_soundness()
+        return hosts
+
+    def await_soundness(self):
+        eventually(lambda: self.hosts[1].ctl("status", None).returncode == 0)
+        time.sleep(2)  # the members poll each other
+
+    def lines_of(self, deed):
+        earlier = [len(host.log()) for host in self.hosts.all]
+        deed()
+        return [f"{host.id}: {line}" for host, skip in zip(self.hosts.all, earlier, strict=True) for line in host.log()[skip:].splitlines()]
+
+    def assert_no_warning(self, deed):
+        self.assertEqual("\n".join(line for line in self.lines_of(deed) if re.search("lvl=(warn|error|crit)", line)), "")
+
+    def test_transfers_log_no_warning(self):
+        hosts = self.cluster(**PATIENT)
+
+        def transfer():
+            for target in (2, 3, 1):
+                hosts[1].ctl(f"transfer --to seq-{target}")
+                self.await_soundness()
+            hosts[1].call("conductor_transferLeader")
+            self.await_soundness()
+        self.assert_no_warning(transfer)
+
+    def test_rolling_restarts_log_no_warning(self):
+        hosts = self.cluster(**PATIENT)
+
+        def restart():
+            for drains in (True, False):
+                for host in hosts.all:
+                    if drains:
+                        host.ctl("drain")
+                    host.stop()
+                    time.sleep(1.5)
+                    host.start()
+                    if drains:
+                        host.ctl("undrain")
+                    self.await_soundness()
+        self.assert_no_warning(restart)
+
+    def test_a_member_that_stays_away_is_a_warning(self):
+        hosts = self.cluster(**PATIENT)
+        hosts[3].stop()
+        for text in ("raft member does not answer", "another conductor does not answer"):
+            eventually(lambda text=text: f'lvl=warn msg="{text}' in hosts[1].log())
+
+    def test_with_the_packaged_settings_an_idle_member_is_quiet(self):
+        self.cluster(**PATIENT)
+        lines = self.lines_of(lambda: time.sleep(20))
+        for host in self.hosts.all:
+            self.assertLessEqual(sum(line.startswith(host.id) for line in lines), 1, lines)
+
+    def test_an_unhealthy_leader_that_cannot_start_logs_the_error_of_op_conductor(self):
+        hosts = self.cluster()
+        for fault in (("insertDelay", 600_000), ("sync", False), ("lag", True), ("peerCount", 0)):
+            hosts[2].sim(*fault)
+        eventually(lambda: not hosts[2].call("conductor_sequencerHealthy"))
+        hosts[1].call("conductor_transferLeaderToServer", "seq-2", hosts[2].raft)
+        eventually(lambda: "event=leader_lost" in hosts[2].log())
+        self.assertIn('lvl=error msg="failed to start sequencer, transferring leadership instead"', hosts[2].log())
+
+    def test_members_with_each_others_address_are_named_with_both(self):
+        hosts = self.cluster()
+        for host, other in ((hosts[2], hosts[3]), (hosts[3], hosts[2])):
+            host.stop()
+            host.set(CONSENSUS_ADDR=other.ip, CONSENSUS_ADVERTISED=other.raft)
+        for host in hosts.all[1:]:
+            host.start()
+        time.sleep(8)
+        for host in hosts.all:
+            first = json.loads(host.ctl("status -o json", None).stdout)["problems"][0]
+            self.assertTrue(hosts[2].raft in first["text"] and hosts[3].raft in first["text"], host.ctl("status", None).stdout)
+        self.assert_prints(hosts[1].ctl("doctor", None), hosts[2].raft, hosts[3].raft)
+
+
+if __name__ == "__main__":
+    unittest.main()
