@@ -1,9 +1,6 @@
 # Benchmarks are built on demand. ctest does not run them, because they need a quiet machine.
 add_compile_options($<$<CONFIG:RelWithDebInfo>:-O2>)
 
-add_executable(bench_decode EXCLUDE_FROM_ALL bench_decode.cpp ${PROJECT_SOURCE_DIR}/tests/unit/payload/recipe.cpp)
-target_link_libraries(bench_decode PRIVATE conductor_flags conductor_payload)
-
 # These start the conductord in their own directory.
 function(conductor_daemon_bench name)
   cmake_parse_arguments(arg "" "" "SOURCES" ${ARGN})
@@ -13,15 +10,6 @@ function(conductor_daemon_bench name)
   add_dependencies(bench_${name} conductord)
 endfunction()
 if(TARGET conductord)
-  conductor_daemon_bench(commit SOURCES floor_server.cpp)
-  conductor_daemon_bench(startup)
-  conductor_daemon_bench(idle SOURCES process_cost.cpp)
-  conductor_daemon_bench(growth)
-  conductor_daemon_bench(plugins)
-  target_link_libraries(bench_plugins PRIVATE conductor_plugin conductor_runtime)
-  target_compile_definitions(bench_plugins PRIVATE
-    CONDUCTOR_TEST_PLUGINS="${PROJECT_BINARY_DIR}/tests/unit/plugin/libraries")
-  add_dependencies(bench_plugins sample)
   conductor_daemon_bench(group SOURCES group_commit.cpp group_cost.cpp group_elections.cpp group_floor.cpp
     group_breakdown.cpp group_growth.cpp group_leadership.cpp group_locked.cpp group_overhead.cpp group_cluster.cpp process_cost.cpp rate_limited_link.cpp)
   target_link_libraries(bench_group PRIVATE conductor_test_sites conductor_tls OpenSSL::Crypto)
@@ -32,18 +20,7 @@ if(TARGET conductord)
   target_link_libraries(slow_flush PRIVATE ${CMAKE_DL_LIBS})
   target_compile_definitions(bench_group PRIVATE CONDUCTOR_SLOW_FLUSH_LIBRARY="$<TARGET_FILE:slow_flush>")
   add_dependencies(bench_group simnode slow_flush call_trace)
-  conductor_daemon_bench(sequencing SOURCES ${PROJECT_SOURCE_DIR}/tests/integration/conductord.cpp
-    ${PROJECT_SOURCE_DIR}/tests/integration/sequencing.cpp)
-  target_link_libraries(bench_sequencing PRIVATE conductor_storage conductor_test_checkout)
-  add_dependencies(bench_sequencing simnode)
 endif()
-
-add_executable(bench_http EXCLUDE_FROM_ALL bench_http.cpp report.cpp)
-target_link_libraries(bench_http PRIVATE conductor_flags conductor_rpc)
-
-# The store alone, against a raw file.
-add_executable(bench_append EXCLUDE_FROM_ALL bench_append.cpp)
-target_link_libraries(bench_append PRIVATE conductor_storage)
 
 # The verdicts of the pairs need no cluster, so ctest checks them.
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
