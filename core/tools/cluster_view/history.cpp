@@ -134,7 +134,7 @@ std::vector<Event> last_failover(const Cluster& cluster) {
     std::erase_if(events, [](const Event& event) { return !is_step_of_failover(event); });
     const auto found = std::find_if(events.rbegin(), events.rend(), is_election);
     if (found == events.rend()) return {};
-    const auto election = *found;
+    const auto& election = *found;
     const auto start = std::find_if(found.base(), events.end(), is_start);
     auto end = start == events.end() ? start : std::next(start);
     // The node may commit its first block before it has confirmed the start.
