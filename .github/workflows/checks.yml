@@ -1,4 +1,4 @@
-# The scripts do all the work (CONTRIBUTING.md#long-checks).
+# The scripts do all the work (CONTRIBUTING.md#long-checks). Each stage has its own job, because GitHub ends a job after six hours.
 name: checks
 on:
   push:
@@ -9,7 +9,21 @@ on:
 permissions:
   contents: read
 jobs:
+  plan:
+    runs-on: ubuntu-24.04
+    outputs:
+      commands: ${{ steps.list.outputs.commands }}
+    steps:
+      - uses: actions/checkout@v4
+      - id: list
+        run: echo "commands=$(.ci/jobs "$GITHUB_EVENT_NAME")" >> "$GITHUB_OUTPUT"
   check:
+    needs: plan
+    name: ${{ matrix.command }}
+    strategy:
+      fail-fast: false
+      matrix:
+        command: ${{ fromJSON(needs.plan.outputs.commands) }}
     runs-on: ubuntu-24.04
     container:
       image: debian:12
@@ -19,7 +33,4 @@ jobs:
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0
-      - if: github.event_name == 'push' || github.event_name == 'pull_request'
-        run: .ci/run
-      - if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
-        run: ./dev package && ./dev check full nightly
+      - run: ${{ matrix.command }}
