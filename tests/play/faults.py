@@ -53,7 +53,7 @@ class Victim:
         for process in (host.node, host.daemon):
             process.send_signal(signal.SIGCONT)
         if not self.node_runs():  # it comes back empty, and gets the chain from its peers or from the log
-            host.node = subprocess.Popen(self.node_command, stdout=subprocess.PIPE, text=True)
+            host.node = subprocess.Popen(self.node_command, stdout=subprocess.PIPE, text=True, process_group=host.hosts.process_group)
             assert host.node.stdout and host.node.stdout.readline(), f"the node of {host.id} does not start"
         host.sim("buildTime", 0)
         if not host.runs():

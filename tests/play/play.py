@@ -7,6 +7,7 @@ import http.server
 import json
 import os
 import re
+import readline
 import shlex
 import shutil
 import signal
@@ -15,6 +16,7 @@ import subprocess
 import sys
 import tempfile
 import threading
+from collections.abc import Iterator
 from pathlib import Path
 
 from faults import Victim
@@ -33,13 +35,20 @@ HELP = """\
   cp synced.toml conf.d/      names that check in the configuration
   build l1-age-go             the SDK's check in Go, for l1-age.toml; also l1-age-rust, l1-age.cpp
   reload                      reloads all members
-Ctrl-C ends everything, and deletes the folder."""
+Ctrl-C ends the running command. At the prompt it ends the playground, which keeps only the files that you edited."""
+PROMPT = "play> "
+at_prompt = threading.Event()
 
 
 class Chat(http.server.BaseHTTPRequestHandler):
     def do_POST(self) -> None:
         post = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
-        sys.stdout.write(f"\r[chat] {post['text']}\n")
+        if sys.stdout.isatty() and at_prompt.is_set():  # the post takes the prompt's line, so the prompt is drawn again
+            typed = readline.get_line_buffer()
+            typed = "" if typed.endswith("\n") else typed  # libedit still has the previous line
+            print(f"\r\x1b[K[chat] {post['text']}\n{PROMPT}{typed}", end="", flush=True)
+        else:
+            sys.stdout.write(f"\r[chat] {post['text']}\n")
         self.send_response(200)
         self.end_headers()
 
@@ -92,8 +101,31 @@ def furnish(hosts: Hosts, chat_url: str) -> dict[str, str]:
     return variables
 
 
+def user_files(hosts: Hosts) -> dict[Path, bytes]:
+    """The contents of the folder, without what the members and the compilers write."""
+    members = {host.folder for host in hosts.all}
+    return {file.relative_to(hosts.folder): file.read_bytes() for file in hosts.folder.rglob("*")
+            if file.is_file() and members.isdisjoint(file.parents) and "target" not in file.relative_to(hosts.folder).parts
+            and file.parent != hosts.folder / "plugins" and file != hosts.ledger.path and file.name != "Cargo.lock"}
+
+
+@contextlib.contextmanager
+def keeping_edits(hosts: Hosts) -> Iterator[None]:
+    """Copies the files that the user has added or changed out of the folder, which is deleted at the end."""
+    given = set(user_files(hosts).values())
+    try:
+        yield
+    finally:
+        if edited := {name: content for name, content in user_files(hosts).items() if content not in given}:
+            kept = Path(tempfile.mkdtemp(prefix="conductord-play-"))
+            for name, content in edited.items():
+                (kept / name).parent.mkdir(parents=True, exist_ok=True)
+                (kept / name).write_bytes(content)
+            print(f"\nYour edited files are in {kept}")
+
+
 class Prompt(cmd.Cmd):
-    prompt = "play> "
+    prompt = PROMPT
 
     def __init__(self, hosts: Hosts, variables: dict[str, str]) -> None:
         super().__init__()
@@ -102,16 +134,25 @@ class Prompt(cmd.Cmd):
         self.environment = {name: value for name, value in os.environ.items() if not name.startswith(("OP_", "CONDUCTORCTL_"))} | variables
         self.victims = {host.id: Victim(host) for host in hosts.all}
 
+    def preloop(self) -> None:
+        at_prompt.set()
+
     def onecmd(self, line: str) -> bool:
+        at_prompt.clear()
         try:
             return bool(line.strip() and super().onecmd(line))
         except (OSError, RpcError, AssertionError, ValueError) as error:
             print(f"play: {last_line(error)}")
             return False
+        finally:
+            at_prompt.set()
 
     def default(self, line: str) -> None:
+        # Ctrl-C reaches the command as well, and is meant for it alone. SIG_IGN would be inherited.
+        signal.signal(signal.SIGINT, lambda *_: None)
         subprocess.run(["bash", "-c", line], cwd=self.hosts.folder, env=self.environment, check=False,
                        stdin=None if sys.stdin.isatty() else subprocess.DEVNULL)
+        signal.signal(signal.SIGINT, end)
 
     def target(self, words: str) -> tuple[Victim, bool]:
         member, *rest = words.split() or [""]
@@ -198,6 +239,7 @@ def main() -> None:
     tempfile.tempdir = os.environ.get("TMPDIR", "/var/tmp")  # /tmp may be in memory
     for number in ENDING_SIGNALS:
         signal.signal(number, end)
+    Hosts.process_group = 0  # the terminal sends Ctrl-C to its whole process group
     chat = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Chat)
     threading.Thread(target=chat.serve_forever, daemon=True).start()
     with contextlib.closing(Hosts(block_ms=1000, place=(SUBNET, port + 1, port), RPC_ENABLE_ADMIN="true", STORAGE_RETAIN_BYTES="16MiB")) as hosts:
@@ -208,7 +250,8 @@ def main() -> None:
         print(f"Three conductors run, and {hosts.leader().id} produces a block each second.\n"
               f"Status page: {hosts[3].url}/status (of seq-3; the others are at .1 and .2)\n"
               f"Folder:      {hosts.folder} (in another terminal, source its file env)\n\nTry:\n{HELP}")
-        prompt.cmdloop()
+        with keeping_edits(hosts):
+            prompt.cmdloop()
 
 
 if __name__ == "__main__":

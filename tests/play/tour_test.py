@@ -1,7 +1,9 @@
 """Types the tour of docs/cluster.md into the playground, and watches its status page in a browser."""
 import contextlib
 import os
+import pty
 import re
+import select
 import shutil
 import signal
 import socket
@@ -19,8 +21,8 @@ TOUR = re.search(r"```text\n(play> .*?)```", (ROOT / "docs/cluster.md").read_tex
 PLAY = [sys.executable, "-Bu", ROOT / "tests/play/play.py", "--port"]
 
 
-def group_is_empty(group):
-    return subprocess.run(["pgrep", "-g", str(group), "-r", "RSDT"], capture_output=True, check=False).returncode == 1
+def session_is_empty(session):
+    return subprocess.run(["pgrep", "-s", str(session), "-r", "RSDT"], capture_output=True, check=False).returncode == 1
 
 
 class Playground(unittest.TestCase):
@@ -45,7 +47,7 @@ class Playground(unittest.TestCase):
     def interrupt(self):
         os.killpg(self.process.pid, signal.SIGINT)
         self.assertEqual(self.process.wait(30), 0)
-        until(lambda: group_is_empty(self.process.pid))
+        until(lambda: session_is_empty(self.process.pid))
         self.assertFalse(self.folder.exists())
 
     def test_the_tour(self):
@@ -68,6 +70,39 @@ class Playground(unittest.TestCase):
         self.assertLess(int(steps[-1][0]), 10_000, steps)  # the tour's steps lie further apart
         self.assertLess(sum(file.stat().st_blocks * 512 for file in self.folder.rglob("*")), 200e6)
         self.interrupt()
+        self.assertNotIn("Your edited files", self.output())
+
+    def test_ctrl_c_ends_the_command_first_and_edits_survive(self):
+        self.start()
+        self.type("echo '// mine' >> synced.cpp")
+        self.process.stdin.write("conductorctl status --watch\n")
+        until(lambda: " leads" in self.output())
+        prompts = self.output().count("play> ")
+        os.killpg(self.process.pid, signal.SIGINT)
+        until(lambda: self.output().count("play> ") > prompts)
+        self.type("conductorctl status > /dev/null; echo status=$?", "status=0")
+        self.interrupt()
+        kept = Path(re.search(r"Your edited files are in (\S+)", self.output())[1])
+        self.addCleanup(shutil.rmtree, kept)
+        self.assertEqual([file.name for file in kept.iterdir()], ["synced.cpp"])
+        self.assertTrue((kept / "synced.cpp").read_text().endswith("// mine\n"))
+
+    def test_the_prompt_returns_after_a_post(self):
+        terminal, device = pty.openpty()
+        self.addCleanup(os.close, terminal)
+        self.addCleanup(os.close, device)
+        process = self.enterContext(subprocess.Popen([*PLAY, str(reserve_port(self.enterContext))], stdin=device, stdout=device, stderr=device))
+        self.addCleanup(process.terminate)
+        shown = bytearray()
+
+        def shows(pattern):
+            while select.select([terminal], [], [], 0)[0]:
+                shown.extend(os.read(terminal, 4096))
+            return re.search(pattern, shown, re.S)
+
+        until(lambda: shows(rb"play> "), 60)
+        os.write(terminal, b"kill seq-1\nhalf typed")
+        until(lambda: shows(rb"\[chat\] Warning.*\nplay> half typed$"), 60)
 
     def test_each_fault_moves_leadership_and_can_be_ended(self):
         self.start()

@@ -101,12 +101,12 @@ class Host(Machine):
         self.daemon = None
         self.node = subprocess.Popen([BIN / "simnode", f"--conductor={self.url}", f"--name={self.id}", f"--salt={number}",
                                       *hosts.node_flags],
-                                     stdout=subprocess.PIPE, text=True)
+                                     stdout=subprocess.PIPE, text=True, process_group=hosts.process_group)
         urls = dict(re.findall(r"(\w+)=(\S+)", self.node.stdout.readline()))
         self.node_url, engine_url, self.control_url = urls["cl"], urls["el"], urls["control"]
         self.flashblocks_url = urls.get("flashblocks")
         self.variables, self.environment = {}, {}
-        self.configure((ROOT / "packaging/etc/conductord.env").read_text().split("# ---- All")[0])
+        self.configure((ROOT / "packaging/etc/conductord.env").read_text())
         del self.variables["OP_CONDUCTOR_NETWORK"]
         self.set(NODE_RPC=self.node_url, EXECUTION_RPC=engine_url, METRICS_ADDR=self.ip, METRICS_PORT="0")
 
@@ -143,7 +143,7 @@ class Host(Machine):
     def launch(self):
         with open(self.folder / "log", "a", encoding="utf-8") as log, self.inside():
             self.daemon = subprocess.Popen([*self.wrapper, self.program], env={**ENVIRONMENT, **self.environment, **self.variables},
-                                           stdout=log, stderr=log)
+                                           stdout=log, stderr=log, process_group=self.hosts.process_group)
 
     def start(self, refused=False):
         """With `refused` the start must fail, and its log is returned."""
@@ -227,6 +227,8 @@ class Hosts:
     nodes then reach every host, but no host reaches the test's 127.0.0.1.
     `place` is the subnet, the Raft port and the RPC port, if they must not be random.
     """
+
+    process_group: int | None = None  # of the daemons and nodes, as for Popen
 
     def __init__(self, count=3, block_ms=250, network=False, node="op-node", genesis_seed=7, node_flags=(), place=None, **variables):
         self.router = Router() if network else None
