@@ -1,6 +1,7 @@
-// Generates the parts of the env template, the example file, the man page and docs/options.md that list the
+// Generates the parts of the example file, the man page and docs/options.md that list the
 // options, from the option table and config/option-notes.txt. A test fails if its file differs. With
 // CONDUCTOR_REWRITE=1 in the environment it rewrites the file instead.
+#include <algorithm>
 #include <catch2/catch.hpp>
 #include <cstdlib>
 #include <fstream>
@@ -150,23 +151,24 @@ std::string reference_row(const Option& option) {
 
 std::string reference_page() {
     std::string out;
+    std::map<std::string_view, std::vector<std::string>> without_effect;  // by reason
     for (const auto& [table, members] : by_table()) {
+        std::string rows;
+        for (const auto& option : members) {
+            if (option.no_effect.empty())
+                rows += reference_row(option);
+            else
+                without_effect[option.no_effect].push_back("`--" + std::string{option.name} + "`");
+        }
+        if (rows.empty()) continue;
         out += "\n### " + (table.empty() ? "General" : table) + "\n\n";
-        out += "| Flag and variable | Value | Default | Meaning |\n|---|---|---|---|\n";
-        for (const auto& option : members) out += reference_row(option);
+        out += "| Flag and variable | Value | Default | Meaning |\n|---|---|---|---|\n" + rows;
     }
+    out +=
+        "\n### Without effect\n\nThese options of op-conductor are accepted, and so are their variables.\n\n";
+    for (const auto& [reason, names] : without_effect)
+        out += "- " + conductor::text::join(names) + ": " + std::string{reason} + ".\n";
     return out + "\n";
-}
-
-std::string environment() {
-    std::string out;
-    for (const auto& option : options()) {
-        if (variable_of(option).empty()) continue;
-        const bool shown = option.need != Need::required;
-        out += "\n" + wrapped(help_of(option), "# ", 110) + "#" + variable_of(option) + "=" +
-               (shown ? std::string{option.default_value} : "") + "\n";
-    }
-    return out;
 }
 
 /// Escapes backslashes, hyphens, and a dot or quote at the start of a line.
@@ -202,15 +204,14 @@ std::string man_page_options() {
 
 }  // namespace
 
-TEST_CASE("the environment file names every variable with its default and sets none", "[config][packaging]") {
-    const auto file = shipped("packaging/etc/conductord.env");
-    check_file("packaging/etc/conductord.env",
-               file.substr(0, file.find("# ---- All\n")) + "# ---- All\n" + environment());
-    std::ifstream in{path_of("packaging/etc/conductord.env")};
-    for (std::string line; std::getline(in, line);) {
-        CAPTURE(line);
-        CHECK((line.empty() || line.starts_with('#')));
-    }
+TEST_CASE("the packaged files fit on two screens, set nothing, and point to all options",
+          "[config][packaging]") {
+    const std::string file = GENERATE("conductord.env", "conductord.toml");
+    const auto text = shipped("packaging/etc/" + file);
+    CAPTURE(file);
+    CHECK(std::count(text.begin(), text.end(), '\n') <= 48);
+    CHECK(text.find("# All options: ") != std::string::npos);
+    for (const auto line : conductor::text::split(text, '\n')) CHECK((line.empty() || line.starts_with('#')));
 }
 
 TEST_CASE("the manual page of the daemon has every flag", "[config][packaging]") {
@@ -234,9 +235,8 @@ TEST_CASE("the example file and the reference page list every option", "[config]
 TEST_CASE("the first block of the env template starts a reachable member that is not paused",
           "[config][packaging]") {
     const auto file = shipped("packaging/etc/conductord.env");
-    const auto block = file.substr(0, file.find("# ---- All\n"));
     test::Start start;
-    for (const auto line : conductor::text::split(block, '\n'))
+    for (const auto line : conductor::text::split(file, '\n'))
         if (line.starts_with("#OP_")) start.deps.environment.merge(parse_environment_file(line.substr(1)));
     const auto values = start.settings().values;
     CHECK_FALSE(values.flag("paused"));
