@@ -32,8 +32,6 @@ foreach(folder IN LISTS folders)
       install(TARGETS ${target} LIBRARY DESTINATION lib/conductord/plugins COMPONENT plugins)
     endif()
   endforeach()
-  get_filename_component(name ${folder} NAME)
-  install(FILES ${folder}/README.md DESTINATION share/doc/conductord-plugins RENAME ${name}.md COMPONENT plugins)
 endforeach()
 
 install(TARGETS conductorctl RUNTIME DESTINATION bin COMPONENT ctl)

@@ -21,6 +21,5 @@ install(DIRECTORY include/conductor DESTINATION include COMPONENT sdk)
 install(FILES cmake/ConductorConfig.cmake cmake/ConductorPlugin.cmake plugin.map
   ${CMAKE_CURRENT_BINARY_DIR}/ConductorConfigVersion.cmake DESTINATION share/cmake/Conductor COMPONENT sdk)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/conductor.pc DESTINATION share/pkgconfig COMPONENT sdk)
-install(FILES README.md DESTINATION share/doc/conductor-sdk COMPONENT sdk)
 install(DIRECTORY examples go rust DESTINATION share/conductor-sdk COMPONENT sdk
   REGEX "/(target|testdata)$|_test\\.go$" EXCLUDE)
