@@ -29,13 +29,14 @@ ENDING_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 HELP = """\
   conductorctl status         or any other command of conductorctl or of the shell
   kill seq-1                  also: freeze, slow; add "node" to strike its node, as in: freeze seq-2 node
+                              (a slow conductor runs a fifth of the time; a slow node needs 3 s for a block)
   revive seq-1                ends all faults of that member and its node
   reorg 3                     L1 drops the origin of the newest 3 blocks
   build synced.cpp            builds the README's health check into plugins/
   cp synced.toml conf.d/      names that check in the configuration
   build l1-age-go             the SDK's check in Go, for l1-age.toml; also l1-age-rust, l1-age.cpp
   reload                      reloads all members
-Ctrl-C ends the running command. At the prompt it ends the playground, which keeps only the files that you edited."""
+Ctrl-C ends the running command. At the prompt it ends the playground, as exit does. Only files that you edited are kept."""
 PROMPT = "play> "
 at_prompt = threading.Event()
 
@@ -193,11 +194,11 @@ class Prompt(cmd.Cmd):
             if (path / manifest).is_file():
                 if not shutil.which(tool):
                     raise ValueError(f"{source} needs the program {tool}. ./dev deps test installs it.")
-                return self.default(f"cd {shlex.quote(source)} && {command}")
+                return self.default(f"cd {shlex.quote(source)} && {command} && echo built {library}")
         if not path.is_file():
             raise ValueError(f'"{source}" is no file. Try: build synced.cpp')
         self.default(shlex.join(["g++", "-std=c++17", "-shared", "-fPIC", "-fvisibility=hidden", "-fno-gnu-unique", f"-I{ROOT}/sdk/include", source,
-                                 f"-Wl,-z,now,-z,relro,-z,nodelete,--version-script={ROOT}/sdk/plugin.map", "-o", f"plugins/{path.stem}.so"]))
+                                 f"-Wl,-z,now,-z,relro,-z,nodelete,--version-script={ROOT}/sdk/plugin.map", "-o", f"plugins/{path.stem}.so"]) + f" && echo built {library}")
 
     def do_reload(self, _: str) -> None:
         for member in self.victims:
