@@ -71,6 +71,8 @@ std::vector<Event>::iterator first_step(std::vector<Event>& events, std::vector<
         const auto& event = *std::prev(first);
         if (last_block != 0 && event.unix_ms > last_block) continue;
         const auto gap_ms = between(event.unix_ms, first->unix_ms);
+        // A stop that blocks have followed ends an earlier failover.
+        if (event.kind == "sequencer_stopped" && last_block != 0 && gap_ms > 1000) break;
         if (is_election(event) || is_start(event) || (event.kind == "unhealthy" && gap_ms > 1000) ||
             (event.kind == "transfer" && gap_ms > 5000))
             break;

@@ -143,6 +143,11 @@ TEST_CASE("a failover's timeline has no step from the time in which the old lead
     CHECK(steps() == Texts{"transfer", "stepped_down", "elected", "sequencer_started", "first_block"});
     CHECK(last_failover(cluster).back().unix_ms == 80'048);
 
+    // A former leader's stop is confirmed only when its node is back.
+    cluster.members[1].report->events = {{72'000, 1, "sequencer_stopped", "b"}};
+    CHECK(steps() == Texts{"transfer", "stepped_down", "elected", "sequencer_started", "first_block"});
+    cluster.members[1].report->events.clear();
+
     old[2].unix_ms = 79'990;
     next[0].last_block_ms = 68'000;
     CHECK(steps() == Texts{"last_block", "unhealthy", "transfer", "stepped_down", "elected",
