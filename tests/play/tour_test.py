@@ -116,6 +116,7 @@ class Playground(unittest.TestCase):
         self.interrupt()
 
     @unittest.skipUnless(shutil.which("go") and shutil.which("cargo"), "Go or Rust is not installed")
+    @unittest.skipIf("TSAN_OPTIONS" in os.environ, "TSan cannot see how the Go runtime orders its threads")
     def test_checks_in_three_languages_are_built_and_run(self):
         self.start()
         for source, plugin in (("l1-age-go", "l1-age-go"), ("l1-age-rust", "l1-age-rust"), ("l1-age.cpp", "l1-age")):

@@ -20,5 +20,8 @@ foreach(name IN ITEMS chat checks cluster debugging declarations delivery drop_i
   set_tests_properties(sdk_${name} PROPERTIES TIMEOUT 900 LABELS integration
     ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/support:${PROJECT_SOURCE_DIR}/tests/integration/conductorctl)
 endforeach()
+if(CONDUCTOR_SANITIZE STREQUAL "thread")  # TSan cannot see how the Go runtime orders its threads
+  set_tests_properties(sdk_go sdk_languages PROPERTIES DISABLED TRUE)
+endif()
 add_dependencies(integration_tests sample crash-in-constructor hangs-in-describe misses-symbol)
 add_test(NAME sdk_readme_check COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/readme_check.sh ${PROJECT_SOURCE_DIR} ${CMAKE_CXX_COMPILER})
