@@ -226,7 +226,9 @@ void Raft::State::vote_requested(const Received& received, const VoteRequest& re
         decision == VoteDecision::unknown_member || decision == VoteDecision::not_a_voter;
     if (not_listed_as_voter && has_newer_log(voter, request)) reject_candidate(received.from.id);
     const bool keeps_term = decision == VoteDecision::unknown_member || decision == VoteDecision::leader_alive;
-    if (adopts_term(voter, request, decision)) become_follower(request.term, "a candidate has a higher term");
+    if (adopts_term(voter, request, decision))
+        become_follower(request.term, request.transfer ? "its successor has begun the election"
+                                                       : "a candidate has a higher term");
 
     const bool granted = decision == VoteDecision::granted;
     if (granted && request.ballot == Ballot::vote) {

@@ -282,6 +282,14 @@ TEST_CASE("a higher term in any response makes the leader step down", "[consensu
     CHECK(node.raft.role() == Role::follower);
 }
 
+TEST_CASE("a leader that steps down for its successor names no other cause", "[consensus][leader][transfer]") {
+    Node node{'a', stored("abc")};
+    settle(node, win(node), "bc");
+    const auto out = node.receive('b', vote(3, at(2, 9), true));
+    REQUIRE(out.stepped_down);
+    CHECK(std::string{out.stepped_down->why} == "its successor has begun the election");
+}
+
 TEST_CASE("a leader whose members respond after 300 ms stays leader, because heartbeats are pipelined",
           "[consensus][leader][C-90]") {
     Node node{'a', stored("abc")};
