@@ -127,7 +127,9 @@ cluster_view::Facts Member::current_facts() const {
     out.health = checked_health();
     out.unproven_gate = loop_.has_unproven_gate();
     if (situation.active == control::Active::no || situation.sequencing()) out.active = situation.active;
-    out.node_answers = !situation.node_silent && !watch_.node_hangs();
+    // A stop has a long time limit. Until it ends, a frozen node would look like a second sequencer.
+    const bool stop_hangs = policy.stops_node() && situation.node.silent_since;
+    out.node_answers = !situation.node_silent && !watch_.node_hangs() && !stop_hangs;
     out.witness = policy.witness();
     out.builder = peer_status::tristate(settings_.peers.builder);
     out.compat_go = !policy.goes_by_ancestry();

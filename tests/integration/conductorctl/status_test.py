@@ -1,5 +1,6 @@
 """`status` and `log` in states that look well, and in incidents."""
 import json
+import signal
 import time
 import unittest
 
@@ -33,6 +34,18 @@ class Status(HostsTest):
         self.assert_table_fits(done)
         state = json.loads(hosts[2].ctl("status --output json", 3).stdout)
         self.assertEqual((state["severity"], state["chain"]), ("critical", "stopped"))
+
+    def test_a_frozen_former_leader_is_no_second_sequencer(self):
+        hosts = self.make_hosts(block_ms=1000).bootstrap()
+        eventually(lambda: hosts[1].call("conductor_status")["blockTimeMs"])
+        hosts[1].node.send_signal(signal.SIGSTOP)
+        eventually(lambda: any(host.sim("status")["sealed"] for host in hosts.all[1:]))
+        until = time.monotonic() + 12  # the stop of that node times out meanwhile
+        while time.monotonic() < until:
+            problems = json.loads(hosts[2].ctl("status --output json", None).stdout)["problems"]
+            self.assertNotIn("two_sequencers", [problem["code"] for problem in problems])
+            time.sleep(0.3)
+        self.assertIn("Restart op-node on seq-1", hosts[2].ctl("status", 3).stdout)
 
     def test_followers_that_cannot_reach_each_other_are_not_ok(self):
         hosts = self.make_hosts(network=True).bootstrap()
