@@ -13,8 +13,9 @@
 
 namespace {
 
+// The thread outlives the test program. If it ended earlier, it would hide a later one from the kit's count.
 void start_thread() {
-    std::thread{[] { std::this_thread::sleep_for(std::chrono::seconds{20}); }}.detach();
+    std::thread{[] { std::this_thread::sleep_for(std::chrono::hours{24}); }}.detach();
 }
 
 void open_descriptor() {
