@@ -37,7 +37,11 @@ class Debugging(PluginHostsTest):
         frames = eventually(lambda: re.search(r'event=plugin_crashed backtrace="SIGSEGV: ([^"]+)"', host.log()))[1]
         self.assertRegex(resolve(frames), rf"Bug::call.*faulty.cpp:{FAULTY_LINE}\b.*\nFaultyCheck::judge")
 
-        self.reload(host, faulty("smash", keys=QUICK), 'kept=""')
+    @unittest.skipIf("TSAN_OPTIONS" in os.environ, "TSan blocks all signals in a handler, so the second fault ends the process")
+    def test_a_crash_with_a_damaged_stack_is_reported_too(self):
+        host = self.alone()
+        self.install(self.built / "faulty.so")
+        self.reload(host, faulty("smash", keys=QUICK))
         self.assertIn("crashed in judge: segmentation fault", self.problem(host, "plugin_crashed")["text"])
         self.assertIn("Bug::smash", resolve(re.findall(r'backtrace="SIGSEGV: ([^"]+)"', host.log())[-1]))
 
@@ -48,6 +52,7 @@ class Debugging(PluginHostsTest):
         host.daemon.wait(60)
         self.assertIn(f"faulty.cpp:{FAULTY_LINE}", resolve(re.search("conductord: backtrace of SIGSEGV: (.*)", host.log())[1]))
 
+    @unittest.skipIf("TSAN_OPTIONS" in os.environ, "a core file would hold TSan's terabytes of shadow memory")
     @unittest.skipIf(os.getuid() != 0, "only root may attach to any process")
     def test_gdb_reads_the_processes_and_their_core_files(self):
         host = self.prepare(1, '[transfer]\nplugin = "org.example.faulty-strategy"\n', PEERS_RPC="")[1]

@@ -66,7 +66,8 @@ class Programs(PluginHostsTest):
 
     def test_programs_start_with_ordinary_signals(self):
         host = self.with_faulty()
-        for bug in ("terminate", "fork"):
+        # TSan runs no signal handler in the fork of a process that has threads.
+        for bug in ("terminate",) if "TSAN_OPTIONS" in os.environ else ("terminate", "fork"):
             self.reload(host, faulty(bug, keys=QUICK), 'kept=""')
             for _ in range(3):
                 self.await_runs(host)
