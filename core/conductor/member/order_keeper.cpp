@@ -1,6 +1,7 @@
 #include "core/conductor/member/order_keeper.hpp"
 
 #include <optional>
+#include <utility>
 
 #include "core/conductor/member/saved_state.hpp"
 #include "core/lib/base/check.hpp"
@@ -134,18 +135,22 @@ void OrderKeeper::perform(const control::Reply& reply) {
     CONDUCTOR_CHECK(!found.empty());
     auto& request = found.mapped();
     if (request.disk_limit == Duration::zero()) return request.done(reply.error);
-    await_disk(request, deps_.clock.now() + request.disk_limit, reply.error);
+    await_disk(std::move(request), deps_.clock.now(), reply.error);
 }
 
-void OrderKeeper::await_disk(const Request& request, Instant deadline, const std::string& error) {
-    if (deps_.saved.idle()) return request.done(error);
-    if (deps_.clock.now() < deadline)
-        return after(disk_poll, [this, request, deadline, error] { await_disk(request, deadline, error); });
-    deps_.log({control::Level::error,
-               "the disk is slow, the operator's setting is in force but not saved yet",
-               "order_not_kept",
-               {{"order", std::string{request.name}}}});
-    request.done(error);
+// The response may go out before the disk is done. That is no error yet, because a busy disk is often so late.
+void OrderKeeper::await_disk(Request request, Instant since, const std::string& error) {
+    const bool saved = deps_.saved.idle();
+    const auto waited = deps_.clock.now() - since;
+    const bool overdue = waited >= slow_disk_limit;
+    if (!saved && overdue)
+        deps_.log({control::Level::error,
+                   "the disk is slow, the operator's setting is in force but not saved yet",
+                   "order_not_kept",
+                   {{"order", std::string{request.name}}}});
+    if (request.done && (saved || waited >= request.disk_limit)) std::exchange(request.done, {})(error);
+    if (saved || overdue) return;
+    after(disk_poll, [this, request = std::move(request), since, error] { await_disk(request, since, error); });
 }
 
 }  // namespace conductor::member

@@ -21,6 +21,8 @@ public:
     /// How long a response waits for the disk. The first limit also applies to a resume.
     static constexpr std::chrono::milliseconds pause_time_limit{40};
     static constexpr std::chrono::milliseconds override_time_limit{1000};
+    /// A setting that is not saved by then is logged. No response waits longer.
+    static constexpr auto slow_disk_limit = override_time_limit;
 
     /// The functions run on the core thread, and so must their callbacks.
     struct Dependencies {
@@ -67,7 +69,7 @@ private:
     void later(std::function<control::Orders::Effects()> decide);
     /// As Clock::after(), with the same exception.
     void after(Duration delay, std::function<void()> action);
-    void await_disk(const Request& request, Instant deadline, const std::string& error);
+    void await_disk(Request request, Instant since, const std::string& error);
     void carry_out(const control::Orders::Effects& effects);
     void perform(const control::order::Save& save);
     void perform(const control::LeaderOverride& request);

@@ -52,6 +52,20 @@ class Messages(HostsTest):
                     self.await_soundness()
         self.assert_no_warning(restart)
 
+    def test_a_pause_is_an_error_only_if_the_disk_hangs(self):
+        hosts = self.make_hosts(LOG_FORMAT="logfmt", **PATIENT)
+        disk = hosts[2].preload("disk_faults", "CONDUCTOR_DISK_FAULTS")
+        hosts.bootstrap()
+        disk.write_text("slow 60")  # longer than the response waits
+        hosts[2].call("conductor_pause")
+        time.sleep(2)
+        self.assertFalse("order_not_kept" in hosts[2].log())
+        disk.write_text("")
+        hosts[2].call("conductor_resume")
+        disk.write_text("hold")
+        hosts[2].call("conductor_pause")
+        eventually(lambda: "order=paused event=order_not_kept" in hosts[2].log())
+
     def test_a_member_that_stays_away_is_a_warning(self):
         hosts = self.cluster(**PATIENT)
         hosts[3].stop()
