@@ -180,10 +180,11 @@ public:
     [[nodiscard]] bool uncontested(const Head& offered, const std::optional<Head>& newest) const;
     /// As leader, this member would make the log follow L1.
     [[nodiscard]] bool overrules_log() const;
-    /// A stop is in flight. Never under `compat=go`.
-    [[nodiscard]] bool stops_node() const {
-        return goes_by_ancestry() && node_ && std::holds_alternative<StopSequencer>(node_->task);
+    [[nodiscard]] bool stop_in_flight() const {
+        return node_ && std::holds_alternative<StopSequencer>(node_->task);
     }
+    /// As stop_in_flight(), but never under `compat=go`.
+    [[nodiscard]] bool stops_node() const { return goes_by_ancestry() && stop_in_flight(); }
     /// False under `compat=go`.
     [[nodiscard]] bool goes_by_ancestry() const { return settings_.start.waits_for_peers; }
     /// The state relative to `now`: policies with equal texts behave equally. Defined in

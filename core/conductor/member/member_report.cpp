@@ -128,7 +128,7 @@ cluster_view::Facts Member::current_facts() const {
     out.unproven_gate = loop_.has_unproven_gate();
     if (situation.active == control::Active::no || situation.sequencing()) out.active = situation.active;
     // A stop has a long time limit. Until it ends, a frozen node would look like a second sequencer.
-    const bool stop_hangs = policy.stops_node() && situation.node.silent_since;
+    const bool stop_hangs = policy.stop_in_flight() && watch_.node_is_silent();
     out.node_answers = !situation.node_silent && !watch_.node_hangs() && !stop_hangs;
     out.witness = policy.witness();
     out.builder = peer_status::tristate(settings_.peers.builder);

@@ -34,6 +34,8 @@ public:
     /// When the last look began that the node has answered in full.
     [[nodiscard]] Instant seen_at() const { return seen_at_; }
     [[nodiscard]] bool node_hangs() const { return evidence_.open && is_old(*evidence_.open); }
+    /// See Standing::silent_since. Under `compat=go`, the control loop does not keep that.
+    [[nodiscard]] bool node_is_silent() const { return passed_on_.silent_since.has_value(); }
     [[nodiscard]] const NodeStanding& standing() const { return standing_; }
 
     void stored_moved(const control::Head& head);

@@ -36,7 +36,13 @@ class Status(HostsTest):
         self.assertEqual((state["severity"], state["chain"]), ("critical", "stopped"))
 
     def test_a_frozen_former_leader_is_no_second_sequencer(self):
-        hosts = self.make_hosts(block_ms=1000).bootstrap()
+        self.freeze_the_leaders_node()
+
+    def test_a_frozen_former_leader_is_no_second_sequencer_with_compat_go(self):
+        self.freeze_the_leaders_node(COMPAT="go")
+
+    def freeze_the_leaders_node(self, **variables):
+        hosts = self.make_hosts(block_ms=1000, **variables).bootstrap()
         eventually(lambda: hosts[1].call("conductor_status")["blockTimeMs"])
         hosts[1].node.send_signal(signal.SIGSTOP)
         eventually(lambda: any(host.sim("status")["sealed"] for host in hosts.all[1:]))
