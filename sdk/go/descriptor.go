@@ -171,6 +171,11 @@ func (c *class) build(h *host) (lifecycle, error) {
 			return nil, err
 		}
 	}
+	return c.connect(h, value), nil
+}
+
+// connect gives the value its metrics and its host.
+func (c *class) connect(h *host, value reflect.Value) lifecycle {
 	for i, field := range c.metricFields {
 		switch metric := value.Elem().Field(field).Addr().Interface().(type) {
 		case *Gauge:
@@ -181,5 +186,5 @@ func (c *class) build(h *host) (lifecycle, error) {
 	}
 	plugin := value.Interface().(lifecycle)
 	plugin.attach(h)
-	return plugin, nil
+	return plugin
 }

@@ -5,7 +5,7 @@
 //
 //	go build -buildmode=c-shared -o NAME.so
 //
-// The folder examples/l1-age has a complete check.
+// The folder examples/l1-age has a complete check. The package conductortest runs a plugin in go test.
 //
 // # Identity
 //

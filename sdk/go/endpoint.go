@@ -88,6 +88,9 @@ func (e Endpoint) send(ctx context.Context, verb C.int, target, body string) (Re
 	if err := ctx.Err(); err != nil {
 		return Response{}, statusOf(err)
 	}
+	if e.host.isDouble() {
+		return e.sendToDouble(ctx, verb, target, body)
+	}
 	left, stopping := time.Duration(math.MaxInt64), e.host.stopping.Done()
 	if deadline, ok := ctx.Deadline(); ok {
 		left, stopping = time.Until(deadline), nil

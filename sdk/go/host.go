@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"sync"
 	"unsafe"
+
+	"conductord.invalid/conductor/internal/double"
 )
 
 // host guards the daemon's services, because a goroutine can outlive its instance.
@@ -18,7 +20,10 @@ type host struct {
 	closing  chan struct{}
 	mutex    sync.RWMutex
 	raw      *C.conductor_host // nil after close
+	double   double.Services   // in place of raw, in a test
 }
+
+func (h *host) isDouble() bool { return h != nil && h.double != nil }
 
 func newHost(raw *C.conductor_host) *host {
 	h := &host{name: goString(raw.instance), closing: make(chan struct{}), raw: raw}
@@ -78,6 +83,9 @@ func (r Role) String() string {
 
 // Role returns this member's role. It may have changed when the call returns, so it cannot serve as a lock.
 func (p *Plugin) Role() (role Role) {
+	if p.host.isDouble() {
+		return Role(p.host.double.Role())
+	}
 	p.host.use(func(raw *C.conductor_host) { role = Role(C.bridge_role(raw)) })
 	return role
 }
@@ -98,6 +106,10 @@ const (
 func (p *Plugin) Log(level Level, message string, pairs ...any) { p.host.log(level, message, pairs...) }
 
 func (h *host) log(level Level, message string, pairs ...any) {
+	if h.isDouble() {
+		h.double.Log(fmt.Sprintln(append([]any{message}, pairs...)...))
+		return
+	}
 	// cgo forbids Go pointers inside an array that C reads, so the texts are copies. A last key without a value
 	// gets the empty element at the end.
 	texts := make([]C.conductor_text, len(pairs)+1)
@@ -134,6 +146,9 @@ func (g Gauge) With(labelValue string) Gauge {
 // Set replaces the value.
 func (g Gauge) Set(value float64) {
 	s := g.series
+	if s.host.isDouble() {
+		s.host.double.Set(C.GoString(s.name), s.label, value)
+	}
 	s.host.use(func(raw *C.conductor_host) { C.bridge_gauge(raw, s.name, borrow(s.label), C.double(value)) })
 }
 
@@ -149,6 +164,9 @@ func (c Counter) With(labelValue string) Counter {
 // Add raises the value.
 func (c Counter) Add(delta uint64) {
 	s := c.series
+	if s.host.isDouble() {
+		s.host.double.Add(C.GoString(s.name), s.label, float64(delta))
+	}
 	s.host.use(func(raw *C.conductor_host) { C.bridge_count(raw, s.name, borrow(s.label), C.uint64_t(delta)) })
 }
 

@@ -194,17 +194,22 @@ func readValue(h *host, option *C.conductor_option, index int, into reflect.Valu
 	if value.status < 0 {
 		return fmt.Errorf("%w: no value for option %s", status(value.status), C.GoString(option.key))
 	}
+	setValue(h, into, int64(value.integer), float64(value.real), text)
+	return nil
+}
+
+// setValue takes the form of the value that fits the field.
+func setValue(h *host, into reflect.Value, whole int64, fraction float64, text string) {
 	switch into.Kind() {
 	case reflect.Bool:
-		into.SetBool(value.integer != 0)
+		into.SetBool(whole != 0)
 	case reflect.Float64:
-		into.SetFloat(float64(value.real))
+		into.SetFloat(fraction)
 	case reflect.String:
 		into.SetString(text)
 	case reflect.Struct:
 		into.Set(reflect.ValueOf(Endpoint{h, text}))
 	default:
-		into.SetInt(int64(value.integer))
+		into.SetInt(whole)
 	}
-	return nil
 }

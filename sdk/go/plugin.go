@@ -94,6 +94,33 @@ type Finding struct {
 	Since time.Time
 }
 
+// Verdict is what a check has found.
+type Verdict uint32
+
+// The verdicts of [Healthy], [Unhealthy] and [Degraded], and that of the zero [Finding].
+const (
+	VerdictUnknown   Verdict = C.CONDUCTOR_UNKNOWN
+	VerdictHealthy   Verdict = C.CONDUCTOR_HEALTHY
+	VerdictUnhealthy Verdict = C.CONDUCTOR_UNHEALTHY
+	VerdictDegraded  Verdict = C.CONDUCTOR_DEGRADED
+)
+
+func (v Verdict) String() string {
+	if names := [...]string{"unknown", "healthy", "unhealthy", "degraded"}; int(v) < len(names) {
+		return names[v]
+	}
+	return "unknown"
+}
+
+// Verdict returns what the check has found.
+func (f Finding) Verdict() Verdict { return Verdict(f.verdict) }
+
+// Reason returns the slug of an unhealthy or degraded finding.
+func (f Finding) Reason() string { return f.reason }
+
+// Detail returns its text for people.
+func (f Finding) Detail() string { return f.detail }
+
 // FaultClass selects the error text of an unhealthy member, and how the daemon reacts.
 type FaultClass uint32
 
