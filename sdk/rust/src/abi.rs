@@ -63,7 +63,8 @@ constants! {
     }
     i32 { LOG_DEBUG = 1, LOG_INFO = 2, LOG_WARN = 3, LOG_ERROR = 4 }
     u32 { FOLLOWER = 1, LEADER = 2 }
-    u32 { JSON_MISSING = 0, JSON_NULL = 1, JSON_BOOL = 2, JSON_STRING = 4, JSON_ARRAY = 5 }
+    u32 { JSON_MISSING = 0, JSON_NULL = 1, JSON_BOOL = 2, JSON_NUMBER = 3 }
+    u32 { JSON_STRING = 4, JSON_ARRAY = 5, JSON_OBJECT = 6 }
     u32 { FITS_INT64 = 1, FITS_UINT64 = 2, FITS_REAL = 4 }
     &str {
         HEALTH_CHECK = "conductor.health-check/1", OBSERVER = "conductor.observer/1",

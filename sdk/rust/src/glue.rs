@@ -378,7 +378,7 @@ unsafe fn create<K: Kind>(
     call: *const abi::Call,
     out: *mut *const abi::Plugin,
 ) -> i32 {
-    let host = Host::new(host);
+    let host = Host::new(host, None);
     let status = run(&host, call, |_| {
         let plugin = Some(K::new(&host).map_err(at_start)?);
         let table = abi::Plugin {

@@ -1,4 +1,5 @@
 use crate::abi::{self, Text};
+use crate::declare::OptionSpec;
 use crate::{Counter, Error, Gauge, Result, Series, Status};
 use std::ffi::CString;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -17,7 +18,11 @@ struct Shared {
     table: RwLock<Table>,
     stopping: AtomicBool,
     instance: String,
+    before_option: Option<BeforeOption>,
 }
+
+/// A test host has no descriptor, so it learns of each option when the plugin reads it.
+pub(crate) type BeforeOption = unsafe fn(*const abi::Host, &OptionSpec) -> Result<()>;
 
 struct Table(*const abi::Host);
 
@@ -129,12 +134,17 @@ impl Host {
 
     /// # Safety
     /// `table` must be complete, and stay valid until `revoke` has returned.
-    pub(crate) unsafe fn new(table: *const abi::Host) -> Self {
+    pub(crate) unsafe fn new(table: *const abi::Host, before_option: Option<BeforeOption>) -> Self {
         Self(Arc::new(Shared {
             table: RwLock::new(Table(table)),
             stopping: AtomicBool::new(false),
             instance: (*table).instance.copy(),
+            before_option,
         }))
+    }
+
+    pub(crate) fn before_option(&self) -> Option<BeforeOption> {
+        self.0.before_option
     }
 
     /// `action` must not run code of the plugin, which could take the lock a second time.

@@ -78,6 +78,26 @@ impl Finding {
         }
     }
 
+    /// What the check has found.
+    pub fn verdict(&self) -> Verdict {
+        match self.verdict {
+            abi::HEALTHY => Verdict::Healthy,
+            abi::DEGRADED => Verdict::Degraded,
+            abi::UNHEALTHY => Verdict::Unhealthy,
+            _ => Verdict::Unknown,
+        }
+    }
+
+    /// The slug of the reason, which is empty for a healthy finding.
+    pub fn reason(&self) -> &str {
+        self.reason
+    }
+
+    /// The text for people.
+    pub fn detail(&self) -> &str {
+        &self.detail
+    }
+
     fn new(verdict: u32, reason: Reason, detail: String) -> Self {
         Self {
             verdict,
@@ -87,6 +107,16 @@ impl Finding {
             since: None,
         }
     }
+}
+
+/// Which constructor has made a [`Finding`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[allow(missing_docs)]
+pub enum Verdict {
+    Unknown,
+    Healthy,
+    Degraded,
+    Unhealthy,
 }
 
 /// The class of an unhealthy finding. The plugin contract describes the effect of each.

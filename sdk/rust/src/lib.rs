@@ -1,7 +1,8 @@
 //! Health checks and observers for conductord.
 //!
 //! A plugin is a type that implements [`HealthCheck`] or [`Observer`] and is named in [`export!`].
-//! Its crate has `crate-type = ["cdylib"]`, and needs no `unsafe`.
+//! Its crate has `crate-type = ["cdylib"]`, and needs no `unsafe`. [`testing`] runs it in
+//! `cargo test`.
 //!
 //! ```
 #![doc = include_str!("../examples/l1-age/src/lib.rs")]
@@ -37,13 +38,14 @@ mod json;
 mod kinds;
 mod options;
 mod panics;
+pub mod testing;
 
 pub use call::{Call, Response};
 pub use declare::{About, Counter, Gauge, Labelled, Reason, Series};
 pub use error::{Error, Result, Status};
 pub use host::{Host, Level, Role};
 pub use json::{quote, FromJson, Json};
-pub use kinds::{Event, Fault, Finding, HealthCheck, Observer};
+pub use kinds::{Event, Fault, Finding, HealthCheck, Observer, Verdict};
 pub use options::{Bytes, Endpoint, Opt, OptionValue};
 
 /// Everything that a plugin names, for `use conductor_sdk::prelude::*`.
@@ -51,6 +53,6 @@ pub mod prelude {
     pub use crate::{
         export, quote, About, Bytes, Call, Counter, Endpoint, Error, Event, Fault, Finding, Gauge,
         HealthCheck, Host, Json, Labelled, Level, Observer, Opt, Reason, Response, Result, Role,
-        Status,
+        Status, Verdict,
     };
 }

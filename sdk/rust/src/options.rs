@@ -15,7 +15,7 @@ use std::time::Duration;
 /// | `Vec` of these | a list, which is empty if it is left out |
 ///
 /// Any other option is required unless it has a default.
-pub struct Opt<T>(OptionSpec, PhantomData<fn() -> T>);
+pub struct Opt<T>(pub(crate) OptionSpec, PhantomData<fn() -> T>);
 
 impl<T: OptionValue> Opt<T> {
     /// `key` is the name in the table `options`, and `summary` is its help text.
@@ -229,6 +229,10 @@ impl Host {
     pub fn option<T: OptionValue>(&self, option: Opt<T>) -> Result<T> {
         let name = option.0.key;
         let key = CString::new(name)?;
+        if let Some(prepare) = self.before_option() {
+            // SAFETY: the function has come with this host's table, which `with` keeps alive.
+            self.with(|host, _: &abi::Config| unsafe { prepare(host, &option.0) })??;
+        }
         self.with(|host, config| T::read(&Values { host, config, key }))?
             .ok_or_else(|| {
                 Error::new(

@@ -125,6 +125,7 @@ impl HealthCheck for Probe {
             },
             "sleep" => {
                 assert!(call.cancel_fd().is_some() && call.remaining().is_some());
+                host.log(Level::Info, "sleep: begins", &[]);
                 let ended = call.sleep(HOUR).unwrap_err();
                 host.log(Level::Info, &format!("sleep: {:?}", ended.status()), &[]);
                 return Err(ended);

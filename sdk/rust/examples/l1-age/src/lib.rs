@@ -35,3 +35,6 @@ impl HealthCheck for L1Age {
         Ok(Finding::unhealthy(Self::OLD, detail))
     }
 }
+
+#[cfg(test)]
+mod tests;
