@@ -5,6 +5,7 @@
 # installs it in <prefix>/lib/conductord/plugins. Outside conductord's tree, if conductorctl is installed, the
 # test NAME.validate runs `conductorctl plugin validate` with the options of VALIDATE.
 include_guard(GLOBAL)
+include("${CMAKE_CURRENT_LIST_DIR}/ConductorPackage.cmake")
 
 # Without it GCC marks some template statics "unique", and such a library could never be unmapped, nor live beside
 # another version of itself. Clang does not know the flag and does not need it.
