@@ -105,7 +105,6 @@ private:
     // `on`: every step of the pointer so far has matched; `depth` counts them.
     bool value(std::size_t depth, bool on) {
         space();
-        if (depth > deepest) return false;
         const auto begin = at_;
         conductor_json found{};
         std::string content;
@@ -135,6 +134,7 @@ private:
         return number(found);
     }
     bool container(std::size_t depth, bool on, conductor_json& found) {
+        if (depth == deepest) return false;
         const bool object = peek() == '{';
         const char end = object ? '}' : ']';
         found.kind = object ? CONDUCTOR_JSON_OBJECT : CONDUCTOR_JSON_ARRAY;
@@ -183,6 +183,8 @@ private:
             return at < digits.size() && digits[at] >= '0' && digits[at] <= '9';
         };
         if (!digit(0) || (digits[0] == '0' && digit(1))) return false;
+        // from_chars() accepts `1.`, and JSON does not.
+        if (const auto dot = digits.find('.'); dot != std::string_view::npos && !digit(dot + 1)) return false;
         const auto* first = text.data();
         const auto* end = first + text.size();
         const auto fits = [&](auto& to, std::uint32_t flag) {
