@@ -44,8 +44,18 @@ endif()
 option(CONDUCTOR_TESTS "build the tests" ON)
 set(CONDUCTOR_SANITIZE "" CACHE STRING "value for -fsanitize=, empty for none")
 
+option(CONDUCTOR_COVERAGE "count how often each line runs (clang)" OFF)
+if(CONDUCTOR_COVERAGE)
+  # Tests end most processes with SIGKILL. With %c the counters live in a mapped file, so they outlast that.
+  set(counters "-fprofile-instr-generate=${CMAKE_BINARY_DIR}/profiles/%m%c.profraw")
+  add_compile_options("${counters}" -fcoverage-mapping -fprofile-update=atomic "SHELL:-mllvm -runtime-counter-relocation")
+  add_link_options("${counters}")
+elseif(NOT CMAKE_BUILD_TYPE STREQUAL Debug)
+  add_compile_options("-ffile-prefix-map=${PROJECT_SOURCE_DIR}/=")  # the programs do not depend on the place of the checkout
+endif()
+
 find_program(CCACHE ccache)
-if(CCACHE)
+if(CCACHE AND NOT CONDUCTOR_COVERAGE)  # the report needs absolute paths, which the cache would rewrite
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CCACHE})
   set(CMAKE_C_COMPILER_LAUNCHER ${CCACHE})
 endif()
@@ -59,6 +69,9 @@ find_package(OpenSSL REQUIRED)
 find_package(ZLIB REQUIRED)
 find_package(prometheus-cpp REQUIRED CONFIG)
 find_package(Threads REQUIRED)
+find_path(RAPIDJSON_HEADERS rapidjson/reader.h REQUIRED)
+find_path(TOMLPLUSPLUS_HEADERS toml++/toml.h REQUIRED)
+include_directories(SYSTEM ${RAPIDJSON_HEADERS} ${TOMLPLUSPLUS_HEADERS})
 
 add_subdirectory(sdk)
 add_subdirectory(core)

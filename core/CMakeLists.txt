@@ -31,7 +31,9 @@ endif()
 option(CONDUCTOR_FUZZ "build fuzz_* as libFuzzer programs, everything instrumented (clang)" OFF)
 if(CONDUCTOR_FUZZ)
   target_compile_options(conductor_flags INTERFACE -fsanitize=fuzzer-no-link,address,undefined
-    -fno-omit-frame-pointer -fno-sanitize-recover=all)
+    -fno-omit-frame-pointer -fno-sanitize-recover=all -O1 -g1)
+  # ASan does not see a read of an empty optional, or one behind the end of a string_view inside a larger text.
+  target_compile_definitions(conductor_flags INTERFACE _GLIBCXX_ASSERTIONS)
   target_link_options(conductor_flags INTERFACE -fsanitize=address,undefined)
 endif()
 

@@ -4,9 +4,6 @@ add_compile_options("$<$<CONFIG:RelWithDebInfo>:-O1;-g0>")
 add_compile_options(-U_FORTIFY_SOURCE)  # it needs optimisation, and renames the calls that preloaded libraries replace
 set(CONDUCTOR_NOT_OPTIMISED -O0)
 
-# Tests in Python use modules from Debian packages, which another interpreter on the PATH would not find.
-set(Python3_EXECUTABLE /usr/bin/python3 CACHE FILEPATH "interpreter of the tests in Python")
-
 add_library(conductor_test_checkout STATIC support/checkout.cpp support/pattern.cpp support/port.cpp)
 target_link_libraries(conductor_test_checkout PUBLIC conductor_flags)
 target_compile_definitions(conductor_test_checkout PRIVATE
@@ -21,8 +18,7 @@ endif()
 
 # For tests of whole programs: child processes, HTTP.
 add_library(conductor_test_support STATIC support/conductor_daemon.cpp support/daemon_process.cpp support/http_client.cpp
-  support/notify_socket.cpp
-  support/simnode_process.cpp)
+  support/notify_socket.cpp support/patient.cpp support/simnode_process.cpp support/steady.cpp support/trusted_copy.cpp)
 target_link_libraries(conductor_test_support PUBLIC conductor_test_checkout)
 conductor_unity(conductor_test_support 0)
 if(CMAKE_CROSSCOMPILING_EMULATOR)  # it starts the child processes too
@@ -47,28 +43,45 @@ add_library(conductor_test_sites STATIC support/network.cpp support/sites.cpp)
 target_link_libraries(conductor_test_sites PUBLIC conductor_test_account)
 conductor_unity(conductor_test_sites 0)
 
-# The target LABEL_tests builds what the tests with that label need. `./dev test` runs the labels `unit`, `sim` and
-# `cluster`; `./dev test all` adds `integration`, which has the other real processes, and every remaining test.
-foreach(label IN ITEMS unit sim cluster integration)
+# The target LABEL_tests builds what the tests with that label need. `./dev test` runs the labels `unit` and
+# `cluster`; `./dev test all` adds `sim`, `integration`, which has the other real processes, and every remaining test.
+# python_tests builds what the tests in Python need.
+foreach(label IN ITEMS unit sim cluster integration python)
   add_custom_target(${label}_tests)
 endforeach()
 add_dependencies(sim_tests sim sim_hosts ledger conductord)
-add_dependencies(cluster_tests conductord simnode demo)
-add_dependencies(integration_tests cluster_tests shipped ledger disk_faults name_server wall_clock late_digest memory-frozen)
+add_dependencies(cluster_tests shipped ledger simnode)
+add_dependencies(integration_tests cluster_tests python_tests)
+add_dependencies(python_tests shipped simnode ledger disk_faults name_server wall_clock late_digest memory-frozen)
 
-# conductor_test(NAME [COMPUTES] SOURCES a.cpp … LINK targets … [LABELS …]): the program test_NAME, one
+# For `./dev case`, and for the check that no file of tests is forgotten.
+set(program_of_source ${PROJECT_BINARY_DIR}/program_of_source.txt)
+file(WRITE ${program_of_source} "")
+
+# conductor_test(NAME [COMPUTES] [ROOT] SOURCES a.cpp … LINK targets … [LABELS …]): the program test_NAME, one
 # ctest, by default with the label `unit`. Its own sources are not optimised, since that takes longer than they run, unless it COMPUTES for seconds.
 # Its sources are compiled as one unit, since reading Catch2 and Asio costs more than compiling a test; so names in
 # anonymous namespaces are the program's, and shared helpers belong in a header.
+# With ROOT, the cases with the tag [root] are the separate ctest NAME_root, because the label `unit` needs no root.
 function(conductor_test name)
-  cmake_parse_arguments(arg "COMPUTES" "" "SOURCES;LINK;LABELS" ${ARGN})
+  cmake_parse_arguments(arg "COMPUTES;ROOT" "" "SOURCES;LINK;LABELS" ${ARGN})
   add_executable(test_${name} ${arg_SOURCES})
   conductor_unity(test_${name} 0)
+  foreach(source IN LISTS arg_SOURCES)
+    get_filename_component(source ${source} ABSOLUTE)
+    file(RELATIVE_PATH source ${PROJECT_SOURCE_DIR} ${source})
+    file(APPEND ${program_of_source} "${source} test_${name}\n")
+  endforeach()
   if(NOT arg_COMPUTES)
     target_compile_options(test_${name} PRIVATE ${CONDUCTOR_NOT_OPTIMISED})
   endif()
   target_link_libraries(test_${name} PRIVATE conductor_test_main ${arg_LINK})
-  add_test(NAME ${name} COMMAND test_${name} "~[slow]")
+  add_test(NAME ${name} COMMAND test_${name} "~[slow]~[root]")
+  if(arg_ROOT)
+    add_test(NAME ${name}_root COMMAND test_${name} "[root]")
+    set_tests_properties(${name}_root PROPERTIES TIMEOUT 900 LABELS integration)
+    add_dependencies(integration_tests test_${name})
+  endif()
   if(NOT arg_LABELS)
     set(arg_LABELS unit)
   endif()
@@ -76,7 +89,7 @@ function(conductor_test name)
   # The timeout only ends a hang. It is long because a machine may be slow or busy.
   set_tests_properties(${name} PROPERTIES TIMEOUT 900 LABELS "${arg_LABELS}")
   if(arg_COMPUTES)
-    set_tests_properties(${name} PROPERTIES PROCESSORS 3)  # a whole core: ./dev runs three tests on each
+    set_tests_properties(${name} PROPERTIES PROCESSORS 4)  # a whole core: ./dev runs four tests on each
   endif()
 endfunction()
 
@@ -86,4 +99,27 @@ file(GLOB parts CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} */CMakeLi
 foreach(part IN LISTS parts)
   get_filename_component(folder ${part} DIRECTORY)
   add_subdirectory(${folder})
+endforeach()
+
+add_test(NAME no_file_is_forgotten COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/architecture/forgotten_files.sh ${PROJECT_SOURCE_DIR} ${program_of_source})
+set_tests_properties(no_file_is_forgotten PROPERTIES LABELS unit)
+
+# Each FOLDER/NAME_test.py is the test FOLDER_NAME, with the label `integration`. A line `# ctest: PROPERTY VALUE…` in the
+# file sets other properties. With `# ctest: STAGE NAME`, only that stage of .ci/full runs the file.
+file(GLOB_RECURSE scripts CONFIGURE_DEPENDS *_test.py)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${scripts})
+foreach(script IN LISTS scripts)
+  string(REGEX REPLACE ".*/([^/]+)/([^/]+)_test.py$" "\\1_\\2" name "${script}")
+  file(STRINGS ${script} properties REGEX "^# ctest: " LIMIT_COUNT 1)
+  string(REPLACE "# ctest: " "" properties "${properties}")
+  separate_arguments(properties UNIX_COMMAND "${properties}")
+  if(STAGE IN_LIST properties)
+    continue()
+  endif()
+  add_test(NAME ${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run ${script} -v)
+  set_tests_properties(${name} PROPERTIES TIMEOUT 900 LABELS integration
+    ENVIRONMENT "CONDUCTOR_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};CMAKE=${CMAKE_COMMAND}")
+  if(properties)
+    set_tests_properties(${name} PROPERTIES ${properties})
+  endif()
 endforeach()

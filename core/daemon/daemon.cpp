@@ -35,12 +35,18 @@ Daemon::Daemon(config::Settings settings, std::string version, StartContext cont
       gauge_timer_{core_},
       admission_timer_{core_},
       metrics_{std::make_shared<metrics::Metrics>(version_)},
+      payloads_{*metrics_, make_hash_check()},
       rpc_observer_{*metrics_, rpc_log_},
-      commits_{committer(), rpc_observer_, commit_rules(settings_.values)} {}
+      commits_{committer(), rpc_observer_, commit_rules(settings_.values),
+               std::bind_front(&PayloadWatch::refused, &payloads_)} {}
+
+HashCheck* Daemon::make_hash_check() {
+    return settings_.values.text("commit.check-hash") == "off" ? nullptr : &hash_check_.emplace(raft_gate_);
+}
 
 control::Committer& Daemon::committer() {
     if (settings_.values.text("commit.check-hash") != "async") return raft_gate_;
-    return hash_check_.emplace(raft_gate_);
+    return *hash_check_;
 }
 
 Daemon::~Daemon() {
@@ -66,6 +72,7 @@ int Daemon::run() {
 
 void Daemon::update_gauges() {
     control_->update_gauges();
+    if (raft_node_) payloads_.look(*raft_node_);
     gauge_timer_.expires_after(gauge_interval);
     gauge_timer_.async_wait([this](const auto& error) {
         if (!error) update_gauges();

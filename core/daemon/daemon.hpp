@@ -20,6 +20,7 @@
 #include "core/conductor/rpc/metrics_route.hpp"
 #include "core/conductor/rpc/routes.hpp"
 #include "core/daemon/cluster/hash_check.hpp"
+#include "core/daemon/cluster/payload_watch.hpp"
 #include "core/daemon/cluster/raft_node_gate.hpp"
 #include "core/daemon/cluster/raft_port.hpp"
 #include "core/daemon/cluster/report_exchange.hpp"
@@ -94,11 +95,13 @@ private:
     boost::asio::awaitable<StoreOpener::Opened> open_store();
     boost::asio::awaitable<Result<RaftAddress, ErrorText>> ask_members_and_open_raft_port(
         const storage::LogStore& store);
+    boost::asio::awaitable<void> await_founding();
     void restore_member();
     void create_identity(const storage::LogStore& store, chain_log::Events& events);
     boost::asio::awaitable<void> start_raft(std::unique_ptr<storage::LogStore> store, RaftAddress address);
 
     // daemon.cpp
+    [[nodiscard]] HashCheck* make_hash_check();
     [[nodiscard]] control::Committer& committer();
     void update_gauges();
     [[nodiscard]] std::string status();
@@ -163,7 +166,8 @@ private:
     std::optional<raft_node::IdentityGuard> identity_;
     std::optional<chain_log::ChainLog> raft_node_;
     RaftNodeGate raft_gate_;
-    std::optional<HashCheck> hash_check_;  ///< empty unless `commit.check-hash` is `async`
+    std::optional<HashCheck> hash_check_;  ///< empty if `commit.check-hash` is `off`
+    PayloadWatch payloads_;
     std::optional<ControlRuntime> control_;
     std::optional<DaemonReloader> reloader_;
 

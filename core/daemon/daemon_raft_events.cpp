@@ -16,6 +16,9 @@ chain_log::Events Daemon::raft_events() {
     events.head_moved = [](const payload::Envelope& head) {
         logging::debug("applying new unsafe head", {{"number", head.number}, {"hash", head.hash}});
     };
+    events.undecodable = [this](const std::string& why) {
+        payloads_.refused(rpc::PayloadFault::unknown_layout, "an entry of the leader: " + why);
+    };
     events.stalled = [](bool stalled) {
         if (stalled) {
             logging::error("storage hangs, giving up leadership", {{"event", "storage_stalled"}});

@@ -144,6 +144,8 @@ void Daemon::report(std::function<void(cluster_view::Report)> done) {
         if (relay_) state.relay_connected = relay_->builder_connected();
         locks_.fill(state);
         reload_state_.fill(state);
+        state.keeps_unknown_keys = true;
+        if (raft_node_) payloads_.fill(*raft_node_, state);
         state.exhausted = shortages_.last_seen();
         announcer_->fill(state);
         done(std::move(state));

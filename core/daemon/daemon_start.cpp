@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/conductor/rpc/pending.hpp"
+#include "core/daemon/control/control_settings.hpp"
 #include "core/daemon/daemon.hpp"
 #include "core/daemon/startup/part_options.hpp"
 #include "core/lib/runtime/deadline.hpp"
@@ -23,6 +24,7 @@ namespace {
 /// How long both ports stay closed while this member asks the others for their membership. They may be starting
 /// too and asking this one, and they wait only for `peers.poll-timeout`.
 constexpr auto membership_query_wait = 100ms;
+constexpr auto founding_poll = 10ms;
 
 asio::awaitable<void> arrival_of(rpc::Pending<bool> event) {
     co_await event.wait();
@@ -74,6 +76,8 @@ asio::awaitable<void> Daemon::start() {
     if (!address) co_return fail(consensus_failure(address.error().text));
 
     co_await start_raft(std::move(*store), *address);
+    if (stopping_) co_return;
+    co_await await_founding();
     if (stopping_) co_return;
 
     metrics_->up.set(1);
@@ -252,6 +256,21 @@ asio::awaitable<void> Daemon::start_raft(std::unique_ptr<storage::LogStore> stor
         log_read.give(true);
     });
     co_await log_read.wait();
+}
+
+// Scripts resume a founder, or add members, as soon as it has started. So the start includes the founding. The
+// RPC clients wait as well, unless they may be other founders.
+asio::awaitable<void> Daemon::await_founding() {
+    const auto& member = control_->member();
+    if (!member.may_yet_found()) co_return;
+    const auto membership = membership_settings(settings_);
+    const auto founding_wait = 4 * membership.listening_time();  // it takes three beside a lone candidate
+    membership.has_peers ? admit_clients() : admit_clients_after(founding_wait);
+    asio::steady_timer timer{core_};
+    for (const auto until = now() + founding_wait; !stopping_ && member.may_yet_found() && now() < until;) {
+        timer.expires_after(founding_poll);
+        co_await timer.async_wait(asio::use_awaitable);
+    }
 }
 
 }  // namespace conductor::daemon

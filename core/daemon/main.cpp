@@ -15,10 +15,9 @@
 #include "core/daemon/startup/host_checks.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/lib/runtime/logging.hpp"
-#include "core/opstack/bindings/chain_facts.hpp"
 #include "core/plugin/isolation/child_main.hpp"
 #include "core/plugin/isolation/process.hpp"
-#include "core/plugin/profile_plugins.hpp"
+#include "core/plugin/profiles/profile_plugins.hpp"
 
 #ifndef CONDUCTOR_VERSION
 #error "CONDUCTOR_VERSION comes from the build"
@@ -100,15 +99,6 @@ void add_networks(config::Dependencies& deps) {
     deps.networks = [providers] { return known_networks(*providers); };
 }
 
-/// Only checks that warn use the rollup configuration, so its problems do not stop the start.
-void warn_about_rollup_config(const config::NetworkSettings& network) {
-    if (network.rollup_config.empty()) return;
-    for (const auto& problem : opstack::rollup_config_problems(network.rollup_config))
-        logging::warn(
-            "rollup config is not fully compared with the node",
-            {{"path", network.rollup_config_path}, {"err", problem}, {"event", "rollup_config_incomplete"}});
-}
-
 /// For a reload: reads the files again, with the arguments and variables of the start.
 Result<daemon::ReloadedConfig, daemon::Problems> read_again(const std::vector<std::string>& arguments,
                                                             const config::Dependencies& deps) {
@@ -151,7 +141,6 @@ int main(int argc, char** argv) {
         std::fputs(exit->output.c_str(), stdout);
         std::fflush(stdout);
         for (const auto& line : loaded.lines) logging::global().log(line);
-        if (loaded.checked) warn_about_rollup_config(loaded.checked->network);
         if (exit->crit) logging::global().log(*exit->crit);
         std::fflush(nullptr);
         if (loaded.checked)
@@ -160,7 +149,6 @@ int main(int argc, char** argv) {
     }
     for (const auto& line : loaded.lines) logging::global().log(line);
     auto& settings = std::get<config::Settings>(loaded.outcome);
-    warn_about_rollup_config(settings.network);
     if (const auto problems = daemon::listen_problems(settings.values); !problems.empty()) {
         logging::crit("Application failed", {{"message", "failed to setup: " + text::join(problems, "; ")}});
         return daemon::exit_failed;

@@ -17,10 +17,9 @@ public:
 
     void start(const conductor_call&) override {
         host_.log(CONDUCTOR_LOG_WARN,
-                  "kona-node starts sequencing by itself unless KONA_NODE_SEQUENCER_STOPPED=true, and needs "
-                  "control.stop-soft-timeout=10s. A version that publishes a block although its commit failed "
-                  "can fork "
-                  "the chain, and needs commit.on-sibling=go",
+                  "kona-node starts sequencing by itself unless KONA_NODE_SEQUENCER_STOPPED=true. "
+                  "A version that publishes a block although its commit failed can fork the chain, and needs "
+                  "commit.on-sibling=go",
                   {{"event", "kona_limitations"}});
     }
 

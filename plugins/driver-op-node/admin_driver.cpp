@@ -16,6 +16,7 @@ using conductor::Outcome;
 namespace {
 
 constexpr std::int64_t http_too_large = 413;
+constexpr std::chrono::seconds origin_comparison_pause{30};
 
 SyncStatus with_head(SyncStatus status) {
     if (!status.has_head())
@@ -99,6 +100,7 @@ conductor_block Driver::engine_head(const conductor_call& call) try {
 
 // Blocks that only the engine has are of no use to a sequencer. They are left out, so that the host posts them
 // as to any node that is behind. Blocks that L1 has dropped must not be posted; reorganisation() reports those.
+// If op-node has an old block in its queue, it keeps leading its engine back to blocks that it has replaced.
 conductor_block Driver::unsafe_head(const conductor_call& call) {
     const auto newest = engine_head(call);
     try {
@@ -107,11 +109,21 @@ conductor_block Driver::unsafe_head(const conductor_call& call) {
         const PartialCall half{host_, call, 2};
         const PartialCall brief{host_, call, 2, short_status_wait};
         const auto status = with_head(sync_status(trails_ ? half : brief));
-        return status.unsafe.number < newest.number && !has_dropped(half, newest, status) ? status.unsafe
+        const auto blocks = fate_of(half, newest, status);
+        const bool beside =
+            blocks == Blocks::replaced && block_by_hash(half, status.unsafe).kind() == CONDUCTOR_JSON_OBJECT;
+        const std::scoped_lock lock{mutex_};
+        beside_engine_ = beside ? std::optional{status.unsafe} : std::nullopt;
+        return beside || (blocks == Blocks::kept && status.unsafe.number < newest.number) ? status.unsafe
                                                                                           : newest;
     } catch (const Failure&) {
         return newest;  // the other members must still learn which blocks this engine has published
     }
+}
+
+std::optional<conductor_block> Driver::head_beside_engine() const {
+    const std::scoped_lock lock{mutex_};
+    return beside_engine_;
 }
 
 conductor_block Driver::block_at(const conductor_call& call, std::uint64_t number) {
@@ -134,7 +146,9 @@ Outcome Driver::post_payload(const conductor_call& call, std::string_view envelo
 }
 
 std::string Driver::payload_at(const conductor_call& call, std::uint64_t number) {
-    const auto found = existing_block(call, number);
+    const auto beside = head_beside_engine();
+    const auto found =
+        beside && beside->number == number ? block_by_hash(call, *beside) : existing_block(call, number);
     auto endpoints = host_.strings("execution_fallback");
     endpoints.insert(endpoints.begin(), execution_);
     return envelope_of(found, fetch_transactions(host_, call, endpoints, found));
@@ -142,6 +156,11 @@ std::string Driver::payload_at(const conductor_call& call, std::uint64_t number)
 
 void Driver::override_conductor(const conductor_call& call) {
     const auto answer = ask(call, "admin_overrideLeader");
+    if (!answer.ok() && answer.code() == method_not_found)
+        throw Failure(CONDUCTOR_BAD_CONFIG,
+                      answer.why() +
+                          "; some nodes lack it, such as opBNB's and Hemi's, so use conductorctl recover "
+                          "there. Any other node needs rpc.enable-admin");
     if (!answer.ok()) fail(answer, "admin_overrideLeader");
 }
 
@@ -158,16 +177,42 @@ conductor_reorganisation Driver::reorganisation(const conductor_call& call, cons
 conductor_reorganisation Driver::evidence_in(const conductor_call& call, const conductor_block& newest,
                                              const SyncStatus& status) {
     conductor_reorganisation found{};
-    if (has_dropped(call, newest, with_head(status))) found.head = status.unsafe;
+    const auto before = judged_head_.exchange(with_head(status).unsafe.number);
+    if (status.unsafe.number < before || now() >= next_comparison_.load()) compare_origins(call, status);
+    const auto blocks = fate_of(call, newest, status);
+    if (blocks == Blocks::dropped) found.head = status.unsafe;
     // A node that moves on has dropped nothing, so the log is not read for it.
-    const bool stands = judged_head_.exchange(status.unsafe.number) >= status.unsafe.number;
+    const bool stands = before >= status.unsafe.number;
     if (stands && hash_of(status.unsafe) == hash_of(newest) && has_dropped_stored(call, status))
         found.head = newest;
     // A head that falls onto a derived block tells the host that the later ones were replaced. That is not so
     // while the engine still has them.
-    const bool trails = status.safe.number == newest.number && evidence_.engine_head() > newest.number;
-    if (status.safe.number <= newest.number && !trails) found.settled = status.safe;
+    const bool trails =
+        status.safe.number == newest.number && evidence_.engine_head() > newest.number && !head_beside_engine();
+    if (blocks == Blocks::replaced || (status.safe.number <= newest.number && !trails))
+        found.settled = status.safe;
     return found;
+}
+
+// Another team's chain may write its first transaction in another form. A misread origin would hide every
+// reorganisation, or invent one.
+void Driver::compare_origins(const conductor_call& call, const SyncStatus& status) try {
+    if (!status.origin || status.unsafe.number == 0) return;
+    next_comparison_ = now() + origin_comparison_pause;
+    const auto read = origin_of(PartialCall{host_, call, 2, short_status_wait}, status.unsafe);
+    if (!read) return;
+    const bool differ = read->id != *status.origin;
+    if (evidence_.origins_differ(differ) && differ)
+        host_.log(CONDUCTOR_LOG_WARN,
+                  "a block names another L1 origin than the node reports, so neither counts as evidence of a "
+                  "reorganisation",
+                  {{"number", std::to_string(status.unsafe.number)},
+                   {"read", std::to_string(read->id.number) + ":" + conductor::hash_to_hex(read->id.hash)},
+                   {"reported",
+                    std::to_string(status.origin->number) + ":" + conductor::hash_to_hex(status.origin->hash)},
+                   {"event", "origin_differs"}});
+} catch (const Failure& failure) {
+    host_.log(CONDUCTOR_LOG_DEBUG, "failed to read the origin of the head", {{"err", failure.what()}});
 }
 
 SyncStatus Driver::sync_status(const conductor_call& call) {
@@ -184,14 +229,30 @@ SyncStatus Driver::sync_status(const conductor_call& call) {
 
 // After a reorganisation of L1 the consensus node goes back to an ancestor, and the engine keeps its head until
 // it gets a block of the new branch.
-bool Driver::has_dropped(const conductor_call& call, const conductor_block& newest, const SyncStatus& status) {
-    const auto own = status.unsafe.number;
-    if (own >= newest.number) return false;
-    const auto next = own + 1 == newest.number ? newest : block_at(call, own + 1);
-    if (parent_of(next) != hash_of(status.unsafe))
-        throw Failure(CONDUCTOR_REMOTE_ERROR, "the consensus node's head " + std::to_string(own) +
-                                                  " is not on the chain of the execution engine");
-    return evidence_.overrules(status, next, origin_of(call, next));
+Driver::Blocks Driver::fate_of(const conductor_call& call, const conductor_block& newest,
+                               const SyncStatus& status) {
+    const auto& own = status.unsafe;
+    if (own.number >= newest.number) {
+        const bool follows = hash_of(own) == hash_of(newest) || parent_of(own) == hash_of(newest);
+        return !follows && is_replaced(call, newest, status.safe) ? Blocks::replaced : Blocks::kept;
+    }
+    const auto next = own.number + 1 == newest.number ? newest : block_at(call, own.number + 1);
+    if (parent_of(next) == hash_of(own))
+        return evidence_.overrules(status, next, origin_of(call, next)) ? Blocks::dropped : Blocks::kept;
+    if (is_replaced(call, newest, status.safe)) return Blocks::replaced;
+    throw Failure(CONDUCTOR_REMOTE_ERROR, "the consensus node's head " + std::to_string(own.number) +
+                                              " is not on the chain of the execution engine");
+}
+
+// If the engine does not reach up to the safe head, the log stands in for it.
+bool Driver::is_replaced(const conductor_call& call, const conductor_block& newest,
+                         const conductor_block& safe) try {
+    if (safe.number == 0) return false;
+    if (safe.number > newest.number)
+        return stored_.hash_at(call, safe.number).value_or(hash_of(safe)) != hash_of(safe);
+    return hash_of(safe.number == newest.number ? newest : block_at(call, safe.number)) != hash_of(safe);
+} catch (const Failure&) {
+    return false;
 }
 
 // Other engines go back at once, and then only the log still has the dropped blocks.
@@ -205,7 +266,7 @@ bool Driver::has_dropped_stored(const conductor_call& call, const SyncStatus& st
 }
 
 // An engine port refuses this method. A silence is no refusal, and must not hide an origin that L1 still has.
-std::optional<L1Id> Driver::origin_of(const conductor_call& call, const conductor_block& block) const {
+std::optional<L1Block> Driver::origin_of(const conductor_call& call, const conductor_block& block) const {
     constexpr const char* method = "eth_getRawTransactionByBlockHashAndIndex";
     const auto answer =
         ask_engine(call, method, "[\"" + conductor::hash_to_hex(hash_of(block)) + R"(","0x0"])");
@@ -258,6 +319,13 @@ Answer Driver::block(const conductor_call& call, const std::string& which) const
     return answer;
 } catch (const Failure& failure) {
     throw failure_at("eth_getBlockByNumber", execution_, failure);
+}
+
+Answer Driver::block_by_hash(const conductor_call& call, const conductor_block& block) const {
+    auto answer =
+        ask_engine(call, "eth_getBlockByHash", "[\"" + conductor::hash_to_hex(hash_of(block)) + "\",false]");
+    if (!answer.ok()) fail(answer, "eth_getBlockByHash");
+    return answer;
 }
 
 Answer Driver::existing_block(const conductor_call& call, std::uint64_t number) const {

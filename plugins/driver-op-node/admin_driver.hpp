@@ -6,6 +6,7 @@
 #include <conductor/cpp/sequencer_driver.hpp>
 
 #include <atomic>
+#include <mutex>
 #include <string>
 
 #include "plugins/driver-op-node/l1_evidence.hpp"
@@ -83,20 +84,37 @@ protected:
     StoredChain stored_{host_};
 
 private:
-    /// Whether L1 has made the consensus node drop the blocks between its head and the engine's `newest`.
-    [[nodiscard]] bool has_dropped(const conductor_call& call, const conductor_block& newest,
-                                   const SyncStatus& status);
-    /// The same for the stored blocks above the head, if the engine does not have them.
+    /// What the consensus node has done with the blocks of its engine.
+    enum class Blocks : std::uint8_t {
+        kept,      ///< also if it has not reached them
+        dropped,   ///< L1 has made it go back to an ancestor of `newest`
+        replaced,  ///< its safe head is on another branch
+    };
+    /// Throws if the two are on different branches for another reason.
+    [[nodiscard]] Blocks fate_of(const conductor_call& call, const conductor_block& newest,
+                                 const SyncStatus& status);
+    [[nodiscard]] bool is_replaced(const conductor_call& call, const conductor_block& newest,
+                                   const conductor_block& safe);
+    void compare_origins(const conductor_call& call, const SyncStatus& status);
+    [[nodiscard]] std::optional<conductor_block> head_beside_engine() const;
+    /// Whether L1 has made the node drop the stored blocks above its head, if the engine does not have them.
     [[nodiscard]] bool has_dropped_stored(const conductor_call& call, const SyncStatus& status);
-    [[nodiscard]] std::optional<L1Id> origin_of(const conductor_call& call, const conductor_block& block) const;
+    [[nodiscard]] std::optional<L1Block> origin_of(const conductor_call& call,
+                                                   const conductor_block& block) const;
     /// The block on which a start would build.
     [[nodiscard]] conductor_block own_head(const conductor_call& call);
     [[nodiscard]] conductor::Answer block(const conductor_call& call, const std::string& which) const;
+    [[nodiscard]] conductor::Answer block_by_hash(const conductor_call& call,
+                                                  const conductor_block& block) const;
     [[nodiscard]] conductor::Answer existing_block(const conductor_call& call, std::uint64_t number) const;
     std::string node_;
     std::string execution_;
     std::atomic<bool> trails_{false};  ///< the last status has shown the consensus node below its engine
     std::atomic<std::uint64_t> judged_head_{0};  ///< at the last call of evidence_in()
+    std::atomic<L1Evidence::Time> next_comparison_{};
+    mutable std::mutex mutex_;
+    /// The last result of unsafe_head(), if the engine has that block but shows a replaced branch.
+    std::optional<conductor_block> beside_engine_;
 };
 
 }  // namespace admin

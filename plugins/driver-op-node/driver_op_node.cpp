@@ -65,8 +65,13 @@ public:
         // A slow status must not double the time of every post. It matters only if this one has been in vain.
         const auto digest = std::hash<std::string_view>{}(envelope);
         const bool repeats = std::exchange(last_posted_, digest) == digest;
-        const auto heads = read_heads(repeats ? admin::PartialCall{host_, call, 2}
-                                              : admin::PartialCall{host_, call, 2, admin::short_status_wait});
+        // The heads were read for the first post of a series. If the node stops importing, the series ends.
+        const bool in_series = !repeats && now() < series_until_;
+        series_until_ = {};
+        const auto heads =
+            in_series ? std::nullopt
+                      : read_heads(repeats ? admin::PartialCall{host_, call, 2}
+                                           : admin::PartialCall{host_, call, 2, admin::short_status_wait});
         // A killed engine loses its newest blocks. op-node keeps its head, and skips them when they are posted.
         if (heads && heads->node.number > heads->engine.number) {
             const std::string why = "the execution client has lost blocks that op-node has";
@@ -80,6 +85,7 @@ public:
             throw Failure(CONDUCTOR_REMOTE_ERROR, "op-node gets no block until it has found its head");
         const auto outcome = Driver::post_payload(call, envelope);
         if (heads) retry_queue(admin::PartialCall{host_, call, 2}, *heads);
+        series_until_ = now() + series_pause;
         return outcome;
     }
 
@@ -95,6 +101,7 @@ public:
 
 private:
     static constexpr std::chrono::seconds retry_pause{1};
+    static constexpr std::chrono::milliseconds series_pause{250};
 
     struct Heads {
         conductor_block node, engine;
@@ -118,9 +125,19 @@ private:
             std::exchange(posted_on_, admin::hash_of(heads.node)) == admin::hash_of(heads.node);
         if ((!repeated && heads.node.number == heads.engine.number) || now() < next_retry_) return;
         next_retry_ = now() + retry_pause;
-        Driver::post_payload(call, payload_at(call, heads.node.number));
+        Driver::post_payload(call, envelope_of_head(call, heads.node));
     } catch (const Failure& failure) {
         host_.log(CONDUCTOR_LOG_DEBUG, "failed to make op-node retry its queue", {{"err", failure.what()}});
+    }
+
+    // After a hard fork, a block that is read back from the engine may lack fields.
+    std::string envelope_of_head(const conductor_call& call, const conductor_block& head) {
+        try {
+            if (auto stored = stored_.envelope_of(call, head)) return *std::move(stored);
+        } catch (const Failure& failure) {
+            host_.log(CONDUCTOR_LOG_DEBUG, "reading op-node's head from its engine", {{"err", failure.what()}});
+        }
+        return payload_at(call, head.number);
     }
 
     // After a power failure op-geth has blocks above its head without their state. It calls them known, and
@@ -256,6 +273,7 @@ private:
     std::size_t last_posted_{0};
     Hash posted_on_{};  ///< op-node's head at the last post
     admin::ResetWatch::Time next_retry_{};
+    admin::ResetWatch::Time series_until_{};
     bool with_hash_{true};
     bool may_switch_{false};
 };

@@ -1,6 +1,7 @@
 #include "plugins/driver-op-node/l1_evidence.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace admin {
 
@@ -61,18 +62,30 @@ void L1Evidence::status_seen(Time asked, Time now, const SyncStatus& status) {
     if (replaced_origin_ && replaced_origin_ == status.origin) orphaned_head_ = hash_of(status.unsafe);
 }
 
+bool L1Evidence::origins_differ(bool differ) {
+    const std::scoped_lock lock{mutex_};
+    if (std::exchange(origins_differ_, differ) == differ) return false;
+    overruled_.reset();
+    return true;
+}
+
 // The cluster gives up published blocks on this answer. That the node is below its engine proves nothing,
 // however long it lasts: op-node fills a gap by letting its engine sync, and follows only when something
 // prompts it.
-bool L1Evidence::overrules(const SyncStatus& status, const conductor_block& next,
-                           const std::optional<L1Id>& origin, bool had_it) {
+bool L1Evidence::overrules(const SyncStatus& status, const conductor_block& next, std::optional<L1Block> origin,
+                           bool had_it) {
     const std::scoped_lock lock{mutex_};
+    if (origins_differ_) origin.reset();
     // A replaced origin drops whole epochs, so a node that stands inside one is behind.
-    if (origin && status.origin && origin->number != status.origin->number + 1) return false;
+    if (origin && status.origin && origin->id.number != status.origin->number + 1) return false;
+    // A block that replaces another one has a later slot. A node whose L1 is no newer than the origin may
+    // itself be stuck on the replaced branch.
+    const auto is_outdated = [&](const L1Block& tip) { return tip.timestamp_s <= origin->timestamp_s; };
+    if (origin && !tips_.empty() && std::ranges::all_of(tips_, is_outdated)) return false;
     const auto falls = std::max(hash_of(status.unsafe) == hash_of(fell_to_) ? falls_ : 0U, had_it ? 1U : 0U);
-    if (const auto canonical = origin ? is_canonical(*origin) : std::nullopt) {
+    if (const auto canonical = origin ? is_canonical(origin->id) : std::nullopt) {
         overruled_ = *canonical ? std::nullopt : std::optional{hash_of(next)};
-    } else if (falls >= (origin && forks_from(origin->number) ? 1U : 2U)) {
+    } else if (falls >= (origin && forks_from(origin->id.number) ? 1U : 2U)) {
         // No status has shown the new branch at the origin's height. But op-node leaves a block that its engine
         // has only after it has read another hash there. If no change of L1 was seen either, the node must take
         // the block once more and drop it again.
@@ -83,7 +96,7 @@ bool L1Evidence::overrules(const SyncStatus& status, const conductor_block& next
 
 bool L1Evidence::is_orphaned(const conductor::Hash& head) const {
     const std::scoped_lock lock{mutex_};
-    return orphaned_head_ == head;
+    return orphaned_head_ == head && !origins_differ_;
 }
 
 std::uint64_t L1Evidence::engine_head() const {

@@ -19,10 +19,14 @@ public:
     void engine_seen(Time now, std::optional<std::uint64_t> newest);
     void status_seen(Time asked, Time now, const SyncStatus& status);
 
+    /// Whether a block's first transaction, as it is read here, names another origin than the node does. Then
+    /// one of the two is wrong, and neither counts. Returns true if this has changed.
+    bool origins_differ(bool differ);
+
     /// Whether L1 has overruled `next`, the child of the node's head. `origin` is empty if that
     /// block's origin cannot be read. `had_it`: the node has left that block together with its engine.
     [[nodiscard]] bool overrules(const SyncStatus& status, const conductor_block& next,
-                                 const std::optional<L1Id>& origin, bool had_it = false);
+                                 std::optional<L1Block> origin, bool had_it = false);
     /// The block from which the node and its running engine have fallen to their present head.
     [[nodiscard]] std::optional<conductor_block> left_with_engine() const;
     /// The node is still at `head`, although its own L1 has replaced that block's origin.
@@ -50,6 +54,7 @@ private:
     std::optional<conductor_block> shared_;  ///< the last head of the node that its engine had too
     std::optional<conductor_block> left_;    ///< the one before it, if that was higher
     std::optional<conductor::Hash> overruled_;
+    bool origins_differ_{false};
     std::optional<L1Id> replaced_origin_;
     std::optional<conductor::Hash> orphaned_head_;
 };

@@ -34,7 +34,9 @@ Replayed replay_heads(const std::string& name) {
     std::string look;
     driver.world.http->answer = [&](const HttpCall& call) -> conductor::Result<HttpReply, HttpError> {
         const auto asks = [&](const char* word) { return call.body.find(word) != std::string_view::npos; };
-        const auto* block = asks("latest") ? "/latest" : "/next";
+        const bool of_own_head =
+            asks("RawTransaction") && asks(string_at(look, "/status/unsafe_l2/hash").c_str());
+        const auto* block = asks("latest") ? "/latest" : of_own_head ? "/status/unsafe_l2" : "/next";
         std::string result{json_slice(look, asks("syncStatus") ? "/status" : block).value_or("null")};
         if (result == "null") return HttpError{HttpError::Kind::unreachable, "connection refused"};
         if (asks("RawTransaction")) result = first_transaction_of(result);

@@ -37,7 +37,7 @@ TEST_CASE("a node below its engine has dropped blocks only if L1 has replaced th
           "[plugins][reorganisation]") {
     BundledDriver driver{GENERATE("op-node", "kona")};
     const bool replaced = GENERATE(false, true);
-    const Block l1_head{conductor::BlockNumber{4}, filled(0x44), filled(replaced ? 0xbb : 0xaa), 0};
+    const Block l1_head{conductor::BlockNumber{4}, filled(0x44), filled(replaced ? 0xbb : 0xaa), 48};
     driver.status_is(numbered(6), numbered(2), R"(,"head_l1":)" + BundledDriver::json_of(l1_head));
     driver.nodes.result(first_transaction, deposit_of_origin_3);
     driver.engine_gives(numbered(9));
@@ -96,6 +96,45 @@ TEST_CASE("a node that resets or is off its engine's chain gives no evidence", "
     }
     driver.engine_gives(numbered(7));
     CHECK(driver.failure(numbered(9)) == CONDUCTOR_REMOTE_ERROR);
+}
+
+TEST_CASE("a safe head counts although the engine shows the branch that it has replaced",
+          "[plugins][reorganisation]") {
+    BundledDriver driver;
+    const Block replacement{conductor::BlockNumber{6}, filled(0x66), filled(5), 106};
+    const bool engine_has_it = GENERATE(true, false);
+    driver.status_is(replacement, replacement);
+    driver.nodes.result("eth_getBlockByHash", engine_has_it ? BundledDriver::json_of(replacement) : "null");
+    for (const auto number : {9, 7, 6, 7, 6}) driver.engine_gives(numbered(static_cast<std::uint8_t>(number)));
+    const auto newest = driver.head();
+    CHECK(newest == (engine_has_it ? replacement : numbered(9)));
+    const auto found = driver.evidence(newest);
+    CHECK(found.settled == replacement);
+    CHECK_FALSE(found.head);
+}
+
+TEST_CASE("if a block names another origin than the node, neither is evidence", "[plugins][reorganisation]") {
+    BundledDriver driver;
+    const Block l1_head{conductor::BlockNumber{4}, filled(0x44), filled(0xbb), 48};
+    auto head = BundledDriver::json_of(numbered(6));
+    head.insert(head.size() - 1, R"(,"l1origin":{"number":2,"hash":")" + hex_of(filled(0x22)) + "\"}");
+    driver.nodes.result("optimism_syncStatus", R"({"unsafe_l2":)" + head + R"(,"safe_l2":)" +
+                                                   BundledDriver::json_of(numbered(2)) + R"(,"head_l1":)" +
+                                                   BundledDriver::json_of(l1_head) + "}");
+    driver.nodes.result(first_transaction, deposit_of_origin_3);  // for every block
+    driver.engine_gives(numbered(7));
+    CHECK_FALSE(driver.evidence(numbered(9)).head);
+    REQUIRE(driver.world.log->lines.size() == 1);
+    CHECK_THAT(driver.world.log->lines[0].message, Catch::Contains("another L1 origin"));
+}
+
+TEST_CASE("a node without admin_overrideLeader is not only told to enable its admin API", "[plugins]") {
+    BundledDriver driver;
+    driver.nodes.error("admin_overrideLeader", -32601, "the method admin_overrideLeader does not exist");
+    const auto result = driver.wait<conductor::control::Done>(
+        [](auto& host, auto done) { host.override_conductor(std::chrono::seconds{5}, std::move(done)); });
+    REQUIRE_FALSE(result);
+    CHECK_THAT(result.error().text, Catch::Contains("some nodes lack it"));
 }
 
 TEST_CASE("a safe head that is zero or above the newest block is not reported", "[plugins][reorganisation]") {

@@ -22,6 +22,13 @@ std::optional<conductor::Hash> StoredChain::hash_at(const conductor_call& call, 
     return read(call, number, {});
 }
 
+std::optional<std::string> StoredChain::envelope_of(const conductor_call& call,
+                                                    const conductor_block& block) const {
+    std::string envelope;
+    if (read(call, block.number, conductor::into(envelope)) != hash_of(block)) return std::nullopt;
+    return envelope;
+}
+
 std::optional<StoredChain::Block> StoredChain::block_at(const conductor_call& call, std::uint64_t number) {
     const std::scoped_lock lock{mutex_};
     const auto hash = hash_at(call, number);

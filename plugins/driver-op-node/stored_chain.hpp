@@ -14,7 +14,7 @@ class StoredChain {
 public:
     struct Block {
         conductor_block header{};  ///< without its timestamp
-        std::optional<L1Id> origin;
+        std::optional<L1Block> origin;
     };
     explicit StoredChain(const conductor::Host& host) : host_{host} {}
 
@@ -24,7 +24,11 @@ public:
     [[nodiscard]] bool has(const conductor_call& call, const conductor_block& block) const {
         return hash_at(call, block.number) == hash_of(block);
     }
-    /// Empty under the same condition. The last result is kept, because it costs a read of the whole block.
+    /// The JSON envelope of this block, as its node has committed it. Empty unless the log has it.
+    [[nodiscard]] std::optional<std::string> envelope_of(const conductor_call& call,
+                                                         const conductor_block& block) const;
+    /// Empty under the condition of hash_at(). The last result is kept, because it costs a read of the whole
+    /// block.
     [[nodiscard]] std::optional<Block> block_at(const conductor_call& call, std::uint64_t number);
 
 private:

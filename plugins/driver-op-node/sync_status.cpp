@@ -15,6 +15,12 @@ std::optional<L1Id> l1_id_at(const conductor::Json& json, const std::string& at)
     return std::nullopt;
 }
 
+std::uint64_t timestamp_at(const conductor::Json& json, const std::string& at) try {
+    return json.natural(at + "/timestamp");
+} catch (const conductor::Failure&) {
+    return 0;
+}
+
 /// Removes `bytes` bytes from the front of `hex`, or all that it has.
 std::string_view take_bytes(std::string_view& hex, std::uint64_t bytes) {
     const auto front = hex.substr(0, 2 * std::min<std::uint64_t>(bytes, hex.size()));
@@ -78,25 +84,30 @@ SyncStatus read_sync_status(const conductor::Json& json) {
     for (const std::string key : {"/head_l1", "/current_l1", "/safe_l1", "/finalized_l1"}) {
         const auto id = l1_id_at(json, key);
         if (id && json.kind(key + "/parentHash") == CONDUCTOR_JSON_STRING)
-            status.l1.push_back({*id, json.hash(key + "/parentHash")});
+            status.l1.push_back({*id, json.hash(key + "/parentHash"), timestamp_at(json, key)});
     }
     std::ranges::stable_sort(status.l1, std::greater{}, [](const L1Block& block) { return block.id.number; });
     return status;
 }
 
-// The call data is the eighth field of a deposit. In every format since Bedrock, the origin's number ends at
-// its byte 36, and the hash begins at byte 100.
-std::optional<L1Id> read_origin(std::string_view hex) {
+// The call data is the only long field of a deposit: the eighth, or Mantle's ninth. In every format since
+// Bedrock, the origin's number ends at its byte 36, and the hash begins at byte 100. Since Ecotone the
+// timestamp stands before the number. Bedrock has zeros there, and the timestamp ends at byte 68.
+std::optional<L1Block> read_origin(std::string_view hex) {
     if (take_bytes(hex, 2) != "0x7e") return std::nullopt;
     auto fields = take_item(hex);
-    for (int skipped = 0; skipped < 7; ++skipped) take_item(fields);
-    auto data = take_item(fields);
-    take_bytes(data, 28);
+    constexpr std::size_t digits_up_to_hash = 264;
+    std::string_view data;
+    while (!fields.empty() && data.size() < digits_up_to_hash) data = take_item(fields);
+    take_bytes(data, 20);
+    const auto packed_time = take_number(data, 8);
     const auto number = take_number(data, 8);
-    take_bytes(data, 64);
+    take_bytes(data, 24);
+    const auto bedrock_time = take_number(data, 8);
+    take_bytes(data, 32);
     const auto hash = conductor::hash_from_hex("0x" + std::string{take_bytes(data, 32)});
     if (!hash || *hash == conductor::Hash{}) return std::nullopt;
-    return L1Id{number, *hash};
+    return L1Block{{number, *hash}, {}, packed_time != 0 ? packed_time : bedrock_time};
 }
 
 }  // namespace admin

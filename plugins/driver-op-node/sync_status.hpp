@@ -17,7 +17,8 @@ struct L1Id {
 
 struct L1Block {
     L1Id id;
-    conductor::Hash parent{};
+    conductor::Hash parent{};  ///< zero if it is not known
+    std::uint64_t timestamp_s{0};
 };
 
 /// A result of optimism_syncStatus.
@@ -38,6 +39,6 @@ struct SyncStatus {
 /// Throws Failure if a head is missing. Facts about L1 that cannot be read are left out.
 [[nodiscard]] SyncStatus read_sync_status(const conductor::Json& json);
 /// The origin that a block's first transaction names. Empty unless `hex` is such a deposit.
-[[nodiscard]] std::optional<L1Id> read_origin(std::string_view hex);
+[[nodiscard]] std::optional<L1Block> read_origin(std::string_view hex);
 
 }  // namespace admin

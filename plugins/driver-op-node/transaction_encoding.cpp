@@ -12,8 +12,10 @@ namespace {
     throw conductor::Failure(CONDUCTOR_REMOTE_ERROR, std::string{name} + " is missing or malformed");
 }
 
-/// The elements of a valid JSON array, or the alternating keys and values of an object. The host's selector
-/// scans the whole text for each element, which is too slow for a block with thousands of transactions.
+}  // namespace
+
+// The host's selector scans the whole text for each element, which is too slow for a block with thousands of
+// transactions.
 std::vector<std::string_view> children(std::string_view json, char bracket, std::string_view name) {
     if (!json.starts_with(bracket)) malformed(name);
     constexpr std::string_view blanks = " \t\r\n";
@@ -37,6 +39,8 @@ std::vector<std::string_view> children(std::string_view json, char bracket, std:
     }
     return out;
 }
+
+namespace {
 
 /// The digits of the JSON string "0x…".
 std::string_view digits_of(std::string_view json, std::string_view name) {
@@ -151,11 +155,15 @@ std::string dynamic_fee(const Fields& tx, const std::string& extension) {
 }
 
 // Clients may omit `mint` and `isSystemTx` if they are zero. The flag is accepted as a boolean or a quantity.
+// Mantle has one more amount before the call data, and may have another after it.
 std::string deposit(const Fields& tx) {
     const auto mint = tx.has("mint") ? tx.number("mint") : rlp_string("");
     const bool system = tx.json("isSystemTx") == "true" || tx.json("isSystemTx") == "\"0x1\"";
+    const auto if_present = [&](std::string_view key) { return tx.has(key) ? tx.number(key) : ""; };
+    const auto before = tx.has("ethTxValue") && !tx.has("ethValue") ? rlp_string("") : if_present("ethValue");
     return rlp_list(tx.data("sourceHash") + tx.data("from") + tx.optional_data("to") + mint +
-                    tx.number("value") + tx.number("gas") + rlp_string(system ? "01" : "") + tx.data("input"));
+                    tx.number("value") + tx.number("gas") + rlp_string(system ? "01" : "") + before +
+                    tx.data("input") + if_present("ethTxValue"));
 }
 
 std::string encode(const Fields& tx) {

@@ -9,6 +9,11 @@
 
 namespace admin {
 
+/// The elements of a valid JSON array, or the alternating keys and values of an object, each as it is written.
+/// Throws REMOTE_ERROR with `name` unless the text begins with `bracket`.
+[[nodiscard]] std::vector<std::string_view> children(std::string_view json, char bracket,
+                                                     std::string_view name);
+
 /// `block` must be valid JSON: the result of eth_getBlockByNumber with full transactions. Returns each
 /// transaction as `0x…`. Throws REMOTE_ERROR for an unknown type and for a missing or malformed field.
 [[nodiscard]] std::vector<std::string> encode_transactions(std::string_view block);

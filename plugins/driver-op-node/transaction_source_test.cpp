@@ -8,7 +8,7 @@
 #include "core/conductor/payload/block_hash.hpp"
 #include "core/conductor/payload/transcode.hpp"
 #include "core/lib/base/json_view.hpp"
-#include "core/plugin/blocking_http.hpp"
+#include "core/plugin/services/blocking_http.hpp"
 #include "tests/unit/http/peer.hpp"
 #include "tests/unit/plugins/driver_fixture.hpp"
 
@@ -118,6 +118,23 @@ TEST_CASE("a payload built from a full block of op-geth has the hash of that blo
     const auto envelope = payload::envelope_from_json(*text, {});
     REQUIRE(envelope);
     CHECK(payload::check_block_hash(*envelope));
+    CHECK(envelope->unknown_keys.empty());
+}
+
+TEST_CASE("a block that is read back has Mantle's amounts, and the keys of a later fork",
+          "[plugins][read-back]") {
+    DriverFixture fixture{"driver-op-node", "io.conductord.op-node", {}};
+    auto block = recorded_full_block();
+    const std::string recorded_list{json::View::parse(block)["transactions"].raw()};
+    block.replace(
+        block.find(recorded_list), recorded_list.size(),
+        R"([{"type":"0x7e","sourceHash":"0x01","from":"0x02","to":"0x03","mint":"0x4","value":"0x5","gas":"0x6",)"
+        R"("ethValue":"0x7","input":"0x08","ethTxValue":"0x9"}],"slotNumber":"0x2a")");
+    fixture.nodes.result("eth_getBlockByNumber", block);
+    const auto text = fixture.payload_at(1);
+    REQUIRE(text);
+    CHECK(string_at(*text, "/executionPayload/transactions/0") == "0x7eca01020304050680070809");
+    CHECK(text->ends_with(R"(,"slotNumber":"0x2a"}})"));
 }
 
 TEST_CASE("if no source has the transactions, the error names each method and endpoint",

@@ -1,3 +1,5 @@
+#include <sys/statvfs.h>
+
 #include <filesystem>
 
 #include "tests/unit/plugin/host_fixture.hpp"
@@ -49,11 +51,17 @@ TEST_CASE("below warn_free a disk is degraded", "[plugins][health-disk]") {
 }
 
 TEST_CASE("below min_inodes a disk is unhealthy", "[plugins][health-disk]") {
-    Disk disk{{paths({"/"}), raw("min_free", "1B"), inodes(INT64_MAX)}};
-    if (disk.world.judge(*disk.instance).status == CheckStatus::healthy) {
-        WARN("the file system at / counts no inodes");
+    // Some file systems, such as Btrfs, count no inodes.
+    std::string path;
+    for (const auto* candidate : {"/dev/shm", "/"}) {
+        struct ::statvfs volume{};
+        if (::statvfs(candidate, &volume) == 0 && volume.f_files != 0) path = candidate;
+    }
+    if (path.empty()) {
+        WARN("skipped: the file systems at / and /dev/shm count no inodes");
         return;
     }
+    Disk disk{{paths({path}), raw("min_free", "1B"), inodes(INT64_MAX)}};
     CHECK(disk.judge().reason == "disk.inodes");
 }
 

@@ -125,9 +125,16 @@ TEST_CASE("a program that other users can modify is not run", "[plugins][health-
     ::chmod(folder.c_str(), 01777);  // sticky: other users cannot replace the file
     CHECK(program.judge().status == CheckStatus::healthy);
     ::chmod(folder.c_str(), 0700);
-    if (::geteuid() != 0) return;
+}
+
+TEST_CASE("a program of another user is not run", "[plugins][health-exec][root]") {
+    if (::geteuid() != 0) {
+        WARN("skipped: only root can give a file to another user");
+        return;
+    }
+    Program program{"exit 0"};
     REQUIRE(::chown(program.file.c_str(), 12345, 0) == 0);
-    finding = program.judge();
+    const auto finding = program.judge();
     CHECK(finding.detail.find("is owned by uid 12345; fix it with: chown root:root ") != std::string::npos);
 }
 

@@ -8,6 +8,7 @@ conductor_add_plugin(health-node-peers SOURCES node_peers.cpp)
 conductor_add_plugin(health-l1-age SOURCES l1_age.cpp)
 conductor_add_plugin(health-load SOURCES load.c)
 conductor_add_plugin(driver-memory SOURCES memory_driver.cpp)
+conductor_add_plugin(driver-rest SOURCES rest_driver.cpp)
 conductor_add_plugin(transfer-preferred SOURCES preferred.cpp)
 conductor_add_plugin(profile-devnet SOURCES devnet.cpp)
 

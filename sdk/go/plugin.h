@@ -174,7 +174,8 @@ typedef struct conductor_reorganisation {
      * which the node would build. It is the newest block itself if the node has already forgotten the dropped
      * ones. A node that has lost blocks, or has not reached them, sets nothing. */
     conductor_block head;
-    /* The newest block that the protocol itself has derived, if it is known and not above the newest block. */
+    /* The newest block that the protocol itself has derived, if it is known and not above the newest block. Set
+     * it also if the execution layer shows another branch. */
     conductor_block settled;
 } conductor_reorganisation;
 

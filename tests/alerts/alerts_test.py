@@ -2,6 +2,7 @@
 """Evaluates the packaged alert rules with promtool. Each case changes the scrapes of a healthy cluster at minute 5
 and lists all alerts that fire afterwards."""
 import json
+import re
 import subprocess
 import tempfile
 import unittest
@@ -14,9 +15,9 @@ LEADS = {"leader": 1, "active": 1}
 DEAD = dict.fromkeys(FOLLOWER)  # a failed scrape marks every series of the target as stale
 
 
-def series(name, instance, before, after, labels=""):
+def series(name, instance, before, after, labels="", job="pods"):
     later = "stale" if after is None else f"{after}x120"
-    return {"series": f'{name}{{job="pods",instance="{instance}"{labels}}}', "values": f"{before}x19 {later}"}
+    return {"series": f'{name}{{job="{job}",instance="{instance}"{labels}}}', "values": f"{before}x19 {later}"}
 
 
 class Alerts(unittest.TestCase):
@@ -39,6 +40,29 @@ class Alerts(unittest.TestCase):
             file.flush()
             done = subprocess.run(["promtool", "test", "rules", file.name], capture_output=True, text=True, timeout=120)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+
+    def test_a_second_cluster_neither_hides_nor_raises_an_alert(self):
+        def testnet(before, after):
+            return [series(name, member, value, after.get(name, value), job="testnet")
+                    for member, values in before.items() for name, value in values.items()]
+        prefixed = {member: {f"op_conductor_{name}": value for name, value in values.items()}
+                    for member, values in {"x": FOLLOWER | LEADS | {"unsafe_head_age_seconds": 1}, "y": FOLLOWER}.items()}
+        sound = testnet(prefixed, {})
+        modes = [series("op_conductor_lock_mode", member, 1, 1, f',option="tls.mode",mode="{mode}"', job) | {"values": "1x300"}
+                 for member, mode, job in (("a", "require", "pods"), ("x", "off", "testnet"))]
+        self.expect({}, [], extra=sound)
+        self.expect({}, ["NoLeader", "NoActiveSequencer"], minutes=[61], extra=modes)  # the other series have ended by then
+        self.expect(dict.fromkeys("abc", DEAD), ["NoLeader", "NoActiveSequencer", *(f"ConductorDown@{m}" for m in "abc")], extra=sound)
+        self.expect(dict.fromkeys("bc", {"paused": 1}), ["NoStandby"], minutes=[11], extra=sound)
+        self.expect({}, ["UnsafeHeadOld"], extra=[*sound, series("op_conductor_unsafe_head_age_seconds", "a", 1, 60)])
+
+    def test_no_rule_and_no_panel_adds_up_two_clusters(self):
+        self.assertEqual(re.findall(r"\b(?:sum|count|min|max|avg)(?:\(| by \((?!job\b)).*", RULES.read_text()), [])
+        dashboard = json.loads(RULES.with_name("conductord.json").read_text())
+        job = next(variable for variable in dashboard["templating"]["list"] if variable["name"] == "job")
+        self.assertEqual((job["multi"], job["includeAll"]), (False, False))
+        for expression in (target["expr"] for panel in dashboard["panels"] for target in panel.get("targets", [])):
+            self.assertEqual(expression.count("op_conductor_"), expression.count('{job=~"$job"'), expression)
 
     def test_a_dead_member_is_named_within_a_minute(self):
         self.expect({"c": DEAD}, ["ConductorDown@c"])
@@ -69,6 +93,10 @@ class Alerts(unittest.TestCase):
 
     def test_blocks_that_are_not_stored(self):
         self.expect({"a": {"unstored_publishing": 1}}, ["BlocksNotStored@a"])
+
+    def test_only_a_payload_that_cannot_work_raises_an_alert(self):
+        for result, alerts in (("unknown_layout", ["PayloadLayoutUnknown@a"]), ("wrong_hash", ["BlockHashWrong@a"]), ("not_checked", [])):
+            self.expect({}, alerts, minutes=[6], extra=[series("op_conductor_payload_checks_total", "a", 0, 1, f',result="{result}"')])
 
     def test_a_head_that_no_node_has(self):
         self.expect({}, ["ReplicatedHeadLost@a"], extra=[series("op_conductor_stranded", m, 0, int(m == "a")) for m in "abc"])

@@ -57,10 +57,11 @@ std::vector<std::string> layers() {
     return found;
 }
 
-// "core/lib/raft/wire/entry.hpp" is of lib/raft/wire, "core/plugin/note.hpp" of plugin. Empty outside of core.
+// "core/lib/raft/wire/entry.hpp" is of lib/raft/wire, "core/daemon/node/node_port.hpp" of daemon. Empty outside
+// of core.
 std::string module_of(const std::string& path) {
     const auto found =
-        conductor::pattern::matches(path, "^core/(lib/raft/[a-z_]+|plugin|daemon|[a-z_]+/[a-z_]+|[a-z_]+)/");
+        conductor::pattern::matches(path, "^core/(lib/raft/[a-z_]+|daemon|[a-z_]+/[a-z_]+|[a-z_]+)/");
     return found.empty() ? std::string{} : found.front().group;
 }
 
@@ -108,8 +109,9 @@ TEST_CASE("a module of core includes only the modules of its row in docs/archite
             const auto to = module_of(included_by(line));
             if (to.empty() || to == from) continue;
             ++includes;
-            if (!module.may_include_all && !module.may_include.contains(name_of(to)))
-                wrong.push_back(file.path + ": " + line);
+            const bool listed = module.may_include.contains(name_of(to)) ||
+                                (layer_of(to) == "plugin" && module.may_include.contains("plugin"));
+            if (!module.may_include_all && !listed) wrong.push_back(file.path + ": " + line);
         }
     }
     CAPTURE(wrong);

@@ -21,10 +21,3 @@ if(TARGET conductord)
   target_compile_definitions(bench_group PRIVATE CONDUCTOR_SLOW_FLUSH_LIBRARY="$<TARGET_FILE:slow_flush>")
   add_dependencies(bench_group simnode slow_flush call_trace)
 endif()
-
-# The verdicts of the pairs need no cluster, so ctest checks them.
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
-add_test(NAME pair_results COMMAND ${CMAKE_COMMAND} -E env CONDUCTOR_BIN=$<TARGET_FILE_DIR:simnode>
-  PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/support:${PROJECT_SOURCE_DIR}/tests/integration/conductorctl
-  ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/pair_results_test.py)
-set_tests_properties(pair_results PROPERTIES LABELS integration)

@@ -14,7 +14,7 @@ from pathlib import Path
 import common_faults
 import pair_faults
 import plugin_faults
-from hosts import Hosts, eventually
+from rig.hosts import Hosts, eventually
 
 BLOCK_MS = 200
 # Must and aim, in seconds. A silent node counts as dead after 2 s. An idle one answers, so only

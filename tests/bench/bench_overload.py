@@ -10,9 +10,9 @@ import socket
 import sys
 import time
 
-import overloads
-from hosts import Hosts
-from overloads import COMMIT, MIB, Crowd, call, exchange, request
+from rig import overloads
+from rig.hosts import Hosts
+from rig.overloads import COMMIT, MIB, Crowd, call, exchange, request
 
 SECONDS = 1 if "--short" in sys.argv else 8
 BLOCK_MS = 500

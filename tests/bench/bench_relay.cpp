@@ -155,10 +155,11 @@ struct Load {
 class Run {
 public:
     explicit Run(const std::filesystem::path& program)
-        : sites_{{program,
-                  std::filesystem::path{daemon_program()}.parent_path() / "simnode",
-                  "bench-relay",
-                  {{"OP_CONDUCTOR_ROLLUPBOOST_WS_URL", builder_.url()}}}} {
+        : sites_{{.conductord = program,
+                  .simnode = std::filesystem::path{daemon_program()}.parent_path() / "simnode",
+                  .name = "bench-relay",
+                  .environment = {{"OP_CONDUCTOR_ROLLUPBOOST_WS_URL", builder_.url()}},
+                  .timeouts = Timeouts::product}} {
         const auto rollup = sites_.work() / "rollup.json";  // op-conductor does not start without it
         std::ofstream{rollup} << result_of(sites_.at(0).node.cl("optimism_rollupConfig"));
         for (std::size_t i = 0; i < ports_.size(); ++i) {

@@ -35,14 +35,14 @@ static void record(enum TracedKind kind, int descriptor, long bytes, double begi
             (struct TracedCall){kind, getpid(), gettid(), descriptor, bytes, begin_ms, now_ms()};
 }
 
-#define TRACE(kind, type, name, parameters, arguments)                 \
-    type name parameters {                                             \
-        static _Thread_local type(*real) parameters;                   \
-        if (!real) real = (type(*) parameters)dlsym(RTLD_NEXT, #name); \
-        const double begin_ms = now_ms();                              \
-        const type result = real arguments;                            \
-        if (result >= 0) record(kind, fd, result, begin_ms);           \
-        return result;                                                 \
+#define TRACE(kind, type, name, parameters, arguments)               \
+    type name parameters {                                           \
+        static _Thread_local __typeof__(&(name)) real;               \
+        if (!real) real = (__typeof__(real))dlsym(RTLD_NEXT, #name); \
+        const double begin_ms = now_ms();                            \
+        const type result = real arguments;                          \
+        if (result >= 0) record(kind, fd, result, begin_ms);         \
+        return result;                                               \
     }
 
 TRACE(traced_receive, ssize_t, recv, (int fd, void* data, size_t size, int flags), (fd, data, size, flags))

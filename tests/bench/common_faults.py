@@ -17,9 +17,9 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from harness import reserve_port
-from hosts import Host, Hosts, eventually
-from namespaces import leave_the_real_network
+from rig.harness import reserve_port
+from rig.hosts import Host, Hosts, eventually
+from rig.namespaces import leave_the_real_network
 
 BLOCK_S = 0.2
 TRIES = 20
@@ -239,12 +239,35 @@ def short_lease(op_conductor: Path | None) -> list[Figure]:
         return [Figure(f"s; {slow:.2f} s with the default lease", fast, 0.35, 0.25)]
 
 
+def catching_up(op_conductor: Path | None) -> list[Figure]:
+    """A standby lacks 300 blocks and gets no gossip. Each call to its node takes 50 ms."""
+    if op_conductor:
+        return []  # it feeds no standby
+    with cluster(None) as hosts:
+        standby = next(host for host in hosts.all if host is not hosts.leader())
+
+        def deficit() -> int:
+            return len(hosts.published()) - standby.sim("status")["head"]["number"]
+
+        standby.call("conductor_pause")
+        standby.sim("lag", True)
+        for port in ("cl", "el"):
+            standby.sim("latency", port, 50)
+        time.sleep(300 * BLOCK_S)
+        before, began = deficit(), time.monotonic()
+        standby.call("conductor_resume")
+        time.sleep(15)
+        gain = (before - deficit()) / (time.monotonic() - began)
+        return [Figure(f"s to gain a block; {gain:.1f} blocks a second", 1 / gain if gain > 0 else math.inf, 0.1, 0.01)]
+
+
 Rows = list[tuple[str, Callable[[Path | None], list[Figure]]]]
 ROWS: Rows = [
     ("power failure, nodes 100 blocks short", power_failure),
     ("no node builds for 30 s, then a standby", outage),
     ("all builders down", builders_down),
     ("both standbys import nothing", standbys_import_nothing),
+    ("a standby catches up", catching_up),
     ("all conductors stall for 0.55 s", lambda program: stalls(program, 0.55)),
     ("all conductors stall for 2 s", lambda program: stalls(program, 2)),
     ("the leader stalls for 0.4 s", lambda program: stalls(program, 0.4, only_leader=True)),

@@ -39,7 +39,8 @@ SitesSetup setup_of(const std::string& name, const ClusterPlan& plan) {
             .environment = environment,
             .node_flags = plan.node_flags,
             .size = plan.size,
-            .token = plan.token};
+            .token = plan.token,
+            .timeouts = Timeouts::product};
 }
 
 }  // namespace

@@ -9,6 +9,7 @@
 #include <thread>
 #include <utility>
 
+#include "core/conductor/payload/transcode.hpp"
 #include "tests/bench/group_cases.hpp"
 #include "tests/bench/group_cluster.hpp"
 #include "tests/bench/group_floor.hpp"
@@ -194,6 +195,24 @@ void measure_commits(Contenders& all, const std::string& log, const CaseOptions&
     print_table(rows);
 }
 
+void measure_unknown_keys(Cluster& cluster, const CaseOptions& options, Results& results) {
+    const auto ordinary = block_of(600'000);
+    auto forked = block_of(500'000);
+    auto json = payload::envelope_to_json(forked.envelope);
+    json.insert(json.size() - 2,
+                R"(,"blockAccessList":"0x)" + std::string(200'000, 'c') + R"(","slotNumber":"0x1")");
+    forked.envelope = *payload::envelope_from_json(json);
+    const auto leader = cluster.leader();
+    Series of_ordinary, of_forked;
+    const std::vector<Route> routes{{&of_ordinary, [&] { return cluster.commit(leader, ordinary); }},
+                                    {&of_forked, [&] { return cluster.commit(leader, forked); }}};
+    for (int round = 0; round < rounds_of(options, 7); ++round)
+        run_round(routes, ordinary, 40, options.back_to_back);
+    print(Row{"group commit", "json 0.5MB + 0.1MB unknown", of_forked, of_ordinary});
+    results.add({"0.5MB with 0.1MB of unknown keys, p50 against 0.6MB", "x",
+                 of_forked.p50() / of_ordinary.p50(), 1.3, 1.2});
+}
+
 double commits_per_second(Cluster& cluster, int clients, double seconds) {
     const auto leader = cluster.leader();
     // All clients send the same height: a payload that is not newer is stored too. Their bytes differ, because
@@ -242,6 +261,7 @@ void commit_case(const CaseOptions& options, Results& results) {
     Contenders all{options, short_log()};
     all.warm_up(options.scale);
     measure_commits(all, "", options, results);
+    measure_unknown_keys(all.ours, options, results);
 }
 
 // A new log: each segment is written for the first time, while the next spares are being prepared.

@@ -10,9 +10,9 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
-from harness import BIN, RpcError, rpc
-from hosts import Host, Hosts
-from namespaces import leave_the_real_network
+from rig.harness import BIN, RpcError, rpc
+from rig.hosts import Host, Hosts
+from rig.namespaces import leave_the_real_network
 
 ADDRESSES = ("RAFT_SERVER_ID", "RAFT_STORAGE_DIR", "CONSENSUS_ADDR", "CONSENSUS_PORT", "CONSENSUS_ADVERTISED", "RPC_ADDR", "RPC_PORT",
              "NODE_RPC", "EXECUTION_RPC")

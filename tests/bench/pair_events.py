@@ -7,9 +7,9 @@ import itertools
 from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
-from distance import move_apart
-from harness import RpcError
-from hosts import Host
+from rig.distance import move_apart
+from rig.harness import RpcError
+from rig.hosts import Host
 from pair_cluster import Cluster
 
 HEAVY_EVERY = 6

@@ -7,8 +7,8 @@ import collections
 import os
 from pathlib import Path
 
-from harness import ROOT
-from hosts import PRODUCT
+from rig.harness import ROOT
+from rig.hosts import PRODUCT
 from pair_events import CELLS, Cell
 from pair_pool import Pool, build_of
 from pair_results import OURS, SIDES, THEIRS, Results, matches, undocumented_exceptions

@@ -5,13 +5,16 @@ import math
 from pathlib import Path
 from typing import NamedTuple
 
-from harness import ROOT
+from rig.harness import ROOT
 from pair_events import BLOCK_S, Cell
 
 OURS, THEIRS = SIDES = ("conductord", "op-conductor")
 # The cells in which conductord may have a longer gap or more lag than op-conductor: a pattern as for --cell, and the
 # reason. docs/divergence.md must have that reason word for word.
-EXCEPTIONS: dict[str, str] = {}
+EXCEPTIONS: dict[str, str] = {
+    "200ms/node-1500ms-standbys/peers-lost":
+        "op-conductor is faster only if its health check comes before a second block is lost; otherwise its chain stops",
+}
 LONGEST_GAP_S = {Cell("2s", "quiet", f"{part}-{fault}"): seconds
                  for part in ("conductor", "node", "engine") for fault, seconds in (("killed", 4), ("frozen", 6))}
 

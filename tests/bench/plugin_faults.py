@@ -12,10 +12,10 @@ import time
 from pathlib import Path
 
 from common_faults import TRIES, Figure, cluster, failover, first_block, term
-from harness import ROOT, fetch
-from languages import GO, RUST
-from outside import build_plugins, run
-from plugin_hosts import children, faulty
+from rig.harness import ROOT, fetch
+from rig.languages import GO, RUST
+from rig.outside import build_plugins, run
+from rig.plugin_hosts import children, faulty
 
 BUGS = ("crash", "spin", "hang", "exit", "memory", "descriptors", "zombies", "strays", "fat-helpers")
 COPIES = [f"org.example.fault{number}" for number in range(4)]

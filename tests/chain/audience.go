@@ -33,10 +33,14 @@ func (c *Cluster) watchEngines() *Audience {
 	if len(c.outsiders) > 0 {
 		watched = c.outsiders
 	}
-	for _, h := range watched {
-		c.testbed.repeat(200*time.Millisecond, func() { a.poll(h) })
-	}
+	a.watch(watched)
 	return a
+}
+
+func (a *Audience) watch(hosts []*Host) {
+	for _, h := range hosts {
+		h.testbed.repeat(200*time.Millisecond, func() { a.poll(h) })
+	}
 }
 
 // poll takes a new head only together with all its ancestors, so that every known block leads back to genesis.

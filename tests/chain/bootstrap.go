@@ -28,9 +28,11 @@ func (c *Cluster) awaitPresent() {
 	c.testbed.await("the chain to reach the present", timeLimit, func() bool { return c.ageOfHead() < 2*c.testbed.blockTime })
 }
 
+const bootstrapFlag = "OP_CONDUCTOR_RAFT_BOOTSTRAP=true"
+
 func (c *Cluster) startFounder(paused bool) *Host {
 	founder := c.hosts[0]
-	founder.startConductor(paused, "OP_CONDUCTOR_RAFT_BOOTSTRAP=true")
+	founder.startConductor(paused, bootstrapFlag)
 	for _, h := range c.others(founder) {
 		h.startConductor(paused)
 	}

@@ -42,6 +42,7 @@ func allEvents(seeds []uint64) []Event {
 		event("host-frozen", leaderFreezes(lostHost)),
 		event("node-resets", (*Trial).resetLeadersNode),
 		event("peerless-after-restarts", (*Trial).isolateLeaderAfterRestarts, withOutsider),
+		event("founder-emptied", (*Trial).emptyFounder),
 		event("all-conductors-killed", allLose(lostConductor)),
 		event("all-engines-killed", allLose(lostEngine), lazyEngines),
 		event("unpeered-engine-killed", (*Trial).killStandbysEngine, lazyEngines, unpeeredEngines),
@@ -66,7 +67,9 @@ func allEvents(seeds []uint64) []Event {
 		event("slow-every-sixth", (*Trial).slowEverySixthBlock, builtInNetwork),
 		event("slow-leader", (*Trial).slowLeader),
 		event("busy-node-killed", (*Trial).killNodeOfBusyEngines, withEngineRPCLinks),
-		event("busy-slow-block", (*Trial).slowBlockOnBusyEngine, withEngineRPCLinks),
+		event("busy-slow-block", slowBlockOnBusyEngine(busyAnswer), withEngineRPCLinks),
+		event("crowded-heavy-block", slowBlockOnBusyEngine(crowdedAnswer), withEngineRPCLinks),
+		event("ports-failing", (*Trial).lateBlockBehindFailingPorts, withEngineRPCLinks),
 
 		event("reorg-one-block", l1Replaces(1), unhurriedL1),
 		event("reorg-deep", l1Replaces(3), unhurriedL1),
@@ -77,6 +80,7 @@ func allEvents(seeds []uint64) []Event {
 		event("reorg-failover-later", reorgAndFailover(1), unhurriedL1),
 		event("reorg-node-frozen", (*Trial).reorgWithFrozenLeader, unhurriedL1),
 		event("reorg-window", (*Trial).reorgByWindow, expiringWindow(8)),
+		event("standbys-stuck-l1", (*Trial).standbysOnReplacedL1, unhurriedL1, withOutsider),
 
 		event("light-mode", (*Trial).lightMode, lightNodes, unhurriedL1),
 		event("light-engines-killed", (*Trial).killEnginesInLightMode, lightNodes, lazyEngines),

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"os"
 	"slices"
 	"syscall"
 	"time"
@@ -50,6 +51,25 @@ func (t *Trial) crash(loss Loss, hosts ...*Host) {
 	report("  the engine of %s has %d of %d blocks", hosts[0].id, hosts[0].height(), height)
 	t.revive(hosts...)
 	t.repaired = time.Now()
+}
+
+// emptyFounder tempts a conductor to found a second cluster, beside a node that still sequences.
+func (t *Trial) emptyFounder() {
+	t.holdBatches()
+	founder := t.hosts[0]
+	t.lead(founder)
+	t.testbed.repeat(t.testbed.blockTime/2, func() { founder.fill(5, 100) }) // from equal pools, two sequencers would build equal blocks
+	t.awaitBlocks(1)
+	t.afterBlock()
+	t.lose(lostConductor, founder)
+	if err := os.RemoveAll(founder.raftFolder()); err != nil {
+		fail("%v", err)
+	}
+	founder.startConductor(false, bootstrapFlag)
+	report("the conductor of %s is back with an empty directory and the bootstrap flag", founder.id)
+	t.testbed.watch(t.testbed.unsafeInterval)
+	t.demand(!founder.leads() || !slices.ContainsFunc(t.others(founder), (*Host).leads), "two members lead")
+	t.settles()
 }
 
 func (t *Trial) killLeadersEngine() {

@@ -1,8 +1,11 @@
 package main
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
-// The events in which the protocol drops published blocks.
+// The events in which the protocol drops published blocks, or seems to.
 
 // unhurriedL1 leaves time for an L1 block to become an origin before the next one comes.
 func unhurriedL1(s *Setup) { s.l1Period = 5 * time.Second }
@@ -69,4 +72,46 @@ func (t *Trial) reorgByWindow() {
 		}
 		t.recovers()
 	})
+}
+
+// standbysOnReplacedL1 lets a majority of the nodes contradict the origin of a sound block that they have never had.
+func (t *Trial) standbysOnReplacedL1() {
+	t.holdBatches()
+	t.audience.watch(t.hosts) // the outsider only keeps the leader's peer count up, and would not see a fork
+	leader := t.sequencer()
+	sound, stuck := append([]*Host{leader}, t.outsiders...), t.others(leader)
+	orphan := t.strandOnOrphan(stuck, sound)
+	t.testbed.await("the new branch of L1", timeLimit, func() bool { return t.l1.hashAt(orphan) != "" })
+	t.splitGossip(stuck, sound, func() {
+		report("the standbys lose gossip")
+		t.testbed.await("an origin on the new branch", timeLimit, func() bool { return t.audience.head().origin.Number >= orphan })
+		t.testbed.watch(3 * t.testbed.blockTime) // any longer, and the lost gossip alone could cause a handover
+	})
+	t.recovers()
+}
+
+// strandOnOrphan shows the next block of L1 only to the stuck nodes, cuts them off from L1, and removes that block.
+// It returns the block's number.
+func (t *Trial) strandOnOrphan(stuck, sound []*Host) uint64 {
+	awaitHead := func(hosts []*Host, number uint64) {
+		t.testbed.await("the nodes to see a block of L1", timeLimit, func() bool {
+			return !slices.ContainsFunc(hosts, func(h *Host) bool {
+				status, _ := h.syncStatus()
+				return status.HeadL1.Number < number
+			})
+		})
+	}
+	common := uint64(t.l1.newest().Number) + 1
+	awaitHead(sound, common)
+	for _, h := range sound {
+		h.toL1.cut()
+		defer h.toL1.restore()
+	}
+	awaitHead(stuck, common+1)
+	for _, h := range stuck {
+		h.toL1.cut()
+	}
+	t.l1.rewindTo(common)
+	report("L1 removes block %d, at which the standbys are stuck", common+1)
+	return common + 1
 }

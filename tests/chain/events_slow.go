@@ -85,8 +85,11 @@ func (t *Trial) slowEverySixthBlock() {
 	t.demand(elections == 0, "%d elections for slow blocks", elections)
 }
 
-// busyAnswer is the time that a busy engine needs to answer its conductor.
-const busyAnswer = 200 * time.Millisecond
+// The times that an engine needs to answer its conductor.
+const (
+	busyAnswer    = 200 * time.Millisecond
+	crowdedAnswer = 4 * time.Second // long enough to look like a frozen engine
+)
 
 func (t *Trial) killNodeOfBusyEngines() {
 	for _, h := range t.hosts {
@@ -98,18 +101,36 @@ func (t *Trial) killNodeOfBusyEngines() {
 }
 
 // slowBlockOnBusyEngine makes only the engine that builds busy, so each leader looks worse than its standbys.
-func (t *Trial) slowBlockOnBusyEngine() {
-	due := t.delayBlock(0, 6*time.Second)
-	busy := t.hosts[0]
-	busy.toEngineRPC.slow(busyAnswer)
-	t.testbed.await("the slow block", 2*t.patience, func() bool {
-		if leader := t.leaderOtherThan(nil); leader != busy {
-			busy.toEngineRPC.restore()
-			leader.toEngineRPC.slow(busyAnswer)
-			busy = leader
-		}
-		return !t.audience.head().due.Before(due)
-	})
+func slowBlockOnBusyEngine(answer time.Duration) func(*Trial) {
+	return func(t *Trial) {
+		due := t.delayBlock(0, 6*time.Second)
+		busy := t.hosts[0]
+		busy.toEngineRPC.slow(answer)
+		t.testbed.await("the slow block", 2*t.patience, func() bool {
+			if leader := t.leaderOtherThan(nil); leader != busy {
+				busy.toEngineRPC.restore()
+				leader.toEngineRPC.slow(answer)
+				busy = leader
+			}
+			return !t.audience.head().due.Before(due)
+		})
+		t.recovers()
+	}
+}
+
+// lateBlockBehindFailingPorts tempts the leader to stop its working sequencer, although no conductor could start another.
+// The standbys' ports fail later, so their last answers are newer than the leader's.
+func (t *Trial) lateBlockBehindFailingPorts() {
+	t.holdBatches()
+	leader := t.sequencer()
+	leader.toEngineRPC.refuse()
+	t.testbed.watch(t.testbed.blockTime)
+	for _, h := range t.others(leader) {
+		h.toEngineRPC.refuse()
+	}
+	report("all engines answer their conductors with HTTP 429")
+	due := t.delayBlock(2, t.testbed.blockTime+600*time.Millisecond)
+	t.testbed.watch(time.Until(due.Add(t.testbed.blockTime)))
 	t.recovers()
 }
 

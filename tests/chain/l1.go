@@ -27,6 +27,10 @@ func (l L1) hashAt(number uint64) string {
 
 func (l L1) has(block BlockID) bool { return l.hashAt(block.Number) == block.Hash }
 
+func (l L1) rewindTo(number uint64) {
+	mustCall[any](string(l), "debug_setHead", fmt.Sprintf("%#x", number))
+}
+
 // originOf reads the L1 origin from a block's first transaction, in hexadecimal. That transaction ends with the data of
 // setL1BlockValuesIsthmus, which has fields of fixed sizes.
 func originOf(deposit string) BlockID {
@@ -59,7 +63,7 @@ func (c *Cluster) replaceL1Blocks(depth uint64) (removed []string) {
 	for number := last + 1; number <= uint64(head.Number); number++ {
 		removed = append(removed, c.l1.hashAt(number))
 	}
-	mustCall[any](string(c.l1), "debug_setHead", fmt.Sprintf("%#x", last))
+	c.l1.rewindTo(last)
 	report("  L1 goes back from block %d to %d", head.Number, last)
 	return removed
 }

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// Link is an HTTP proxy between two programs. The test can delay its responses, or cut it.
+// Link is an HTTP proxy between two programs. The test can delay its responses, make it refuse requests, or cut it.
 type Link struct {
 	url, target string
 	inspect     func(request, response []byte) // if not nil, it runs before the caller gets the response
@@ -24,6 +24,7 @@ type LinkFault struct {
 	words   []string
 	delay   time.Duration // of the response; the target gets the request at once
 	severed bool
+	refused bool // with HTTP 429
 }
 
 // These words select op-node's calls to its engine.
@@ -56,6 +57,8 @@ func (l *Link) slow(delay time.Duration, words ...string) {
 
 func (l *Link) cut(words ...string) { l.add(LinkFault{words: words, severed: true}) }
 
+func (l *Link) refuse() { l.add(LinkFault{refused: true}) }
+
 func (l *Link) add(fault LinkFault) {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
@@ -76,25 +79,29 @@ func (c *Cluster) restoreLinks() {
 	}
 }
 
-func (l *Link) faultOf(request []byte) (delay time.Duration, severed bool) {
+func (l *Link) faultOf(request []byte) (all LinkFault) {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
 	for _, fault := range l.faults {
 		if !slices.ContainsFunc(fault.words, func(word string) bool { return !bytes.Contains(request, []byte(word)) }) {
-			delay, severed = max(delay, fault.delay), severed || fault.severed
+			all = LinkFault{delay: max(all.delay, fault.delay), severed: all.severed || fault.severed, refused: all.refused || fault.refused}
 		}
 	}
-	return delay, severed
+	return all
 }
 
 // ServeHTTP closes the connection after any error, as a killed target would.
 func (l *Link) ServeHTTP(out http.ResponseWriter, in *http.Request) {
 	request, err := io.ReadAll(in.Body)
-	delay, severed := l.faultOf(request)
-	if err != nil || severed {
+	fault := l.faultOf(request)
+	if err != nil || fault.severed {
 		panic(http.ErrAbortHandler)
 	}
-	due := time.After(delay)
+	if fault.refused {
+		http.Error(out, "too many requests", http.StatusTooManyRequests)
+		return
+	}
+	due := time.After(fault.delay)
 	onward, _ := http.NewRequestWithContext(in.Context(), in.Method, l.target, bytes.NewReader(request))
 	onward.Header.Set("Content-Type", "application/json")
 	onward.Header["Authorization"] = in.Header["Authorization"] // only what op-node has sent

@@ -46,13 +46,33 @@ func (h *Host) peerID() string {
 	return mustCall[struct{ PeerID string }](h.nodeURL(), "opp2p_self").PeerID
 }
 
+func (h *Host) blockPeer(other *Host) {
+	peer := other.peerID()
+	mustCall[any](h.nodeURL(), "opp2p_disconnectPeer", peer) // it also unblocks the peer, so it comes first
+	mustCall[any](h.nodeURL(), "opp2p_blockPeer", peer)
+}
+
+// splitGossip keeps the op-nodes of two groups apart for a while.
+func (c *Cluster) splitGossip(one, other []*Host, meanwhile func()) {
+	for _, h := range one {
+		for _, peer := range other {
+			h.blockPeer(peer)
+		}
+	}
+	meanwhile()
+	for _, h := range one {
+		for _, peer := range other {
+			mustCall[any](h.nodeURL(), "opp2p_unblockPeer", peer.peerID())
+		}
+	}
+	c.connect()
+}
+
 // isolate takes all peers from the host's op-node for good.
 func (c *Cluster) isolate(h *Host) {
 	for _, other := range c.mesh() {
 		if other != h {
-			peer := other.peerID()
-			mustCall[any](h.nodeURL(), "opp2p_disconnectPeer", peer) // it also unblocks the peer, so it comes first
-			mustCall[any](h.nodeURL(), "opp2p_blockPeer", peer)
+			h.blockPeer(other)
 		}
 	}
 	c.testbed.await(h.id+" to have no peers", timeLimit, func() bool {

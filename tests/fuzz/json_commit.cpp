@@ -45,6 +45,7 @@ std::optional<Envelope> check_exact(std::string_view text) {
     const auto again = envelope_from_json(envelope_to_json(*loose));
     CONDUCTOR_CHECK(again);
     CONDUCTOR_CHECK(again->ssz == loose->ssz);
+    CONDUCTOR_CHECK(envelope_to_json(*again) == envelope_to_json(*loose));
     (void)block_hash(*loose);
     if (!strict) return std::nullopt;
     return *strict;
@@ -65,6 +66,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     if (fast) {
         CONDUCTOR_CHECK(exact);
         CONDUCTOR_CHECK(exact->ssz == fast->envelope.ssz);
+        CONDUCTOR_CHECK(exact->unknown_keys == fast->envelope.unknown_keys);
     }
     return 0;
 }

@@ -1,21 +1,19 @@
 // Reads the input as each file that has no fuzzer of its own: cluster file, the monitor's YAML, env file,
 // rollup.json and network profile. Each reader must give a result or a message.
-#include <sys/mman.h>
-#include <unistd.h>
-
 #include <sstream>
 #include <string>
-#include <utility>
 #include <vector>
 
+#include "core/conductor/config/rollup_config.hpp"
 #include "core/lib/base/check.hpp"
 #include "core/lib/base/json_view.hpp"
 #include "core/lib/base/text_file.hpp"
 #include "core/opstack/bindings/chain_facts.hpp"
-#include "core/plugin/profile_text.hpp"
+#include "core/plugin/profiles/profile_text.hpp"
 #include "core/tools/conductorctl/cluster/cluster_file.hpp"
 #include "core/tools/conductorctl/monitor/config_file.hpp"
 #include "core/tools/local_daemon/local_daemon.hpp"
+#include "tests/fuzz/memory_file.hpp"
 
 using namespace conductor;
 
@@ -23,13 +21,6 @@ namespace {
 
 // Replaces `cert_path`, so that the input cannot make the reader open another file.
 constexpr const char* no_authorities = "/dev/null";
-
-std::string path_of(const std::string& content) {
-    static const int file = ::memfd_create("input", 0);
-    CONDUCTOR_CHECK(file >= 0 && ::ftruncate(file, 0) == 0);
-    CONDUCTOR_CHECK(std::cmp_equal(::pwrite(file, content.data(), content.size(), 0), content.size()));
-    return "/proc/self/fd/" + std::to_string(file);
-}
 
 void check_refusal(const conductorctl::CommandError& error, const std::string& path) {
     CONDUCTOR_CHECK(error.code == conductorctl::exit_usage);
@@ -70,7 +61,7 @@ void read_as_env_file(const std::string& content) {
 void read_as_rollup_config(const std::string& content) {
     CONDUCTOR_CHECK(json::View::parse(content).exists() != text::json_problem(content).has_value());
     if (!opstack::facts_in_rollup_config(content).contains("chain_id"))
-        CONDUCTOR_CHECK(!opstack::rollup_config_problems(content).empty());
+        CONDUCTOR_CHECK(!config::rollup_config_problems(content).empty());
 }
 
 void read_as_profile(const std::string& content) {
@@ -82,7 +73,7 @@ void read_as_profile(const std::string& content) {
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     const std::string content(data, data + size);
-    const auto path = path_of(content);
+    const auto path = fuzz::path_of(content);
     read_as_cluster_file(path);
     read_as_monitor_file(path);
     read_as_env_file(content);

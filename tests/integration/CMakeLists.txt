@@ -9,7 +9,7 @@ add_library(late_digest MODULE ${PROJECT_SOURCE_DIR}/tests/support/late_digest.c
 target_link_libraries(late_digest PRIVATE OpenSSL::Crypto)
 
 conductor_test(conductord
-  SOURCES conductord.cpp durability_test.cpp restart_test.cpp start_test.cpp supervised_test.cpp
+  SOURCES conductord.cpp durability_test.cpp recorded_blocks_test.cpp restart_test.cpp start_test.cpp supervised_test.cpp
           ${PROJECT_SOURCE_DIR}/tests/unit/http/peer.cpp
   LINK conductor_test_account
   LABELS integration)
@@ -61,9 +61,10 @@ target_compile_definitions(test_cluster_faults PRIVATE
   CONDUCTOR_WALL_CLOCK_LIBRARY="$<TARGET_FILE:wall_clock>")
 add_dependencies(test_cluster_faults conductord simnode disk_faults wall_clock)
 
-# Membership changes, transfers and recovery by an operator.
+# Membership changes, transfers, recovery by an operator, and flashblocks through a failover.
 conductor_test(cluster_scenarios
-  SOURCES conductord.cpp cluster_scenarios_test.cpp
+  SOURCES conductord.cpp cluster_flashblocks_test.cpp cluster_scenarios_test.cpp sequencing.cpp whole_chain_test.cpp
+          ${PROJECT_SOURCE_DIR}/tests/support/websocket_client.cpp
   LINK conductor_test_sites
   LABELS integration)
 add_dependencies(test_cluster_scenarios conductord simnode)
@@ -79,4 +80,4 @@ add_dependencies(test_corpus conductord simnode driver-op-node health-op-node)
 # ctest starts the tests with the highest cost first. The figures are seconds.
 set_tests_properties(cluster_faults PROPERTIES COST 215)
 set_tests_properties(sequencing PROPERTIES COST 165)
-set_tests_properties(cluster_scenarios PROPERTIES COST 75)
+set_tests_properties(cluster_scenarios PROPERTIES COST 125)

@@ -9,6 +9,7 @@
 #include "core/lib/raft/storage/record.hpp"
 #include "tests/integration/committing_cluster.hpp"
 #include "tests/support/checkout.hpp"
+#include "tests/support/steady.hpp"
 
 using namespace conductor;
 using namespace conductor::test;
@@ -18,7 +19,7 @@ namespace {
 
 /// A cluster with injectable disk faults.
 struct FaultyDiskCluster : CommittingCluster {
-    explicit FaultyDiskCluster(const std::string& name) : CommittingCluster{three_hosts(name)} {
+    explicit FaultyDiskCluster(const SitesSetup& setup) : CommittingCluster{setup} {
         for (std::size_t i = 0; i < sites.size(); ++i) {
             sites.at(i).daemon.set("LD_PRELOAD", CONDUCTOR_DISK_FAULTS_LIBRARY);
             sites.at(i).daemon.set("CONDUCTOR_DISK_FAULTS", fault_file(i).string());
@@ -38,24 +39,26 @@ TEST_CASE("a member with a full disk exits with code 74, and the other two conti
           "[cluster][disk]") {
     const bool of_leader = GENERATE(true, false);
     INFO((of_leader ? "the leader's" : "a follower's"));
-    FaultyDiskCluster cluster{of_leader ? "cluster-full-leader" : "cluster-full-follower"};
-    const auto victim = of_leader ? cluster.leader : (cluster.leader + 1) % 3;
-    cluster.sites.at(victim).runs = false;
-    cluster.fault(victim, "full");
-    // The other two are a quorum, and may commit the block before the leader's write fails.
-    const auto block = small_block(++cluster.number);
-    const auto error = cluster.account.commit(*cluster.sites.at(cluster.leader).daemon.client(), block);
-    if (!of_leader) CHECK(error == "");
-    auto& process = cluster.sites.at(victim).daemon.process();
-    CHECK(process.wait(5s) == 74);
-    CHECK(process.output().find("No space left on device") != std::string::npos);
-    cluster.commit(20);
-    if (!of_leader) CHECK(cluster.sites.leads(cluster.leader));
+    run_steady(patient_stall, [&](Steady& steady) {
+        FaultyDiskCluster cluster{three_hosts(of_leader ? "cluster-full-leader" : "cluster-full-follower")};
+        const auto victim = of_leader ? cluster.leader : (cluster.leader + 1) % 3;
+        cluster.sites.at(victim).runs = false;
+        cluster.fault(victim, "full");
+        // The other two are a quorum, and may commit the block before the leader's write fails.
+        const auto block = small_block(++cluster.number);
+        const auto error = cluster.account.commit(*cluster.sites.at(cluster.leader).daemon.client(), block);
+        if (!of_leader) REQUIRE(error == "");
+        auto& process = cluster.sites.at(victim).daemon.process();
+        REQUIRE(process.wait(5s) == 74);
+        REQUIRE(process.output().find("No space left on device") != std::string::npos);
+        cluster.commit(20);
+        if (!of_leader) steady.expect(cluster.sites.leads(cluster.leader));
 
-    cluster.heal(victim);
-    REQUIRE(cluster.sites.start(victim));
-    cluster.commit(5);
-    cluster.verify_logs();
+        cluster.heal(victim);
+        REQUIRE(cluster.sites.start(victim));
+        cluster.commit(5);
+        cluster.verify_logs();
+    });
 }
 
 namespace {
@@ -128,49 +131,52 @@ bool corrupt(const std::filesystem::path& store, const RecordedBlock& block, std
 
 TEST_CASE("a corrupt entry in a closed segment is refetched or covered by a snapshot",
           "[cluster][disk][corrupt]") {
-    CommittingCluster cluster{three_hosts("cluster-corrupt")};
-    cluster.begin(3);
-    const auto commit_large = [&](int count) {
-        for (int i = 0; i < count; ++i)
-            REQUIRE(cluster.sites.commit(cluster.account, large_block(++cluster.number)) == "");
-    };
-    const auto first = cluster.number + 1;
-    commit_large(40);
-    REQUIRE(cluster.sites.all_reach(cluster.number));
-    REQUIRE(cluster.sites.leads(cluster.leader));
+    run_steady(patient_stall, [&](Steady& steady) {
+        // The log must keep the damaged entries.
+        CommittingCluster cluster{
+            three_hosts("cluster-corrupt", {{"OP_CONDUCTOR_STORAGE_RETAIN_BYTES", "1GiB"}})};
+        cluster.begin(3);
+        const auto commit_large = [&](int count) {
+            for (int i = 0; i < count; ++i)
+                REQUIRE(cluster.sites.commit(cluster.account, large_block(++cluster.number)) == "");
+        };
+        const auto first = cluster.number + 1;
+        commit_large(40);
+        REQUIRE(cluster.sites.all_reach(cluster.number));
 
-    const auto follower = (cluster.leader + 1) % 3;
-    auto& broken = cluster.sites.at(follower).daemon;
-    REQUIRE(cluster.sites.stop(follower) == 0);
-    REQUIRE(segments_in(broken.store()) >= 2);
-    REQUIRE(corrupt(broken.store(), large_block(first + 2), 40));
-    REQUIRE(cluster.sites.start(follower));
-    cluster.commit(2);
-    REQUIRE(cluster.sites.all_reach(cluster.number));
-    CHECK(broken.process().running());
-    CHECK(broken.process().output().find("an entry of the log cannot be read") != std::string::npos);
-    CHECK(cluster.sites.stop(follower) == 0);
-    CHECK(compare_log(broken.store(), cluster.account) == "");
-    REQUIRE(cluster.sites.start(follower));
-    cluster.commit(1);
-    REQUIRE(cluster.sites.all_reach(cluster.number));
+        const auto follower = (cluster.sites.leader_index() + 1) % 3;
+        auto& broken = cluster.sites.at(follower).daemon;
+        REQUIRE(cluster.sites.stop(follower) == 0);
+        REQUIRE(segments_in(broken.store()) >= 2);
+        REQUIRE(corrupt(broken.store(), large_block(first + 2), 40));
+        REQUIRE(cluster.sites.start(follower));
+        cluster.commit(2);
+        REQUIRE(cluster.sites.all_reach(cluster.number));
+        REQUIRE(broken.process().running());
+        REQUIRE(broken.process().output().find("an entry of the log cannot be read") != std::string::npos);
+        REQUIRE(cluster.sites.stop(follower) == 0);
+        REQUIRE(compare_log(broken.store(), cluster.account) == "");
+        REQUIRE(cluster.sites.start(follower));
+        cluster.commit(1);
+        REQUIRE(cluster.sites.all_reach(cluster.number));
 
-    const auto lagging = 3 - cluster.leader - follower;
-    const auto leader = static_cast<std::size_t>(cluster.sites.leader());
-    REQUIRE(leader != lagging);
-    cluster.sites.kill(lagging);
-    const auto first_missing = cluster.number + 1;
-    commit_large(16);  // more than the leader keeps in memory
-    REQUIRE(cluster.sites.leads(leader));
-    REQUIRE(corrupt(cluster.sites.at(leader).daemon.store(), large_block(first_missing), 200'000));
-    REQUIRE(cluster.sites.start(lagging));
-    REQUIRE(cluster.sites.all_reach(cluster.number));
-    for (std::size_t i = 0; i < 3; ++i) CHECK(cluster.sites.at(i).daemon.process().running());
-    CHECK(cluster.sites.leads(leader));
-    CHECK(cluster.sites.at(leader).daemon.process().output().find("an entry of the log cannot be read") !=
-          std::string::npos);
-    cluster.commit(3);
-    CHECK(cluster.sites.all_reach(cluster.number));
+        const auto leader = cluster.sites.leader_index();
+        const auto lagging = (leader + 2) % 3;
+        cluster.sites.kill(lagging);
+        const auto first_missing = cluster.number + 1;
+        commit_large(16);  // more than the leader keeps in memory
+        steady.expect(cluster.sites.leads(leader));
+        REQUIRE(corrupt(cluster.sites.at(leader).daemon.store(), large_block(first_missing), 200'000));
+        REQUIRE(cluster.sites.start(lagging));
+        REQUIRE(cluster.sites.all_reach(cluster.number));
+        for (std::size_t i = 0; i < 3; ++i) REQUIRE(cluster.sites.at(i).daemon.process().running());
+        steady.expect(cluster.sites.leads(leader));
+        if (steady.disruptions().empty())  // another leader would have sent its own copy
+            REQUIRE(cluster.sites.at(leader).daemon.process().output().find(
+                        "an entry of the log cannot be read") != std::string::npos);
+        cluster.commit(3);
+        REQUIRE(cluster.sites.all_reach(cluster.number));
+    });
 }
 
 TEST_CASE("a sole voter that cannot read its newest block leads only with storage.give-up-unreadable",
@@ -234,7 +240,7 @@ TEST_CASE("a corrupt snapshot is repaired from the log at the start", "[cluster]
 
 TEST_CASE("when all three disks hang for three seconds no member exits, and a leader returns",
           "[cluster][disk][S-68]") {
-    FaultyDiskCluster cluster{"cluster-all-hang"};
+    FaultyDiskCluster cluster{with_product_timeouts(three_hosts("cluster-all-hang"))};
     for (std::size_t i = 0; i < 3; ++i) cluster.fault(i, "hang 3");
     const auto block = small_block(++cluster.number);
     (void)cluster.account.commit(*cluster.sites.at(cluster.leader).daemon.client(), block);
@@ -246,7 +252,7 @@ TEST_CASE("when all three disks hang for three seconds no member exits, and a le
 
 TEST_CASE("after a stall of all three disks the chain goes on, although the disks stay slow",
           "[cluster][disk]") {
-    FaultyDiskCluster cluster{"cluster-stall-then-slow"};
+    FaultyDiskCluster cluster{with_product_timeouts(three_hosts("cluster-stall-then-slow"))};
     for (std::size_t i = 0; i < 3; ++i) cluster.fault(i, "hold");
     const auto block = small_block(++cluster.number);
     (void)cluster.account.commit(*cluster.sites.at(cluster.leader).daemon.client(), block);
@@ -259,13 +265,16 @@ TEST_CASE("after a stall of all three disks the chain goes on, although the disk
 }
 
 TEST_CASE("when all three disks are slow blocks come slowly, and the leader stays", "[cluster][disk]") {
-    FaultyDiskCluster cluster{"cluster-all-slow"};
-    for (std::size_t i = 0; i < 3; ++i) cluster.fault(i, "slow 300");
-    const auto client = cluster.sites.at(cluster.leader).daemon.client();
-    for (int i = 0; i < 15; ++i) CHECK(cluster.account.commit(*client, small_block(++cluster.number)) == "");
-    CHECK(cluster.sites.leads(cluster.leader));
-    for (std::size_t i = 0; i < 3; ++i) cluster.heal(i);
-    cluster.commit(5);
-    CHECK(cluster.sites.leader() == static_cast<int>(cluster.leader));
-    cluster.verify_logs();
+    run_steady(default_stall, [&](Steady& steady) {
+        FaultyDiskCluster cluster{with_product_timeouts(three_hosts("cluster-all-slow"))};
+        for (std::size_t i = 0; i < 3; ++i) cluster.fault(i, "slow 300");
+        for (int i = 0; i < 15; ++i)
+            commit_steadily(steady, cluster.sites, cluster.leader, cluster.account,
+                            small_block(++cluster.number));
+        steady.expect(cluster.sites.leads(cluster.leader));
+        for (std::size_t i = 0; i < 3; ++i) cluster.heal(i);
+        cluster.commit(5);
+        steady.expect(cluster.sites.leader() == static_cast<int>(cluster.leader));
+        cluster.verify_logs();
+    });
 }

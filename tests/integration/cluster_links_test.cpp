@@ -7,6 +7,7 @@
 #include <thread>
 
 #include "tests/integration/committing_cluster.hpp"
+#include "tests/support/steady.hpp"
 
 using namespace conductor;
 using namespace conductor::test;
@@ -18,7 +19,7 @@ constexpr LinkFaults cut{true, 0ms, 0, 0};
 
 /// A networked cluster that has committed something.
 struct NetworkedCluster : CommittingCluster {
-    explicit NetworkedCluster(const std::string& name) : CommittingCluster{networked_hosts(name)} {
+    explicit NetworkedCluster(const SitesSetup& setup) : CommittingCluster{setup} {
         begin(3);
         REQUIRE(sites.all_reach(number));  // the term gauge is now current
         REQUIRE(term(leader) > 0);
@@ -42,10 +43,10 @@ struct NetworkedCluster : CommittingCluster {
 
 TEST_CASE("a leader that is cut off in one or both directions steps down and is replaced",
           "[cluster][links][S-18][C-54]") {
-    NetworkedCluster cluster{"cluster-cut-leader"};
+    NetworkedCluster cluster{networked_hosts("cluster-cut-leader")};
     for (const auto* way : {"both ways", "it hears nothing", "it is not heard"}) {
         INFO(way);
-        const auto old = static_cast<std::size_t>(cluster.sites.leader());
+        const auto old = cluster.sites.leader_index();
         for (std::size_t i = 0; i < 3; ++i) {
             if (i == old) continue;
             if (way != std::string{"it is not heard"})
@@ -69,30 +70,32 @@ TEST_CASE("a leader that is cut off in one or both directions steps down and is 
 
 TEST_CASE("a follower with a one-way link to the leader causes no election, and catches up",
           "[cluster][links][C-25][C-35]") {
-    NetworkedCluster cluster{"cluster-cut-follower"};
-    const auto term = cluster.term(cluster.leader);
-    const auto follower = cluster.other(1);
-    for (const bool deaf : {true, false}) {
-        INFO((deaf ? "it hears no leader" : "no leader hears it"));
-        const auto from = deaf ? cluster.leader : follower;
-        const auto to = deaf ? follower : cluster.leader;
-        cluster.sites.network().set(cluster.id(from), cluster.id(to), cut);
-        const auto until = std::chrono::steady_clock::now() + 4s;
-        while (std::chrono::steady_clock::now() < until) {
-            cluster.commit(2);
-            CHECK(cluster.sites.leads(cluster.leader));
+    run_steady(default_stall, [&](Steady& steady) {
+        NetworkedCluster cluster{with_product_timeouts(networked_hosts("cluster-cut-follower"))};
+        const auto term = cluster.term(cluster.leader);
+        const auto follower = cluster.other(1);
+        for (const bool deaf : {true, false}) {
+            INFO((deaf ? "it hears no leader" : "no leader hears it"));
+            const auto from = deaf ? cluster.leader : follower;
+            const auto to = deaf ? follower : cluster.leader;
+            cluster.sites.network().set(cluster.id(from), cluster.id(to), cut);
+            const auto until = std::chrono::steady_clock::now() + 4s;
+            while (std::chrono::steady_clock::now() < until) {
+                cluster.commit(2);
+                steady.expect(cluster.sites.leads(cluster.leader));
+            }
+            cluster.sites.network().heal();
+            cluster.commit(3);
+            REQUIRE(cluster.sites.all_reach(cluster.number));
         }
-        cluster.sites.network().heal();
-        cluster.commit(3);
-        REQUIRE(cluster.sites.all_reach(cluster.number));
-    }
-    CHECK(cluster.sites.leader() == static_cast<int>(cluster.leader));
-    CHECK(cluster.term(cluster.leader) == term);
-    cluster.verify_logs();
+        steady.expect(cluster.sites.leader() == static_cast<int>(cluster.leader));
+        steady.expect(cluster.term(cluster.leader) == term);
+        cluster.verify_logs();
+    });
 }
 
 TEST_CASE("half-open connections of any member are detected and replaced", "[cluster][links]") {
-    NetworkedCluster cluster{"cluster-half-open"};
+    NetworkedCluster cluster{networked_hosts("cluster-half-open")};
     for (std::size_t host = 0; host < 3; ++host) {
         INFO("connections of " << cluster.id(host) << " are forgotten");
         cluster.sites.network().forget_connections_of(cluster.id(host));
@@ -103,93 +106,100 @@ TEST_CASE("half-open connections of any member are detected and replaced", "[clu
 }
 
 TEST_CASE("a leader whose large frames are lost is replaced", "[cluster][links][S-72][C-93]") {
-    NetworkedCluster cluster{"cluster-mtu"};
-    const auto old = cluster.leader;
-    for (std::size_t i = 0; i < 3; ++i)
-        if (i != old) cluster.sites.network().set(cluster.id(old), cluster.id(i), {false, 0ms, 0, 1024});
-    const auto& large =
-        *std::ranges::find_if(blocks(), [](const auto& block) { return block.envelope.ssz.size() > 20'000; });
+    run_steady(default_stall, [&](Steady& steady) {
+        NetworkedCluster cluster{with_product_timeouts(networked_hosts("cluster-mtu"))};
+        const auto old = cluster.leader;
+        for (std::size_t i = 0; i < 3; ++i)
+            if (i != old) cluster.sites.network().set(cluster.id(old), cluster.id(i), {false, 0ms, 0, 1024});
+        const auto& large = *std::ranges::find_if(
+            blocks(), [](const auto& block) { return block.envelope.ssz.size() > 20'000; });
 
-    std::atomic<bool> done{false};
-    std::thread proposer{[&] {
-        CommitAccount unacknowledged;  // not acknowledged, but perhaps stored
-        while (!done.load()) {
-            const auto client = cluster.sites.at(old).daemon.client(1s);
-            (void)unacknowledged.commit(*client, at_height(large, 2'000'000));
-            std::this_thread::sleep_for(20ms);
+        std::atomic<bool> done{false};
+        std::thread proposer{[&] {
+            CommitAccount unacknowledged;  // not acknowledged, but perhaps stored
+            while (!done.load()) {
+                const auto client = cluster.sites.at(old).daemon.client(1s);
+                (void)unacknowledged.commit(*client, at_height(large, 2'000'000));
+                std::this_thread::sleep_for(20ms);
+            }
+        }};
+        const auto successor = cluster.successor_of(old);
+        done.store(true);
+        proposer.join();
+        const auto late = at_height(large, 2'000'000);
+        cluster.account.sent.emplace(late.envelope.hash, late.envelope.ssz);
+        REQUIRE(successor >= 0);
+        cluster.number = 2'000'000;
+        const auto until = std::chrono::steady_clock::now() + 5s;
+        while (std::chrono::steady_clock::now() < until) {
+            cluster.commit(1);
+            steady.expect(!cluster.sites.leads(old));
+            std::this_thread::sleep_for(50ms);
         }
-    }};
-    const auto successor = cluster.successor_of(old);
-    done.store(true);
-    proposer.join();
-    const auto late = at_height(large, 2'000'000);
-    cluster.account.sent.emplace(late.envelope.hash, late.envelope.ssz);
-    REQUIRE(successor >= 0);
-    cluster.number = 2'000'000;
-    const auto until = std::chrono::steady_clock::now() + 5s;
-    while (std::chrono::steady_clock::now() < until) {
-        cluster.commit(1);
-        CHECK_FALSE(cluster.sites.leads(old));
-        std::this_thread::sleep_for(50ms);
-    }
-    cluster.sites.network().heal();
-    cluster.commit(3);
-    cluster.verify_logs();
+        cluster.sites.network().heal();
+        cluster.commit(3);
+        cluster.verify_logs();
+    });
 }
 
 TEST_CASE("slow and narrow links cause no election", "[cluster][links][C-10]") {
-    NetworkedCluster cluster{"cluster-slow-links"};
-    const auto term = cluster.term(cluster.leader);
-    for (std::size_t i = 0; i < 3; ++i)
-        for (std::size_t k = 0; k < 3; ++k)
-            if (i != k) cluster.sites.network().set(cluster.id(i), cluster.id(k), {false, 40ms, 1'500'000, 0});
-    const auto& largest = blocks().back();  // two megabytes: more than a second on this link
-    REQUIRE(largest.envelope.ssz.size() > 1'000'000);
-    const auto client = cluster.sites.at(cluster.leader).daemon.client(20s);
-    for (int i = 0; i < 2; ++i)
-        CHECK(cluster.account.commit(*client, at_height(largest, ++cluster.number)) == "");
-    cluster.commit(10);
-    CHECK(cluster.sites.leader() == static_cast<int>(cluster.leader));
-    CHECK(cluster.term(cluster.leader) == term);
-    cluster.sites.network().heal();
-    cluster.verify_logs();
+    run_steady(default_stall, [&](Steady& steady) {
+        NetworkedCluster cluster{with_product_timeouts(networked_hosts("cluster-slow-links"))};
+        const auto term = cluster.term(cluster.leader);
+        for (std::size_t i = 0; i < 3; ++i)
+            for (std::size_t k = 0; k < 3; ++k)
+                if (i != k)
+                    cluster.sites.network().set(cluster.id(i), cluster.id(k), {false, 40ms, 1'500'000, 0});
+        const auto& largest = blocks().back();  // two megabytes: more than a second on this link
+        REQUIRE(largest.envelope.ssz.size() > 1'000'000);
+        for (int i = 0; i < 2; ++i)
+            commit_steadily(steady, cluster.sites, cluster.leader, cluster.account,
+                            at_height(largest, ++cluster.number));
+        cluster.commit(10);
+        steady.expect(cluster.sites.leader() == static_cast<int>(cluster.leader));
+        steady.expect(cluster.term(cluster.leader) == term);
+        cluster.sites.network().heal();
+        cluster.verify_logs();
+    });
 }
 
 TEST_CASE("a leader that was frozen for ten seconds denies leadership from its first response",
           "[cluster][links][C-90]") {
-    NetworkedCluster cluster{"cluster-frozen"};
-    const auto old = cluster.leader;
-    auto& frozen = cluster.sites.at(old).daemon;
-    frozen.process().signal(SIGSTOP);
-    cluster.sites.at(old).runs = false;  // it cannot respond
-    const auto successor = cluster.successor_of(old);
-    REQUIRE(successor >= 0);
-    cluster.commit(20);
+    run_steady(patient_stall, [&](Steady& steady) {
+        NetworkedCluster cluster{networked_hosts("cluster-frozen")};
+        const auto old = cluster.leader;
+        auto& frozen = cluster.sites.at(old).daemon;
+        frozen.process().freeze();
+        cluster.sites.at(old).runs = false;  // it cannot respond
+        const auto successor = cluster.successor_of(old);
+        REQUIRE(successor >= 0);
+        cluster.commit(20);
 
-    // These requests wait in its sockets until it continues.
-    std::vector<std::string> answers(20);
-    std::vector<std::thread> callers;
-    for (std::size_t i = 0; i < answers.size(); ++i)
-        callers.emplace_back([&, i] {
-            const auto client = frozen.client(20s);
-            CommitAccount unacknowledged;
-            answers[i] = i % 2 == 0 ? rpc_call(*client, "conductor_leader")
-                                    : unacknowledged.commit(*client, small_block(3'000'000 + i));
-        });
-    std::this_thread::sleep_for(10s);
-    frozen.process().signal(SIGCONT);
-    for (auto& thread : callers) thread.join();
-    for (std::size_t i = 0; i < answers.size(); ++i) {
-        INFO(answers[i]);
-        if (i % 2 == 0)
-            CHECK(answers[i].find("\"result\":false") != std::string::npos);
-        else
-            CHECK(answers[i].find("leader") != std::string::npos);
-    }
-    const auto until = std::chrono::steady_clock::now() + 2s;
-    while (std::chrono::steady_clock::now() < until) CHECK_FALSE(cluster.sites.leads(old));
-    cluster.sites.at(old).runs = true;
-    CHECK(cluster.sites.leader() == successor);
-    cluster.commit(3);
-    cluster.verify_logs();
+        // These requests wait in its sockets until it continues.
+        std::vector<std::string> answers(20);
+        std::vector<std::thread> callers;
+        for (std::size_t i = 0; i < answers.size(); ++i)
+            callers.emplace_back([&, i] {
+                const auto client = frozen.client(20s);
+                CommitAccount unacknowledged;
+                answers[i] = i % 2 == 0 ? rpc_call(*client, "conductor_leader")
+                                        : unacknowledged.commit(*client, small_block(3'000'000 + i));
+            });
+        std::this_thread::sleep_for(10s);
+        frozen.process().signal(SIGCONT);
+        for (auto& thread : callers) thread.join();
+        for (std::size_t i = 0; i < answers.size(); ++i) {
+            INFO(answers[i]);
+            if (i % 2 == 0)
+                REQUIRE(answers[i].find("\"result\":false") != std::string::npos);
+            else
+                REQUIRE(answers[i].find("leader") != std::string::npos);
+        }
+        const auto until = std::chrono::steady_clock::now() + 2s;
+        while (std::chrono::steady_clock::now() < until) REQUIRE_FALSE(cluster.sites.leads(old));
+        cluster.sites.at(old).runs = true;
+        steady.expect(cluster.sites.leader() == successor);
+        cluster.commit(3);
+        cluster.verify_logs();
+    });
 }

@@ -4,8 +4,9 @@
 #include <set>
 
 #include "core/lib/base/json_view.hpp"
-#include "tests/integration/three_hosts.hpp"
+#include "tests/integration/committing_cluster.hpp"
 #include "tests/support/port.hpp"
+#include "tests/support/steady.hpp"
 
 using namespace conductor;
 using namespace conductor::test;
@@ -19,16 +20,10 @@ bool has(const std::string& text, std::string_view part) {
 
 /// A cluster of three hosts with `peers.rpc`, optionally sequencing.
 struct Hosts {
-    explicit Hosts(const std::string& name) : sites{networked_hosts(name, patient_members())} {
-        REQUIRE(sites.form() == "");
-    }
+    explicit Hosts(const std::string& name) : sites{networked_hosts(name)} { REQUIRE(sites.form() == ""); }
     void sequence() { REQUIRE(sites.sequence()); }
 
-    std::size_t leader() {
-        const auto found = sites.leader();
-        REQUIRE(found >= 0);
-        return static_cast<std::size_t>(found);
-    }
+    std::size_t leader() { return sites.leader_index(); }
     SimnodeProcess& node(std::size_t which) { return sites.at(which).node; }
     const std::string& id(std::size_t which) { return sites.at(which).id; }
     std::string address(std::size_t which) { return sites.at(which).daemon.raft_address(); }
@@ -144,79 +139,86 @@ std::string conflicting_block(const std::vector<Published>& all) {
 
 /// Two members become unhealthy. The third must lead after at most two transfers, and stay leader for `span`.
 void check_only_healthy_member_leads(std::chrono::seconds span) {
-    constexpr std::string_view peer_silent = "event=peer_unknown";
-    Hosts hosts{"scenario-one-healthy"};
-    hosts.sequence();
-    REQUIRE(hosts.all_healthy());
-    const auto unhealthy_leader = hosts.leader();
-    const auto unhealthy_follower = (unhealthy_leader + 1) % 3;
-    const auto healthy = 3 - unhealthy_leader - unhealthy_follower;
-    const auto silences = hosts.times_logged(peer_silent);
-    for (const auto i : {unhealthy_follower, unhealthy_leader}) (void)hosts.node(i).sim("sim_peerCount", "[0]");
-    REQUIRE(hosts.takes_over(healthy));
-    const bool all_heard = hosts.times_logged(peer_silent) == silences;
-    const auto until = std::chrono::steady_clock::now() + span;
-    while (std::chrono::steady_clock::now() < until) {
-        REQUIRE(hosts.sites.leads(healthy));
-        std::this_thread::sleep_for(100ms);
-    }
-    // A leader chooses by the responses of the others. While it has none, it may choose wrongly again.
-    if (all_heard) CHECK(hosts.times_logged("msg=\"transferring leadership\"") <= 2);
-    CHECK(conflicting_block(published(hosts)) == "");
+    run_steady(patient_stall, [&](Steady& steady) {
+        constexpr std::string_view peer_silent = "event=peer_unknown";
+        Hosts hosts{"scenario-one-healthy"};
+        hosts.sequence();
+        REQUIRE(hosts.all_healthy());
+        const auto unhealthy_leader = hosts.leader();
+        const auto unhealthy_follower = (unhealthy_leader + 1) % 3;
+        const auto healthy = 3 - unhealthy_leader - unhealthy_follower;
+        const auto silences = hosts.times_logged(peer_silent);
+        for (const auto i : {unhealthy_follower, unhealthy_leader})
+            (void)hosts.node(i).sim("sim_peerCount", "[0]");
+        REQUIRE(hosts.takes_over(healthy));
+        const bool all_heard = hosts.times_logged(peer_silent) == silences;
+        const auto until = std::chrono::steady_clock::now() + span;
+        while (std::chrono::steady_clock::now() < until) {
+            steady.expect(hosts.sites.leads(healthy));
+            std::this_thread::sleep_for(100ms);
+        }
+        // A leader chooses by the responses of the others. While it has none, it may choose wrongly again.
+        if (all_heard) REQUIRE(hosts.times_logged("msg=\"transferring leadership\"") <= 2);
+        REQUIRE(conflicting_block(published(hosts)) == "");
+    });
 }
 
 }  // namespace
 
 TEST_CASE("a membership change succeeds only at the leader and with the current version",
           "[cluster][scenario][S-6][S-7][S-8][S-11]") {
-    Hosts hosts{"scenario-members"};
-    const auto leader = hosts.leader();
-    const auto follower = (leader + 1) % 3;
-    REQUIRE(eventually(time_limit, [&] {
-        return hosts.version(0) != 0 && hosts.version(0) == hosts.version(1) &&
-               hosts.version(1) == hosts.version(2);
-    }));
-    const auto version = hosts.version(leader);
-    ConductorDaemon fourth{{conductord_program(),
-                            hosts.sites.work(),
-                            "seq-4",
-                            {{"OP_CONDUCTOR_RAFT_BOOTSTRAP", "false"}, {"OP_CONDUCTOR_PAUSED", "true"}},
-                            {}}};
-    fourth.start();
-    REQUIRE(fourth.serves());
-    const auto params = "[\"seq-4\",\"" + fourth.raft_address() + "\",";
+    run_steady(patient_stall, [&](Steady& steady) {
+        Hosts hosts{"scenario-members"};
+        const auto leader = hosts.leader();
+        const auto follower = (leader + 1) % 3;
+        REQUIRE(eventually(time_limit, [&] {
+            return hosts.version(0) != 0 && hosts.version(0) == hosts.version(1) &&
+                   hosts.version(1) == hosts.version(2);
+        }));
+        const auto version = hosts.version(leader);
+        ConductorDaemon fourth{
+            {conductord_program(),
+             hosts.sites.work(),
+             "seq-4",
+             patient_timeouts({{"OP_CONDUCTOR_RAFT_BOOTSTRAP", "false"}, {"OP_CONDUCTOR_PAUSED", "true"}}),
+             {}}};
+        fourth.start();
+        REQUIRE(fourth.serves());
+        const auto params = "[\"seq-4\",\"" + fourth.raft_address() + "\",";
 
-    const auto stale = hosts.at_leader("conductor_addServerAsNonvoter", params + "18446744073709551615]");
-    CHECK(has(stale, "configuration changed since"));
-    CHECK(hosts.version(leader) == version);
-    CHECK(has(hosts.at_leader("conductor_addServerAsNonvoter", params + "0]"), "\"result\":null"));
-    CHECK(hosts.has_member("seq-4", 1));
-    const auto with_four = hosts.version(leader);
-    CHECK(with_four > version);
+        const auto stale = hosts.at_leader("conductor_addServerAsNonvoter", params + "18446744073709551615]");
+        REQUIRE(has(stale, "configuration changed since"));
+        REQUIRE(hosts.version(leader) == version);
+        REQUIRE(has(hosts.at_leader("conductor_addServerAsNonvoter", params + "0]"), "\"result\":null"));
+        REQUIRE(hosts.has_member("seq-4", 1));
+        const auto with_four = hosts.version(leader);
+        REQUIRE(with_four > version);
 
-    CHECK(has(hosts.sites.call(follower, "conductor_removeServer", "[\"seq-4\",0]"), "node is not the leader"));
-    CHECK(has(hosts.at_leader("conductor_removeServer", "[\"seq-4\"," + std::to_string(version) + "]"),
-              "configuration changed since"));
-    CHECK(hosts.has_member("seq-4", 1));
-    CHECK(has(hosts.at_leader("conductor_removeServer", "[\"seq-4\"," + std::to_string(with_four) + "]"),
-              "\"result\":null"));
-    CHECK_FALSE(has(hosts.members(leader), "seq-4"));
+        REQUIRE(has(hosts.sites.call(follower, "conductor_removeServer", "[\"seq-4\",0]"),
+                    "node is not the leader"));
+        REQUIRE(has(hosts.at_leader("conductor_removeServer", "[\"seq-4\"," + std::to_string(version) + "]"),
+                    "configuration changed since"));
+        REQUIRE(hosts.has_member("seq-4", 1));
+        REQUIRE(has(hosts.at_leader("conductor_removeServer", "[\"seq-4\"," + std::to_string(with_four) + "]"),
+                    "\"result\":null"));
+        REQUIRE_FALSE(has(hosts.members(leader), "seq-4"));
 
-    // Of two requests with the same version, one succeeds.
-    const auto now = std::to_string(hosts.version(leader));
-    const auto first = hosts.at_leader("conductor_addServerAsNonvoter", params + now + "]");
-    const auto second =
-        hosts.at_leader("conductor_demoteVoter", "[\"" + hosts.id(follower) + "\"," + now + "]");
-    CHECK(has(first, "\"result\":null"));
-    CHECK(has(second, "configuration changed since"));
+        // Of two requests with the same version, one succeeds.
+        const auto now = std::to_string(hosts.version(leader));
+        const auto first = hosts.at_leader("conductor_addServerAsNonvoter", params + now + "]");
+        const auto second =
+            hosts.at_leader("conductor_demoteVoter", "[\"" + hosts.id(follower) + "\"," + now + "]");
+        REQUIRE(has(first, "\"result\":null"));
+        REQUIRE(has(second, "configuration changed since"));
 
-    const auto before = hosts.members(leader);
-    const auto closed = free_port();
-    const auto refused = hosts.at_leader("conductor_addServerAsVoter",
-                                         "[\"seq-5\",\"127.0.0.1:" + std::to_string(closed) + "\",0]");
-    CHECK(has(refused, "connection refused"));
-    CHECK(hosts.members(leader) == before);
-    CHECK(hosts.sites.leads(leader));
+        const auto before = hosts.members(leader);
+        const auto closed = free_port();
+        const auto refused = hosts.at_leader("conductor_addServerAsVoter",
+                                             "[\"seq-5\",\"127.0.0.1:" + std::to_string(closed) + "\",0]");
+        REQUIRE(has(refused, "connection refused"));
+        REQUIRE(hosts.members(leader) == before);
+        steady.expect(hosts.sites.leads(leader));
+    });
 }
 
 TEST_CASE("a nonvoter never becomes leader when voters die", "[cluster][scenario][S-6]") {
@@ -224,11 +226,12 @@ TEST_CASE("a nonvoter never becomes leader when voters die", "[cluster][scenario
     const auto leader = hosts.leader();
     const auto demoted = (leader + 1) % 3;
     const auto successor = 3 - leader - demoted;
-    ConductorDaemon fourth{{conductord_program(),
-                            hosts.sites.work(),
-                            "seq-4",
-                            {{"OP_CONDUCTOR_RAFT_BOOTSTRAP", "false"}, {"OP_CONDUCTOR_PAUSED", "true"}},
-                            {}}};
+    ConductorDaemon fourth{
+        {conductord_program(),
+         hosts.sites.work(),
+         "seq-4",
+         patient_timeouts({{"OP_CONDUCTOR_RAFT_BOOTSTRAP", "false"}, {"OP_CONDUCTOR_PAUSED", "true"}}),
+         {}}};
     fourth.start();
     REQUIRE(fourth.serves());
     REQUIRE(
@@ -246,26 +249,29 @@ TEST_CASE("a nonvoter never becomes leader when voters die", "[cluster][scenario
 
 TEST_CASE("a voter that is demoted and promoted misses no block and causes no election",
           "[cluster][scenario][S-9]") {
-    Hosts hosts{"scenario-demote"};
-    hosts.sequence();
-    const auto leader = hosts.leader();
-    const auto other = (leader + 1) % 3;
-    const auto term = hosts.term(leader);
-    const auto failed = hosts.node(leader).count("commits_failed");
-    const auto stops = hosts.times_logged("stopping sequencer");
-    CHECK(has(hosts.at_leader("conductor_demoteVoter", "[\"" + hosts.id(other) + "\",0]"), "\"result\":null"));
-    CHECK(hosts.has_member(hosts.id(other), 1));
-    CHECK(hosts.produces(leader));
-    CHECK(hosts.sites.add_voter(leader, other) == "");
-    CHECK(hosts.has_member(hosts.id(other), 0));
-    CHECK(hosts.produces(leader));
-    CHECK(hosts.sites.leads(leader));
-    const auto all = published(hosts);
-    CHECK(conflicting_block(all) == "");
-    // A block is missed only through an election, a failed commit or a stop.
-    CHECK(hosts.term(leader) == term);
-    CHECK(hosts.node(leader).count("commits_failed") == failed);
-    CHECK(hosts.times_logged("stopping sequencer") == stops);
+    run_steady(patient_stall, [&](Steady& steady) {
+        Hosts hosts{"scenario-demote"};
+        hosts.sequence();
+        const auto leader = hosts.leader();
+        const auto other = (leader + 1) % 3;
+        const auto term = hosts.term(leader);
+        const auto failed = hosts.node(leader).count("commits_failed");
+        const auto stops = hosts.times_logged("stopping sequencer");
+        REQUIRE(has(hosts.at_leader("conductor_demoteVoter", "[\"" + hosts.id(other) + "\",0]"),
+                    "\"result\":null"));
+        REQUIRE(hosts.has_member(hosts.id(other), 1));
+        REQUIRE(hosts.produces(hosts.leader()));
+        REQUIRE(hosts.sites.add_voter(hosts.leader(), other) == "");
+        REQUIRE(hosts.has_member(hosts.id(other), 0));
+        REQUIRE(hosts.produces(hosts.leader()));
+        steady.expect(hosts.sites.leads(leader));
+        const auto all = published(hosts);
+        REQUIRE(conflicting_block(all) == "");
+        // A block is missed only through an election, a failed commit or a stop.
+        steady.expect(hosts.term(leader) == term);
+        steady.expect(hosts.node(leader).count("commits_failed") == failed);
+        steady.expect(hosts.times_logged("stopping sequencer") == stops);
+    });
 }
 
 TEST_CASE("a leader that removes itself gets a successor, keeps running, and can be added again",
@@ -288,44 +294,47 @@ TEST_CASE("a leader that removes itself gets a successor, keeps running, and can
 
 TEST_CASE("sequencing follows leadership transfers by RPC, with and without a target",
           "[cluster][scenario][S-13][S-14][S-15]") {
-    Hosts hosts{"scenario-transfer"};
-    hosts.sequence();
-    const auto first = hosts.leader();
-    const auto follower = (first + 1) % 3;
-    CHECK(has(hosts.sites.call(follower, "conductor_transferLeader"), "node is not the leader"));
-    const auto to = [&](std::size_t which) {
-        return "[\"" + hosts.id(which) + "\",\"" + hosts.address(which) + "\"]";
-    };
-    CHECK(has(hosts.sites.call(follower, "conductor_transferLeaderToServer", to(first)),
-              "node is not the leader"));
-    CHECK(has(hosts.sites.call(first, "conductor_transferLeaderToServer", to(first)),
-              "cannot transfer leadership to itself"));
-    CHECK(has(hosts.sites.call(first, "conductor_transferLeaderToServer", "[\"seq-9\",\"127.0.0.1:1\"]"),
-              "cannot find replication state for"));
-    CHECK(hosts.sites.leads(first));
-    REQUIRE(hosts.all_healthy());
+    run_steady(patient_stall, [&](Steady& steady) {
+        Hosts hosts{"scenario-transfer"};
+        hosts.sequence();
+        const auto first = hosts.leader();
+        const auto follower = (first + 1) % 3;
+        REQUIRE(has(hosts.sites.call(follower, "conductor_transferLeader"), "node is not the leader"));
+        const auto to = [&](std::size_t which) {
+            return "[\"" + hosts.id(which) + "\",\"" + hosts.address(which) + "\"]";
+        };
+        REQUIRE(has(hosts.sites.call(follower, "conductor_transferLeaderToServer", to(first)),
+                    "node is not the leader"));
+        REQUIRE(has(hosts.sites.call(first, "conductor_transferLeaderToServer", to(first)),
+                    "cannot transfer leadership to itself"));
+        REQUIRE(has(hosts.sites.call(first, "conductor_transferLeaderToServer", "[\"seq-9\",\"127.0.0.1:1\"]"),
+                    "cannot find replication state for"));
+        steady.expect(hosts.sites.leads(first));
+        REQUIRE(hosts.all_healthy());
 
-    const auto term = hosts.term(first);
-    CHECK(has(hosts.sites.call(first, "conductor_transferLeader"), "\"result\":null"));
-    const auto successor = hosts.successor_of(first);
-    REQUIRE(successor >= 0);
-    CHECK(eventually(time_limit, [&] { return !hosts.node(first).flag("active"); }));
-    auto leader = static_cast<std::size_t>(successor);
-    for (std::size_t turn = 0; turn < 3; ++turn) {
-        const auto next = (leader + 1) % 3;
-        INFO(hosts.id(leader) << " to " << hosts.id(next));
-        REQUIRE(eventually(time_limit, [&] {
-            return has(hosts.sites.call(leader, "conductor_transferLeaderToServer", to(next)),
-                       "\"result\":null");
-        }));
-        REQUIRE(hosts.takes_over(next));
-        CHECK_FALSE(hosts.sites.leads(leader));
-        CHECK(eventually(time_limit, [&] { return !hosts.node(leader).flag("active"); }));
-        leader = next;
-    }
-    const auto all = published(hosts);
-    CHECK(conflicting_block(all) == "");
-    CHECK(hosts.term(leader) == term + 4);  // each target won at once, so nobody waited for a timeout
+        const auto term = hosts.term(first);
+        REQUIRE(has(hosts.sites.call(first, "conductor_transferLeader"), "\"result\":null"));
+        const auto successor = hosts.successor_of(first);
+        REQUIRE(successor >= 0);
+        REQUIRE(eventually(time_limit, [&] { return !hosts.node(first).flag("active"); }));
+        auto leader = static_cast<std::size_t>(successor);
+        for (std::size_t turn = 0; turn < 3; ++turn) {
+            const auto next = (leader + 1) % 3;
+            INFO(hosts.id(leader) << " to " << hosts.id(next));
+            REQUIRE(eventually(time_limit, [&] {
+                return has(hosts.sites.call(leader, "conductor_transferLeaderToServer", to(next)),
+                           "\"result\":null");
+            }));
+            REQUIRE(hosts.takes_over(next));
+            REQUIRE_FALSE(hosts.sites.leads(leader));
+            REQUIRE(eventually(time_limit, [&] { return !hosts.node(leader).flag("active"); }));
+            leader = next;
+        }
+        const auto all = published(hosts);
+        REQUIRE(conflicting_block(all) == "");
+        steady.expect(hosts.term(leader) ==
+                      term + 4);  // each target won at once, so nobody waited for a timeout
+    });
 }
 
 TEST_CASE("when the leader's node dies another host sequences, and no number is published twice",
@@ -377,30 +386,34 @@ TEST_CASE("a leader cut off publishes nothing once its lease has ended, and foll
 TEST_CASE(
     "when only the leader's conductor dies its node publishes nothing, and the restarted conductor stops it",
     "[cluster][scenario][S-17][S-19]") {
-    Hosts hosts{"scenario-conductor-dies"};
-    hosts.sequence();
-    REQUIRE(hosts.all_healthy());
-    const auto old = hosts.leader();
-    hosts.sites.at(old).daemon.set("OP_CONDUCTOR_PAUSED", "false");
-    const auto sealed = [&] { return hosts.node(old).count("sealed"); };
-    hosts.sites.kill(old);
-    // The node may still count one block that was acknowledged just before the kill. It commits one block at a
-    // time, so the count is final when a commit has failed.
-    const auto at_kill = sealed();
-    const auto failed = hosts.node(old).count("commits_failed");
-    REQUIRE(eventually(time_limit, [&] { return hosts.node(old).count("commits_failed") > failed; }));
-    const auto at_death = sealed();
-    CHECK(at_death <= at_kill + 1);
-    const auto successor = hosts.successor_of(old);
-    REQUIRE(successor >= 0);
-    CHECK(hosts.node(old).flag("active"));
-    CHECK(sealed() == at_death);
-    REQUIRE(hosts.sites.start(old));
-    CHECK(eventually(time_limit, [&] { return !hosts.node(old).flag("active"); }));
-    CHECK(hosts.sites.leads(static_cast<std::size_t>(successor)));
-    const auto all = published(hosts);
-    CHECK(conflicting_block(all) == "");
-    CHECK(hosts.times_logged("event=leader_gone") > 0);  // the election did not wait for the heartbeat timeout
+    run_steady(patient_stall, [&](Steady& steady) {
+        Hosts hosts{"scenario-conductor-dies"};
+        hosts.sequence();
+        REQUIRE(hosts.all_healthy());
+        const auto old = hosts.leader();
+        hosts.sites.at(old).daemon.set("OP_CONDUCTOR_PAUSED", "false");
+        const auto sealed = [&] { return hosts.node(old).count("sealed"); };
+        hosts.sites.kill(old);
+        // The node may still count one block that was acknowledged just before the kill. It commits one block
+        // at a time, so the count is final when a commit has failed.
+        const auto at_kill = sealed();
+        const auto failed = hosts.node(old).count("commits_failed");
+        REQUIRE(eventually(time_limit, [&] { return hosts.node(old).count("commits_failed") > failed; }));
+        const auto at_death = sealed();
+        REQUIRE(at_death <= at_kill + 1);
+        const auto successor = hosts.successor_of(old);
+        REQUIRE(successor >= 0);
+        REQUIRE(hosts.node(old).flag("active"));
+        REQUIRE(sealed() == at_death);
+        REQUIRE(hosts.sites.start(old));
+        REQUIRE(eventually(time_limit, [&] { return !hosts.node(old).flag("active"); }));
+        steady.expect(hosts.sites.leads(static_cast<std::size_t>(successor)));
+        const auto all = published(hosts);
+        REQUIRE(conflicting_block(all) == "");
+        // The followers did not wait for a timeout. A killed process keeps its sockets until its flush has
+        // ended.
+        steady.expect(hosts.times_logged("event=leader_gone") > 0);
+    });
 }
 
 TEST_CASE("without both standbys the leader stops publishing, and continues by itself when they return",
@@ -416,7 +429,8 @@ TEST_CASE("without both standbys the leader stops publishing, and continues by i
     CHECK(eventually(time_limit, [&] { return !hosts.sites.leads(old); }));
     CHECK(eventually(time_limit, [&] { return !hosts.node(old).flag("active"); }));
     const auto head = hosts.node(old).head_number();
-    std::this_thread::sleep_for(1s);
+    const auto rounds = hosts.node(old).count("opp2p_peerStats");  // one call in each round of health checks
+    REQUIRE(eventually(time_limit, [&] { return hosts.node(old).count("opp2p_peerStats") >= rounds + 2; }));
     CHECK(hosts.node(old).head_number() == head);
     for (std::size_t i = 0; i < 3; ++i)
         if (i != old) REQUIRE(hosts.sites.start(i));
@@ -431,18 +445,19 @@ TEST_CASE("without both standbys the leader stops publishing, and continues by i
 
 TEST_CASE("a leader whose standbys are both unhealthy keeps sequencing and tries no transfer",
           "[cluster][scenario][S-21]") {
-    Hosts hosts{"scenario-standbys-unhealthy"};
-    hosts.sequence();
-    REQUIRE(hosts.all_healthy());
-    const auto leader = hosts.leader();
-    for (std::size_t i = 0; i < 3; ++i)
-        if (i != leader) (void)hosts.node(i).sim("sim_peerCount", "[0]");
-    for (std::size_t i = 0; i < 3; ++i)
-        if (i != leader) REQUIRE(hosts.peers_report(i, "\"health\":\"unhealthy\""));
-    std::this_thread::sleep_for(2s);
-    CHECK(hosts.sites.leads(leader));
-    CHECK(hosts.produces(leader));
-    CHECK_FALSE(has(hosts.sites.at(leader).daemon.process().output(), "transferring leadership"));
+    run_steady(patient_stall, [&](Steady& steady) {
+        Hosts hosts{"scenario-standbys-unhealthy"};
+        hosts.sequence();
+        REQUIRE(hosts.all_healthy());
+        const auto leader = hosts.leader();
+        for (std::size_t i = 0; i < 3; ++i)
+            if (i != leader) (void)hosts.node(i).sim("sim_peerCount", "[0]");
+        for (std::size_t i = 0; i < 3; ++i)
+            if (i != leader) REQUIRE(hosts.peers_report(i, "\"health\":\"unhealthy\""));
+        REQUIRE(hosts.produces(hosts.leader(), 25));  // several rounds of health checks and polls
+        steady.expect(hosts.sites.leads(leader));
+        REQUIRE_FALSE(has(hosts.sites.at(leader).daemon.process().output(), "transferring leadership"));
+    });
 }
 
 TEST_CASE("the only healthy member leads after at most two transfers, and stays leader",
@@ -456,67 +471,75 @@ TEST_CASE("the only healthy member stays leader for five minutes", "[.][slow][cl
 
 TEST_CASE("a rolling restart with paused starts needs only transfers, and no election after a timeout",
           "[cluster][scenario][S-28]") {
-    Hosts hosts{"scenario-rolling"};
-    hosts.sequence();
-    REQUIRE(hosts.all_healthy());
-    for (std::size_t i = 0; i < 3; ++i) {
-        INFO(hosts.id(i));
-        // A leader hands over only if its last poll has shown a member that can take over.
-        for (std::size_t other = 0; other < 3; ++other) {
-            REQUIRE(hosts.peers_report(other, "\"paused\":false"));
-            REQUIRE(hosts.peers_report(other, "\"continues\":\"ready\""));
-        }
-        const bool led = hosts.leader() == i;
-        const auto term = hosts.term(hosts.leader());
-        CHECK(hosts.sites.stop(i) == 0);
-        if (led)
-            CHECK_THAT(hosts.sites.at(i).daemon.process().output(), Catch::Contains("transferring leadership"));
-        REQUIRE(hosts.sites.start(i));
-        const auto leader = hosts.leader();
-        REQUIRE(eventually(time_limit,
-                           [&] { return hosts.node(leader).flag("active") && hosts.produces(leader, 1); }));
-        REQUIRE(eventually(
-            time_limit, [&] { return hosts.node(i).head_number() + 3 >= hosts.node(leader).head_number(); }));
-        CHECK(has(hosts.sites.call(i, "conductor_resume"), "\"result\":null"));
+    run_steady(patient_stall, [&](Steady& steady) {
+        Hosts hosts{"scenario-rolling"};
+        hosts.sequence();
         REQUIRE(hosts.all_healthy());
-        CHECK(hosts.term(leader) == term + (led ? 1U : 0U));
-    }
-    const auto all = published(hosts);
-    CHECK(conflicting_block(all) == "");
+        for (std::size_t i = 0; i < 3; ++i) {
+            INFO(hosts.id(i));
+            // A leader hands over only if its last poll has shown a member that can take over.
+            for (std::size_t other = 0; other < 3; ++other) {
+                REQUIRE(hosts.peers_report(other, "\"paused\":false"));
+                REQUIRE(hosts.peers_report(other, "\"continues\":\"ready\""));
+            }
+            const bool led = hosts.leader() == i;
+            const auto term = hosts.term(hosts.leader());
+            REQUIRE(hosts.sites.stop(i) == 0);
+            if (led)
+                REQUIRE_THAT(hosts.sites.at(i).daemon.process().output(),
+                             Catch::Contains("transferring leadership"));
+            REQUIRE(hosts.sites.start(i));
+            const auto leader = hosts.leader();
+            REQUIRE(eventually(time_limit,
+                               [&] { return hosts.node(leader).flag("active") && hosts.produces(leader, 1); }));
+            REQUIRE(eventually(time_limit, [&] {
+                return hosts.node(i).head_number() + 3 >= hosts.node(leader).head_number();
+            }));
+            REQUIRE(has(hosts.sites.call(i, "conductor_resume"), "\"result\":null"));
+            REQUIRE(hosts.all_healthy());
+            steady.expect(hosts.term(leader) == term + (led ? 1U : 0U));
+        }
+        const auto all = published(hosts);
+        REQUIRE(conflicting_block(all) == "");
+    });
 }
 
 TEST_CASE("a follower is replaced with no change of leader and never fewer than two voters",
           "[cluster][scenario][S-29]") {
-    Hosts hosts{"scenario-replace"};
-    const auto leader = hosts.leader();
-    const auto old = (leader + 1) % 3;
-    CommitAccount account;
-    std::uint64_t number = 1'000'000;
-    const auto commit = [&](int count) {
-        const auto client = hosts.sites.at(leader).daemon.client();
-        for (int i = 0; i < count; ++i) REQUIRE(account.commit(*client, small_block(++number)) == "");
-    };
-    commit(50);
-    ConductorDaemon fresh{{conductord_program(),
-                           hosts.sites.work(),
-                           "seq-4",
-                           {{"OP_CONDUCTOR_RAFT_BOOTSTRAP", "false"}, {"OP_CONDUCTOR_PAUSED", "true"}},
-                           {}}};
-    fresh.start();
-    REQUIRE(fresh.serves());
-    const auto params = "[\"seq-4\",\"" + fresh.raft_address() + "\",0]";
-    CHECK(has(hosts.at_leader("conductor_addServerAsNonvoter", params), "\"result\":null"));
-    commit(5);
-    CHECK(has(hosts.at_leader("conductor_addServerAsVoter", params), "\"result\":null"));
-    commit(5);
-    CHECK(has(hosts.at_leader("conductor_removeServer", "[\"" + hosts.id(old) + "\",0]"), "\"result\":null"));
-    hosts.sites.kill(old);
-    commit(5);
-    hosts.sites.kill(3 - leader - old);  // the quorum now needs the new member
-    commit(5);
-    CHECK(hosts.sites.leads(leader));
-    CHECK(fresh.stop() == 0);
-    CHECK(compare_log(fresh.store(), account) == "");
+    run_steady(patient_stall, [&](Steady& steady) {
+        Hosts hosts{"scenario-replace"};
+        const auto leader = hosts.leader();
+        const auto old = (leader + 1) % 3;
+        CommitAccount account;
+        std::uint64_t number = 1'000'000;
+        const auto commit = [&](int count) {
+            for (int i = 0; i < count; ++i)
+                commit_steadily(steady, hosts.sites, leader, account, small_block(++number));
+        };
+        commit(50);
+        ConductorDaemon fresh{
+            {conductord_program(),
+             hosts.sites.work(),
+             "seq-4",
+             patient_timeouts({{"OP_CONDUCTOR_RAFT_BOOTSTRAP", "false"}, {"OP_CONDUCTOR_PAUSED", "true"}}),
+             {}}};
+        fresh.start();
+        REQUIRE(fresh.serves());
+        const auto params = "[\"seq-4\",\"" + fresh.raft_address() + "\",0]";
+        REQUIRE(has(hosts.at_leader("conductor_addServerAsNonvoter", params), "\"result\":null"));
+        commit(5);
+        REQUIRE(has(hosts.at_leader("conductor_addServerAsVoter", params), "\"result\":null"));
+        commit(5);
+        REQUIRE(
+            has(hosts.at_leader("conductor_removeServer", "[\"" + hosts.id(old) + "\",0]"), "\"result\":null"));
+        hosts.sites.kill(old);
+        commit(5);
+        hosts.sites.kill(3 - leader - old);  // the quorum now needs the new member
+        commit(5);
+        steady.expect(hosts.sites.leads(leader));
+        REQUIRE(fresh.stop() == 0);
+        REQUIRE(compare_log(fresh.store(), account) == "");
+    });
 }
 
 TEST_CASE("after an override the cluster continues on the overridden node's chain without wiping a disk",
@@ -542,8 +565,9 @@ TEST_CASE("after an override the cluster continues on the overridden node's chai
     for (std::size_t i = 0; i < 3; ++i)
         if (i != last) REQUIRE(hosts.sites.start(i));
     // Raft may elect the overridden member, because its log is the longest.
-    CHECK(eventually(
-        10s, [&] { return has(hosts.sites.call((last + 1) % 3, "conductor_leaderWithID"), "\"id\":\"seq-"); }));
+    CHECK(eventually(time_limit, [&] {
+        return has(hosts.sites.call((last + 1) % 3, "conductor_leaderWithID"), "\"id\":\"seq-");
+    }));
     const auto until = std::chrono::steady_clock::now() + 3s;
     while (std::chrono::steady_clock::now() < until)
         for (std::size_t i = 0; i < 3; ++i)

@@ -8,7 +8,6 @@
 
 using namespace conductor;
 using namespace conductor::test;
-using namespace std::chrono_literals;
 
 namespace {
 
@@ -62,7 +61,11 @@ TEST_CASE("a cluster of three loses no acknowledged block when its leader is kil
                    members.find("\"seq-3\",\"addr\":\"" + sites.at(2).daemon.raft_address() +
                                 "\",\"suffrage\":0") != std::string::npos;
         }));
-        CHECK(sites.call(i, "conductor_leaderWithID").find("\"id\":\"seq-1\"") != std::string::npos);
+        CHECK(eventually(time_limit, [&] {
+            const auto& leader = sites.at(sites.leader_index()).id;
+            return sites.call(i, "conductor_leaderWithID").find("\"id\":\"" + leader + '"') !=
+                   std::string::npos;
+        }));
     }
 
     CommitAccount account;
@@ -70,7 +73,7 @@ TEST_CASE("a cluster of three loses no acknowledged block when its leader is kil
     for (const auto& block : blocks()) REQUIRE(sites.commit(account, at_height(block, number++)).empty());
     for (int i = 0; i < 50; ++i, ++number) REQUIRE(sites.commit(account, small_block(number)).empty());
 
-    const auto dead = static_cast<std::size_t>(sites.leader());
+    const auto dead = sites.leader_index();
     sites.kill(dead);
     for (int i = 0; i < 50; ++i, ++number) REQUIRE(sites.commit(account, small_block(number)).empty());
     const auto successor = sites.leader();
@@ -98,14 +101,13 @@ TEST_CASE("when leader and node are killed, another member sequences on top of e
           "[integration][cluster][S-17]") {
     Sites sites{three_hosts("conductord-failover")};
     REQUIRE(sites.form().empty());
-    // The operator starts the first block of a network by hand.
-    auto& first = sites.at(0).node;
-    REQUIRE(result_of(first.cl("admin_startSequencer", "[\"" + first.head_hash() + "\"]")) == "null");
-    REQUIRE(eventually(time_limit, [&] { return first.head_number() >= 5; }));
+    REQUIRE(sites.start_by_hand());
+    const auto head = [&] { return sites.at(sites.leader_index()).node.head_number(); };
+    REQUIRE(eventually(time_limit, [&] { return head() >= 5; }));
     for (std::size_t i = 0; i < sites.size(); ++i)
         REQUIRE(sites.call(i, "conductor_resume").find("\"result\":null") != std::string::npos);
-    REQUIRE(eventually(time_limit, [&] { return first.head_number() >= 20; }));
-    const auto dead = static_cast<std::size_t>(sites.leader());
+    REQUIRE(eventually(time_limit, [&] { return head() >= 20; }));
+    const auto dead = sites.leader_index();
     const auto before = produced_by(sites.at(dead).node);
     sites.kill_with_node(dead);
 
@@ -140,31 +142,29 @@ TEST_CASE("members know each other's status, and an unhealthy leader transfers l
         CHECK(peers_report(sites, i, "\"health\":\"healthy\""));
         CHECK(peers_report(sites, i, "\"ready\":true"));
     }
-    auto& first = sites.at(0).node;
-    REQUIRE(result_of(first.cl("admin_startSequencer", "[\"" + first.head_hash() + "\"]")) == "null");
-    for (std::size_t i = 0; i < sites.size(); ++i)
-        REQUIRE(sites.call(i, "conductor_resume").find("\"result\":null") != std::string::npos);
-    REQUIRE(eventually(time_limit, [&] { return first.head_number() >= 10; }));
-    CHECK(peers_report(sites, 0, "\"paused\":false"));
-    CHECK(peers_report(sites, 0, "\"active\":true"));
-    CHECK(peers_report(sites, 1, "\"active\":false"));
+    REQUIRE(sites.sequence());
+    const auto leader = sites.leader_index();
+    const auto follower = Sites::others(leader)[0];
+    CHECK(peers_report(sites, leader, "\"paused\":false"));
+    CHECK(peers_report(sites, leader, "\"active\":true"));
+    CHECK(peers_report(sites, follower, "\"active\":false"));
     CHECK(eventually(time_limit, [&] {
-        return sites.metrics(0).find(R"(op_conductor_peer_rpc_known{guessed="false",peer="seq-2"} 1)") !=
-               std::string::npos;
+        return sites.metric(leader, R"(op_conductor_peer_rpc_known{guessed="false",peer=")" +
+                                        sites.at(follower).id + "\"}") == 1;
     }));
 
-    const auto unhealthy = static_cast<std::size_t>(sites.leader());
+    const auto unhealthy = sites.leader_index();
     (void)sites.at(unhealthy).node.sim("sim_peerCount", "[0]");
     CHECK(peers_report(sites, unhealthy, "\"health\":\"unhealthy\""));
     const auto report = sites.call(unhealthy, "conductor_healthReport");
     CHECK(report.find("{\"verdict\":\"unhealthy\"") != std::string::npos);
     CHECK(report.find("\"instance\":\"op-node-peers\"") != std::string::npos);
     REQUIRE(eventually(time_limit, [&] { return sites.leader() != static_cast<int>(unhealthy); }));
-    const auto successor = static_cast<std::size_t>(sites.leader());
+    const auto successor = sites.leader_index();
     auto& next = sites.at(successor).node;
     const auto head = next.head_number();
     CHECK(eventually(time_limit, [&] { return next.flag("active") && next.head_number() >= head + 10; }));
-    CHECK_FALSE(sites.at(unhealthy).node.flag("active"));
+    CHECK(eventually(time_limit, [&] { return !sites.at(unhealthy).node.flag("active"); }));
     CHECK(peers_report(sites, successor, "\"active\":true"));
 
     const auto other = 3 - unhealthy - successor;
@@ -180,15 +180,11 @@ TEST_CASE("leadership goes to the healthy follower, never to the unhealthy one",
     Sites sites{three_hosts("conductord-successor")};
     sites.configure_peers();
     REQUIRE(sites.form().empty());
-    auto& first = sites.at(0).node;
-    REQUIRE(result_of(first.cl("admin_startSequencer", "[\"" + first.head_hash() + "\"]")) == "null");
-    for (std::size_t i = 0; i < sites.size(); ++i)
-        REQUIRE(sites.call(i, "conductor_resume").find("\"result\":null") != std::string::npos);
-    REQUIRE(eventually(time_limit, [&] { return first.head_number() >= 5; }));
+    REQUIRE(sites.sequence());
 
     // Each follower is unhealthy once, so Raft's own choice would be wrong once.
     for (const std::size_t shift : {1U, 2U}) {
-        const auto leader = static_cast<std::size_t>(sites.leader());
+        const auto leader = sites.leader_index();
         const auto unhealthy = (leader + shift) % 3;
         const auto successor = 3 - leader - unhealthy;
         (void)sites.at(unhealthy).node.sim("sim_peerCount", "[0]");
@@ -197,7 +193,7 @@ TEST_CASE("leadership goes to the healthy follower, never to the unhealthy one",
         (void)sites.at(leader).node.sim("sim_peerCount", "[0]");
         CHECK(eventually(time_limit, [&] { return sites.leader() == static_cast<int>(successor); }));
         CHECK(sites.at(leader).daemon.process().line_with(
-            "\"transferring leadership to target\" target=" + sites.at(successor).id, 5s));
+            "\"transferring leadership to target\" target=" + sites.at(successor).id, time_limit));
         for (const auto i : {leader, unhealthy}) {
             (void)sites.at(i).node.sim("sim_peerCount", "[1]");
             REQUIRE(peers_report(sites, i, "\"health\":\"healthy\""));
@@ -210,7 +206,8 @@ TEST_CASE("a member outside raft.allow-cidr gets no answer", "[integration][clus
     const TempDir work{"conductord-cidr"};
     const auto member = [&](const std::string& id, std::map<std::string, std::string> environment) {
         std::filesystem::create_directories(work.path() / id);
-        return ConductorDaemon{{conductord_program(), work.path() / id, id, std::move(environment), {}}};
+        return ConductorDaemon{
+            {conductord_program(), work.path() / id, id, patient_timeouts(std::move(environment)), {}}};
     };
     auto first = member("seq-1", {});
     auto second = member(
@@ -222,7 +219,7 @@ TEST_CASE("a member outside raft.allow-cidr gets no answer", "[integration][clus
     const auto address = second.raft_address();
     REQUIRE_FALSE(address.empty());
     const auto answer =
-        rpc_call(*first.client(20s), "conductor_addServerAsVoter", "[\"seq-2\",\"" + address + "\",0]");
+        rpc_call(*first.client(), "conductor_addServerAsVoter", "[\"seq-2\",\"" + address + "\",0]");
     CHECK(answer.find("failed to add voter: seq-2 did not catch up") != std::string::npos);
     CHECK(rpc_call(*first.client(), "conductor_clusterMembership").find("seq-2") == std::string::npos);
 }

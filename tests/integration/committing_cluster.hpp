@@ -6,8 +6,18 @@
 #include <cstdint>
 
 #include "tests/integration/three_hosts.hpp"
+#include "tests/support/steady.hpp"
 
 namespace conductor::test {
+
+/// Commits through `leader`. If that member has lost leadership, records it and commits through its successor.
+inline void commit_steadily(Steady& steady, Sites& sites, std::size_t leader, CommitAccount& account,
+                            const RecordedBlock& block) {
+    auto error = account.commit(*sites.at(leader).daemon.client(), block);
+    steady.expect(!lost_leadership(error), error);
+    if (lost_leadership(error)) error = sites.commit(account, block);
+    REQUIRE(error == "");
+}
 
 struct CommittingCluster {
     explicit CommittingCluster(SitesSetup setup) : sites{std::move(setup)} {}
@@ -15,7 +25,7 @@ struct CommittingCluster {
     /// Forms the cluster and commits `count` blocks through its first leader.
     void begin(int count) {
         REQUIRE(sites.form() == "");
-        leader = static_cast<std::size_t>(sites.leader());
+        leader = sites.leader_index();
         commit(count);
     }
     void commit(int count) {
@@ -26,8 +36,8 @@ struct CommittingCluster {
         REQUIRE(sites.all_reach(number));
         for (std::size_t i = 0; i < sites.size(); ++i) {
             INFO(sites.at(i).id);
-            CHECK(sites.stop(i) == 0);
-            CHECK(compare_log(sites.at(i).daemon.store(), account) == "");
+            REQUIRE(sites.stop(i) == 0);
+            REQUIRE(compare_log(sites.at(i).daemon.store(), account) == "");
         }
     }
 

@@ -161,9 +161,11 @@ TEST_CASE("SIGTERM while the disk hangs in the start ends the daemon with code 0
          "seq-1",
          {{"LD_PRELOAD", CONDUCTOR_DISK_FAULTS_LIBRARY}, {"CONDUCTOR_DISK_FAULTS", fault.string()}},
          {}}};
+    const auto hangs = work.path() / "hangs";
+    daemon.set("CONDUCTOR_DISK_HANGS", hangs.string());
     daemon.start();
     REQUIRE(daemon.serves());
-    std::this_thread::sleep_for(500ms);
+    REQUIRE(eventually(time_limit, [&] { return std::filesystem::exists(hangs); }));
     CHECK(daemon.stop(time_limit) == 0);
     CHECK(daemon.process().output().find("OpConductor stopped") != std::string::npos);
 }

@@ -35,23 +35,25 @@ bool another_leads(Sites& sites, std::size_t than) {
     });
 }
 
-/// seq-1 and seq-3 acknowledge blocks that seq-2 lacks. Then both are killed, and seq-3 loses its disk.
-void lose_a_disk(Sites& sites, CommitAccount& account, std::uint64_t& number) {
+struct Roles {
+    std::size_t leader, lagging, wiped;
+};
+
+/// The leader and one follower acknowledge blocks that the other follower lacks. Then both are killed, and that
+/// follower loses its disk. It is never seq-1, which has the bootstrap flag.
+Roles lose_a_disk(Sites& sites, CommitAccount& account, std::uint64_t& number) {
     sites.configure_peers();
     REQUIRE(sites.form() == "");
     for (int i = 0; i < 10; ++i) REQUIRE(sites.commit(account, small_block(number++)).empty());
     REQUIRE(sites.all_reach(number - 1));
-    REQUIRE(sites.leader() == 0);
-    sites.kill(1);
+    const auto leader = sites.leader_index();
+    const auto [lagging, wiped] = Sites::others(leader);
+    sites.kill(lagging);
     for (int i = 0; i < 10; ++i) REQUIRE(sites.commit(account, small_block(number++)).empty());
-    sites.kill(2);
-    sites.kill(0);
-    std::filesystem::remove_all(sites.at(2).daemon.store());
-    // From now on any member may lead, and leaders_seen() needs short timeouts.
-    for (std::size_t i = 0; i < sites.size(); ++i) {
-        sites.at(i).daemon.set("OP_CONDUCTOR_RAFT_HEARTBEAT_TIMEOUT", "1s");
-        sites.at(i).daemon.set("OP_CONDUCTOR_RAFT_LEASE_TIMEOUT", "500ms");
-    }
+    sites.kill(wiped);
+    sites.kill(leader);
+    std::filesystem::remove_all(sites.at(wiped).daemon.store());
+    return {leader, lagging, wiped};
 }
 
 /// Counts how often a leader is seen within 4 s, which is four heartbeat timeouts.
@@ -70,26 +72,25 @@ int leaders_seen(Sites& sites, const std::vector<std::size_t>& members) {
 
 TEST_CASE("followers detect a killed leader by refused connections, but not a frozen one",
           "[integration][failover][C-91]") {
-    Sites sites{three_hosts("failover-gone", patient_members())};
+    Sites sites{three_hosts("failover-gone")};
     REQUIRE(sites.form() == "");
     CommitAccount account;
     std::uint64_t number = 1'000'000;
     REQUIRE(sites.commit(account, small_block(number++)).empty());
 
-    const auto killed = static_cast<std::size_t>(sites.leader());
+    const auto killed = sites.leader_index();
     sites.kill(killed);
     REQUIRE(another_leads(sites, killed));
     // The other follower may get the request for its vote before it has noticed anything itself.
-    CHECK(
-        sites.at(static_cast<std::size_t>(sites.leader())).daemon.process().line_with(leader_gone, time_limit));
+    CHECK(sites.at(sites.leader_index()).daemon.process().line_with(leader_gone, time_limit));
     REQUIRE(sites.start(killed));
     REQUIRE(sites.commit(account, small_block(number++)).empty());
     REQUIRE(sites.all_reach(number - 1));
 
-    const auto frozen = static_cast<std::size_t>(sites.leader());
+    const auto frozen = sites.leader_index();
     std::vector<std::size_t> before;
     for (std::size_t i = 0; i < sites.size(); ++i) before.push_back(times_logged(sites.at(i), leader_gone));
-    sites.at(frozen).daemon.process().signal(SIGSTOP);
+    sites.at(frozen).daemon.process().freeze();
     sites.at(frozen).runs = false;
     CHECK(another_leads(sites, frozen));
     CHECK(sites.commit(account, small_block(number++)).empty());
@@ -113,36 +114,41 @@ TEST_CASE("with raft.fast-failover off a killed leader is replaced after the usu
     for (std::size_t i = 0; i < sites.size(); ++i)
         sites.at(i).daemon.set("OP_CONDUCTOR_RAFT_FAST_FAILOVER", "false");
     REQUIRE(sites.form() == "");
-    const auto killed = static_cast<std::size_t>(sites.leader());
+    const auto killed = sites.leader_index();
     sites.kill(killed);
     REQUIRE(another_leads(sites, killed));
     for (std::size_t i = 0; i < sites.size(); ++i) CHECK(times_logged(sites.at(i), leader_gone) == 0);
 }
 
 TEST_CASE("a voter that lost its disk does not vote before it has caught up", "[integration][failover][S-71]") {
-    Sites sites{three_hosts("failover-wiped", patient_members())};
+    Sites sites{three_hosts("failover-wiped")};
     CommitAccount account;
     std::uint64_t number = 1'000'000;
-    lose_a_disk(sites, account, number);
+    const auto roles = lose_a_disk(sites, account, number);
+    // With the patient timeouts no election would start while leaders_seen() watches.
+    for (std::size_t i = 0; i < sites.size(); ++i) {
+        sites.at(i).daemon.set("OP_CONDUCTOR_RAFT_HEARTBEAT_TIMEOUT", "1s");
+        sites.at(i).daemon.set("OP_CONDUCTOR_RAFT_LEASE_TIMEOUT", "500ms");
+    }
 
     // The pending membership query survives a kill. In the first run no conductor responds.
-    REQUIRE(sites.start(2));
-    sites.kill(2);
-    REQUIRE(sites.start(1));
-    REQUIRE(sites.start(2));
-    CHECK(sites.at(2).daemon.process().line_with("event=vote_held", time_limit));
-    CHECK(leaders_seen(sites, {1, 2}) == 0);
-    CHECK(readiness(sites.at(2)).find("503") == 0);
-    CHECK(readiness(sites.at(2)).find("vote is held") != std::string::npos);
+    REQUIRE(sites.start(roles.wiped));
+    sites.kill(roles.wiped);
+    REQUIRE(sites.start(roles.lagging));
+    REQUIRE(sites.start(roles.wiped));
+    CHECK(sites.at(roles.wiped).daemon.process().line_with("event=vote_held", time_limit));
+    CHECK(leaders_seen(sites, {roles.lagging, roles.wiped}) == 0);
+    CHECK(readiness(sites.at(roles.wiped)).find("503") == 0);
+    CHECK(readiness(sites.at(roles.wiped)).find("vote is held") != std::string::npos);
 
-    REQUIRE(sites.start(0));
-    CHECK(sites.at(2).daemon.process().line_with("event=vote_free", time_limit));
+    REQUIRE(sites.start(roles.leader));
+    CHECK(sites.at(roles.wiped).daemon.process().line_with("event=vote_free", time_limit));
     for (int i = 0; i < 5; ++i) REQUIRE(sites.commit(account, small_block(number++)).empty());
     REQUIRE(sites.all_reach(number - 1));
-    CHECK(eventually(time_limit, [&] { return readiness(sites.at(2)).starts_with("200"); }));
+    CHECK(eventually(time_limit, [&] { return readiness(sites.at(roles.wiped)).starts_with("200"); }));
 
     // It votes again: without the leader, the other two continue.
-    const auto leader = static_cast<std::size_t>(sites.leader());
+    const auto leader = sites.leader_index();
     sites.kill(leader);
     CHECK(sites.commit(account, small_block(number++)).empty());
     REQUIRE(sites.start(leader));
@@ -155,19 +161,19 @@ TEST_CASE("a voter that lost its disk does not vote before it has caught up", "[
 }
 
 TEST_CASE("raft.join=new lets a voter with an empty disk vote", "[integration][failover][S-71]") {
-    Sites sites{three_hosts("failover-new", patient_members())};
+    Sites sites{three_hosts("failover-new")};
     CommitAccount account;
     std::uint64_t number = 1'000'000;
-    lose_a_disk(sites, account, number);
-    sites.at(2).daemon.set("OP_CONDUCTOR_RAFT_JOIN", "new");
-    REQUIRE(sites.start(1));
-    REQUIRE(sites.start(2));
-    CHECK(sites.leader() == 1);  // the operator has accepted the loss of the last blocks
+    const auto roles = lose_a_disk(sites, account, number);
+    sites.at(roles.wiped).daemon.set("OP_CONDUCTOR_RAFT_JOIN", "new");
+    REQUIRE(sites.start(roles.lagging));
+    REQUIRE(sites.start(roles.wiped));
+    CHECK(sites.leader_index() == roles.lagging);  // the operator has accepted the loss of the last blocks
 }
 
 TEST_CASE("a wiped member with the bootstrap flag rejoins its cluster and creates no second one",
           "[integration][failover]") {
-    Sites sites{three_hosts("failover-bootstrap", patient_members())};
+    Sites sites{three_hosts("failover-bootstrap")};
     sites.configure_peers();
     REQUIRE(sites.form() == "");
     CommitAccount account;
@@ -181,8 +187,10 @@ TEST_CASE("a wiped member with the bootstrap flag rejoins its cluster and create
     CHECK(sites.at(0).daemon.process().line_with("event=not_bootstrapping", time_limit));
     for (int i = 0; i < 10; ++i) REQUIRE(sites.commit(account, small_block(number++)).empty());
     REQUIRE(sites.all_reach(number - 1));
-    CHECK(sites.call(0, "conductor_clusterMembership") ==
-          sites.call(static_cast<std::size_t>(sites.leader()), "conductor_clusterMembership"));
+    CHECK(eventually(time_limit, [&] {
+        return sites.call(0, "conductor_clusterMembership") ==
+               sites.call(sites.leader_index(), "conductor_clusterMembership");
+    }));
     CHECK(sites.at(0).daemon.process().output().find("Raft cluster bootstrapped") == std::string::npos);
     for (std::size_t i = 0; i < sites.size(); ++i) {
         CHECK(sites.at(i).daemon.stop() == 0);

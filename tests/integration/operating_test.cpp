@@ -1,7 +1,6 @@
 // Situations of daily operation, with real daemons: first deployment, restarts, the loss of a majority, new
 // addresses. Each test checks that the chain continues, or that the log and the status name the cause.
 #include <catch2/catch.hpp>
-#include <csignal>
 
 #include "core/conductor/report/report.hpp"
 #include "tests/integration/sequencing.hpp"
@@ -51,33 +50,41 @@ TEST_CASE("conductor_status reports members, heads and the reasons for changes o
     sites.configure_peers();
     REQUIRE(sites.form() == "");
     REQUIRE(sites.sequence());
-    auto& first = sites.at(0).daemon;
-    REQUIRE(eventually(time_limit,
-                       [&] { return report_of(first).head && report_of(sites.at(1).daemon).stored_head; }));
-    const auto report = report_of(first);
+    const auto old = sites.leader_index();
+    const auto& id = sites.at(old).id;
+    auto& first = sites.at(old).daemon;
+    cluster_view::Report report;
+    REQUIRE(eventually(time_limit, [&] {
+        report = report_of(first);
+        return report.head && report.sequencing.has_value() &&
+               report_of(sites.at(Sites::others(old)[0]).daemon).stored_head;
+    }));
     CHECK(report.leader);
-    CHECK(report.leader_id == "seq-1");
+    CHECK(report.leader_id == id);
     CHECK(report.sequencing == true);
     CHECK(report.not_ready.empty());
     CHECK(report.address == first.raft_address());
     REQUIRE(report.servers.size() == 3);
     CHECK(report.servers[1].rpc == "http://127.0.0.1:" + std::to_string(sites.at(1).daemon.port()));
-    CHECK(eventually(time_limit, [&] { return sites.metric(0, "op_conductor_active") == 1; }));
+    CHECK(eventually(time_limit, [&] { return sites.metric(old, "op_conductor_active") == 1; }));
 
-    sites.at(0).node.kill();
-    REQUIRE(eventually(time_limit, [&] { return history_of(first).find("new_leader") != std::string::npos; }));
-    CHECK_THAT(history_of(first), Contains("unhealthy seq-1: cannot connect") &&
-                                      Contains("transfer seq-1: cannot connect") &&
-                                      Contains("stepped_down seq-1"));
+    sites.at(old).node.kill();
+    REQUIRE(eventually(time_limit, [&] {
+        const auto history = history_of(first);
+        return history.find("new_leader", history.find("stepped_down")) != std::string::npos;
+    }));
+    CHECK_THAT(history_of(first), Contains("unhealthy " + id + ": cannot connect") &&
+                                      Contains("transfer " + id + ": cannot connect") &&
+                                      Contains("stepped_down " + id));
     CHECK_FALSE(report_of(first).health_reason.empty());
     // The stop cannot be confirmed, but a dead node must not count as a second sequencer.
-    CHECK(eventually(time_limit, [&] { return sites.metric(0, "op_conductor_active") == 0; }));
+    CHECK(eventually(time_limit, [&] { return sites.metric(old, "op_conductor_active") == 0; }));
     CHECK_FALSE(report_of(first).sequencing.has_value());
 
-    const auto leader = static_cast<std::size_t>(sites.leader());
+    const auto leader = sites.leader_index();
     (void)sites.call(leader, "conductor_transferLeader");
     CHECK_THAT(history_of(sites.at(leader).daemon),
-               Contains("was handed leadership by seq-1") && Contains("requested by an operator"));
+               Contains("was handed leadership by " + id) && Contains("requested by an operator"));
 }
 
 TEST_CASE("a rolling restart that leaves all members paused is warned about before and after", "[operating]") {
@@ -85,21 +92,22 @@ TEST_CASE("a rolling restart that leaves all members paused is warned about befo
     sites.configure_peers();
     REQUIRE(sites.form() == "");
     REQUIRE(sites.sequence());
-    for (const std::size_t i : {1U, 2U}) {
+    const auto last = sites.leader_index();
+    const auto followers = Sites::others(last);
+    for (const auto i : followers) {
         REQUIRE(sites.stop(i) == 0);
         REQUIRE(sites.start(i));
         REQUIRE(eventually(time_limit, [&] { return !report_of(sites.at(i).daemon).leader_id.empty(); }));
     }
-    CHECK(logs_event(sites.at(0).daemon, "voter_paused"));
+    CHECK(logs_event(sites.at(last).daemon, "voter_paused"));
     REQUIRE(eventually(time_limit, [&] {
-        return sites.call(0, "conductor_peers").find("\"paused\":false") == std::string::npos;
+        const auto peers = sites.call(last, "conductor_peers");
+        return peers.find("\"paused\":true") != peers.rfind("\"paused\":true");  // both followers
     }));
-    REQUIRE(sites.stop(0) == 0);
-    CHECK(logs_event(sites.at(0).daemon, "last_unpaused"));
-    const auto leader = sites.leader();
-    REQUIRE(leader > 0);
-    CHECK(logs_event(sites.at(static_cast<std::size_t>(leader)).daemon, "paused_leader_idle"));
-    CHECK(logs_event(sites.at(1).daemon, "all_paused"));
+    REQUIRE(sites.stop(last) == 0);
+    CHECK(logs_event(sites.at(last).daemon, "last_unpaused"));
+    CHECK(logs_event(sites.at(sites.leader_index()).daemon, "paused_leader_idle"));
+    CHECK(logs_event(sites.at(followers[0]).daemon, "all_paused"));
 }
 
 TEST_CASE("a sequencer started by hand on the only survivor keeps running, also across a restart",
@@ -107,21 +115,24 @@ TEST_CASE("a sequencer started by hand on the only survivor keeps running, also 
     Sites sites{three_hosts("survivor", frequent_checks)};
     REQUIRE(sites.form() == "");
     REQUIRE(sites.sequence());
-    auto& survivor = sites.at(2);
-    sites.kill(0);
-    sites.kill(1);
+    const auto leader = sites.leader_index();
+    const auto [lost, last] = Sites::others(leader);
+    auto& survivor = sites.at(last);
+    sites.kill(leader);
+    sites.kill(lost);
     REQUIRE(start_by_hand(survivor.node));  // before the survivor has noticed that its leader is dead
     REQUIRE(logs_event(survivor.daemon, "started_by_hand"));
-    CHECK_THAT(history_of(survivor.daemon), Contains("leader_lost seq-1: no message for"));
+    CHECK_THAT(history_of(survivor.daemon),
+               Contains("leader_lost " + sites.at(leader).id + ": no message for"));
 
     survivor.daemon.set("OP_CONDUCTOR_PAUSED", "false");
     survivor.daemon.set("OP_CONDUCTOR_CONTROL_STARTUP_GRACE", "100ms");
-    REQUIRE(sites.stop(2) == 0);
-    REQUIRE(sites.start(2));
+    REQUIRE(sites.stop(last) == 0);
+    REQUIRE(sites.start(last));
     CHECK(logs_event(survivor.daemon, "started_by_hand"));
     CHECK(seals(survivor.node, 5));
 
-    REQUIRE(sites.start(1));
+    REQUIRE(sites.start(lost));
     // As follower or as leader, the survivor must end the blocks that no log has.
     CHECK(eventually(time_limit, [&] { return !survivor.node.flag("active"); }));
     CHECK(eventually(time_limit,
@@ -131,9 +142,10 @@ TEST_CASE("a sequencer started by hand on the only survivor keeps running, also 
 TEST_CASE("a follower stops a sequencer that is started by hand while the leader is alive", "[operating]") {
     Sites sites{three_hosts("second-sequencer", frequent_checks)};
     REQUIRE(sites.form() == "");
-    REQUIRE(sites.call(2, "conductor_resume").find("error") == std::string::npos);
-    REQUIRE(start_by_hand(sites.at(2).node));
-    CHECK(logs_event(sites.at(2).daemon, "seq_stop_ok"));
+    const auto follower = Sites::others(sites.leader_index())[1];
+    REQUIRE(sites.call(follower, "conductor_resume").find("error") == std::string::npos);
+    REQUIRE(start_by_hand(sites.at(follower).node));
+    CHECK(logs_event(sites.at(follower).daemon, "seq_stop_ok"));
 }
 
 TEST_CASE("a restarted member that finds its node sequencing and no leader stops it after the grace period",
@@ -141,22 +153,25 @@ TEST_CASE("a restarted member that finds its node sequencing and no leader stops
     Sites sites{three_hosts("grace", frequent_checks)};
     REQUIRE(sites.form() == "");
     REQUIRE(sites.sequence());
+    const auto leader = sites.leader_index();
     for (std::size_t i = 0; i < sites.size(); ++i) sites.kill(i);
-    auto& first = sites.at(0);
+    auto& first = sites.at(leader);
     first.daemon.set("OP_CONDUCTOR_PAUSED", "false");
     first.daemon.set("OP_CONDUCTOR_CONTROL_STARTUP_GRACE", "1s");
     const auto since = std::chrono::steady_clock::now();
-    REQUIRE(sites.start(0));
+    REQUIRE(sites.start(leader));
     CHECK(logs_event(first.daemon, "seq_stop_ok"));
     CHECK(std::chrono::steady_clock::now() - since >= 1s);
     CHECK_FALSE(first.node.flag("active"));
-    std::this_thread::sleep_for(300ms);  // three rounds of checks, in which no second stop may follow
+    // No second stop may follow in three more rounds of checks.
+    const auto rounds = first.node.count("opp2p_peerStats");
+    REQUIRE(eventually(time_limit, [&] { return first.node.count("opp2p_peerStats") >= rounds + 3; }));
     CHECK_THAT(first.node.sim("sim_status"), Contains("\"admin_stopSequencer\":1"));
 }
 
 TEST_CASE("a leader reports a node that publishes without committing, until the node is restarted",
           "[operating]") {
-    SequencingHost host{"unstored", with_metrics()};
+    SequencingHost host{"unstored", patient_timeouts(with_metrics())};
     REQUIRE(host.start_daemon());
     REQUIRE(host.returns("conductor_paused", "true"));
     REQUIRE(start_by_hand(host.node()));
@@ -175,8 +190,8 @@ TEST_CASE("a leader reports a node that publishes without committing, until the 
 TEST_CASE(
     "a conductor in no cluster is not ready and leaves a running sequencer alone, also when it bootstraps",
     "[operating]") {
-    SequencingHost host{
-        "outside", {{"OP_CONDUCTOR_RAFT_BOOTSTRAP", "false"}, {"OP_CONDUCTOR_CONTROL_STARTUP_GRACE", "1ms"}}};
+    SequencingHost host{"outside", patient_timeouts({{"OP_CONDUCTOR_RAFT_BOOTSTRAP", "false"},
+                                                     {"OP_CONDUCTOR_CONTROL_STARTUP_GRACE", "1ms"}})};
     REQUIRE(start_by_hand(host.node()));
     REQUIRE(host.start_daemon());
     REQUIRE(logs_event(host.daemon(), "no_cluster"));
@@ -186,7 +201,7 @@ TEST_CASE(
     CHECK(host.ask("conductor_bootstrap") == "null");
     CHECK(host.returns("conductor_leader", "true"));
     CHECK(host.ask("conductor_paused") == "true");
-    CHECK(host.status("/readyz") == 200);
+    CHECK(eventually(time_limit, [&] { return host.status("/readyz") == 200; }));
     CHECK_THAT(host.ask("conductor_bootstrap"), Contains("bootstrap only works on new clusters"));
     CHECK(host.calls("admin_stopSequencer") == 0);
 }
@@ -243,7 +258,7 @@ TEST_CASE("the Raft port of a new member is open when its RPC responds, although
     sites.configure_peers();
     REQUIRE((sites.start(0) && sites.start(2)));
     REQUIRE(sites.leader() == 0);
-    sites.at(2).daemon.process().signal(SIGSTOP);
+    sites.at(2).daemon.process().freeze();
     auto& added = sites.at(1).daemon;
     added.start();
     REQUIRE(added.serves());

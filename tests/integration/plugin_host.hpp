@@ -9,14 +9,20 @@
 #include <fstream>
 
 #include "tests/integration/sequencing.hpp"
+#include "tests/support/trusted_copy.hpp"
 
 namespace conductor::test {
+
+/// The directory of the test libraries.
+inline const std::filesystem::path& test_plugins() {
+    return trusted_copy(CONDUCTOR_TEST_PLUGINS);
+}
 
 class PluginHost {
 public:
     /// `options` as TOML, without braces.
     PluginHost(const std::string& name, const std::string& id, const std::string& options = {},
-               const std::filesystem::path& directory = CONDUCTOR_TEST_PLUGINS, Variables more = {})
+               const std::filesystem::path& directory = test_plugins(), Variables more = {})
         : config_{std::filesystem::temp_directory_path() /
                   ("conductord-" + std::to_string(::getpid()) + "-" + name + ".toml")},
           id_{id},

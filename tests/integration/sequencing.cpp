@@ -32,7 +32,7 @@ DaemonSetup daemon_setup(const std::filesystem::path& work, const SimnodeProcess
     variables.emplace("OP_CONDUCTOR_HEALTHCHECK_INTERVAL", "250ms");  // most waits of a test depend on it
     variables.emplace("OP_CONDUCTOR_NODE_RPC", node.cl_url());
     variables.emplace("OP_CONDUCTOR_EXECUTION_RPC", node.el_url());
-    return {conductord_program(), work, "seq-1", std::move(variables), {}};
+    return {conductord_program(), work, "seq-1", std::move(variables), {}, true};
 }
 
 }  // namespace
@@ -46,18 +46,9 @@ Variables with_metrics(Variables more) {
 
 SequencingHost::SequencingHost(const std::string& name, Variables variables,
                                std::vector<std::string> node_arguments)
-    : name_{name},
-      work_{"sequencing-" + name},
+    : work_{"sequencing-" + name},
       node_{serving(node_setup(work_.path(), std::move(node_arguments)))},
       daemon_{daemon_setup(work_.path(), node_, std::move(variables))} {}
-
-SequencingHost::~SequencingHost() {
-    const auto* kept = std::getenv("CONDUCTOR_TEST_LOGS");
-    if (kept == nullptr) return;
-    std::error_code ignored;
-    std::filesystem::copy_file(work_.path() / "conductord.log", std::filesystem::path{kept} / (name_ + ".log"),
-                               std::filesystem::copy_options::overwrite_existing, ignored);
-}
 
 bool SequencingHost::start_daemon() {
     daemon_.start();

@@ -27,8 +27,6 @@ public:
     explicit SequencingHost(const std::string& name, Variables variables = {},
                             std::vector<std::string> node_arguments = {});
 
-    /// Copies the daemon's log to the directory in CONDUCTOR_TEST_LOGS, if that is set.
-    ~SequencingHost();
     SequencingHost(const SequencingHost&) = delete;
     SequencingHost& operator=(const SequencingHost&) = delete;
 
@@ -77,7 +75,6 @@ public:
     void make_head_stale(bool unhealthy) { (void)node_.sim("sim_skew", unhealthy ? "[100000,0]" : "[0,0]"); }
 
 private:
-    const std::string name_;
     TempDir work_;
     SimnodeProcess node_;
     ConductorDaemon daemon_;

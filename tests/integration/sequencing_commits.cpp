@@ -5,6 +5,7 @@
 #include <thread>
 
 #include "tests/integration/sequencing.hpp"
+#include "tests/support/patient.hpp"
 
 using namespace conductor;
 using namespace conductor::test;
@@ -18,9 +19,9 @@ constexpr const char* patient_node = "--conductor-timeout-ms=20000";
 /// A host whose disk can be made to hang or fail, with timeouts long enough for a hang.
 struct FaultyDiskHost {
     explicit FaultyDiskHost(const std::string& name)
-        : host{name, with_metrics({{"LD_PRELOAD", CONDUCTOR_DISK_FAULTS_LIBRARY},
-                                   {"CONDUCTOR_DISK_FAULTS", (faults.path() / "fault").string()},
-                                   {"OP_CONDUCTOR_STORAGE_STALL_TIMEOUT", "60s"}})} {}
+        : host{name, patient_timeouts(
+                         with_metrics({{"LD_PRELOAD", CONDUCTOR_DISK_FAULTS_LIBRARY},
+                                       {"CONDUCTOR_DISK_FAULTS", (faults.path() / "fault").string()}}))} {}
     void hang(int seconds) const { std::ofstream{faults.path() / "fault"} << "hang " << seconds; }
     void fail() const { std::ofstream{faults.path() / "fault"} << "fail"; }
     [[nodiscard]] bool refused() const {

@@ -8,6 +8,7 @@
 #include "core/lib/raft/storage/posix_files.hpp"
 #include "tests/integration/recorded_hosts.hpp"
 #include "tests/integration/sequencing.hpp"
+#include "tests/support/steady.hpp"
 
 using namespace conductor;
 using namespace conductor::test;
@@ -166,10 +167,9 @@ TEST_CASE("a pause is acknowledged within 50 ms while any call to the node hangs
     calls.push_back({"cl", "admin_stopSequencer"});
     for (const auto& call : calls) {
         INFO(call.method);
-        // The time of a trivial call before and after is subtracted as the machine's overhead. The best of 20
-        // attempts counts, because the machine may be busy.
-        std::chrono::nanoseconds best = 1h;
-        for (int round = 0; round < 20 && best > 50ms; ++round) {
+        // The time of a trivial call before and after is subtracted as the machine's overhead. The call itself
+        // needs less than half of the limit, so the other half is the shortest stall that matters.
+        run_steady(25ms, [&](Steady& steady) {
             const auto before = host.calls(call.method);
             inject_fault(host, call, R"("kind":"hang","ms":4000)");
             if (call.method == std::string{"admin_stopSequencer"})
@@ -181,15 +181,15 @@ TEST_CASE("a pause is acknowledged within 50 ms while any call to the node hangs
             const TimedCall earlier{*client, "conductor_paused"};
             const TimedCall pause{*client, "conductor_pause"};
             const TimedCall later{*client, "conductor_paused"};
-            CHECK(pause.result == "null");
-            CHECK(later.result == "true");
-            best = std::min(best, pause.took - std::max(earlier.took, later.took));
+            REQUIRE(pause.result == "null");
+            REQUIRE(later.result == "true");
+            const auto took = pause.took - std::max(earlier.took, later.took);
+            steady.expect(took <= 50ms, std::to_string(took / 1ms) + " ms");
             host.heal();
             REQUIRE(host.returns("conductor_sequencerHealthy", "true"));
             REQUIRE(eventually(time_limit, [&] { return host.ask("conductor_resume") == "null"; }));
             REQUIRE(host.produces(1));
-        }
-        CHECK(best <= 50ms);
+        });
     }
 }
 

@@ -93,7 +93,7 @@ TEST_CASE("a library that is replaced by rubbish keeps running, and the reload i
           "[sequencing][plugins][faults][reload]") {
     const TempDir plugins{"sequencing-replaced"};
     const auto file = plugins.path() / "sample.so";
-    std::filesystem::copy_file(std::filesystem::path{CONDUCTOR_TEST_PLUGINS} / "sample.so", file);
+    std::filesystem::copy_file(test_plugins() / "sample.so", file);
     PluginHost host{"fault-replaced", "org.example.sample", "mode = \"healthy\"", plugins.path()};
     REQUIRE(host->sequence(1));
     // Replace the file as a package manager does, but with one that is not a library.

@@ -48,7 +48,7 @@ TEST_CASE("SIGHUP applies a changed option while blocks are produced", "[sequenc
 }
 
 TEST_CASE("conductor_reload reports the outcome for each instance", "[sequencing][reload]") {
-    PluginHost host{"reload-rpc", sample, "mode = \"degraded\", min = 1", CONDUCTOR_TEST_PLUGINS, with_admin};
+    PluginHost host{"reload-rpc", sample, "mode = \"degraded\", min = 1", test_plugins(), with_admin};
     REQUIRE(host->sequence(1));
     REQUIRE(shows(host, "\"state\":\"degraded, "));
     const auto nothing = R"({"reloaded":[],"kept":[],"needsRestart":[],"options":[]})";
@@ -76,7 +76,7 @@ TEST_CASE("conductor_reload reports the outcome for each instance", "[sequencing
 }
 
 TEST_CASE("a reload rejects a bad configuration with positions and changes nothing", "[sequencing][reload]") {
-    PluginHost host{"reload-bad", sample, "mode = \"degraded\"", CONDUCTOR_TEST_PLUGINS, with_admin};
+    PluginHost host{"reload-bad", sample, "mode = \"degraded\"", test_plugins(), with_admin};
     REQUIRE(host->sequence(1));
     REQUIRE(shows(host, "\"state\":\"degraded, "));
     host.write("mod = \"healthy\", min = 5000");
@@ -98,8 +98,7 @@ TEST_CASE("a reload rejects a bad configuration with positions and changes nothi
 
 TEST_CASE("a CONDUCTOR_SINGLE plugin is replaced, or restored if the new instance fails",
           "[sequencing][reload]") {
-    PluginHost host{"reload-single", "org.example.single", "mode = \"healthy\"", CONDUCTOR_TEST_PLUGINS,
-                    with_admin};
+    PluginHost host{"reload-single", "org.example.single", "mode = \"healthy\"", test_plugins(), with_admin};
     REQUIRE(host->sequence(1));
     host.write("mode = \"throw-in-create\"");
     CHECK(host->ask("conductor_reload").find(R"("kept":["extra"])") != std::string::npos);
@@ -118,7 +117,7 @@ TEST_CASE("any number of instances may change in one reload", "[sequencing][relo
                       "\"\noptions = { mode = \"" + mode + "\" }\n";
         return tables;
     };
-    PluginHost host{"reload-many", sample, {}, CONDUCTOR_TEST_PLUGINS, with_admin};
+    PluginHost host{"reload-many", sample, {}, test_plugins(), with_admin};
     host.write("mode = \"healthy\"", {}, others("healthy"));
     REQUIRE(host->sequence(1));
     host.write("mode = \"degraded\"", {}, others("degraded"));
@@ -133,7 +132,7 @@ TEST_CASE("an instance that does not stop is ended with its process", "[sequenci
         return std::string{"release = \"/nowhere\", mode = \"hang-in-"} + (i % 2 == 0 ? "stop" : "destroy") +
                "\"";
     };
-    PluginHost host{"reload-left", sample, hanging(0), CONDUCTOR_TEST_PLUGINS, with_admin};
+    PluginHost host{"reload-left", sample, hanging(0), test_plugins(), with_admin};
     REQUIRE(host->sequence(1));
     host.write(hanging(1));
     CHECK(host->ask("conductor_reload").find(R"("reloaded":["extra"])") != std::string::npos);
@@ -151,7 +150,7 @@ TEST_CASE("conductor_effectiveConfig shows the source of each option and no secr
     const auto reply = host.ask("conductor_effectiveConfig");
     INFO(reply);
     CHECK(reply.find(R"("storage.lock-wait":{"value":"7s","from":"variable"})") != std::string::npos);
-    CHECK(reply.find(R"("raft.join":{"value":"auto","from":"default"})") != std::string::npos);
+    CHECK(reply.find(R"("compat":{"value":"none","from":"default"})") != std::string::npos);
     CHECK(reply.find(R"("endpoints":[)") != std::string::npos);
     CHECK(reply.find("hidden") == std::string::npos);
     CHECK(host.logs("method=conductor_effectiveConfig params=[] peer=127.0.0.1:"));

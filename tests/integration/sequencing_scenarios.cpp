@@ -285,14 +285,21 @@ TEST_CASE("a leader whose node is ahead commits the node's head before it starts
     leave_chain(host);
     (void)host.node().sim("sim_fork", "[0,3]");
     const auto head = host.node().head_hash();
+    // The driver first reads the head's deposit, to compare its origin with the one that the node reports.
+    const auto earlier = host.calls(raw_transaction);
+    host.daemon().set("OP_CONDUCTOR_PAUSED", "true");
+    REQUIRE(host.start_daemon());
+    REQUIRE(host.returns("conductor_leader", "true"));
+    REQUIRE(eventually(time_limit, [&] { return host.calls(raw_transaction) > earlier; }));
+    const auto before = host.calls(raw_transaction);
     // An engine without batches rejects the first request as a whole.
     if (!batches)
         host.fault("el", R"({"method":")" + raw_transaction + R"(","kind":"error","text":"no","times":1})");
-    REQUIRE(host.start_daemon());
+    REQUIRE(host.returns("conductor_resume", "null"));
     CHECK(host.produces(1));
     CHECK(host.logs("head=" + head));
     // The deposit and four more: in one batch, or asked for again one by one.
-    CHECK(host.calls(raw_transaction) == (batches ? 5 : 10));
+    CHECK(host.calls(raw_transaction) - before == (batches ? 5 : 10));
 }
 
 TEST_CASE("a node that is ahead with a wrong block hash is neither committed nor started",

@@ -15,7 +15,7 @@ namespace {
 namespace fs = std::filesystem;
 
 fs::path fixture(const std::string& name) {
-    return fs::path{CONDUCTOR_TEST_PLUGINS} / (name + ".so");
+    return test_plugins() / (name + ".so");
 }
 
 /// The variables of op-conductor's runbook, with ports that the system chooses.
@@ -132,7 +132,7 @@ TEST_CASE("a node of another network causes a warning and is still controlled",
     REQUIRE(host.start_daemon());
     CHECK(host.logs("network=base-mainnet fact=chain_id configured=8453 node=901 part=execution,node"));
     CHECK(host.logs("part=execution,node differences="));
-    CHECK(host.logs("forks.canyon"));
+    CHECK(host.logs(",genesis_l2_hash,"));
     CHECK(host.logged("event=network_mismatch") == 1);
     CHECK(host.returns("conductor_leader", "true"));
     CHECK(host.daemon().stop() == 0);
@@ -173,7 +173,7 @@ TEST_CASE("the error for a missing plugin names the directories that were search
     PluginHost host{"missing", "org.example.smaple"};
     const auto logged = host.refusal(1);
     CHECK(logged.find("plugin \\\"org.example.smaple\\\" is not installed") != std::string::npos);
-    CHECK(logged.find(CONDUCTOR_TEST_PLUGINS) != std::string::npos);
+    CHECK(logged.find(test_plugins().string()) != std::string::npos);
     CHECK(logged.find(".toml:6:10") != std::string::npos);
 }
 

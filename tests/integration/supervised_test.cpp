@@ -10,6 +10,7 @@
 
 #include "tests/integration/conductord.hpp"
 #include "tests/support/notify_socket.hpp"
+#include "tests/support/steady.hpp"
 
 using namespace conductor;
 using namespace conductor::test;
@@ -115,8 +116,10 @@ TEST_CASE("the watchdog is pinged twice within its period, and no longer once th
     REQUIRE_FALSE(socket.until("READY=1", time_limit).empty());
     REQUIRE(daemon.serves());
 
-    socket.drain();
-    CHECK(socket.count(ping, 2s) >= 5);  // ten on an idle machine
+    run_steady(1s, [&](Steady& steady) {
+        socket.drain();
+        steady.expect(socket.count(ping, 2s) >= 5);  // ten on an idle machine
+    });
     {
         const HeldThread core{daemon.process().pid()};
         if (!core.held() && errno == EPERM) {

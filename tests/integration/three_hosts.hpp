@@ -6,13 +6,6 @@
 
 namespace conductor::test {
 
-/// Timeouts with which a stall of the machine neither deposes the leader nor loses the response of a member.
-[[nodiscard]] inline std::map<std::string, std::string> patient_members() {
-    return {{"OP_CONDUCTOR_RAFT_HEARTBEAT_TIMEOUT", "4s"},
-            {"OP_CONDUCTOR_RAFT_LEASE_TIMEOUT", "2s"},
-            {"OP_CONDUCTOR_PEERS_POLL_TIMEOUT", "5s"}};
-}
-
 [[nodiscard]] inline SitesSetup three_hosts(const std::string& name,
                                             std::map<std::string, std::string> more = {}) {
     return {conductord_program(), conductord_program().parent_path() / "simnode", name, std::move(more)};
@@ -23,6 +16,12 @@ namespace conductor::test {
                                                 std::map<std::string, std::string> more = {}) {
     auto setup = three_hosts(name, std::move(more));
     setup.networked = true;
+    return setup;
+}
+
+/// For a test about timing.
+[[nodiscard]] inline SitesSetup with_product_timeouts(SitesSetup setup) {
+    setup.timeouts = Timeouts::product;
     return setup;
 }
 

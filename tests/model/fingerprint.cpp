@@ -158,7 +158,10 @@ std::string Feed::fingerprint(Instant now) const {
             std::to_string(due(grace_, true).value()) + "," + capped(wait_until_ - now, Duration::max());
     for (const auto& [number, at] : recent_)
         if (number > last_seen_) text += capped(now - at, grace_);
-    if (posted_) text += "p" + capped(std::min(posted_->until, now + grace_ * 10) - now, Duration::max());
+    if (window_ > 1) text += "w";
+    for (const auto& block : posted_)
+        text +=
+            (block.ahead ? "P" : "p") + capped(std::min(block.until, now + grace_ * 10) - now, Duration::max());
     return text;
 }
 

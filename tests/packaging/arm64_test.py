@@ -1,4 +1,5 @@
 """The arm64 packages under qemu-user, beside the amd64 build: arm64_test.py PACKAGES SYSROOT."""
+# ctest: STAGE arm64
 import json
 import shlex
 import subprocess
@@ -7,7 +8,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from hosts import PRODUCT, HostsTest, eventually
+from rig.hosts import PRODUCT, HostsTest, eventually
 
 PACKAGES, SYSROOT = (Path(sys.argv.pop(1)).resolve() for _ in range(2))
 UNPACK = {"deb": 'dpkg-deb --extract "$0" .', "rpm": 'rpm2cpio "$0" | cpio --extract --make-directories --quiet'}

@@ -2,9 +2,9 @@
 
 The test follows the Containerfile in a bare Debian, and runs the chart on a real control plane with kubelet.py.
 """
+# ctest: STAGE chart
 import base64
 import contextlib
-import itertools
 import json
 import os
 import shutil
@@ -19,12 +19,13 @@ from pathlib import Path
 
 import yaml
 from control_plane import ControlPlane, run
-from harness import BIN, ROOT, rpc, until
 from kubelet import PATH, SUBNET, Kubelet
-from ledger import Ledger
-from namespaces import Router
-from outside import build_plugins
-from plugin_hosts import faulty
+from rig.harness import BIN, ROOT, rpc, until
+from rig.ledger import Ledger
+from rig.namespaces import Router
+from rig.outside import build_plugins
+from rig.plugin_hosts import faulty
+from rig.steadiness import SteadyCase
 
 PACKAGES = Path(sys.argv.pop(1)).resolve()
 CHART = ROOT / "packaging/chart"
@@ -102,7 +103,7 @@ class Rendering(unittest.TestCase):
             render({"locks": {"tlsmode": "require"}})
 
 
-class Cluster(unittest.TestCase):
+class Cluster(SteadyCase):
     def setUp(self):
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
         root = self.folder / "root"
@@ -128,7 +129,7 @@ class Cluster(unittest.TestCase):
                          self.refuse_to_take_a_second_member_down, self.roll_back_a_stopped_chain, self.apply_without_helm):
                 print(time.strftime("%T"), step.__name__, flush=True)
                 step()
-                self.assertEqual(self.ledger.violations(), [])
+                self.assert_one_chain()
         except BaseException:
             print(self.kubelet.failure, self.api.tool("kubectl", "get", "pods,jobs"))
             for log in sorted(self.folder.glob("seq-*.log")):
@@ -216,13 +217,22 @@ class Cluster(unittest.TestCase):
     @contextlib.contextmanager
     def no_empty_slot(self):
         self.await_blocks()
-        began = time.time() * 1000
+        steady = self.expect_steady(elections=None, gap_s=2 * BLOCK_MS / 1000)
         yield
+        steady.end()
+
+    def block_times(self):
+        return [block["unix_ms"] / 1000 for node in self.nodes.values() for block in rpc(node, "sim_produced", 0)]
+
+    def lease_s(self):
+        return 0.5
+
+    def assert_one_chain(self):
+        self.assertEqual(self.ledger.violations(), [])
+
+    def assert_one_growing_chain(self):
         self.await_blocks()
-        produced = (block["unix_ms"] for node in self.nodes.values() for block in rpc(node, "sim_produced", 0))
-        longest = max(later - first for first, later in itertools.pairwise(sorted([began, *(at for at in produced if at > began)])))
-        print(f"  the longest time between two blocks of {BLOCK_MS} ms was {longest:.0f} ms", flush=True)
-        self.assertLess(longest, 2 * BLOCK_MS)
+        self.assert_one_chain()
 
     def member_pods(self):
         return {pod["metadata"]["uid"] for pod in self.api.call("GET", "pods")["items"] if pod["metadata"]["name"] in PODS}

@@ -7,7 +7,7 @@ import subprocess
 import urllib.request
 from pathlib import Path
 
-from harness import until
+from rig.harness import until
 
 SERVER = "https://127.0.0.1:6443"
 # Without the controllers that would look for real machines and volumes.

@@ -20,7 +20,7 @@ import traceback
 import urllib.error
 from pathlib import Path
 
-from harness import fetch
+from rig.harness import fetch
 
 PATH = "/usr/sbin:/usr/bin:/sbin:/bin"
 SUBNET = "10.9.0."

@@ -2,6 +2,7 @@
 
 It needs root and systemd-nspawn. The nodes and the chat run outside the containers, in the test's private network.
 """
+# ctest: STAGE packages
 import json
 import os
 import re
@@ -14,12 +15,13 @@ import time
 import unittest
 from pathlib import Path
 
-from harness import ROOT, rpc
-from hosts import eventually
-from languages import GO, RUST, l1_block, l1_tables
-from outside import run
-from plugin_hosts import CHAT, PluginHostsTest, build_faulty, faulty
-from servers import Server
+from rig.harness import ROOT, rpc
+from rig.hosts import eventually
+from rig.languages import GO, RUST, l1_block, l1_tables
+from rig.outside import run
+from rig.plugin_hosts import CHAT, PluginHostsTest, build_faulty, faulty
+from rig.rest_node import DRIVER, RestNode
+from rig.servers import Server
 
 PACKAGES = Path(sys.argv.pop(1)).resolve()
 PLAIN = ["env", "-i", "PATH=/usr/sbin:/usr/bin:/sbin:/bin", "DEBIAN_FRONTEND=noninteractive"]
@@ -37,6 +39,11 @@ class Container:
     def __init__(self, host, template):
         self.root = host.folder / "root"
         run("cp", "-a", template, self.root)
+        self.host = host
+        self.boot()
+
+    def boot(self):
+        host = self.host
         name = f"conductor-test-{os.getpid()}-{host.id}"
         self.cgroups = [folder / name for folder in own_cgroups()]
         enter = "".join(f"mkdir {folder}; echo $$ > {folder}/cgroup.procs; " for folder in self.cgroups)
@@ -81,18 +88,28 @@ class UnderSystemd(PluginHostsTest):
         run("cp", "-a", cls.template, root)
         shutil.copy(next(PACKAGES.glob("conductor-sdk*.deb")), root / "srv")
         inside = ["unshare", "--mount", "--pid", "--fork", f"--root={root}", "--mount-proc", *PLAIN, "HOME=/root", "bash", "-ec"]
-        run(*inside, "apt-get install -y --no-install-recommends gcc libc6-dev golang-go cargo-web /srv/conductor-sdk*.deb")
+        run(*inside, "apt-get install -y --no-install-recommends g++ make cmake golang-go cargo-web /srv/conductor-sdk*.deb")
         for language in (GO, RUST):
             for name, commands in ((language.name, language.commands()), (f"{language.name}-bugs", language.commands_with_bugs())):
                 run(*inside, f"mkdir /srv/{name}; cd /srv/{name}\n{commands}")
                 shutil.copy(root / "srv" / name / language.library, cls.template / f"srv/{name}.so")
+        page = (ROOT / "sdk/README.md").read_text().split("\n## Package it\n")[1]
+        of_source, of_library = re.findall(r"```cmake\n(.*?)```", page, re.S)[:2]
+        shutil.copytree(root / "usr/share/conductor-sdk/examples", root / "srv/driver")
+        (root / "srv/driver/CMakeLists.txt").write_text(of_source.replace(" CONFIG wallet.toml", "").replace("wallet.cpp", "rest_driver.cpp").replace("wallet", "rest"))
+        (root / "srv/Go/CMakeLists.txt").write_text(of_library.replace("l1-age.so", "l1-age.so CONFIG l1.toml"))
+        (root / "srv/Go/l1.toml").write_text(l1_tables(GO.plugin, "http://127.0.0.1:9", "advice"))
+        (cls.template / "srv/own").mkdir()
+        for name in ("driver", "Go"):
+            run(*inside, f"cd /srv/{name}\n" + re.search(r"```shell\n(.*?)```", page, re.S)[1])
+            shutil.copy(next(root.glob(f"srv/{name}/build/*.deb")), cls.template / f"srv/own/{name}.deb")
         shutil.rmtree(root)
 
     def start_members(self):
         """Takes the README's steps, for a chain that has no built-in profile."""
         commands = re.findall(r"^sudo ((?:conductorctl|systemctl) [^#\n]*)", (ROOT / "README.md").read_text(), re.M)
         create, enable, bootstrap = (next(line for line in commands if word in line) for word in ("profile create", "enable", "bootstrap"))
-        hosts = self.make_hosts(block_ms=2000, network=True)
+        hosts = self.make_hosts(block_ms=2000, network=True, patient=False)
         members = []
         for host in hosts.all:
             members.append(member := Container(host, self.template))
@@ -112,9 +129,46 @@ class UnderSystemd(PluginHostsTest):
         self.assertRegex(members[0].shell("conductorctl config"), r"healthcheck.unsafe-interval +all +profile +12 +\(from the block time 2s")
         self.assertIn("survives the loss of 1", members[1].shell("conductorctl status"))
 
+    def test_a_packaged_driver_runs_a_rest_node_and_removed_advice_prevents_no_boot(self):
+        hosts = self.make_hosts(block_ms=1000, network=True, patient=False)
+        booted = "until systemctl is-active multi-user.target; do sleep 0.2; done"
+        members = []
+        for host in hosts.all:
+            members.append(member := Container(host, self.template))
+            self.addCleanup(member.close)
+            for name in ("NODE_RPC", "EXECUTION_RPC", "HEALTHCHECK_MIN_PEER_COUNT"):
+                del host.variables[f"OP_CONDUCTOR_{name}"]
+            host.set(RAFT_STORAGE_DIR="/var/lib/conductord")
+            shutil.copyfile(host.env_file, member.root / "etc/conductord/conductord.env")
+            (member.root / "etc/conductord/conductord.toml").write_text(DRIVER.format(url=RestNode(self, host, hosts.router.address).url))
+            member.shell(f"{booted}; dpkg -i /srv/own/driver.deb; conductorctl plugin try driver")
+        self.assertRegex(members[0].shell("conductorctl plugin try driver --rehearse --yes"), "ok +a posted block arrives")
+        for member in members:
+            member.shell("systemctl enable --now conductord")
+        members[0].shell("conductorctl bootstrap")
+        self.assertIn("not checked", members[0].shell("conductorctl doctor"))
+        stalled = hosts.active()[0]
+        stalled.sim("stall", True)
+        self.await_block_from(*(host for host in hosts.all if host is not stalled))
+        stalled.sim("clearFaults")
+
+        for member in members:
+            self.assertIn("l1-age", member.shell("dpkg -i /srv/own/Go.deb >&2; systemctl reload conductord; conductorctl health || true"))
+            member.shell("apt-get remove -y l1-age")
+        self.assertIn("would lack a plugin", self.problem(hosts.laptop, "plugin_missing")["text"])
+        for member, host in zip(members, hosts.all, strict=True):
+            member.close()
+            host.restart_node()
+        for member in members:
+            member.boot()
+            member.shell(booted)
+        self.assert_one_growing_chain()
+        self.assertIn("runs without a plugin", self.problem(hosts.laptop, "plugin_missing")["text"])
+
     def test_checks_in_go_and_rust_panic_and_leak_without_an_empty_slot(self):
         hosts, members = self.start_members()
-        l1, began = Server(self, l1_block(time.time()), address=hosts.router.address), time.time()
+        l1 = Server(self, l1_block(time.time()), address=hosts.router.address)
+        self.expect_steady(elections=None, gap_s=4)
 
         def drop_in(name, plugin):
             for member in members:
@@ -139,11 +193,11 @@ class UnderSystemd(PluginHostsTest):
             drop_in(language.name, language.plugin)
             await_healthy()
         self.assertEqual([member.shell("systemctl show -P NRestarts conductord") for member in members], ["0\n"] * 3)
-        self.assert_no_empty_slot(began, 2)
 
     def test_a_null_pointer_and_its_correction_cost_no_block(self):
         hosts, members = self.start_members()
-        chat, began = Server(self, address=hosts.router.address), time.time()
+        chat = Server(self, address=hosts.router.address)
+        self.expect_steady(elections=None, gap_s=4)
 
         def told(kind):
             return [post["text"] for post in chat.accepted() if (post["kind"], post.get("code")) == (kind, "plugin_crashed")]
@@ -169,7 +223,6 @@ class UnderSystemd(PluginHostsTest):
         (members[0].root / "etc/conductord/conf.d/mine.toml").write_text(faulty("descriptors"))
         members[0].shell(f"cp /srv/faulty.so {LIBRARY}; systemctl reload conductord")
         self.assertIn("open descriptors", self.problem(hosts.laptop, "plugin_crashed")["text"])
-        self.assert_no_empty_slot(began, 2)
 
 
 if __name__ == "__main__":

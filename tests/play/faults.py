@@ -1,10 +1,10 @@
-"""What the playground can do to one host of tests/integration/conductorctl/hosts.py."""
+"""What the playground can do to one host of tests/rig/hosts.py."""
 import signal
 import subprocess
 import threading
 from urllib.parse import urlsplit
 
-from hosts import Host
+from rig.hosts import Host
 
 
 class Victim:
@@ -12,7 +12,7 @@ class Victim:
         self.host = host
         self.node_frozen = False
         self.revived = threading.Event()
-        urls = {"cl": host.node_url, "el": host.variables["OP_CONDUCTOR_EXECUTION_RPC"], "control": host.control_url}
+        urls = {"cl": host.node_url, "el": host.engine_url, "control": host.control_url}
         self.node_command = [*host.node.args, *(f"--{name}-port={urlsplit(url).port}" for name, url in urls.items()),
                              *(f"--peer={other.control_url}" for other in host.hosts.all if other is not host)]
 
@@ -29,6 +29,16 @@ class Victim:
     def freeze(self, node: bool) -> None:
         self.process(node).send_signal(signal.SIGSTOP)
         self.node_frozen |= node
+
+    def restart(self, node: bool) -> None:
+        if self.process(node).poll() is not None or (node and self.node_frozen):
+            raise ValueError(f"revive {self.host.id} first.")
+        if node:
+            self.host.restart_node()
+        else:
+            self.host.thaw()
+            self.host.stop()
+            self.host.start()
 
     def slow(self, node: bool) -> None:
         """A slow node needs 3 s for a block. A slow conductor runs for a fifth of each second."""

@@ -16,29 +16,41 @@ import subprocess
 import sys
 import tempfile
 import threading
+import time
 from collections.abc import Iterator
 from pathlib import Path
 
 from faults import Victim
-from harness import ROOT, RpcError, rpc
-from hosts import ENVIRONMENT, Hosts
+from rig.case import save_logs
+from rig.hard_fork import schedule_fork
+from rig.harness import ROOT, RpcError, rpc
+from rig.hosts import ENVIRONMENT, Host, Hosts, eventually
 
 SUBNET = "127.0.0."
+AWAIT_S = 60
+# Variables would override a profile, so the playground has its limits in a file that the user can remove.
+LIMITS = {"interval": 1, "unsafe-interval": 12, "min-peer-count": 1}
 GO_MODULE = "conductord.invalid/conductor"
 ENDING_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 HELP = """\
   conductorctl status         or any other command of conductorctl or of the shell
   kill seq-1                  also: freeze, slow; add "node" to strike its node, as in: freeze seq-2 node
                               (a slow conductor runs a fifth of the time; a slow node needs 3 s for a block)
-  revive seq-1                ends all faults of that member and its node
+  revive seq-1                ends all faults of that member and its node; "revive all" does so for each
+  restart seq-1               as systemctl would; also: restart seq-1 node. In place of an id you can write "leader"
   reorg 3                     L1 drops the origin of the newest 3 blocks
+  hardfork                    from the third block on, payloads have two fields that conductord does not know
+                              ("hardfork hash" changes only the rule of the hash)
   build synced.cpp            builds the README's health check into plugins/
   cp synced.toml conf.d/      names that check in the configuration
   build l1-age-go             the SDK's check in Go, for l1-age.toml; also l1-age-rust, l1-age.cpp
   reload                      reloads all members
+  blocks                      waits for new blocks, and names their producer
+  await COMMAND               repeats a command of the shell until it succeeds, for up to a minute
+  ledger                      judges whether all published blocks form one chain
 Ctrl-C ends the running command. At the prompt it ends the playground, as exit does. Only files that you edited are kept."""
 PROMPT = "play> "
-at_prompt = threading.Event()
+at_prompt, script_over = threading.Event(), threading.Event()
 
 
 class Chat(http.server.BaseHTTPRequestHandler):
@@ -48,7 +60,7 @@ class Chat(http.server.BaseHTTPRequestHandler):
             typed = readline.get_line_buffer()
             typed = "" if typed.endswith("\n") else typed  # libedit still has the previous line
             print(f"\r\x1b[K[chat] {post['text']}\n{PROMPT}{typed}", end="", flush=True)
-        else:
+        elif not script_over.is_set():
             sys.stdout.write(f"\r[chat] {post['text']}\n")
         self.send_response(200)
         self.end_headers()
@@ -87,15 +99,19 @@ def copy_l1_checks(folder: Path) -> None:
 def furnish(hosts: Hosts, chat_url: str) -> dict[str, str]:
     """Writes the configuration that all members share. Returns the variables for the user's commands."""
     folder = hosts.folder
-    for name in ("conf.d", "plugins"):
+    for name in ("conf.d", "networks.d", "plugins"):
         (folder / name).mkdir()
     config = folder / "conductord.toml"
-    config.write_text(f'plugins.trust = "user"\nplugins.directories = {json.dumps([str(folder / "plugins")])}\n')
+    config.write_text(f'plugins.trust = "user"\nplugins.directories = {json.dumps([str(folder / "plugins")])}\n'
+                      f'[[plugins.profiles]]\nplugin = "io.conductord.profile-files"\noptions.directory = {json.dumps(str(folder / "networks.d"))}\n')
+    (folder / "conf.d/limits.toml").write_text("".join(f"healthcheck.{name} = {value}\n" for name, value in LIMITS.items()))
+    (folder / "rollup.json").write_text(json.dumps(rpc(hosts[1].node_url, "optimism_rollupConfig"), indent=2))
     (folder / "conf.d/chat.toml").write_text(block_of("docs/plugins.md", "toml", "[endpoints.chat]").replace("https://chat.example.org", chat_url))
     (folder / "synced.cpp").write_text(block_of("README.md", "cpp", "#include"))
     (folder / "synced.toml").write_text(block_of("README.md", "toml", "[[health]]"))
     copy_l1_checks(folder)
     for host in hosts.all:
+        host.variables = {name: value for name, value in host.variables.items() if "HEALTHCHECK" not in name}
         host.set(CONFIG=str(config))
     variables = {"PATH": ENVIRONMENT["PATH"], "OP_CONDUCTOR_CONFIG": str(config), "CONDUCTORCTL_ENV_FILE": str(hosts[1].env_file)}
     (folder / "env").write_text("".join(f"export {name}={shlex.quote(value)}\n" for name, value in variables.items()))
@@ -134,32 +150,83 @@ class Prompt(cmd.Cmd):
         # The variables of a real cluster must not direct these commands to it.
         self.environment = {name: value for name, value in os.environ.items() if not name.startswith(("OP_", "CONDUCTORCTL_"))} | variables
         self.victims = {host.id: Victim(host) for host in hosts.all}
+        self.failed = False
+        self.forked = False
 
     def preloop(self) -> None:
         at_prompt.set()
 
     def onecmd(self, line: str) -> bool:
         at_prompt.clear()
+        self.failed = False
         try:
             return bool(line.strip() and super().onecmd(line))
         except (OSError, RpcError, AssertionError, ValueError) as error:
             print(f"play: {last_line(error)}")
+            self.failed = True
             return False
         finally:
             at_prompt.set()
 
-    def default(self, line: str) -> None:
-        # Ctrl-C reaches the command as well, and is meant for it alone. SIG_IGN would be inherited.
-        signal.signal(signal.SIGINT, lambda *_: None)
-        subprocess.run(["bash", "-c", line], cwd=self.hosts.folder, env=self.environment, check=False,
-                       stdin=None if sys.stdin.isatty() else subprocess.DEVNULL)
+    def shell(self, line: str, output: int | None = None) -> subprocess.CompletedProcess[str]:
+        # Ctrl-C reaches the command as well. At a prompt it is meant for the command alone. SIG_IGN would be inherited.
+        signal.signal(signal.SIGINT, (lambda *_: None) if self.use_rawinput else end)
+        done = subprocess.run(["bash", "-o", "pipefail", "-c", line], cwd=self.hosts.folder, env=self.environment, check=False, text=True,
+                              stdin=None if self.use_rawinput and sys.stdin.isatty() else subprocess.DEVNULL, stdout=output, stderr=output and subprocess.STDOUT)
         signal.signal(signal.SIGINT, end)
+        return done
+
+    def default(self, line: str) -> None:
+        self.failed |= self.shell(line).returncode != 0
+
+    def play(self, script: Path) -> bool:
+        """Types each line that is no comment, and stops at the first one that fails. The ledger has the last word."""
+        self.use_rawinput = False
+        for line in script.read_text().splitlines():
+            is_command = line.strip() and not line.startswith("#")
+            print(PROMPT + line if is_command else line)
+            if is_command and (self.onecmd(line) or self.failed):
+                break
+        script_over.set()
+        completed = not self.failed
+        if not completed:
+            print("play: the script ends here, because this command has failed.")
+        self.onecmd("ledger")
+        return completed and not self.failed
 
     def target(self, words: str) -> tuple[Victim, bool]:
         member, *rest = words.split() or [""]
+        if member == "leader":
+            member = eventually(self.producer).id
         if member not in self.victims or rest not in ([], ["node"]):
-            raise ValueError(f'"{words}" names no member. Use seq-1, seq-2 or seq-3, and add "node" for its node.')
+            raise ValueError(f'"{words}" names no member. Use seq-1, seq-2, seq-3 or leader, and add "node" for its node.')
         return self.victims[member], bool(rest)
+
+    def producer(self) -> Host | None:
+        blocks = self.hosts.ledger.blocks()
+        return self.victims[blocks[-1]["node"]].host if blocks else None
+
+    def do_blocks(self, _: str) -> None:
+        count = len(self.hosts.ledger.blocks())
+        newest = eventually(lambda: self.hosts.ledger.blocks()[count + 1:])[-1]  # one block may have been on its way
+        print(f"{newest['node']} has produced block {newest['number']}.")
+
+    def do_await(self, line: str) -> None:
+        deadline = time.monotonic() + AWAIT_S
+        while (done := self.shell(line, subprocess.PIPE)).returncode > 0 and time.monotonic() < deadline:
+            time.sleep(0.2)
+        print(done.stdout, end="")
+        self.failed = done.returncode != 0
+
+    def do_ledger(self, _: str) -> None:
+        violations = self.hosts.ledger.violations()
+        print(*violations, sep="\n", end="\n" if violations else "")
+        if violations:
+            raise ValueError("the ledger has found a fork or a lost block.")
+        print(f"The ledger has seen {len(self.hosts.ledger.blocks())} published blocks, and they form one chain.")
+
+    def do_restart(self, words: str) -> None:
+        Victim.restart(*self.target(words))
 
     def do_kill(self, words: str) -> None:
         Victim.kill(*self.target(words))
@@ -171,7 +238,8 @@ class Prompt(cmd.Cmd):
         Victim.slow(*self.target(words))
 
     def do_revive(self, words: str) -> None:
-        self.target(words)[0].revive()
+        for victim in self.victims.values() if words == "all" else [self.target(words)[0]]:
+            victim.revive()
 
     def do_reorg(self, words: str) -> None:
         if not re.fullmatch(r"([1-9]\d*)?", words):
@@ -182,9 +250,21 @@ class Prompt(cmd.Cmd):
         first = height + 1 - int(words or 1)
         if first < 2:
             raise ValueError(f"a node has only {height} blocks yet.")
-        dropped = rpc(self.hosts[1].variables["OP_CONDUCTOR_EXECUTION_RPC"], "eth_getBlockByNumber", hex(first), False)["hash"]
+        dropped = rpc(self.hosts[1].engine_url, "eth_getBlockByNumber", hex(first), False)["hash"]
+        self.hosts.ledger.drop_by_l1(dropped)
         for host in self.hosts.all:
             host.sim("dropByL1", dropped, "now")
+
+    def do_hardfork(self, words: str) -> None:
+        if words not in ("", "hash"):
+            raise ValueError(f'"{words}" is no kind of fork. Write "hardfork" or "hardfork hash".')
+        if self.forked:
+            raise ValueError("this chain has had its hard fork. Start another playground.")
+        if not all(victim.node_runs() for victim in self.victims.values()):
+            raise ValueError("revive all nodes first, because each must learn of the fork.")
+        first = schedule_fork(self.hosts, words or "fields", 3)
+        self.forked = True
+        print(f"From block {first} on, " + ("the hash follows another rule." if words else "each node refuses a block without blockAccessList and slotNumber."))
 
     def do_build(self, source: str) -> None:
         path = self.hosts.folder / source
@@ -218,6 +298,10 @@ class Prompt(cmd.Cmd):
         return True
 
 
+def keep_logs(hosts: Hosts) -> Path:
+    return save_logs("play", {host.id: host.log() for host in hosts.all} | {"ledger": hosts.ledger.text()})
+
+
 def last_line(error: Exception) -> str:
     """A failed start has the daemon's whole log as its text."""
     return str(error).strip().rpartition("\n")[2]
@@ -229,36 +313,50 @@ def end(*_: object) -> None:
     raise KeyboardInterrupt
 
 
-def main() -> None:
+def main() -> int:
     parser = argparse.ArgumentParser(prog="./dev play", description=__doc__)
-    parser.add_argument("--port", type=int, default=8547, help="of RPC and the status page; Raft takes the next one")
-    port = parser.parse_args().port
-    if not 0 < port < 65535:
-        parser.error(f"--port: {port} is not between 1 and 65534")
-    require_free_ports(port)
-    os.umask(0o022)  # the daemon trusts no library that others may write
+    parser.add_argument("--port", type=int, default=8547, help="of RPC and the status page; Raft takes the next one. 0: any free ports and addresses")
+    parser.add_argument("--patient", action="store_true", help="for a busy machine: a member may be silent for 2 s before it is replaced")
+    parser.add_argument("--script", type=Path, help="a file of commands. It begins with conductors that are in no cluster yet")
+    options = parser.parse_args()
+    port = options.port
+    if not 0 <= port < 65535:
+        parser.error(f"--port: {port} is not between 0 and 65534")
+    if options.script and not options.script.is_file():
+        parser.error(f"--script: {options.script} is no file")
+    if port:
+        require_free_ports(port)
     tempfile.tempdir = os.environ.get("TMPDIR", "/var/tmp")  # /tmp may be in memory
     for number in ENDING_SIGNALS:
         signal.signal(number, end)
     Hosts.process_group = 0  # the terminal sends Ctrl-C to its whole process group
     chat = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Chat)
     threading.Thread(target=chat.serve_forever, daemon=True).start()
-    with contextlib.closing(Hosts(block_ms=1000, place=(SUBNET, port + 1, port), RPC_ENABLE_ADMIN="true", STORAGE_RETAIN_BYTES="16MiB")) as hosts:
+    with contextlib.closing(Hosts(block_ms=1000, place=port and (SUBNET, port + 1, port), patient=options.patient,
+                                  RPC_ENABLE_ADMIN="true", STORAGE_RETAIN_BYTES="16MiB")) as hosts:
         prompt = Prompt(hosts, furnish(hosts, f"http://127.0.0.1:{chat.server_port}"))
         with concurrent.futures.ThreadPoolExecutor() as pool:
             list(pool.map(lambda host: host.start(), hosts.all))
+        if options.script:
+            passed = prompt.play(options.script)
+            if not passed:
+                print(f"logs: {keep_logs(hosts)}")
+            return 0 if passed else 1
         hosts[1].ctl("bootstrap")
         print(f"Three conductors run, and {hosts.leader().id} produces a block each second.\n"
               f"Status page: {hosts[3].url}/status (of seq-3; the others are at .1 and .2)\n"
               f"Folder:      {hosts.folder} (in another terminal, source its file env)\n\nTry:\n{HELP}")
-        with keeping_edits(hosts):
+        with keeping_edits(hosts), contextlib.suppress(KeyboardInterrupt):
             prompt.cmdloop()
+    print()
+    return 0
 
 
 if __name__ == "__main__":
     try:
-        main()
+        sys.exit(main())
     except KeyboardInterrupt:
         print()
+        sys.exit(130)
     except AssertionError as failure:
         sys.exit(f"play: the cluster does not start: {last_line(failure)}")

@@ -14,8 +14,8 @@ import time
 import unittest
 from pathlib import Path
 
-from browser import start_browser
-from harness import ROOT, reserve_port, until
+from rig.browser import start_browser
+from rig.harness import ROOT, reserve_port, until
 
 TOUR = re.search(r"```text\n(play> .*?)```", (ROOT / "docs/cluster.md").read_text(), re.S)[1]
 PLAY = [sys.executable, "-Bu", ROOT / "tests/play/play.py", "--port"]
@@ -26,10 +26,10 @@ def session_is_empty(session):
 
 
 class Playground(unittest.TestCase):
-    def start(self):
+    def start(self, *options):
         file = self.enterContext(tempfile.NamedTemporaryFile("a"))
         self.output = Path(file.name).read_text
-        self.process = self.enterContext(subprocess.Popen([*PLAY, str(reserve_port(self.enterContext))], stdin=subprocess.PIPE, stdout=file,
+        self.process = self.enterContext(subprocess.Popen([*PLAY, str(reserve_port(self.enterContext)), *options], stdin=subprocess.PIPE, stdout=file,
                                                           stderr=file, text=True, bufsize=1, start_new_session=True))
         self.addCleanup(self.process.terminate)
         self.addCleanup(lambda: print(self.output()))
@@ -53,7 +53,7 @@ class Playground(unittest.TestCase):
     def test_the_tour(self):
         browser = start_browser()
         self.addCleanup(browser.quit)
-        self.start()
+        self.start("--patient")
         browser.get(re.search(r"Status page: (\S+)", self.output())[1])
         for step in TOUR.split("play> ")[1:]:
             self.type(*step.splitlines())
@@ -73,7 +73,7 @@ class Playground(unittest.TestCase):
         self.assertNotIn("Your edited files", self.output())
 
     def test_ctrl_c_ends_the_command_first_and_edits_survive(self):
-        self.start()
+        self.start("--patient")
         self.type("echo '// mine' >> synced.cpp")
         self.process.stdin.write("conductorctl status --watch\n")
         until(lambda: " leads" in self.output())
@@ -118,7 +118,7 @@ class Playground(unittest.TestCase):
     @unittest.skipUnless(shutil.which("go") and shutil.which("cargo"), "Go or Rust is not installed")
     @unittest.skipIf("TSAN_OPTIONS" in os.environ, "TSan cannot see how the Go runtime orders its threads")
     def test_checks_in_three_languages_are_built_and_run(self):
-        self.start()
+        self.start("--patient")
         for source, plugin in (("l1-age-go", "l1-age-go"), ("l1-age-rust", "l1-age-rust"), ("l1-age.cpp", "l1-age")):
             self.type(f"build {source}")
             self.type(f"conductorctl plugin try org.example.{plugin} --set l1=execution", f"org.example.{plugin} … healthy")

@@ -1,13 +1,12 @@
 """No check is assumed to pass, mistakes show early, and ordinary values work."""
 import json
-import os
 import subprocess
-import time
 import unittest
 
-from hosts import ENVIRONMENT, PATIENT, PRODUCT, eventually, run_tool
-from plugin_hosts import PluginHostsTest
-from servers import Server
+from rig import namespaces
+from rig.hosts import ENVIRONMENT, PRODUCT, eventually, run_tool
+from rig.plugin_hosts import PluginHostsTest
+from rig.servers import Server
 
 
 def check(plugin, options, keys=""):
@@ -36,13 +35,14 @@ class Checks(PluginHostsTest):
         return self.output_of([host.program, "--check-config"], host.variables, code)
 
     def test_the_preferred_member_leads_only_after_its_gate_has_passed(self):
-        hosts = self.prepare(3, **PATIENT)
+        hosts = self.prepare(3)
         hosts[3].set(PRIORITY="10")
         rare, hold = 'interval = "5m"\ntimeout = "4m"', self.script("hold")
         (hosts[3].folder / "conf.d/drop-in.toml").write_text(shell(f"while [ -e {hold} ]; do sleep 0.2; done; exit 2", rare))
         hosts.bootstrap()
-        time.sleep(35)  # a preferred member gets leadership after 30 s
-        self.assertEqual(hosts[3].sim("produced", 0), [])
+        steady = self.expect_steady()
+        self.assert_stays(lambda: not hosts[3].sim("produced", 0), 35)  # a preferred member gets leadership after 30 s
+        steady.end()
         hold.unlink()
         eventually(lambda: not hosts[3].call("conductor_sequencerHealthy"))
         self.reload(hosts[3], shell("exit 0", rare))
@@ -106,8 +106,7 @@ class Checks(PluginHostsTest):
         script.parent.chmod(0o2777)
         trial = f"plugin try io.conductord.exec --set command={script}"
         self.assert_prints(run_tool(trial, 1), "chmod go-w")
-        flags = "-rm" if os.getuid() else "-m"  # root needs no user namespace, and gets none in a chroot
-        mounted = ["unshare", flags, "sh", "-c", f"mount --bind -o ro {script.parent} {script.parent} && {PRODUCT}/conductorctl {trial}"]
+        mounted = [*namespaces.require("--mount"), "sh", "-c", f"mount --bind -o ro {script.parent} {script.parent} && {PRODUCT}/conductorctl {trial}"]
         self.output_of(mounted, {}, 0)
         self.assertIn("chmod go-w", self.output_of(mounted, {"INVOCATION_ID": "under-systemd"}, 1))
 

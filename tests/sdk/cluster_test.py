@@ -2,14 +2,13 @@
 
 The driver is the only way to such a node. Each step is judged at the nodes, and fails if a node got any other call.
 """
+# ctest: LABELS cluster COST 70
 import json
-import subprocess
 import unittest
 
-from harness import BIN, SANITIZERS, until
 from lab_node import LabNode
-from outside import build_plugins
-from processes import Case, three_members
+from rig.hosts import HostsTest, eventually
+from rig.outside import build_plugins
 
 DEVNET_CHAIN = 424242  # sdk/examples/devnet.cpp
 # Against the order of the ids, which the bundled strategies follow.
@@ -27,10 +26,6 @@ health = [
 """
 
 
-def eventually(condition):
-    return until(condition, 60)
-
-
 def active(member):
     return member.lab.sim("status")["active"]
 
@@ -39,41 +34,35 @@ def height(member):
     return member.lab.lab_block()["height"]
 
 
-class ForeignNodes(Case):
+class ForeignNodes(HostsTest):
     def setUp(self):
-        super().setUp()
         plugins = build_plugins(self.work, ["devnet.cpp", "preferred.cpp"], ["lab_driver.cpp", "lab_check.cpp"])
-        self.members = three_members(self, "--block-time-ms", 250)
+        self.members = self.make_hosts().all
         for member in self.members:
             # The node of seq-2 claims another chain, which only the profile can reveal.
-            member.lab = LabNode(self, member.node, 7 if member.id == "seq-2" else DEVNET_CHAIN)
+            member.lab = LabNode(self, member, 7 if member.id == "seq-2" else DEVNET_CHAIN)
             file = self.work / f"{member.id}.toml"
             file.write_text(CONFIGURATION.format(plugins=plugins, successors=json.dumps(SUCCESSORS[member.id])))
-            member.set(config=file, node_rpc=member.lab.url, execution_rpc=member.lab.url, raft_bootstrap=False,
-                       consensus_advertised=f"127.0.0.1:{member.raft}")
+            member.set(CONFIG=str(file), NODE_RPC=member.lab.url, EXECUTION_RPC=member.lab.url)
+            member.tool_variables["OP_CONDUCTOR_CONFIG"] = str(file)
             for limit in ("INTERVAL", "UNSAFE_INTERVAL", "MIN_PEER_COUNT"):  # required, so the profile must supply them
-                del member.environment[f"OP_CONDUCTOR_HEALTHCHECK_{limit}"]
+                del member.variables[f"OP_CONDUCTOR_HEALTHCHECK_{limit}"]
+            member.set()
 
     def ctl(self, member, line, codes=(0,)):
-        """Runs conductorctl as on the host of `member`."""
-        environment = SANITIZERS | member.environment | {"CONDUCTORCTL_ENV_FILE": "/dev/null"}
-        done = subprocess.run([BIN / "conductorctl", *line.split()], env=environment, stdin=subprocess.DEVNULL,
-                              capture_output=True, text=True, timeout=200, check=False)
+        done = member.ctl(line, None)
         self.assertIn(done.returncode, codes, f"conductorctl {line}\n{done.stdout}{done.stderr}")
         return done.stdout
 
     def assert_sequences_alone(self, member):
-        """The member adds blocks, no other node is active, and no number was published with two hashes."""
+        """The member adds blocks, no other node is active, and the ledger finds one chain."""
         count = len(member.lab.sim("produced", 0))
         eventually(lambda: len(member.lab.sim("produced", 0)) > count + 1)
         self.assertEqual([other.id for other in self.members if active(other)], [member.id])
-        hashes = {}
-        for other in self.members:
-            for block in other.lab.sim("produced", 0):
-                self.assertEqual(hashes.setdefault(block["number"], block["hash"]), block["hash"])
+        self.assert_one_chain()
 
     def break_and_repair(self, leader, part, successor):
-        eventually(lambda: all(peer["health"] == "healthy" and not peer["paused"] for peer in leader.call("peers")))
+        eventually(lambda: all(peer["health"] == "healthy" and not peer["paused"] for peer in leader.call("conductor_peers")))
         leader.lab.vitals[part] = False
         eventually(lambda: not active(leader))
         self.assert_sequences_alone(successor)
@@ -96,7 +85,7 @@ class ForeignNodes(Case):
 
     def report_heads(self, first, _second, _third):
         reached = height(first)
-        eventually(lambda: all((peer["head"] or {}).get("number", 0) >= reached for peer in first.call("peers")))
+        eventually(lambda: all((peer["head"] or {}).get("number", 0) >= reached for peer in first.call("conductor_peers")))
 
     def fail_over(self, first, second, third):
         self.break_and_repair(first, "engine", third)
@@ -129,7 +118,7 @@ class ForeignNodes(Case):
         self.ctl(survivor, "override on --for 1h")
         self.assert_sequences_alone(survivor)
         self.ctl(survivor, "override on --for 2s")
-        eventually(lambda: not survivor.call("leaderOverridden"))
+        eventually(lambda: not survivor.call("conductor_leaderOverridden"))
         self.assertFalse(active(survivor))
 
     def override_until_the_others_return(self, first, second, survivor):
@@ -137,6 +126,7 @@ class ForeignNodes(Case):
         self.assert_sequences_alone(survivor)
         first.start()
         second.start()
+        self.hosts.await_contact()
         self.ctl(survivor, "override off seq-3")
         survivor.lab.sim("restart", 0)
         self.ctl(survivor, "undrain seq-3")

@@ -6,9 +6,9 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from hosts import PRODUCT, eventually
-from outside import SOURCES, run
-from plugin_hosts import QUICK, PluginHostsTest, build_faulty, children, faulty
+from rig.hosts import PRODUCT, eventually
+from rig.outside import SOURCES, run
+from rig.plugin_hosts import QUICK, PluginHostsTest, build_faulty, children, faulty
 
 FAULTY_LINE = next(number for number, line in enumerate((SOURCES / "faulty.cpp").read_text().splitlines(), 1) if '"crash") *' in line)
 

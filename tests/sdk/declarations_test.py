@@ -5,7 +5,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from harness import ROOT
+from rig.harness import ROOT
 
 COMPILERS = [path for path in (shutil.which("g++"), shutil.which("clang++") or shutil.which("clang++-19")) if path]
 TABLE = "static constexpr std::array"

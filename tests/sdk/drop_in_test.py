@@ -4,15 +4,14 @@ import json
 import re
 import subprocess
 import tempfile
-import time
 import unittest
 from pathlib import Path
 
-from harness import BIN, ROOT, fetch, local, reserve_port
-from hosts import eventually, run_tool
-from outside import build_plugins
-from plugin_hosts import CHAT, FIRST_BLOCK, TUTORIALS, PluginHostsTest, balance, webhook
-from servers import Server
+from rig.harness import BIN, ROOT, fetch, local, reserve_port
+from rig.hosts import eventually, run_tool
+from rig.outside import build_plugins
+from rig.plugin_hosts import CHAT, FIRST_BLOCK, TUTORIALS, PluginHostsTest, balance, webhook
+from rig.servers import Server
 
 PROFILE = re.search(r"```text\n(\[facts\].*?)```", (ROOT / "docs/cluster.md").read_text(), re.S)[1]
 SAMPLES = BIN.parent / "tests/unit/plugin/libraries"
@@ -28,8 +27,9 @@ class DropIn(PluginHostsTest):
         cls.built = build_plugins(folder, own=[*folder.glob("*.cpp"), "stuck_observer.cpp"])
 
     def test_a_check_and_a_webhook_come_and_go_without_an_empty_slot(self):
-        hosts = self.prepare(3, block_ms=2000).bootstrap()
-        l1, chat, began = Server(self, balance(25)), Server(self), time.time()
+        hosts = self.prepare(3, block_ms=2000, patient=False).bootstrap()
+        l1, chat = Server(self, balance(25)), Server(self)
+        self.expect_steady(elections=None, gap_s=4)
         wallet = TUTORIALS["wallet"][1].replace("http://l1.example.org:8545", l1.url)
         self.install(self.built / "wallet.so")
         (hosts[1].folder / "conf.d/drop-in.toml").write_text(wallet.split("[[health]]")[0])
@@ -62,7 +62,6 @@ class DropIn(PluginHostsTest):
             self.assertFalse({"wallet", "chat"} & set(self.instances(host)))
             eventually(lambda host=host: 'health_check_ok{check="wallet"}' not in self.metrics(host))
         eventually(lambda: hosts[1].ctl("status", None).returncode == 0)
-        self.assert_no_empty_slot(began, 2)
 
     def test_a_new_gate_moves_no_leadership_before_its_first_result(self):
         hosts = self.prepare(3).bootstrap()
@@ -146,9 +145,9 @@ class DropIn(PluginHostsTest):
         self.assertEqual((own, kind, line, json.loads(document)), ("own", "paused", shown, told))
 
     def test_observers_that_hang_lose_events_and_delay_nothing(self):
-        hosts = self.prepare(3, block_ms=2000).bootstrap()
+        hosts = self.prepare(3, block_ms=2000, patient=False).bootstrap()
         self.install(self.built / "stuck_observer.so")
-        silent, began = Server(self, None), time.time()
+        silent, steady = Server(self, None), self.expect_steady(elections=None, gap_s=4)
         for host in hosts.all:
             self.reload(host, webhook("chat", silent.url) + '[[observers]]\nname = "stuck"\nplugin = "org.example.stuck"\n')
         leader = hosts.leader()
@@ -161,7 +160,7 @@ class DropIn(PluginHostsTest):
         self.await_block_from(*(host for host in hosts.all if host is not leader))
         self.reload(standby, "", "removed=chat,stuck")
         leader.start()
-        self.assert_no_empty_slot(began, 2)
+        steady.end()
         for host in hosts.all:
             host.stop()
 
@@ -176,15 +175,15 @@ class DropIn(PluginHostsTest):
         hosts.bootstrap()
         self.assertRegex(hosts[3].log(), "option=OP_CONDUCTOR_HEALTHCHECK_MIN_PEER_COUNT profile=1 event=profile_overridden")
         self.assertNotIn("profile_overridden", hosts[1].log())
-        self.reload(hosts[2], 'raft.heartbeat-timeout = "3s"\nhealthcheck.safe-interval = 77\n')
+        self.reload(hosts[2], 'raft.snapshot-interval = "3m"\nhealthcheck.safe-interval = 77\n')
         options, everyone = self.options(hosts[1]), ["seq-1", "seq-2", "seq-3"]
         for row in (("healthcheck.unsafe-interval", "30", "profile", None, False, None, everyone),
                     ("control.block-timeout", "6s", "profile", None, False, None, everyone),
                     ("healthcheck.min-peer-count", "2", "variable", "1", True, None, ["seq-3"]),
                     ("healthcheck.safe-interval", "77", "file", None, True, None, ["seq-2"]),
-                    ("raft.heartbeat-timeout", "1s", "default", None, False, "3s", ["seq-2"])):
+                    ("raft.snapshot-interval", "2m0s", "default", None, False, "3m0s", ["seq-2"])):
             self.assertIn(row, [option for option in options if option[0] == row[0]])
-        self.assert_prints(hosts[1].ctl("config"), "(overrides the profile's 1; differs)", "(3s after a restart)")
+        self.assert_prints(hosts[1].ctl("config"), "(overrides the profile's 1; differs)", "(3m0s after a restart)")
         self.assert_prints(hosts[1].ctl("status", 3), "Network: our-chain")
         eventually(lambda: "Network our-chain" in fetch(hosts[1].url, "/status"))
 

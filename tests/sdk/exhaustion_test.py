@@ -1,4 +1,5 @@
 """With its limit of tasks or descriptors exhausted, a daemon commits, hands over, saves its state and stops."""
+import contextlib
 import os
 import random
 import shutil
@@ -6,9 +7,9 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from hosts import PRODUCT, eventually
-from outside import run
-from plugin_hosts import QUICK, PluginHostsTest, build_faulty, descendants, faulty
+from rig.hosts import PRODUCT, eventually
+from rig.outside import run
+from rig.plugin_hosts import QUICK, PluginHostsTest, build_faulty, descendants, faulty
 from programs_test import script
 
 
@@ -69,9 +70,16 @@ class Exhaustion(PluginHostsTest):
 
     def test_no_descriptor_is_left(self):
         hosts = self.busy_cluster()
+        def exhaust(host):
+            """A connection that ends just afterwards leaves room again, so this is repeated until the daemon gives up its spares."""
+            with contextlib.suppress(FileNotFoundError):
+                used = {int(path.name): os.readlink(path) for path in Path(f"/proc/{host.daemon.pid}/fd").iterdir()}
+                if list(used.values()).count("/") == 48:
+                    self.limit(host, "nofile", min(set(range(len(used) + 1)) - set(used)))
+            return "event=limit_exhausted" in host.log()
+
         for host in hosts.all:
-            used = {int(path.name) for path in Path(f"/proc/{host.daemon.pid}/fd").iterdir()}
-            self.limit(host, "nofile", min(set(range(len(used) + 1)) - used))
+            eventually(lambda host=host: exhaust(host))
         self.go_through_everything(hosts, "descriptors", lambda host: self.limit(host, "nofile", 1024))
 
     def test_a_script_that_fails_without_free_tasks_has_no_result(self):

@@ -14,7 +14,7 @@ git -C repository init -q -b main
 git -C repository add .
 git -C repository -c user.name=test -c user.email=test@example.org commit -q -m sources
 
-between() { sed -n "/^$1/,/^$2\$/p" "$source/sdk/README.md" | sed '1d;$d'; }
+between() { sed -n "/^$1/,/^$2\$/{p;/^$2\$/q}" "$source/sdk/README.md" | sed '1d;$d'; }  # the first such block
 between 'cat > free_memory.cpp' EOF > plugin/free_memory.cpp
 between '```cmake' '```' | sed "s|https://example.org/conductord.git|file://$work/repository|" > plugin/CMakeLists.txt
 grep -q "file://$work" plugin/CMakeLists.txt

@@ -8,10 +8,10 @@ import time
 import unittest
 from pathlib import Path
 
-from harness import ROOT
-from hosts import eventually, run_tool
-from plugin_hosts import PluginHostsTest, children
-from servers import Server
+from rig.harness import ROOT
+from rig.hosts import eventually, run_tool
+from rig.plugin_hosts import PluginHostsTest, children
+from rig.servers import Server
 
 GO = os.environ.get("GO", "go")
 MODULE, SDK = "conductord.invalid/conductor", ROOT / "sdk/go"
@@ -48,6 +48,8 @@ def place(comment):
     return f"main.go:{LAB[:LAB.index(comment)].count(chr(10)) + 1})"
 
 
+@unittest.skipIf("TSAN_OPTIONS" in os.environ, "TSan cannot see how the Go runtime orders its threads")
+@unittest.skipUnless(shutil.which(GO), "Go is not installed")
 class Go(PluginHostsTest):
     @classmethod
     def setUpClass(cls):
@@ -87,7 +89,7 @@ class Go(PluginHostsTest):
     def test_the_module_passes_the_tools_of_go(self):
         self.assertEqual(run(SDK, Path(run(SDK, GO, "env", "GOROOT").strip(), "bin/gofmt"), "-l", "."), "")
         run(SDK, GO, "vet", "./...", "./testdata/lab")
-        run(SDK, GO, "test", "-vet=off", ".")
+        run(SDK, GO, "test", "-vet=off", "./...")
         self.assertLessEqual(len(EXAMPLE.splitlines()), 40)
 
     def test_the_libraries_are_valid(self):
@@ -104,8 +106,11 @@ class Go(PluginHostsTest):
         variables = {"GIT_CONFIG_GLOBAL": str(settings), "GOPRIVATE": "git.invalid", "GOMODCACHE": str(self.work / "modules")}
         for command in ("init -b main", "add .", "commit -m sdk"):
             run(repository, "git", *command.split(), **variables)
-        library = self.build("from-git", EXAMPLE, replacement="git.invalid/conductord.git/sdk/go@main", **variables)
-        self.assert_prints(run_tool(f"plugin inspect {library}"), "org.example.l1-age-go")
+        for tag in re.search(r"for tag in (.*); do git tag", (ROOT / "RELEASING.md").read_text())[1].split():
+            run(repository, "git", "tag", tag.strip('"').replace("$v", "0.6.0"), **variables)
+        for name, version in (("from-git", "main"), ("from-tag", "v0.6.0")):
+            library = self.build(name, EXAMPLE, replacement=f"git.invalid/conductord.git/sdk/go@{version}", **variables)
+            self.assert_prints(run_tool(f"plugin inspect {library}"), "org.example.l1-age-go")
 
     def test_a_wrong_method_does_not_compile(self):
         folder = self.project("mistakes", EXAMPLE)

@@ -9,11 +9,11 @@ import time
 import unittest
 from pathlib import Path
 
-from harness import ROOT, SANITIZERS, fetch
-from hosts import PRODUCT, eventually
-from outside import run
-from plugin_hosts import CHAT, QUICK, PluginHostsTest, build_faulty, children, faulty, has_ended
-from servers import Server
+from rig.harness import ROOT, SANITIZERS, fetch
+from rig.hosts import PRODUCT, eventually
+from rig.outside import run
+from rig.plugin_hosts import CHAT, QUICK, PluginHostsTest, build_faulty, children, faulty, has_ended
+from rig.servers import Server
 
 STRATEGY = '[transfer]\nplugin = "org.example.faulty-strategy"\n'
 
@@ -38,7 +38,8 @@ class Isolation(PluginHostsTest):
 
     def test_a_null_pointer_on_all_members_is_told_and_corrected_without_an_empty_slot(self):
         hosts, chat = self.prepare(3, block_ms=2000).bootstrap(), Server(self)
-        tables, began = faulty("crash", "gate") + CHAT.replace("https://chat.example.org", chat.url), time.time()
+        tables = faulty("crash", "gate") + CHAT.replace("https://chat.example.org", chat.url)
+        self.expect_steady(elections=None, gap_s=4)
 
         def told(kind):
             return [(post["code"], set(re.findall(r"seq-\d", post["reason"]))) for post in chat.accepted() if post["kind"] == kind]
@@ -62,7 +63,6 @@ class Isolation(PluginHostsTest):
             self.assertEqual('version of health "mine" differs' in host.ctl("doctor", None).stdout, host is not hosts[3])
         self.assertEqual((eventually(lambda: told("problem_ended")), told("problem_began")), (once, once))
         self.assertEqual([(host.call("conductor_paused"), len(children(host))) for host in hosts.all], [(False, 1)] * 3)
-        self.assert_no_empty_slot(began, 2)
 
     def test_each_bug_ends_only_the_process_of_the_plugin(self):
         host = self.alone(MY_TOKEN="very-secret")

@@ -7,7 +7,7 @@ import threading
 from collections import Counter
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
-from harness import RpcError, local, rpc
+from rig.harness import RpcError, local, rpc
 
 UNKNOWN_METHOD, NO_SUCH_BLOCK, REFUSED = -32601, 404, 409
 
@@ -52,7 +52,7 @@ class LabNode:
         self.url = local(server.server_port)
 
     def sim(self, method, *params):
-        return rpc(self.simnode.control, f"sim_{method}", *params)
+        return rpc(self.simnode.control_url, f"sim_{method}", *params)
 
     def respond(self, request):
         if isinstance(request, list):
@@ -72,29 +72,29 @@ class LabNode:
     def lab_run(self, parent):
         if self.lab_running():
             return {"changed": False}
-        rpc(self.simnode.cl, "admin_startSequencer", "0x" + bytes(parent).hex())
+        rpc(self.simnode.node_url, "admin_startSequencer", "0x" + bytes(parent).hex())
         return {"changed": True}
 
     def lab_halt(self):
         if not self.lab_running():
             return {"changed": False}
-        return {"changed": True, "id": id_of(rpc(self.simnode.cl, "admin_stopSequencer"))}
+        return {"changed": True, "id": id_of(rpc(self.simnode.node_url, "admin_stopSequencer"))}
 
     def lab_running(self):
-        return rpc(self.simnode.cl, "admin_sequencerActive")
+        return rpc(self.simnode.node_url, "admin_sequencerActive")
 
     def lab_guarded(self):
-        return rpc(self.simnode.cl, "admin_conductorEnabled")
+        return rpc(self.simnode.node_url, "admin_conductorEnabled")
 
     def lab_block(self, height=None):
-        block = rpc(self.simnode.el, "eth_getBlockByNumber", "latest" if height is None else hex(height), False)
+        block = rpc(self.simnode.engine_url, "eth_getBlockByNumber", "latest" if height is None else hex(height), False)
         if block is None:
             raise LookupError
         return {"height": int(block["number"], 16), "time": int(block["timestamp"], 16),
                 "id": id_of(block["hash"]), "previous": id_of(block["parentHash"])}
 
     def lab_import(self, envelope):
-        rpc(self.simnode.cl, "admin_postUnsafePayload", envelope)
+        rpc(self.simnode.node_url, "admin_postUnsafePayload", envelope)
         return {"changed": True}
 
     def lab_export(self, height):
@@ -103,7 +103,7 @@ class LabNode:
         raise LookupError
 
     def lab_goSolo(self):
-        return rpc(self.simnode.cl, "admin_overrideLeader")
+        return rpc(self.simnode.node_url, "admin_overrideLeader")
 
     def lab_chain(self):
         return self.chain

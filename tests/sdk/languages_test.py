@@ -7,14 +7,15 @@ import time
 import unittest
 from pathlib import Path
 
-from harness import ROOT
-from hosts import PRODUCT, eventually, run_tool
-from languages import GO, RUST, l1_block, l1_tables
-from outside import build_plugins
-from plugin_hosts import PluginHostsTest
-from servers import Server
+from rig.harness import ROOT
+from rig.hosts import PRODUCT, eventually, run_tool
+from rig.languages import GO, RUST, l1_block, l1_tables
+from rig.outside import build_plugins
+from rig.plugin_hosts import PluginHostsTest
+from rig.servers import Server
 
 
+@unittest.skipIf("TSAN_OPTIONS" in os.environ, "TSan cannot see how the Go runtime orders its threads")
 class Languages(PluginHostsTest):
     @classmethod
     def setUpClass(cls):
@@ -33,6 +34,10 @@ class Languages(PluginHostsTest):
         self.assertEqual((done.returncode, "\nvalid\n" in done.stdout), (0, True), done.stdout + done.stderr)
         example = ROOT / "sdk" / language.name.lower() / "examples/l1-age" / language.source
         self.assertEqual((folder / language.source).read_text(), example.read_text())
+        test = example.with_name(language.test)
+        self.assertEqual((folder / language.source).with_name(language.test).read_text(), test.read_text())
+        self.assertLessEqual(len(test.read_text().splitlines()), 20)
+        self.assertRegex(done.stdout, r"(?m)^(PASS|test result: ok. 1 passed)")
         self.assert_moves_leadership(example, folder / language.library, language.plugin)
 
     def assert_moves_leadership(self, source, library, plugin):

@@ -7,9 +7,9 @@ import time
 import unittest
 from pathlib import Path
 
-from harness import until
-from hosts import ENVIRONMENT, PRODUCT, eventually, run_tool
-from outside import build_plugins
+from rig.harness import until
+from rig.hosts import ENVIRONMENT, PRODUCT, eventually, run_tool
+from rig.outside import build_plugins
 
 SLEEP = f"sleep 30.{os.getpid()}"
 

@@ -2,14 +2,13 @@
 import json
 import subprocess
 import tempfile
-import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from harness import BIN, SANITIZERS, local, until
-from outside import build_plugins
-from processes import Case, Conductor, Node
+from rig.harness import BIN, SANITIZERS, until
+from rig.hosts import HostsTest
+from rig.outside import build_plugins
 
 DEVNET, WAYWARD = "org.example.devnet", "org.example.wayward"
 LIMITS = ("INTERVAL", "UNSAFE_INTERVAL", "MIN_PEER_COUNT")
@@ -21,24 +20,23 @@ def wayward(**options):
     return f'[[plugins.profiles]]\nplugin = "{WAYWARD}"\noptions = {{ {written} }}\n'
 
 
-class Profiles(Case):
+class Profiles(HostsTest):
     @classmethod
     def setUpClass(cls):
         folder = cls.enterClassContext(tempfile.TemporaryDirectory(prefix="conductor-profiles-"))
         cls.plugins = build_plugins(folder, ["devnet.cpp"], ["wayward_profile.cpp"])
 
     def setUp(self):
-        super().setUp()
         self.file = self.work / "conductord.toml"
-        self.member = Conductor(self, config=self.file)
+        self.member = self.make_hosts(1, CONFIG=str(self.file), PEERS_RPC="", RAFT_BOOTSTRAP="true")[1]
         for limit in LIMITS:  # only a profile can supply them
-            del self.member.environment[f"OP_CONDUCTOR_HEALTHCHECK_{limit}"]
+            del self.member.variables[f"OP_CONDUCTOR_HEALTHCHECK_{limit}"]
 
     def configure(self, network, rest, trust="user"):
         self.file.write_text(f'network.profile = "{network}"\n[plugins]\ndirectories = ["{self.plugins}"]\ntrust = "{trust}"\n{rest}\n')
 
     def program(self, name, *words, **variables):
-        environment = SANITIZERS | self.member.environment | {"CONDUCTORCTL_ENV_FILE": "/dev/null"} | variables
+        environment = SANITIZERS | self.member.variables | {"CONDUCTORCTL_ENV_FILE": "/dev/null"} | variables
         return subprocess.run([BIN / name, *words], env=environment, capture_output=True, text=True, timeout=120, check=False)
 
     def expect(self, done, code, *parts):
@@ -51,12 +49,11 @@ class Profiles(Case):
         self.expect(self.program("conductord", "--check-config"), 1, *parts)
 
     def test_the_health_limits_of_a_daemon_come_from_the_example(self):
-        node = Node(self, "--genesis-time", int(time.time()) - 3600)
         self.configure("example-devnet", f'profiles = ["{DEVNET}"]')
-        self.member.set(node_rpc=local(node.cl), execution_rpc=local(node.el), paused=True).start()
-        ages = until(lambda: [check["detail"] for check in self.member.call("healthReport")["checks"] if " s old" in (check["detail"] or "")])
+        self.member.start()
+        ages = until(lambda: [check["detail"] for check in self.member.call("conductor_healthReport")["checks"] if " s old" in (check["detail"] or "")])
         self.assertRegex(ages[0], r"is \d+ s old, at most 8 s$")
-        self.assertNotIn("devnet.so", Path(f"/proc/{self.member.child.pid}/maps").read_text())
+        self.assertNotIn("devnet.so", Path(f"/proc/{self.member.daemon.pid}/maps").read_text())
 
     def test_help_check_config_and_conductorctl_see_the_network(self):
         self.configure("example-devnet", "")
@@ -126,12 +123,13 @@ class Profiles(Case):
 
     def test_a_reload_keeps_the_answers_of_the_start(self):
         self.configure("lab", wayward(text=POLICY, lists="lab\nlab-2"))
-        self.member.set(rpc_enable_admin=True).start()
-        report = self.member.call("reload")
+        self.member.set(RPC_ENABLE_ADMIN="true")
+        self.member.start()
+        report = self.member.call("conductor_reload")
         self.assertFalse(any(report.values()), report)
 
         self.configure("lab", wayward(text="<html>", lists="lab\nlab-2") + f'[[plugins.profiles]]\nplugin = "{DEVNET}"')
-        report = self.member.call("reload")
+        report = self.member.call("conductor_reload")
         self.assertEqual(report["needsRestart"], [DEVNET, WAYWARD])
         self.assertEqual(report["options"], ["plugins.profiles"])
 
@@ -139,7 +137,7 @@ class Profiles(Case):
         self.expect(self.program("conductorctl", "reload"), 1, WAYWARD, "restart conductord")
         self.configure("lab", 'profiles = ["org.example.absent"]')
         self.expect(self.program("conductorctl", "reload"), 1, '"org.example.absent" is not installed')
-        self.assertEqual(self.member.stop(), 0)
+        self.member.stop()
 
 
 if __name__ == "__main__":

@@ -1,17 +1,24 @@
 """Plugins that start programs, and advice beside gates: the limits count everything, and advice harms nothing else."""
+import contextlib
 import os
 import re
 import shutil
 import signal
 import tempfile
-import time
 import unittest
 
-from harness import BIN, ROOT
-from hosts import eventually
-from outside import run
-from plugin_hosts import QUICK, PluginHostsTest, below, build_faulty, children, descendants, faulty, has_ended
-from servers import Server
+from rig import namespaces
+from rig.harness import BIN, ROOT
+from rig.hosts import eventually
+from rig.outside import run
+from rig.plugin_hosts import QUICK, PluginHostsTest, below, build_faulty, children, descendants, faulty, has_ended
+from rig.servers import Server
+
+
+def command_of(process):
+    with contextlib.suppress(OSError):
+        return (process / "cmdline").read_bytes()
+    return b""
 
 
 def script(host, name, text, role="advice", timeout="2s"):
@@ -88,13 +95,12 @@ class Programs(PluginHostsTest):
     def test_process_1_leaves_no_zombies(self):
         host = self.prepare(1, PEERS_RPC="")[1]
         (host.folder / "conf.d/drop-in.toml").write_text(script(host, "slow", "sleep 600 | cat | cat", timeout="100ms"))
-        user = [] if os.getuid() == 0 else ["--map-current-user"]
         # The orphan stands for one of `kubectl exec`.
-        host.wrapper = ["unshare", *user, "--pid", "--mount-proc", "--kill-child", "sh", "-c", '(sleep 1 &); exec "$0"']
+        host.wrapper = [*namespaces.require("--pid", "--mount-proc", "--kill-child"), "sh", "-c", '(sleep 1 &); exec "$0"']
         host.start()
         daemon, = below(host.daemon.pid)
-        time.sleep(3)
-        self.assertIn("did not end in time", self.check(host, "slow")["error"])
+        host.await_log("did not end in time")
+        eventually(lambda: not any(b"sleep\x001\x00" == command_of(process) for process in descendants(daemon.name)))
         zombies = [process for process in descendants(daemon.name) if has_ended(process)]
         eventually(lambda: not any(process.exists() for process in zombies))
 
@@ -106,18 +112,17 @@ class Programs(PluginHostsTest):
             __attribute__((constructor)) static void read_table(void) { for (size_t i = 0; i < sizeof table; i += 4096) (void)table[i]; }""")
         run("cc", "-shared", "-fPIC", f"-I{ROOT}/sdk/include", source, "-o", self.libraries / "large.so")
         self.reload(host, f'[[health]]\nname = "mine"\nplugin = "org.example.load"\nrole = "advice"\n{QUICK}\n')
-        time.sleep(1)
-        self.assertNotIn("plugin_crashed", host.log())
         eventually(lambda: self.check(host, "mine")["verdict"])
+        self.assert_stays(lambda: "plugin_crashed" not in host.log(), 1)
 
     def test_advice_does_not_fail_a_gate_of_its_library(self):
-        hosts = self.prepare(3, RAFT_HEARTBEAT_TIMEOUT="5s", RAFT_LEASE_TIMEOUT="5s").bootstrap()
+        hosts = self.prepare(3).bootstrap()
         leader, gate = hosts.leader(), faulty("none", "gate", QUICK + '\non_unknown = "unhealthy"', name="gate")
         self.install(self.built / "faulty.so")
+        self.expect_steady()
         self.reload(leader, gate + faulty("crash", keys=QUICK) + faulty("crash", "observer", options=", from = 1", name="told"))
         eventually(lambda: "pause=1s" in leader.log())
         self.assertRegex(self.instances(leader)["gate"], "^healthy")
-        self.assertIs(hosts.leader(), leader)
 
     def test_advice_does_not_end_the_daemon_that_runs_its_library(self):
         host = self.prepare(1, '[transfer]\nplugin = "org.example.faulty-strategy"\n' + faulty("crash", keys=QUICK), PEERS_RPC="")[1]
@@ -137,7 +142,7 @@ class Programs(PluginHostsTest):
         advice = "".join(check(f"slow{n}", "advice", f"{n}.test") for n in range(20))
         (host.folder / "conf.d/drop-in.toml").write_text(advice)
         host.start()
-        time.sleep(0.5)
+        host.await_log("too many lookups under way")
         self.reload(host, advice + check("gate", "gate", "localhost"))
         self.assertEqual(eventually(lambda: self.check(host, "gate")["verdict"]), "healthy")
 

@@ -6,9 +6,9 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from hosts import ENVIRONMENT, PRODUCT
-from outside import build_plugins
-from plugin_hosts import TUTORIALS
+from rig.hosts import ENVIRONMENT, PRODUCT
+from rig.outside import build_plugins
+from rig.plugin_hosts import TUTORIALS
 
 SERVICE, OTHER = 47110, 47111
 NOTE = f"note: plugins run as uid {SERVICE}; systemd's sandbox is not rehearsed\n"

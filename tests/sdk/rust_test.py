@@ -8,10 +8,10 @@ import time
 import unittest
 from pathlib import Path
 
-from harness import ROOT
-from hosts import eventually, run_tool
-from plugin_hosts import PluginHostsTest
-from servers import Server
+from rig.harness import ROOT
+from rig.hosts import eventually, run_tool
+from rig.plugin_hosts import PluginHostsTest
+from rig.servers import Server
 
 CARGO = os.environ.get("CARGO", "cargo")
 CRATE = ROOT / "sdk/rust"
@@ -31,6 +31,7 @@ def result(value):
     return {"jsonrpc": "2.0", "id": 1, "result": value}
 
 
+@unittest.skipUnless(shutil.which("cargo"), "Rust is not installed")
 class Rust(PluginHostsTest):
     @classmethod
     def setUpClass(cls):
@@ -79,7 +80,7 @@ class Rust(PluginHostsTest):
 
     def test_the_structures_match_the_headers_and_the_documented_code_compiles(self):
         done = self.cargo(CRATE, "test", "--offline", "--locked", "--lib")
-        self.assertIn("ok. 1 passed", done.stdout)
+        self.assertIn("ok. 6 passed", done.stdout)
         done = self.cargo(CRATE, "test", "--offline", "--locked", "--doc")
         self.assertEqual(done.returncode, 0, done.stdout)
 
@@ -200,8 +201,9 @@ class Rust(PluginHostsTest):
         self.reload(host, probe("use-kept") + other)
         self.await_check(host, "Unknown Err(Cancelled)")
         self.assertNotIn("from a freed host", host.log())
+        begun = host.log().count("sleep: begins")
         self.reload(host, probe("sleep", keys='timeout = "1m"'))
-        time.sleep(0.5)
+        eventually(lambda: host.log().count("sleep: begins") > begun)
         earlier = len(host.log())
         self.reload(host, other)
         eventually(lambda: "sleep: Cancelled" in host.log()[earlier:])

@@ -1,9 +1,9 @@
 #include <algorithm>
 #include <fstream>
 
-#include "core/plugin/leader_transfer.hpp"
-#include "core/plugin/network_profile.hpp"
-#include "core/plugin/sequencer_driver.hpp"
+#include "core/plugin/kinds/leader_transfer.hpp"
+#include "core/plugin/kinds/network_profile.hpp"
+#include "core/plugin/kinds/sequencer_driver.hpp"
 #include "tests/sdk/installed_sdk.hpp"
 #include "tests/support/checkout.hpp"
 #include "tests/support/conductor_daemon.hpp"
@@ -88,7 +88,7 @@ TEST_CASE("the examples, built outside the tree, pass the suites of the test kit
         const auto ran = run_script("ctest --output-on-failure\n", examples(pair));
         INFO(pair.cxx << ":\n" << ran.output);
         CHECK(ran.code == 0);
-        CHECK(ran.output.find("100% tests passed, 0 tests failed out of 8") != std::string::npos);
+        CHECK(ran.output.find("100% tests passed, 0 tests failed out of 9") != std::string::npos);
     }
 }
 

@@ -1,25 +1,24 @@
 """A transfer strategy of ABI 0.1 can leave a member out."""
 import subprocess
-import time
 import unittest
 
-from harness import ROOT
-from hosts import PATIENT, eventually
-from plugin_hosts import PluginHostsTest
+from rig.harness import ROOT
+from rig.hosts import eventually
+from rig.plugin_hosts import PluginHostsTest
 
 
 class Omission(PluginHostsTest):
     def test_the_omitted_member_leads_only_if_no_other_can(self):
-        hosts = self.prepare(3, '[transfer]\nplugin = "org.example.preferred"\noptions = { order = ["seq-1", "seq-3"] }\n',
-                             **PATIENT | {"HEALTHCHECK_FAILURES_TO_UNHEALTHY": "1"})
+        hosts = self.prepare(3, '[transfer]\nplugin = "org.example.preferred"\noptions = { order = ["seq-1", "seq-3"] }\n')
         subprocess.run(["tar", "xf", ROOT / "tests/released/0.1/sdk-sources.tar.gz"], cwd=hosts.folder, check=True)
         subprocess.run(["g++", "-std=c++17", "-fno-gnu-unique", "-shared", "-fPIC", "-fvisibility=hidden", "-Iinclude", "examples/preferred.cpp",
                         "-Wl,-z,now,-z,relro,-z,nodelete,--version-script=plugin.map", "-o", self.libraries / "preferred.so"],
                        cwd=hosts.folder, check=True)
         hosts[2].set(PRIORITY="10")
         hosts.bootstrap()
-        time.sleep(35)  # a preferred member would get leadership after 30 s
-        self.assertNotIn("event=seq_stop", hosts[1].log())
+        steady = self.expect_steady()
+        self.assert_stays(lambda: "event=seq_stop" not in hosts[1].log(), 35)  # a preferred member would get leadership after 30 s
+        steady.end()
         hosts[1].call("conductor_transferLeader")
         self.await_block_from(hosts[3])
         hosts[3].sim("peerCount", 0)

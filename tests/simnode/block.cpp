@@ -7,7 +7,11 @@
 #include "core/conductor/payload/draft.hpp"
 #include "core/conductor/payload/keccak.hpp"
 #include "core/conductor/payload/rlp.hpp"
+#include "core/conductor/payload/transcode.hpp"
 #include "core/lib/base/check.hpp"
+#include "core/lib/base/hex.hpp"
+#include "core/lib/base/json_view.hpp"
+#include "tests/simnode/json.hpp"
 
 namespace conductor::simnode {
 
@@ -145,6 +149,33 @@ private:
     Draft draft_;
 };
 
+/// The fields are read from the JSON, as a node would get them.
+BlockHash hash_after_fork(const Envelope& block, const BlockHash& before) {
+    const auto text = payload::envelope_to_json(block);
+    const auto fields = json::View::parse(text)["executionPayload"];
+    return {payload::Keccak256{}
+                .update(before.bytes)
+                .update(byte_view(fields["blockAccessList"].raw()))
+                .update(byte_view(fields["slotNumber"].raw()))
+                .finish()};
+}
+
+Envelope after_fork(Envelope block, HardFork fork) {
+    if (fork == HardFork::none) return block;
+    if (fork == HardFork::fields) {
+        auto text = payload::envelope_to_json(block);
+        text.insert(text.size() - 2, R"(,"blockAccessList":")" +
+                                         hex_with_prefix(digest("access", block.hash.bytes)) +
+                                         R"(","slotNumber":")" + quantity(block.number.value()) + '"');
+        block = *payload::envelope_from_json(text);
+    }
+    block.hash = hash_after_fork(block, block.hash);
+    ByteVector ssz{block.ssz.span().begin(), block.ssz.span().end()};
+    std::ranges::copy(block.hash.bytes, ssz.begin() + layout::block_hash);
+    block.ssz = Bytes::adopt(std::move(ssz));
+    return block;
+}
+
 Envelope make(const BlockHash& parent, std::uint64_t number, const BlockRequest& request) {
     const auto entropy = digest("block", parent.bytes, request.seed, request.salt);
     Builder builder;
@@ -170,7 +201,7 @@ Envelope make(const BlockHash& parent, std::uint64_t number, const BlockRequest&
             transactions.push_back(
                 padding(entropy, done / padding_piece, std::min(padding_piece, request.padding - done)));
     }
-    return builder.build(transactions);
+    return after_fork(builder.build(transactions), request.hard_fork);
 }
 
 }  // namespace
@@ -184,6 +215,14 @@ Envelope make_genesis(std::uint64_t seed, std::uint64_t timestamp_s) {
 
 Envelope make_block(const Envelope& parent, const BlockRequest& request) {
     return make(parent.hash, parent.number.value() + 1, request);
+}
+
+Result<void, ErrorText> check_hash(const Envelope& block) {
+    const auto checked = payload::check_block_hash(block);
+    if (checked) return {};
+    const auto before = payload::block_hash(block);
+    if (before && hash_after_fork(block, *before) == block.hash) return {};
+    return checked;
 }
 
 bool is_valid(const Envelope& block) {

@@ -11,6 +11,13 @@ namespace conductor::simnode {
 
 using payload::Envelope;
 
+/// What a later hard fork changes.
+enum class HardFork : std::uint8_t {
+    none,
+    fields,     ///< the payload has `blockAccessList` and `slotNumber`, and the hash covers both
+    hash_rule,  ///< only the hash
+};
+
 /// The inputs of a block, apart from its parent.
 struct BlockRequest {
     std::uint64_t seed{0};         ///< of the chain
@@ -19,10 +26,13 @@ struct BlockRequest {
     std::size_t padding{0};        ///< bytes of transaction data beside the deposit
     bool invalid{false};           ///< the block has a correct hash, but no engine accepts it
     std::uint64_t l1_branch{0};    ///< on which its origin lies
+    HardFork hard_fork{HardFork::none};
 };
 
 [[nodiscard]] Envelope make_genesis(std::uint64_t seed, std::uint64_t timestamp_s);
 [[nodiscard]] Envelope make_block(const Envelope& parent, const BlockRequest& request);
+/// As op-node checks a block that it gets. It knows the hard forks, so it refuses a block that lacks a field.
+[[nodiscard]] Result<void, ErrorText> check_hash(const Envelope& block);
 /// Whether an engine accepts the block. One that has transactions and has used no gas is invalid.
 [[nodiscard]] bool is_valid(const Envelope& block);
 
@@ -34,6 +44,6 @@ struct BlockRequest {
 enum class Detail : std::uint8_t { hashes, transactions };
 enum class StateRoot : std::uint8_t { correct, wrong };
 [[nodiscard]] std::string block_json(const Envelope& block, Detail detail,
-                                     StateRoot state_root = StateRoot::correct);
+                                     StateRoot state_root = StateRoot::correct, bool shows_new_fields = true);
 
 }  // namespace conductor::simnode

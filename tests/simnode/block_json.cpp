@@ -33,7 +33,7 @@ std::string transaction_json(const Envelope& block, ByteSpan raw, std::size_t in
 
 }  // namespace
 
-std::string block_json(const Envelope& block, Detail detail, StateRoot state_root) {
+std::string block_json(const Envelope& block, Detail detail, StateRoot state_root, bool shows_new_fields) {
     const auto fields = payload::fields_of(block);
     const auto& transactions = fields.transactions;
     std::string list{"["};
@@ -75,6 +75,11 @@ std::string block_json(const Envelope& block, Detail detail, StateRoot state_roo
     out.raw("uncles", "[]");
     out.raw("withdrawals", "[]");
     if (!fields.withdrawals_root.empty()) out.text("withdrawalsRoot", hex_with_prefix(fields.withdrawals_root));
+    if (shows_new_fields &&
+        !block.unknown_keys.empty()) {  // as in Ethereum, the header has only the list's hash
+        out.text("blockAccessListHash", hex_with_prefix(payload::keccak256(block.unknown_keys.span())));
+        out.text("slotNumber", quantity(fields.block_number));
+    }
     return out.done();
 }
 

@@ -4,6 +4,7 @@
 #include <boost/asio/this_coro.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
+#include "core/conductor/payload/layout.hpp"
 #include "core/conductor/payload/transcode.hpp"
 #include "core/lib/runtime/clock.hpp"
 
@@ -23,6 +24,13 @@ asio::awaitable<Result<JsonText, ErrorText>> post_bytes(Endpoint to, std::string
     if (!reply) co_return reply.error();
     if (reply->status != 200) co_return ErrorText{std::to_string(reply->status) + ": " + reply->body};
     co_return JsonText{};
+}
+
+// The new fields make the fixed part longer. No conductor reads further than that length, so the rest stays.
+std::string binary_form(const Envelope& block) {
+    std::string ssz{as_text(block.ssz.span())};
+    if (!block.unknown_keys.empty()) ssz[payload::layout::extra_data_offset] += 12;
+    return ssz;
 }
 }  // namespace
 
@@ -82,7 +90,7 @@ asio::awaitable<Result<JsonText, ErrorText>> ConductorClient::override_conductor
 asio::awaitable<Result<void, ErrorText>> ConductorClient::commit(Envelope block) {
     if (overridden_) co_return Result<void, ErrorText>{};
     auto committing = binary_
-                          ? post_ssz(std::string{as_text(block.ssz.span())})
+                          ? post_ssz(binary_form(block))
                           : call("conductor_commitUnsafePayload", "[" + payload::envelope_to_json(block) + "]");
     const auto result = co_await std::move(committing);
     if (!result) co_return ErrorText{"failed to commit unsafe payload to conductor: " + result.error().text};

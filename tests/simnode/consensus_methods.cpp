@@ -104,6 +104,9 @@ std::string rollup_config(const Node& node) {
     for (const auto* fork :
          {"regolith", "canyon", "delta", "ecotone", "fjord", "granite", "holocene", "isthmus", "jovian"})
         out.number(std::string{fork} + "_time", 0);
+    if (node.hard_fork.change != HardFork::none)  // as if no slot had been missed
+        out.number("rehearsal_time", settings.genesis_time_s +
+                                         node.hard_fork.first_block * std::max<std::uint64_t>(block_time_s, 1));
     out.text("batch_inbox_address", "0xff00000000000000000000000000000000000901");
     out.text("deposit_contract_address", "0x00000000000000000000000000000000000de905");
     out.text("l1_system_config_address", "0x00000000000000000000000000000000000c0f16");

@@ -189,6 +189,34 @@ asio::awaitable<Answer> drop_by_l1(Node& node, json::RawValue block, std::string
     co_return co_await std::move(dropping);
 }
 
+Answer schedule_fork(Node& node, std::uint64_t first_block, const std::string& kind) {
+    if (kind != "fields" && kind != "hidden-fields" && kind != "hash") return bad("no kind of fork: " + kind);
+    node.hard_fork = {kind == "hash" ? HardFork::hash_rule : HardFork::fields, first_block, kind == "fields"};
+    return done();
+}
+
+const Envelope* known_block(const Node& node, const json::RawValue& which) {
+    BlockHash hash;
+    return payload::read_fixed(which, {"", "", "common.Hash"}, hash.bytes) ? node.chain().find(hash) : nullptr;
+}
+
+void add_protocol_changes(rpc::MethodTable& table, Node& node, Access write) {
+    table.add<std::uint64_t, std::optional<std::string>>(
+        "sim_hardFork", write, [&node](std::uint64_t first_block, const std::optional<std::string>& kind) {
+            return schedule_fork(node, first_block, kind.value_or("fields"));
+        });
+    table.add<json::RawValue>("sim_engineShows", write, [&node](const json::RawValue& which) -> Answer {
+        const auto* const block = known_block(node, which);
+        if (block == nullptr) return bad("no such block");
+        node.engine_shows = *block;
+        return done();
+    });
+    table.add<json::RawValue>("sim_followSource", write, [&node](const json::RawValue& which) -> Answer {
+        const auto* const block = known_block(node, which);
+        return block == nullptr ? bad("no such block") : node.follow_source(block->hash);
+    });
+}
+
 std::string_view name_of(Imported outcome) {
     switch (outcome) {
         case Imported::new_head:
@@ -365,6 +393,7 @@ void add_control_methods(RpcPort& rpc_port, ControlTargets& all) {
     add_faults(table, all, Access::write(auth::any_role));
     add_slowness(table, all, Access::write(auth::any_role));
     add_node_commands(table, node, Access::write(auth::any_role));
+    add_protocol_changes(table, node, Access::write(auth::any_role));
     table.add<>("sim_status", Access::read(auth::any_role), [&all]() -> Answer { return status(all); });
     table.add<std::uint64_t>(
         "sim_produced", Access::read(auth::any_role),

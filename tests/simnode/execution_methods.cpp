@@ -21,7 +21,7 @@ using Found = Result<const Envelope*, rpc::RpcError>;
 Found block_of(const Node& node, const json::RawValue& which) {
     const auto& chain = node.chain();
     const auto tag = which.kind == json::Kind::string ? which.raw.substr(1, which.raw.size() - 2) : which.raw;
-    if (tag == "latest" || tag == "pending") return &chain.head();
+    if (tag == "latest" || tag == "pending") return &node.engine_head();
     if (tag == "earliest" || tag == "finalized") return &chain.genesis();
     if (tag == "safe") return &chain.safe_head();
     const auto refuse = [](const char* why) { return rpc::invalid_argument(0, why); };
@@ -55,7 +55,8 @@ Answer block_answer(const Node& node, const Found& found, bool full) {
     const std::tuple asked{(*found)->hash, full, state_root};
     thread_local std::pair<std::remove_const_t<decltype(asked)>, std::string> last;
     if (last.second.empty() || last.first != asked)
-        last = {asked, block_json(**found, full ? Detail::transactions : Detail::hashes, state_root)};
+        last = {asked, block_json(**found, full ? Detail::transactions : Detail::hashes, state_root,
+                                  node.hard_fork.engine_shows_fields)};
     return last.second;
 }
 

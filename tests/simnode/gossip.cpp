@@ -3,7 +3,6 @@
 #include <boost/asio/as_tuple.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
-#include "core/conductor/payload/block_hash.hpp"
 #include "core/conductor/payload/transcode.hpp"
 
 namespace conductor::simnode {
@@ -75,7 +74,7 @@ asio::awaitable<std::optional<Envelope>> Gossip::ask(std::uint64_t number,
         const auto answer = co_await std::move(asking);
         if (!answer || answer->text == "null") continue;
         auto block = payload::envelope_from_json(answer->text);
-        if (block && payload::check_block_hash(*block) && wanted(*block)) co_return std::move(*block);
+        if (block && check_hash(*block) && wanted(*block)) co_return std::move(*block);
     }
     co_return std::nullopt;
 }

@@ -51,6 +51,7 @@ Envelope Node::next_block(std::uint64_t salt) const {
     request.padding = settings_.padding;
     request.invalid = misbehaviour.builds_invalid;
     request.l1_branch = l1_branch(head.number.value() + 1);
+    request.hard_fork = hard_fork_after(head);
     return make_block(head, request);
 }
 
@@ -164,6 +165,7 @@ asio::awaitable<bool> Node::produce() {
     was_set_back_ = !is_valid(block);
     if (was_set_back_ || chain_.find(block.parent) == nullptr) co_return false;
     if (!is_kona()) chain_.adopt(block);
+    engine_shows.reset();
     ++fork_choices_;
     const auto stored = committed && !conductor.overridden() ? Stored::yes : Stored::no;
     if (stored == Stored::yes) batch_up_to(block.number.value());
@@ -296,6 +298,11 @@ void Node::engine_restarted(std::uint64_t lost_blocks, bool keeps_blocks) {
 }
 
 const Envelope* Node::engine_block(std::uint64_t number) const {
+    if (engine_shows) {
+        const auto* block = &*engine_shows;
+        while (block != nullptr && block->number.value() > number) block = chain_.find(block->parent);
+        return block != nullptr && block->number.value() == number ? block : nullptr;
+    }
     const auto found = without_state_.find(number);
     return found == without_state_.end() ? chain_.at(number) : &found->second;
 }
@@ -389,13 +396,23 @@ asio::awaitable<rpc::Answer> Node::derive(std::uint64_t parent, std::uint64_t co
     auto slot_ms = block.timestamp_s * 1000;
     for (std::uint64_t i = 0; i < count; ++i) {
         slot_ms += block_ms;
-        block = make_block(block, {settings_.seed, derived_salt, slot_ms / 1000, 0, false});
+        block = make_block(block,
+                           {settings_.seed, derived_salt, slot_ms / 1000, 0, false, 0, hard_fork_after(block)});
         if (chain_.builds_on(block)) continue;
         chain_.adopt(block);
         set_back({block.number.value(), slot_ms});
     }
     chain_.set_safe(std::max(chain_.safe_head().number, block.number).value());
     co_return '"' + to_hex(block.hash) + '"';
+}
+
+rpc::Answer Node::follow_source(const BlockHash& safe) {
+    const auto* const known = chain_.find(safe);
+    if (known == nullptr) return rpc::invalid_argument(0, "no such block");
+    const auto block = *known;
+    if (!chain_.builds_on(block)) chain_.adopt(block);
+    chain_.set_safe(block.number.value());
+    return done();
 }
 
 }  // namespace conductor::simnode

@@ -82,6 +82,13 @@ public:
         std::chrono::milliseconds import_time{0};  ///< of each block that another node has built
         std::chrono::milliseconds gossip_delay{0};
     } misbehaviour;
+    struct Schedule {
+        HardFork change{HardFork::none};
+        std::uint64_t first_block{0};
+        bool engine_shows_fields{true};
+    } hard_fork;
+    /// The engine shows this block as its head, with its ancestors, until the node gets a new head.
+    std::optional<Envelope> engine_shows;
     bool follows_forks{false};  ///< leaves its branch for a longer one of a peer
     struct Counts {
         std::uint64_t sealed{0}, commits_failed{0}, imported{0}, refused{0}, ignored{0}, flashblocks{0};
@@ -104,6 +111,7 @@ public:
     [[nodiscard]] const Envelope& own_head() const {
         return above_engine_ ? *above_engine_ : chain_.own_head();
     }
+    [[nodiscard]] const Envelope& engine_head() const { return engine_shows ? *engine_shows : chain_.head(); }
     /// Null if the engine has no block of that number, with or without its state.
     [[nodiscard]] const Envelope* engine_block(std::uint64_t number) const;
     [[nodiscard]] bool committing() const { return committing_; }
@@ -145,6 +153,8 @@ public:
     /// Derives `count` blocks on the ancestor `parent`, equal on every node. They become the safe chain, and
     /// replace what was there. Answers with the hash of the last one.
     boost::asio::awaitable<rpc::Answer> derive(std::uint64_t parent, std::uint64_t count);
+    /// A late source calls this known block safe. The node goes to its branch.
+    [[nodiscard]] rpc::Answer follow_source(const BlockHash& safe);
 
 private:
     /// A sequencer that was set back gives its blocks the times of the slots that follow this one.
@@ -177,6 +187,9 @@ private:
     boost::asio::awaitable<void> catch_up(Instant until);
     boost::asio::awaitable<void> insert_later(Envelope block);
     [[nodiscard]] bool clings_to_block() const { return settings_.flavour == Flavour::base && sealed_; }
+    [[nodiscard]] HardFork hard_fork_after(const Envelope& parent) const {
+        return parent.number.next().value() >= hard_fork.first_block ? hard_fork.change : HardFork::none;
+    }
     [[nodiscard]] Envelope next_block(std::uint64_t salt) const;
     Imported import(const Envelope& block);
     Imported import_gossip(const Envelope& block, Stored stored);

@@ -1,7 +1,6 @@
 // How the node takes blocks that it has not built: posted ones, gossip, and those that it asks its peers for.
 #include <boost/asio/as_tuple.hpp>
 
-#include "core/conductor/payload/block_hash.hpp"
 #include "tests/simnode/node.hpp"
 #include "tests/simnode/timing.hpp"
 
@@ -24,6 +23,7 @@ Imported Node::import(const Envelope& block) {
     if (above_engine_) return Imported::old;
     const auto outcome = chain_.import(block);
     if (outcome == Imported::new_head) {
+        engine_shows.reset();
         head_since_ = now();
         imported_.add(chain_.own_head());
     }
@@ -31,7 +31,7 @@ Imported Node::import(const Envelope& block) {
 }
 
 asio::awaitable<rpc::Answer> Node::post(Envelope block) {
-    if (const auto checked = payload::check_block_hash(block); !checked)
+    if (const auto checked = check_hash(block); !checked)
         co_return rpc::application_error(checked.error().text);
     if (failed_insertion_ && failed_insertion_->hash == block.hash) co_return done();
     if (const auto queued = std::exchange(failed_insertion_, {})) (void)import(*queued);
@@ -57,7 +57,7 @@ Result<Imported, ErrorText> Node::receive(const Envelope& block, Stored stored) 
         ++counts.ignored;
         return Imported::ignored;
     }
-    if (const auto checked = payload::check_block_hash(block); !checked) {
+    if (const auto checked = check_hash(block); !checked) {
         ++counts.refused;
         return checked.error();
     }

@@ -14,12 +14,12 @@ import sys
 import time
 from pathlib import Path
 
-from certificates import Authority
-from harness import BIN, fetch, reserve_port
-from hosts import Host, Hosts, eventually
+from rig.certificates import Authority
+from rig.harness import BIN, fetch, reserve_port
+from rig.hosts import Host, Hosts, eventually
 from levels import ALLOWANCES, is_level, thirds
-from outside import build_plugins
-from plugin_hosts import descendants, faulty
+from rig.outside import build_plugins
+from rig.plugin_hosts import descendants, faulty
 
 SCRAPE_INTERVAL_S = 5
 

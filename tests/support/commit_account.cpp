@@ -2,6 +2,7 @@
 
 #include "core/lib/raft/storage/log_store.hpp"
 #include "core/lib/raft/storage/posix_files.hpp"
+#include "tests/support/simnode_process.hpp"
 
 namespace conductor::test {
 
@@ -14,6 +15,22 @@ std::string CommitAccount::commit(HttpClient& client, const RecordedBlock& block
     if (!good) return answer->body;
     acknowledged.emplace(block.envelope.hash, block.envelope.ssz);
     return {};
+}
+
+bool lost_leadership(const std::string& error) {
+    for (const auto* text : {"is not the leader", "leadership lost", "leadership transfer in progress",
+                             "the store has stalled", "leader check failed", "timed out"})
+        if (error.find(text) != std::string::npos) return true;
+    return false;
+}
+
+std::string ask_each_leader(const std::function<std::string()>& request, std::chrono::milliseconds limit) {
+    std::string error;
+    (void)eventually(limit, [&] {
+        error = request();
+        return !lost_leadership(error);
+    });
+    return error;
 }
 
 Result<BlocksByHash, std::string> blocks_in_log(const std::filesystem::path& directory) {

@@ -27,6 +27,8 @@ void ConductorDaemon::start() {
         {"OP_CONDUCTOR_LOG_FORMAT", "logfmt"},
     };
     for (const auto& [name, value] : setup_.environment) environment[name] = value;
+    if (setup_.founds_at_once && !process_ && environment["OP_CONDUCTOR_RAFT_BOOTSTRAP"] == "true")
+        environment.try_emplace("OP_CONDUCTOR_RAFT_JOIN", "new");
 
     process_.reset();
     process_.emplace(Launch{setup_.program, setup_.arguments, environment, setup_.work / "conductord.log"});

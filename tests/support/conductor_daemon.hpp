@@ -23,6 +23,7 @@ struct DaemonSetup {
     std::string id{"seq-1"};
     std::map<std::string, std::string> environment;  ///< more variables, or other values
     std::vector<std::string> arguments;
+    bool founds_at_once{false};  ///< a founder does not listen for an earlier cluster at its first start
 };
 
 class ConductorDaemon {

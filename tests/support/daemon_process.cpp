@@ -26,6 +26,23 @@ std::vector<char*> pointers_to(std::vector<std::string>& texts) {
     return out;
 }
 
+bool is_stopped(pid_t pid) {
+    std::ifstream status{"/proc/" + std::to_string(pid) + "/status"};
+    for (std::string line; std::getline(status, line);)
+        if (line.starts_with("State:")) return line.find("(stopped)") != std::string::npos;
+    return false;
+}
+
+/// The loader splits LD_PRELOAD at spaces, but not LD_LIBRARY_PATH.
+std::map<std::string, std::string> with_preload_by_name(std::map<std::string, std::string> environment) {
+    const auto preload = environment.find("LD_PRELOAD");
+    if (preload == environment.end()) return environment;
+    const std::filesystem::path library{preload->second};
+    preload->second = library.filename().string();
+    environment["LD_LIBRARY_PATH"] = library.parent_path().string();
+    return environment;
+}
+
 }  // namespace
 
 DaemonProcess::DaemonProcess(const Launch& launch) : output_{launch.output} {
@@ -40,7 +57,8 @@ DaemonProcess::DaemonProcess(const Launch& launch) : output_{launch.output} {
 #endif
     arguments.insert(arguments.end(), launch.arguments.begin(), launch.arguments.end());
     std::vector<std::string> environment;
-    for (const auto& [name, value] : launch.environment) environment.push_back(name + "=" + value);
+    for (const auto& [name, value] : with_preload_by_name(launch.environment))
+        environment.push_back(name + "=" + value);
     // These options say where reports go, so that the report of a killed daemon is not lost with its output.
     if (const char* options = std::getenv("TSAN_OPTIONS");
         options != nullptr && !launch.environment.contains("TSAN_OPTIONS"))
@@ -65,7 +83,14 @@ DaemonProcess::DaemonProcess(const Launch& launch) : output_{launch.output} {
 }
 
 DaemonProcess::~DaemonProcess() {
-    if (pid_ > 0) kill_hard();
+    if (pid_ <= 0) return;
+    kill_hard();
+    const auto* kept = std::getenv("CONDUCTOR_TEST_LOGS");
+    if (kept == nullptr) return;
+    std::error_code ignored;
+    const auto copy = kept / output_.relative_path();
+    std::filesystem::create_directories(copy.parent_path(), ignored);
+    std::filesystem::copy_file(output_, copy, std::filesystem::copy_options::overwrite_existing, ignored);
 }
 
 DaemonProcess::DaemonProcess(DaemonProcess&& other) noexcept
@@ -76,6 +101,20 @@ DaemonProcess::DaemonProcess(DaemonProcess&& other) noexcept
 
 void DaemonProcess::signal(int number) const {
     if (!status_) ::kill(pid_, number);
+}
+
+void DaemonProcess::freeze() const {
+    const auto until = std::chrono::steady_clock::now() + time_limit;
+    const auto await_stopped = [&](bool wanted) {
+        while (is_stopped(pid_) != wanted) {
+            if (std::chrono::steady_clock::now() >= until)
+                throw std::runtime_error("cannot freeze the process");
+            std::this_thread::sleep_for(1ms);
+        }
+    };
+    await_stopped(false);
+    signal(SIGSTOP);
+    await_stopped(true);
 }
 
 std::optional<int> DaemonProcess::wait(std::chrono::milliseconds limit) {

@@ -1,5 +1,5 @@
-// A real conductord (or another program of this project) as a child process, for integration tests and the
-// demo. It never outlives its owner: the destructor kills it by process id. Output goes to a file that can be
+// A real conductord (or another program of this project) as a child process, for integration tests.
+// It never outlives its owner: the destructor kills it by process id. Output goes to a file that can be
 // read while the process runs. Blocking; one thread.
 #pragma once
 
@@ -20,19 +20,24 @@ constexpr std::chrono::seconds time_limit{30};
 struct Launch {
     std::filesystem::path program;
     std::vector<std::string> arguments;
-    std::map<std::string, std::string> environment;  ///< the whole environment of the child
-    std::filesystem::path output;                    ///< standard output and error, appended
+    /// The whole environment of the child. LD_PRELOAD is the path of one library.
+    std::map<std::string, std::string> environment;
+    std::filesystem::path output;  ///< standard output and error, appended
 };
 
 class DaemonProcess {
 public:
     explicit DaemonProcess(const Launch& launch);
+    /// Kills the process, and copies its output below the folder in CONDUCTOR_TEST_LOGS if that is set.
     ~DaemonProcess();
     DaemonProcess(DaemonProcess&& other) noexcept;
     DaemonProcess& operator=(DaemonProcess&&) = delete;
 
     [[nodiscard]] pid_t pid() const noexcept { return pid_; }
     void signal(int number) const;
+    /// Sends SIGSTOP and waits until the process has stopped. If another program has stopped it, this first
+    /// waits for that program's SIGCONT, which would end the freeze early. Throws after `time_limit`.
+    void freeze() const;
     /// Exit code, or 128 + signal; nothing if it still runs after `limit`.
     [[nodiscard]] std::optional<int> wait(std::chrono::milliseconds limit);
     [[nodiscard]] bool running();

@@ -2,7 +2,7 @@
  * CONDUCTOR_DISK_FAULTS says "fail", every fdatasync fails with EIO; "slow MS" makes each take that much
  * longer; "hang SECONDS" holds all of them until that long after the first, then the disk works again, as
  * after a controller's reset. While it says "hold", none returns. While it says "full", every pwritev and
- * fallocate fails with ENOSPC. */
+ * fallocate fails with ENOSPC. A flush that hangs creates the file CONDUCTOR_DISK_HANGS, if that is set. */
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <errno.h>
@@ -48,6 +48,10 @@ static int delay_or_fail(void) {
     if (strncmp(text, "fail", 4) == 0) return 1;
     if (sscanf(text, "slow %ld", &amount) == 1) usleep((useconds_t)amount * 1000);
     if (sscanf(text, "hang %ld", &amount) != 1) return 0;
+
+    const char* mark = getenv("CONDUCTOR_DISK_HANGS");
+    int file = mark ? open(mark, O_WRONLY | O_CREAT | O_CLOEXEC, 0600) : -1;
+    if (file >= 0) close(file);
 
     long none = 0;
     atomic_compare_exchange_strong(&hang_until, &none, now() + amount * 1000);

@@ -1,5 +1,5 @@
 // A blocking HTTP/1.1 client on a plain socket: sends exactly the bytes it is given, keeps its connection,
-// and never waits longer than its limit. For integration tests, the demo and benchmarks. One thread.
+// and never waits longer than its limit. For integration tests and benchmarks. One thread.
 #pragma once
 
 #include <chrono>

@@ -7,8 +7,6 @@
 namespace conductor::test {
 namespace {
 
-using namespace std::chrono_literals;
-
 std::string local(std::uint16_t port, const std::string& user = {}) {
     return "http://" + user + "127.0.0.1:" + std::to_string(port);
 }
@@ -23,7 +21,7 @@ std::string metrics_of(ConductorDaemon& daemon) {
     const auto line = daemon.process().line_with("started metrics server", time_limit);
     if (!line) return {};
     const auto port = std::strtoul(line->c_str() + line->rfind(':') + 1, nullptr, 10);
-    HttpClient client{"127.0.0.1", static_cast<std::uint16_t>(port), 5s};
+    HttpClient client{"127.0.0.1", static_cast<std::uint16_t>(port), time_limit};
     const auto answer = client.get("/metrics");
     return answer ? answer->body : std::string{};
 }
@@ -37,7 +35,7 @@ std::optional<double> metric_of(ConductorDaemon& daemon, const std::string& seri
 }
 
 Sites::Sites(const SitesSetup& setup)
-    : work_{setup.name}, has_nodes_{!setup.node_flags.empty()}, token_{setup.token} {
+    : work_{setup.name}, has_nodes_{!setup.node_flags.empty()}, token_{setup.token}, timeouts_{setup.timeouts} {
     auto flags = setup.node_flags;
     flags.emplace_back("--genesis-seed=7");
     flags.push_back("--genesis-time=" + std::to_string(std::time(nullptr) - 10));
@@ -59,7 +57,8 @@ Sites::Sites(const SitesSetup& setup)
             {"OP_CONDUCTOR_METRICS_ADDR", "127.0.0.1"},
             {"OP_CONDUCTOR_METRICS_PORT", "0"}};
         for (const auto& [name, value] : setup.environment) environment[name] = value;
-        DaemonSetup daemon{setup.conductord, work, id, environment, {}};
+        DaemonSetup daemon{setup.conductord,           work, id,
+                           with_timeouts(environment), {},   setup.timeouts == Timeouts::patient};
         sites_.push_back(std::make_unique<Site>(Site{id, std::move(node), ConductorDaemon{std::move(daemon)}}));
     }
     if (setup.networked) {
@@ -68,6 +67,13 @@ Sites::Sites(const SitesSetup& setup)
     } else if (has_nodes_) {
         join_directly();
     }
+}
+
+std::map<std::string, std::string> Sites::with_timeouts(std::map<std::string, std::string> more) const {
+    if (timeouts_ != Timeouts::patient) return more;
+    // With the default, each start fills 192 MiB of segments, and the flushes of all other tests wait for that.
+    more.try_emplace("OP_CONDUCTOR_STORAGE_RETAIN_BYTES", "32MiB");
+    return patient_timeouts(std::move(more));
 }
 
 void Sites::join_directly() {
@@ -155,24 +161,36 @@ void Sites::configure_peers() {
 std::string Sites::add_voter(std::size_t leader, std::size_t which) {
     const auto answer = call(leader, "conductor_addServerAsVoter",
                              "[\"" + at(which).id + "\",\"" + at(which).daemon.raft_address() + "\",0]");
-    return succeeded(answer) ? std::string{} : answer;
+    if (succeeded(answer)) return {};
+    return answer.empty() ? "no answer" : answer;
 }
 
 std::string Sites::form() {
     for (std::size_t i = 0; i < size(); ++i)
         if (!start(i)) return at(i).id + " does not start: " + at(i).daemon.process().state_and_log();
     if (leader() != 0) return "seq-1 does not lead: " + at(0).daemon.process().state_and_log();
-    for (std::size_t i = 1; i < size(); ++i)
-        if (auto answer = add_voter(0, i); !answer.empty()) return answer;
+    for (std::size_t i = 1; i < size(); ++i) {
+        auto answer = ask_each_leader([&] { return add_voter(leader_index(), i); });
+        if (!answer.empty()) return answer;
+    }
     return {};
 }
 
+bool Sites::start_by_hand() {
+    return ask_each_leader([&] {
+               const auto& node = at(leader_index()).node;
+               const auto answer = node.cl("admin_startSequencer", "[\"" + node.head_hash() + "\"]");
+               if (succeeded(answer)) return std::string{};
+               return answer.empty() ? std::string{"the node does not respond"} : answer;
+           })
+        .empty();
+}
+
 bool Sites::sequence() {
-    auto& first = at(0).node;
-    if (result_of(first.cl("admin_startSequencer", "[\"" + first.head_hash() + "\"]")) != "null") return false;
+    if (!start_by_hand()) return false;
     for (std::size_t i = 0; i < size(); ++i)
         if (!succeeded(call(i, "conductor_resume"))) return false;
-    return eventually(time_limit, [&] { return first.head_number() >= 5; });
+    return eventually(time_limit, [&] { return at(leader_index()).node.head_number() >= 5; });
 }
 
 std::string Sites::call(std::size_t which, const std::string& method, const std::string& params) {
@@ -193,15 +211,17 @@ int Sites::leader() {
     return found;
 }
 
+std::size_t Sites::leader_index() {
+    const auto found = leader();
+    if (found >= 0) return static_cast<std::size_t>(found);
+    std::string text{"no member leads"};
+    for (const auto& site : sites_)
+        if (site->runs) text += "\n" + site->id + " " + site->daemon.process().state_and_log();
+    throw std::runtime_error(text);
+}
+
 std::string Sites::commit(CommitAccount& account, const RecordedBlock& block) {
-    std::string answer{"no leader"};
-    (void)eventually(time_limit, [&] {
-        const auto index = leader();
-        if (index < 0) return false;
-        answer = account.commit(*at(static_cast<std::size_t>(index)).daemon.client(), block);
-        return answer.empty();
-    });
-    return answer;
+    return ask_each_leader([&] { return account.commit(*at(leader_index()).daemon.client(), block); });
 }
 
 bool Sites::all_reach(std::uint64_t number) {

@@ -1,7 +1,8 @@
-// Conductor processes with a simnode each on loopback, for cluster tests, benchmarks and the demo. Optionally a
+// Conductor processes with a simnode each on loopback, for cluster tests and benchmarks. Optionally a
 // proxy injects network faults between them. Blocking; one thread.
 #pragma once
 
+#include <array>
 #include <memory>
 #include <optional>
 #include <string>
@@ -10,6 +11,7 @@
 #include "tests/support/commit_account.hpp"
 #include "tests/support/conductor_daemon.hpp"
 #include "tests/support/network.hpp"
+#include "tests/support/patient.hpp"
 #include "tests/support/simnode_process.hpp"
 
 namespace conductor::test {
@@ -23,6 +25,11 @@ struct Site {
     std::string node_peers{};  ///< the argument of `sim_peers` for its node
 };
 
+enum class Timeouts : std::uint8_t {
+    patient,  ///< those of patient.env
+    product,  ///< the daemon's defaults, for benchmarks and for tests about timing
+};
+
 struct SitesSetup {
     std::filesystem::path conductord;
     std::filesystem::path simnode;
@@ -32,7 +39,8 @@ struct SitesSetup {
     /// All traffic between hosts goes through network(), and `peers.rpc` is set.
     bool networked{false};
     std::size_t size{3};
-    std::string token{};  ///< for call() and for the nodes
+    std::string token{};                   ///< for call() and for the nodes
+    Timeouts timeouts{Timeouts::patient};  ///< `environment` overrides single values
 };
 
 /// The body of /metrics. Empty without a response.
@@ -62,14 +70,23 @@ public:
     [[nodiscard]] std::string form();
     /// Adds a running conductor. Returns the error response or an empty string.
     [[nodiscard]] std::string add_voter(std::size_t leader, std::size_t which);
-    /// Starts the first node and resumes all members. Returns whether blocks are produced.
+    /// Starts the leader's node by hand, as an operator does for the first block of a network.
+    [[nodiscard]] bool start_by_hand();
+    /// Starts the leader's node and resumes all members. Returns whether blocks are produced.
     [[nodiscard]] bool sequence();
 
     /// Waits for a leader and returns its index, or -1 after `time_limit`.
     [[nodiscard]] int leader();
+    /// The same, but throws after `time_limit`.
+    [[nodiscard]] std::size_t leader_index();
+    /// The two other members of a cluster of three, the lower index first.
+    [[nodiscard]] static std::array<std::size_t, 2> others(std::size_t which) {
+        return {which == 0 ? 1U : 0U, which == 2 ? 1U : 2U};
+    }
     /// The result of `conductor_leader`.
     [[nodiscard]] bool leads(std::size_t which);
-    /// Commits through the current leader, with retries. Returns the last error or an empty string.
+    /// Commits through the current leader, and through the next one if leadership changes. Returns the last
+    /// error or an empty string.
     [[nodiscard]] std::string commit(CommitAccount& account, const RecordedBlock& block);
     /// Waits until all running members have applied a head with this number or a higher one. It reads a gauge
     /// that is updated once a second.
@@ -81,6 +98,10 @@ public:
     [[nodiscard]] std::optional<double> metric(std::size_t which, const std::string& series) {
         return metric_of(at(which).daemon, series);
     }
+
+    /// `more` and the timeouts of the members, for a further conductor of this cluster.
+    [[nodiscard]] std::map<std::string, std::string> with_timeouts(
+        std::map<std::string, std::string> more) const;
 
     [[nodiscard]] Site& at(std::size_t which) { return *sites_.at(which); }
     [[nodiscard]] std::size_t size() const noexcept { return sites_.size(); }
@@ -95,6 +116,7 @@ private:
     TempDir work_;
     bool has_nodes_;
     std::string token_;
+    Timeouts timeouts_;
     std::optional<Network> network_;  // outlives the processes that use it
     std::vector<std::unique_ptr<Site>> sites_;
 };

@@ -1,4 +1,4 @@
-// A small WebSocket client on loopback, for the demo and the benchmark. It reads without blocking and responds
+// A small WebSocket client on loopback, for tests and the benchmark. It reads without blocking and responds
 // to pings. One thread.
 #pragma once
 

@@ -21,12 +21,17 @@ raft_node::RequestDone as_request(control::CommitDone done) {
     };
 }
 
-JsonText json_of(const Bytes& command, const PayloadPosition& expected) {
-    const auto envelope = payload::payload_of_entry(command);
+JsonText json_of(const payload::Envelope& envelope) {
+    return JsonText{boost::system::in_place_value, payload::envelope_to_json(envelope)};
+}
+
+JsonText json_of(const consensus::Entry& entry, const PayloadPosition& expected) {
+    auto envelope = payload::payload_of_entry(entry.data);
     if (!envelope) return ErrorText{envelope.error().precise};
     if (envelope->hash != expected.hash)
         return ErrorText{"payload " + std::to_string(expected.number.value()) + " has another hash in the log"};
-    return JsonText{boost::system::in_place_value, payload::envelope_to_json(*envelope)};
+    envelope->unknown_keys = entry.extensions;
+    return json_of(*envelope);
 }
 
 }  // namespace
@@ -36,6 +41,7 @@ ChainLog::ChainLog(boost::asio::io_context& core, const Options& options,
     : HeadState{events.head_moved},
       // NOLINTNEXTLINE(cppcoreguidelines-slicing): the loop gets only its own options and events
       NodeLoop{core, options, std::move(store), links, *this, events},
+      undecodable_{events.undecodable},
       executor_{core.get_executor()} {}
 
 void ChainLog::commit(payload::Envelope envelope, control::CommitDone done) {
@@ -45,7 +51,7 @@ void ChainLog::commit(payload::Envelope envelope, control::CommitDone done) {
 }
 
 std::optional<control::CommitError> ChainLog::refusal(const payload::Envelope& envelope) const {
-    const auto error = check_proposal(envelope.ssz.size());
+    const auto error = check_proposal(envelope.ssz.size() + envelope.unknown_keys.size());
     return error ? std::optional{as_commit_error(*error)} : std::nullopt;
 }
 
@@ -53,7 +59,7 @@ void ChainLog::append(const payload::Envelope& envelope, control::CommitDone don
     if (const auto error = refusal(envelope)) return done(*error);
     const auto reply = as_request(std::move(done));
     // op-node repeats a commit that timed out. A second entry would add load to a disk that is already slow.
-    if (!join_proposal(envelope.ssz, reply)) propose(envelope.ssz, reply);
+    if (!join_proposal(envelope.ssz, reply)) propose(envelope.ssz, reply, envelope.unknown_keys);
 }
 
 void ChainLog::commit_compared(const payload::Envelope& envelope, control::CommitDone done) {
@@ -65,7 +71,13 @@ void ChainLog::commit_compared(const payload::Envelope& envelope, control::Commi
 }
 
 void ChainLog::reset_head(const payload::Envelope& envelope, control::CommitDone done) {
-    propose(payload::reset_entry(envelope), as_request(std::move(done)));
+    propose(payload::reset_entry(envelope), as_request(std::move(done)), envelope.unknown_keys);
+}
+
+Result<void, ErrorText> ChainLog::apply(LogIndex index, const Bytes& command) {
+    auto applied = HeadState::apply(index, command);
+    if (!applied) undecodable_(applied.error().text);
+    return applied;
 }
 
 void ChainLog::confirm(std::function<void(Result<ConfirmedHead, raft_node::RequestError>)> done) {
@@ -88,20 +100,40 @@ std::optional<BlockHash> ChainLog::postable_hash(BlockNumber number) const {
     return oldest && *oldest <= number ? applied_chain().hash_at(number) : std::nullopt;
 }
 
-void ChainLog::payload_json(BlockNumber number, std::function<void(JsonText)> done) {
-    auto place = head_position();
-    const bool is_head = place && place->number == number;
-    if (!is_head) place = is_running() ? former_head(number) : std::nullopt;
-    if (!place) return done(ErrorText{"payload " + std::to_string(number.value()) + " is not in the log"});
+std::optional<PayloadPosition> ChainLog::entry_of_head() const {
+    const auto& head = head_position();
+    const auto entry = head ? former_head(head->number) : std::nullopt;
+    return entry && entry->hash == head->hash ? entry : std::nullopt;
+}
 
-    run_on_disk([this, in_memory = is_head ? snapshot() : Bytes{}, at = *place,
+std::optional<payload::Envelope> ChainLog::whole_head() const {
+    const auto place = entry_of_head();
+    const auto* entry = place ? cached(place->index) : nullptr;
+    auto whole = entry != nullptr ? head().head() : std::nullopt;
+    if (whole) whole->unknown_keys = entry->extensions;
+    return whole;
+}
+
+// Only an entry has the unknown keys. The state stands in for the head's entry if that is missing or
+// unreadable.
+void ChainLog::payload_json(BlockNumber number, std::function<void(JsonText)> done) {
+    const bool is_head = head_position() && head_position()->number == number;
+    const auto whole = is_head ? whole_head() : std::nullopt;
+    const auto in_memory = whole || !is_head ? whole : head().head();
+    std::optional<PayloadPosition> at;
+    if (!whole && is_running()) at = is_head ? entry_of_head() : former_head(number);
+    if (!at && !in_memory)
+        return done(ErrorText{"payload " + std::to_string(number.value()) + " is not in the log"});
+
+    run_on_disk([this, in_memory, at,
                  done = std::move(done)](storage::LogStore& store) -> raft_node::DiskWorker::Completion {
-        if (!in_memory.empty()) return std::bind_front(done, json_of(in_memory, at));
-        const auto entry = store.read(at.index);
-        if (entry) return std::bind_front(done, json_of(entry->data, at));
-        return [this, at, done, error = entry.error()] {
-            if (error.code == storage::StoreErrc::corrupt_record) report_unreadable(at.index, error);
-            done(ErrorText{error.text});
+        if (!at) return std::bind_front(done, json_of(*in_memory));
+        const auto entry = store.read(at->index);
+        if (entry) return std::bind_front(done, json_of(*entry, *at));
+        return [this, at, done, error = entry.error(),
+                json = in_memory ? json_of(*in_memory) : ErrorText{entry.error().text}] {
+            if (error.code == storage::StoreErrc::corrupt_record) report_unreadable(at->index, error);
+            done(json);
         };
     });
 }

@@ -18,6 +18,8 @@ using Options = raft_node::NodeOptions;
 
 struct Events : raft_node::NodeEvents {
     HeadState::HeadMoved head_moved = [](const auto&) {};
+    /// A committed entry is no payload that this program knows, so the replicated head stays behind.
+    std::function<void(const std::string& why)> undecodable = [](const auto&) {};
 };
 
 /// The replicated head at a moment when a quorum confirmed this node as leader.
@@ -58,6 +60,11 @@ public:
     [[nodiscard]] control::StoredChain logged_chain() const;
     [[nodiscard]] std::optional<PayloadPosition> former_head(BlockNumber number) const;
 
+    /// The head with its unknown keys. Empty unless its entry is in memory, as it is from its commit on.
+    [[nodiscard]] std::optional<payload::Envelope> whole_head() const;
+    /// False if a leader's snapshot has brought the head. A snapshot has no unknown keys.
+    [[nodiscard]] bool has_entry_of_head() const { return !head_position() || entry_of_head(); }
+
     /// Empty unless the log has this block and each later one up to the head.
     [[nodiscard]] std::optional<BlockHash> postable_hash(BlockNumber number) const;
 
@@ -71,6 +78,10 @@ public:
     [[nodiscard]] control::MembershipView membership() const override;
 
 private:
+    [[nodiscard]] std::optional<PayloadPosition> entry_of_head() const;
+    [[nodiscard]] Result<void, ErrorText> apply(LogIndex index, const Bytes& command) override;
+
+    std::function<void(const std::string&)> undecodable_;
     boost::asio::io_context::executor_type executor_;
 };
 

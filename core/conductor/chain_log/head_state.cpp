@@ -67,15 +67,29 @@ control::StoredChain HeadState::logged_chain(LogIndex applied) const {
     const auto newest = head_after(applied, LogIndex{UINT64_MAX});
     if (!newest) return {};
     // This function is on the path of every commit. Two words fit into a std::function without an allocation.
-    return {control::Head{newest->number, newest->hash}, [this, applied](BlockNumber number) {
+    return {control::Head{newest->number, newest->hash},
+            [this, applied](BlockNumber number) {
                 return ancestor(head_after(applied, LogIndex{UINT64_MAX}), number);
+            },
+            [this, applied](const control::Head& block) {
+                return gave_up(head_after(applied, LogIndex{UINT64_MAX}), block);
             }};
 }
 
 control::StoredChain HeadState::applied_chain() const {
     if (!position_) return {};
     return {control::Head{position_->number, position_->hash},
-            [this](BlockNumber number) { return ancestor(position_, number); }};
+            [this](BlockNumber number) { return ancestor(position_, number); },
+            [this](const control::Head& block) { return gave_up(position_, block); }};
+}
+
+// Derived blocks leave a gap in the log. A block below that gap counts as given up, because it may be.
+bool HeadState::gave_up(const std::optional<PayloadPosition>& head, const control::Head& block) const {
+    if (!head || ancestor(head, block.number) == block.hash) return false;
+    const auto stored = std::ranges::find(payloads_, block.hash, &PayloadPosition::hash);
+    return stored != payloads_.end() &&
+           std::any_of(std::next(stored), payloads_.end(),
+                       [&](const Indexed& later) { return later.reset && later.index <= head->index; });
 }
 
 // Follows parent hashes, because a former head need not be an ancestor: a reset or an override may have
@@ -135,9 +149,11 @@ Result<void, ErrorText> HeadState::restore(LogIndex last, const Bytes& state) {
 }
 
 std::optional<PayloadPosition> HeadState::former_head(BlockNumber number) const {
-    for (auto entry = payloads_.rbegin(); entry != payloads_.rend(); ++entry)
-        if (entry->was_head && entry->number == number) return *entry;
-    return std::nullopt;
+    const Indexed* found = nullptr;
+    for (auto entry = payloads_.rbegin(); entry != payloads_.rend() && (!found || found->reset); ++entry)
+        if (entry->was_head && entry->number == number && (!found || found->hash == entry->hash))
+            found = &*entry;
+    return found ? std::optional<PayloadPosition>{*found} : std::nullopt;
 }
 
 std::optional<BlockNumber> HeadState::oldest_ancestor() const {

@@ -32,7 +32,8 @@ public:
 
     [[nodiscard]] const payload::UnsafeHead& head() const noexcept { return head_; }
     [[nodiscard]] const std::optional<PayloadPosition>& head_position() const noexcept { return position_; }
-    /// The newest payload in the log that has this number and has been the head.
+    /// The newest payload in the log that has this number and has been the head. If a reset has gone back to
+    /// it, this is its earlier entry, because only that one has the unknown keys of the node's commit.
     [[nodiscard]] std::optional<PayloadPosition> former_head(BlockNumber number) const;
     /// The lowest block from which former heads in the log form an unbroken chain up to the head.
     [[nodiscard]] std::optional<BlockNumber> oldest_ancestor() const;
@@ -64,6 +65,7 @@ private:
     [[nodiscard]] std::optional<PayloadPosition> head_after(LogIndex applied, LogIndex to) const;
     [[nodiscard]] std::optional<BlockHash> ancestor(std::optional<PayloadPosition> from,
                                                     BlockNumber number) const;
+    [[nodiscard]] bool gave_up(const std::optional<PayloadPosition>& head, const control::Head& block) const;
     void advance_position(LogIndex to);
 
     HeadMoved head_moved_;

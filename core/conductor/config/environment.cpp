@@ -69,7 +69,14 @@ Variables read_environment(const Environment& environment) {
         else
             out.problems.push_back(parse_error(option, name, written, value.error()));
     }
-    for (const auto& [name, value] : prefixed) out.unknown.push_back(name);
+    for (const auto& [name, value] : prefixed) {
+        constexpr std::string_view fork_variable = "OP_CONDUCTOR_OVERRIDE_";
+        const auto option =
+            name.starts_with(fork_variable) ? "override." + text::lower(name.substr(fork_variable.size())) : "";
+        // Such a variable has never prevented a start, whatever its value.
+        if (!is_fork_override(option) || !add_fork_override(out.forks, option, value).empty())
+            out.unknown.push_back(name);
+    }
     return out;
 }
 

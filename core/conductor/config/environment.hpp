@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "core/conductor/config/fork_overrides.hpp"
 #include "core/conductor/config/resolved.hpp"
 
 namespace conductor::config {
@@ -14,6 +15,7 @@ using Environment = std::map<std::string, std::string, std::less<>>;
 
 struct Variables {
     std::vector<Assignment> set;
+    ForkOverrides forks;
     std::vector<std::string> problems;   ///< values that do not parse, with op-conductor's texts
     std::vector<std::string> malformed;  ///< from check_raw_value()
     std::vector<std::string> unknown;    ///< only the names: a value may be a secret

@@ -53,6 +53,8 @@ public:
             if (read_special_table(into_, key, entry)) continue;
             if (const auto* option = option_of(key))
                 read_option(*option, entry);
+            else if (is_fork_override(key))
+                read_fork_override(key, entry.node);
             else if (const auto* inner = entry.node.as<TomlTable>(); inner != nullptr && is_option_table(key))
                 read(*inner, key + ".");
             else
@@ -70,6 +72,14 @@ private:
     static bool is_option_table(const std::string& key) {
         return std::ranges::any_of(options(),
                                    [&](const Option& o) { return file_key_of(o).starts_with(key + "."); });
+    }
+
+    void read_fork_override(const std::string& key, const TomlNode& node) {
+        std::string written;
+        if (const auto* number = node.as<std::int64_t>()) written = std::to_string(*number);
+        if (node.as<bool>() != nullptr) written = "true";
+        if (const auto why = add_fork_override(into_.forks, key, written); !why.empty())
+            into_.problems.push_back(to_string(node.place) + ": " + key + ": " + why);
     }
 
     void unknown(const std::string& key, const TomlEntry& entry) {

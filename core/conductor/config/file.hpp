@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "core/conductor/config/fork_overrides.hpp"
 #include "core/conductor/config/resolved.hpp"
 #include "core/conductor/config/toml.hpp"
 #include "core/lib/base/clock.hpp"
@@ -69,6 +70,7 @@ struct Doubt {
 struct FileContents : PluginTables {
     std::vector<Doubt> doubts;
     std::vector<Assignment> options;  ///< in the order of the files; the last one counts
+    ForkOverrides forks;
     std::vector<PeerRpc> peers;
     std::vector<std::string> problems;            ///< each with file, line and column
     std::set<std::string, std::less<>> rejected;  ///< keys that were set with a wrong value or spelling

@@ -22,6 +22,20 @@ void add_flag(std::vector<Assignment>& given, const Option& option, Value value)
     given.push_back({&option, std::move(value), Source::flag, "--" + std::string{option.name}});
 }
 
+// The name does not tell whether this is a switch, so the next argument does.
+std::optional<std::string> take_fork_override(const std::string& name, const std::string& argument,
+                                              std::span<const std::string>& arguments, Flags& out) {
+    const auto equals = argument.find('=');
+    std::string written = equals == std::string::npos ? "true" : argument.substr(equals + 1);
+    if (equals == std::string::npos && !arguments.empty() && !arguments.front().starts_with('-')) {
+        written = arguments.front();
+        arguments = arguments.subspan(1);
+    }
+    const auto why = add_fork_override(out.forks, name, written);
+    if (why.empty()) return std::nullopt;
+    return "invalid value " + go_quote(masked_urls(written)) + " for flag -" + name + ": " + why;
+}
+
 // Removes one flag and its value from `arguments`. Returns the error, if any.
 std::optional<std::string> take_flag(std::span<const std::string>& arguments, Flags& out) {
     // --help and --version are not in the option table, because only the command line can set them.
@@ -33,6 +47,7 @@ std::optional<std::string> take_flag(std::span<const std::string>& arguments, Fl
     if (name.empty() || name.front() == '-') return "bad flag syntax: " + masked_urls(argument);
     const bool help = name == "help" || name == "h";
     const auto* option = help || name == "version" || name == "v" ? &plain_switch : find_option(name);
+    if (option == nullptr && is_fork_override(name)) return take_fork_override(name, argument, arguments, out);
     if (option == nullptr) return "flag provided but not defined: -" + masked_urls(name);
 
     const bool boolean = option->type == Type::boolean;

@@ -7,12 +7,14 @@
 #include <string>
 #include <vector>
 
+#include "core/conductor/config/fork_overrides.hpp"
 #include "core/conductor/config/resolved.hpp"
 
 namespace conductor::config {
 
 struct Flags {
     std::vector<Assignment> given;  ///< a repeated list is joined; of other options the last one counts
+    ForkOverrides forks;
     bool help{false};
     bool version{false};
     std::optional<std::string> problem;  ///< op-conductor's text; parsing ended there

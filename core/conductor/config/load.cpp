@@ -1,6 +1,7 @@
 #include "core/conductor/config/load.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "core/conductor/config/addresses.hpp"
 #include "core/conductor/config/derived_limits.hpp"
@@ -8,6 +9,7 @@
 #include "core/conductor/config/flags.hpp"
 #include "core/conductor/config/help.hpp"
 #include "core/conductor/config/raw_value.hpp"
+#include "core/conductor/config/rollup_config.hpp"
 #include "core/conductor/config/validate.hpp"
 #include "core/lib/base/go_text.hpp"
 #include "core/lib/base/json_view.hpp"
@@ -81,6 +83,7 @@ public:
         settings.peers.rpc = peers();
         settings.network.unknown = unknown_network_;
         settings.network.facts = facts_;
+        add_fork_overrides(settings.network);
         return settings;
     }
 
@@ -177,6 +180,18 @@ private:
         warn("OP_CONDUCTOR_RAFT_SERVER_ID is not set, RAFT_SERVER_ID_PREFIX serves as server id", {{"id", id}});
     }
 
+    void add_fork_overrides(NetworkSettings& network) {
+        auto forks = flags_.forks;
+        for (const auto* weaker : {&variables_.forks, &std::as_const(file_.forks)})
+            forks.insert(weaker->begin(), weaker->end());
+        for (const auto& [name, time] : forks) {
+            if (time) network.overrides.emplace(name, *time);
+            out_.lines.push_back({Level::info,
+                                  "accepting the override of a fork that this release does not know",
+                                  {{"fork", name}, {"event", "fork_unknown"}}});
+        }
+    }
+
     void apply_profile() {
         // The other providers do not stand in for a failed plugin: their limits may be those that it replaces.
         if (const auto failed = choose_providers(!values_.flag("check-config")); !failed.empty()) {
@@ -190,19 +205,23 @@ private:
         const auto profile = deps_.profile(network);
         if (!profile) return profile_failed(network, profile.error().text);
         facts_ = profile->facts;
+        for (const auto& difference : profile->warnings)
+            warn("profiles differ in the time of a fork",
+                 {{"err", difference}, {"event", "fork_time_differs"}});
         apply_policy(*profile, "profile " + go_quote(network));
     }
 
     // op-conductor requires the limits, and so does compat=go.
     void derive_from_rollup_config() {
         const auto& path = values_.text("rollup.config");
-        if (path.empty() || is_compat_go() || std::ranges::none_of(missing_options(values_), profile_sets))
+        if (path.empty() || is_compat_go() ||
+            std::ranges::none_of(missing_options(values_, file_), profile_sets))
             return;
         const auto file = deps_.files.read(path);
-        if (!file) return;  // read_rollup_config() warns
-        ProfileContent chain;
-        chain.facts["block_time_s"] =
-            json::View::parse(text::without_byte_order_mark(file->text))["block_time"].raw();
+        if (!file) return;                   // read_rollup_config() warns
+        std::vector<RollupProblem> ignored;  // read_rollup_config() warns
+        ProfileContent chain{
+            read_rollup_facts(json::View::parse(text::without_byte_order_mark(file->text)), ignored)};
         derive_limits(chain);
         std::erase_if(chain.policy, [this](const auto& limit) { return values_.given(limit.first); });
         apply_policy(chain, "rollup.config");
@@ -231,7 +250,7 @@ private:
     // An unknown network is an error only if the operator relies on its profile for required options.
     void profile_failed(const std::string& network, const std::string& reason) {
         unknown_network_ = deps_.unknown_network && deps_.unknown_network(network);
-        if (unknown_network_ && std::ranges::none_of(missing_options(values_), profile_sets))
+        if (unknown_network_ && std::ranges::none_of(missing_options(values_, file_), profile_sets))
             return warn("unknown network, continuing without its profile",
                         {{"network", network}, {"hint", reason}, {"event", "network_unknown"}});
         file_.rejected.emplace("network.profile");
@@ -251,7 +270,7 @@ private:
     // Omits the problems that only follow from an earlier one.
     void find_problems(const Settings& settings) {
         std::vector<Problem> found;
-        for (const auto& name : missing_options(values_))
+        for (const auto& name : missing_options(values_, file_))
             if (!file_.rejected.contains(name) &&
                 !(profile_sets(name) && file_.rejected.contains("network.profile")))
                 found.push_back(
@@ -339,10 +358,16 @@ private:
         }
         const auto content = deps_.files.read(path);
         const auto json = content ? text::without_byte_order_mark(content->text) : "";
-        if (json::View::parse(json).is_object()) return std::string{json};
+        if (json::View::parse(json).is_object()) {
+            for (const auto& problem : rollup_config_problems(json))
+                warn("rollup config is not fully compared with the node",
+                     {{"path", path}, {"err", problem}, {"event", "rollup_config_incomplete"}});
+            return std::string{json};
+        }
         const auto error =
             content
-                ? "failed to decode rollup config: " + text::json_problem(json).value_or("not a JSON object")
+                ? "failed to decode rollup config: " +
+                      other_kind_of_text(json).value_or(text::json_problem(json).value_or("not a JSON object"))
                 : "failed to read rollup config: open " + masked_urls(path) + ": " + content.error().text;
         warn("rollup config is not used", {{"path", masked_urls(path)}, {"err", error}});
         return {};

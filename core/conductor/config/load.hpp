@@ -25,6 +25,7 @@ struct ProfileContent {
     Profile policy{};        ///< option name → value in flag syntax
     Profile plugin_of{};     ///< option name → id, if a plugin of `plugins.profiles` has set the option
     Profile derived_from{};  ///< option name → `the block time 2s`, if no provider has set the option
+    std::vector<std::string> warnings{};  ///< fork times in which the providers differ
 };
 
 struct FileText {

@@ -67,7 +67,10 @@ constexpr Option conductord_table[]{
            "raft.election-timeout + 1s.",
            {.go_default = "0s", .least = "0s"}),
     Option("control.stop-soft-timeout", Type::duration, "1s",
-           "How long a leadership transfer waits for the sequencer to stop.", {.least = "0s"}),
+           "How long a leadership transfer waits for the sequencer to stop. If it is not set, a dead node gets "
+           "100ms, and the kona driver waits 10s. Set more than 1s if a refused commit harms the node: it is "
+           "then stopped before an operator's transfer too, and silence alone causes no handover.",
+           {.least = "0s"}),
     Option("control.warn-active-sequencer", Type::boolean, "true",
            "When this member has led for 3s, log a warning if another sequencer is still active. That "
            "sequencer is not stopped."),

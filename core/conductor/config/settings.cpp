@@ -81,6 +81,10 @@ Settings make_settings(const Resolved& values, const PluginTables& plugins, bool
     out.consensus = {listen_host(values, "consensus.addr"), port(values, "consensus.port"),
                      values.text("consensus.advertised")};
     out.raft = raft(values);
+    // The proxy is on by default, but a third-party driver may leave it no node to call.
+    const bool has_nodes = values.given("node.rpc") && values.given("execution.rpc");
+    if (plugins.driver && !has_nodes && !values.flag("witness") && !values.given("rpc.enable-proxy"))
+        out.values.set("rpc.enable-proxy", "false");
     out.node = {values.text("node.rpc"), values.duration("node.rpc-timeout")};
     out.execution = {values.text("execution.rpc"), values.duration("execution.rpc-timeout")};
     out.health = {values.duration("healthcheck.interval"), values.duration("healthcheck.unsafe-interval")};

@@ -279,9 +279,23 @@ Duration election_timeout_of(const Resolved& values) {
     return std::max<Duration>(1s, values.duration("raft.heartbeat-timeout"));
 }
 
-std::vector<std::string> missing_options(const Resolved& values) {
+namespace {
+
+bool has_own_driver(const PluginTables& tables) {
+    return tables.driver && !tables.driver->plugin.starts_with("io.conductord.");
+}
+
+}  // namespace
+
+bool asks_op_node(const Resolved& values, const PluginTables& tables) {
+    return !has_own_driver(tables) || values.given("node.rpc");
+}
+
+std::vector<std::string> missing_options(const Resolved& values, const PluginTables& tables) {
     std::vector<std::string> out;
     const auto needed = [&](std::string_view name) {
+        if (name.ends_with(".rpc") && has_own_driver(tables)) return false;
+        if (name == "healthcheck.min-peer-count" && !asks_op_node(values, tables)) return false;
         return !values.flag("witness") || name.starts_with("consensus.") || name.starts_with("raft.");
     };
     for (const auto* name :

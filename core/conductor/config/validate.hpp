@@ -20,8 +20,11 @@ struct Problem {
 /// Larger body limits are reduced to this.
 inline constexpr std::int64_t largest_body_mb = 256;
 
-/// The required options that are not set, in op-conductor's order.
-[[nodiscard]] std::vector<std::string> missing_options(const Resolved& values);
+/// False for a third-party driver without `node.rpc`.
+[[nodiscard]] bool asks_op_node(const Resolved& values, const PluginTables& tables);
+/// The required options that are not set, in op-conductor's order. With a third-party driver, the plugins
+/// decide which endpoints are required.
+[[nodiscard]] std::vector<std::string> missing_options(const Resolved& values, const PluginTables& tables);
 /// All other problems, in the order in which op-conductor would find them.
 [[nodiscard]] std::vector<Problem> validate(const Resolved& values, const std::vector<PeerRpc>& peers);
 

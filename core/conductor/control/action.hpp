@@ -109,6 +109,7 @@ struct Failed {
 struct Done {
     bool already{false};  ///< the node was in the requested state before the call
     std::optional<BlockHash> head;
+    std::size_t bytes{0};  ///< of a posted payload
 };
 struct ActiveIs {
     bool active{false};

@@ -28,7 +28,11 @@ Descent judge_commit(const Link& offered, const StoredChain& chain) {
     const auto number = offered.block.number;
     if (number <= chain.head->number)
         return chain.hash_at(number) == offered.block.hash ? Descent::on_chain : Descent::rival;
-    if (number != chain.head->number.next()) return Descent::skips;
+    // A node may seal the block that it had begun before a reset. It has the stored head by then, so asking it
+    // would prove nothing.
+    if (number != chain.head->number.next())
+        return chain.gave_up({BlockNumber{number.value() - 1}, offered.parent}) ? Descent::rival
+                                                                                : Descent::skips;
     return offered.parent == chain.head->hash ? Descent::on_chain : Descent::rival;
 }
 
@@ -68,19 +72,27 @@ bool any_node_has(const peer_status::View& peers, const Head& replicated, bool h
 // takes a second node, if the cluster has one, and more that have left than keep the head. Silence is no
 // evidence. A node that merely lacks blocks counts for neither side. A member that cannot report evidence may
 // also misread the reset, so the operator decides then.
+//
+// Late nodes still call a branch safe that the log has given up, and any number of them may be late. But L1 may
+// really have the batches of that branch. Then every node derives it, so the way back takes all of them.
 bool protocol_overrules(const peer_status::View& peers, const Head& first, const Head& replicated,
                         OwnNode own) {
     std::size_t nodes = own == OwnNode::none ? 0 : 1;
-    std::size_t left = own == OwnNode::left ? 1 : 0;
+    bool way_back = own == OwnNode::left_for_abandoned;
+    std::size_t left = own == OwnNode::left || way_back ? 1 : 0;
     std::size_t keep = own == OwnNode::keeps ? 1 : 0;
     for (const auto& row : peers.rows) {
         if (row.blind_to_reorganisations) return false;
         if (!row.witness) ++nodes;
-        if (confirms(row.status, first, replicated)) ++left;
+        if (confirms(row.status, first, replicated)) {
+            ++left;
+            way_back = way_back || row.status.abandoned;
+        }
         // On a running chain a report names an earlier replicated head.
         const auto& held = row.status.contains;
         if (has_block(row.status, replicated) || (held && held->number >= first.number)) ++keep;
     }
+    if (way_back && left < nodes) return false;
     return left >= std::min<std::size_t>(nodes, 2) && left > keep;
 }
 

@@ -21,6 +21,8 @@ struct StoredChain {
     std::optional<Head> head;
     /// The hash of the head's ancestor with this number, or of the head. Empty if the log cannot show it.
     std::function<std::optional<BlockHash>(BlockNumber)> hash_at;
+    /// The log once had this block, and a reset has left it behind.
+    std::function<bool(const Head&)> gave_up = [](const Head&) { return false; };
 };
 
 /// A head that has not moved for this long is not being built on. It is more than two blocks of any chain.
@@ -53,9 +55,12 @@ struct Standing {
     std::optional<Instant> left_since{};  ///< it has dropped stored blocks, so it counts as forked
     std::optional<Sighting> seen{};       ///< empty if nobody watches the node
     std::optional<Head> first_left{};     ///< as in peer_status::Status
+    bool abandoned{false};                ///< as in peer_status::Status
     bool headless{false};                 ///< the consensus node has not told its own head at the last look
-    /// Set if a program refuses connections, or has told no head for `silence_limit`: since when.
+    /// Set if a program refuses connections, or has told no head for `silence_limit`: since when. It is not set
+    /// if the node has committed a block during that silence, because then only a port is at fault.
     std::optional<Instant> silent_since{};
+    bool refuses{false};  ///< that program refuses connections; any other silence is only a guess
     /// The block on which the node would build, if `newest` is that of its execution client.
     [[nodiscard]] Head own_head(const Head& newest) const {
         return rewind && rewind->newest == newest ? rewind->own : newest;
@@ -86,7 +91,7 @@ enum class Descent : std::uint8_t {
 /// Whether a node is known to have `replicated`, so that block was published. `held_here`: the own node has it.
 [[nodiscard]] bool any_node_has(const peer_status::View& peers, const Head& replicated, bool held_here);
 /// What the own node adds to the reports of the others.
-enum class OwnNode : std::uint8_t { none, undecided, keeps, left };
+enum class OwnNode : std::uint8_t { none, undecided, keeps, left, left_for_abandoned };
 /// Whether enough nodes have left the blocks from `first` to `replicated` that the log must give them up.
 [[nodiscard]] bool protocol_overrules(const peer_status::View& peers, const Head& first, const Head& replicated,
                                       OwnNode own);

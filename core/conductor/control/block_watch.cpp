@@ -52,6 +52,12 @@ void BlockWatch::give_up(Instant now, Term term) {
 }
 
 Duration BlockWatch::limit(Fitness fitness) const {
+    // No gate watches the head's age. The turn is then as long as if one did: that gate would fail when the
+    // head is `stall_limit_` old, and a leader that begins with such a head would never be healthy.
+    if (timeout_ == Duration::zero() && fitness == Fitness::healthy && stall_limit_ != Duration::zero()) {
+        const auto fresh_for = stall_limit_ - (worked_at_ - stored_at_);
+        return fresh_for > Duration::zero() ? std::max(fresh_for, turn_) : long_turn_;
+    }
     // op-conductor gives up a leader whose head grows too old, and lets the next one build for ever.
     if (timeout_ == Duration::zero()) return fitness == Fitness::aged ? turn_ : long_turn_;
     // The end of a turn discards the block in progress, so short turns alone would stop a chain whose nodes are
@@ -64,7 +70,8 @@ Duration BlockWatch::limit(Fitness fitness) const {
 }
 
 std::optional<Instant> BlockWatch::deadline(Fitness fitness) const {
-    if (!expected_since_ || (fitness == Fitness::healthy && timeout_ == Duration::zero())) return std::nullopt;
+    const bool unlimited = timeout_ == Duration::zero() && stall_limit_ == Duration::zero();
+    if (!expected_since_ || (fitness == Fitness::healthy && unlimited)) return std::nullopt;
     return worked_at_ + limit(fitness);
 }
 

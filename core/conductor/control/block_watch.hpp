@@ -34,6 +34,8 @@ public:
     BlockWatch(Duration timeout, Duration turn, Duration long_turn)
         : timeout_{timeout}, turn_{std::max(timeout, turn)}, long_turn_{std::max(turn_, long_turn)} {}
 
+    /// Without a timeout, a healthy leader gets this long after the last block. Zero: as long as it is healthy.
+    void set_stall_limit(Duration limit) { stall_limit_ = limit; }
     /// Whether this member should be producing blocks. Its turn runs from the moment that this turns true.
     void expect(Instant now, bool blocks);
     /// A reign has ended or begun. `was_led`: a leader was known until now.
@@ -51,7 +53,8 @@ public:
     void give_up(Instant now, Term term);
 
     [[nodiscard]] Overdue overdue(Instant now, Fitness fitness, const peer_status::View& peers) const;
-    /// When a commit will be overdue. Without a timeout, that never happens to a healthy leader.
+    /// When a commit will be overdue. Without a timeout or a stall limit, that never happens to a healthy
+    /// leader.
     [[nodiscard]] std::optional<Instant> deadline(Fitness fitness) const;
     /// The term in which this member has lately given up; zero if it has not.
     [[nodiscard]] Term gave_up_in(Instant now) const { return now < distrusted_until_ ? gave_up_in_ : Term{}; }
@@ -72,6 +75,7 @@ private:
     Duration timeout_;
     Duration turn_;
     Duration long_turn_;
+    Duration stall_limit_{};
     std::optional<Instant> expected_since_;
     Instant worked_at_{};
     bool begun_anew_{false};

@@ -73,6 +73,7 @@ public:
 
     /// As HealthScheduler::replace(). The loop calls no other checks from now on.
     void replace_checks(const std::vector<CheckPlan>& plans, std::vector<HealthCheck*> checks);
+    void set_stall_limit(Duration limit) { policy_.set_stall_limit(limit); }
 
     /// Runs `then` when an operator's transfer may begin (docs/design/control-loop.md#transfer-of-leadership).
     /// `relays`: clients are getting flashblocks of the block in progress.

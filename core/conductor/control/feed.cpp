@@ -14,6 +14,12 @@ constexpr Duration refusal_counts_for = std::chrono::seconds{20};
 // The node is looked at about once a second, so one that is fed lags by that much more.
 constexpr Duration tolerated_lag = std::chrono::milliseconds{1500};
 
+// The node keeps the blocks in flight in its memory. The last one may exceed the limit.
+constexpr std::size_t most_bytes_in_flight = std::size_t{16} << 20U;
+constexpr std::size_t widest_window = 128;
+constexpr std::size_t window_growth = 3;  // for each imported block
+constexpr Duration single_posts_last = std::chrono::minutes{1};
+
 BlockNumber parent_of(BlockNumber number) {
     return BlockNumber{std::max<std::uint64_t>(number.value(), 1) - 1};
 }
@@ -44,24 +50,40 @@ void Feed::node_seen(Instant now, const NodeSeen& seen) {
     if (*head == before) return;
     fell_ = fell_ || *head < before;
     refuses_until_ = {};
-    if (posted_ && *head == posted_->number) {
-        starved_ = missing_since_ ? starved_ + posted_->idle_before : Duration{};
-        fed_at_ = now;
-        missing_since_ = missing_since_.value_or(std::max(moved_at_, now - 2 * grace_));
-    } else {
-        moved_at_ = now;
-        missing_since_.reset();
-    }
-    posted_.reset();
     wait_until_ = {};
+    if (!posted_.empty() && *head >= posted_.front().number && *head <= posted_.back().number)
+        return imported(now, *head);
+    moved_at_ = now;
+    missing_since_.reset();
+    abandon();
 }
 
-void Feed::post_accepted(Instant now) {
-    if (posted_) posted_->until = std::min(posted_->until, now + import_limit);
+// The window opens only as the node takes blocks, so one that refuses them gets no flood.
+void Feed::imported(Instant now, BlockNumber head) {
+    starved_ = missing_since_ ? starved_ + posted_.front().idle_before : Duration{};
+    fed_at_ = now;
+    missing_since_ = missing_since_.value_or(std::max(moved_at_, now - 2 * grace_));
+    const auto count = std::erase_if(posted_, [&](const Posted& block) { return block.number <= head; });
+    if (now >= single_until_) window_ = std::min(window_ + window_growth * count, widest_window);
+    if (!posted_.empty()) posted_.front().until = std::max(posted_.front().until, now + import_limit);
+}
+
+void Feed::post_accepted(Instant now, std::size_t bytes) {
+    if (posted_.empty()) return;
+    posted_.back().until = now + import_limit;
+    posted_.back().bytes = bytes;
+}
+
+// A node without a queue takes only the child of its head. That is no fault, so it gets one block at a time.
+void Feed::post_failed(Instant now) {
+    if (std::ranges::none_of(posted_, &Posted::ahead)) return refused(now);
+    abandon();
+    single_until_ = now + single_posts_last;
+    wait_until_ = now + next_post_after_refusal;
 }
 
 void Feed::refused(Instant now) {
-    posted_.reset();
+    abandon();
     missing_since_.reset();
     wait_until_ = now + next_post_after_refusal;
     refuses_until_ = now + refusal_counts_for;
@@ -77,9 +99,14 @@ BlockNumber Feed::due(Duration delay, bool published) const {
 }
 
 std::optional<Task> Feed::next(Instant now, bool published) {
-    if (posted_ && seen_at_ >= posted_->until) refused(now);
+    if (!posted_.empty() && seen_at_ >= posted_.front().until) post_failed(now);
     if (now < wait_until_) return std::nullopt;
-    if (posted_) {
+    if (!posted_.empty()) {
+        // A question for the head costs as much as two posts, so it waits until nothing can be posted.
+        if (const auto last = posted_.back().number; has_room() && last < due(grace_, published)) {
+            posted_.push_back({last.next(), Instant::max(), {}, true});
+            return PostPayload{last.next()};
+        }
         wait_until_ = now + import_poll;
         return AskHead{};
     }
@@ -87,8 +114,14 @@ std::optional<Task> Feed::next(Instant now, bool published) {
     // with its engine; a new block shows that the chain still has them.
     if (!node_ || fell_ || seen_at_ < moved_at_ + grace_ || *node_ >= due(grace_, published))
         return std::nullopt;
-    posted_ = {node_->next(), Instant::max(), now - fed_at_};
-    return PostPayload{posted_->number};
+    posted_.push_back({node_->next(), Instant::max(), now - fed_at_, false});
+    return PostPayload{node_->next()};
+}
+
+bool Feed::has_room() const {
+    std::size_t bytes = 0;
+    for (const auto& block : posted_) bytes += block.bytes;
+    return posted_.size() < window_ && bytes < most_bytes_in_flight;
 }
 
 peer_status::Continuation Feed::continuation(Instant now, bool published) const {

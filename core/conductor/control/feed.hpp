@@ -27,18 +27,22 @@ public:
     void block_stored(Instant now, BlockNumber number);
     void node_seen(Instant now, const NodeSeen& seen);
     /// The node has accepted the last post, and gets time to import it.
-    void post_accepted(Instant now);
-    /// The node did not take a block, from this class or from a leader's start.
+    void post_accepted(Instant now, std::size_t bytes);
+    void post_failed(Instant now);
+    /// The node did not take the child of its head, from this class or from a leader's start.
     void refused(Instant now);
 
     /// The next call, if one is due. `published`: a node is known to have the replicated head.
     [[nodiscard]] std::optional<Task> next(Instant now, bool published);
     /// When next() should be called, apart from events.
     [[nodiscard]] std::optional<Instant> deadline() const {
-        return posted_ ? std::optional{wait_until_} : std::nullopt;
+        return posted_.empty() ? std::nullopt : std::optional{wait_until_};
     }
     /// No call follows the last one.
-    void abandon() { posted_.reset(); }
+    void abandon() {
+        posted_.clear();
+        window_ = 1;
+    }
 
     [[nodiscard]] const std::optional<BlockNumber>& node_head() const { return node_; }
     [[nodiscard]] peer_status::Continuation continuation(Instant now, bool published) const;
@@ -55,7 +59,11 @@ private:
         BlockNumber number;
         Instant until;
         Duration idle_before;
+        bool ahead;  ///< its parent had not been seen as the head
+        std::size_t bytes{0};
     };
+    void imported(Instant now, BlockNumber head);
+    [[nodiscard]] bool has_room() const;
     /// The highest block that the node should have had at the last look, if it gets `delay` for each.
     [[nodiscard]] BlockNumber due(Duration delay, bool published) const;
 
@@ -67,10 +75,12 @@ private:
     bool silent_{true};      ///< as in the last NodeSeen
     Instant seen_at_{};      ///< when the node was asked
     Instant answered_at_{};
-    Instant moved_at_{};    ///< last, by a block that was not posted
-    bool fell_{false};      ///< the head has fallen, and no block was stored since
-    bool was_away_{false};  ///< since it last had the replicated head, or a block was stored
-    std::optional<Posted> posted_;
+    Instant moved_at_{};         ///< last, by a block that was not posted
+    bool fell_{false};           ///< the head has fallen, and no block was stored since
+    bool was_away_{false};       ///< since it last had the replicated head, or a block was stored
+    std::deque<Posted> posted_;  ///< the blocks in flight: posted, and not yet seen in the node
+    std::size_t window_{1};      ///< so many may be in flight
+    Instant single_until_{};     ///< the window does not grow until then
     Instant wait_until_{};
     Instant refuses_until_{};
     std::optional<Instant> missing_since_;

@@ -260,17 +260,18 @@ Orders::Effects Orders::node_stopped(const OrderFacts& facts, bool was_running, 
     if (!error.empty() && !without_node) {
         ending_->retry_at = facts.now + stop_retry;
         if (stop_errors_.pass(facts.now, error))
-            out_.emplace_back(Line{Level::error,
-                                   "the sequencer could not be stopped, so the override holds; restart op-node",
-                                   "override_stop_failed",
-                                   {{"err", error}}});
+            out_.emplace_back(
+                Line{Level::error,
+                     "the sequencer could not be stopped, so the override holds; restart the node",
+                     "override_stop_failed",
+                     {{"err", error}}});
         answer_waiting(stop_unconfirmed + (": " + error));
         return advance(facts);
     }
     if (was_running) {
         out_.emplace_back(
             Line{Level::warn,
-                 "stopped the sequencer because the override ends; restart op-node before resuming",
+                 "stopped the sequencer because the override ends; restart the node before resuming",
                  "override_sequencer_stopped",
                  {}});
         if (!std::exchange(state_.overridden->sequenced, true)) hold_back_node(facts);
@@ -327,10 +328,11 @@ Orders::Effects Orders::advance(const OrderFacts& facts) {
     // delay.
     if (open_ && !state_.overridden && facts.publishes_unstored && facts.sequencing && facts.others_may_start &&
         !settings_.compat_go && facts.now >= unstored_at_) {
-        out_.emplace_back(Line{Level::error,
-                               "stopping a node that publishes blocks without committing them; restart op-node",
-                               "unstored_stopped",
-                               {}});
+        out_.emplace_back(
+            Line{Level::error,
+                 "stopping a node that publishes blocks without committing them; restart the node",
+                 "unstored_stopped",
+                 {}});
         state_.overridden = OrderRecord{facts.wall, facts.wall};
         activate(facts, *state_.overridden);
         begin_end(facts, {});

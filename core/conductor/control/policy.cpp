@@ -209,7 +209,9 @@ void Policy::on(const HeadMoved& event) {
     newest_ = event.head;
     const bool goes_on = s_.leads && s_.active == Active::yes && plan_ == Plan::none && !reign_.settle_until;
     watch_.block_stored(now_, event.head.number, event.timestamp_s, goes_on);
-    if (goes_on) reign_.lag.block_stored(now_, event.timestamp_s);
+    // The first block can come before the answer to the start.
+    const bool starts = node_ && std::holds_alternative<StartSequencer>(node_->task);
+    if (goes_on || starts) reign_.lag.block_stored(now_, event.timestamp_s);
     feed_.block_stored(now_, event.head.number);
 }
 
@@ -329,7 +331,12 @@ void Policy::deliver(const Task& task, const Answer& answer) {
         case Plan::stop:
             return stop_ended(answer);
         case Plan::start:
-            return carry_out(start_.answered(now_, answer, start_inputs()));
+            carry_out(start_.answered(now_, answer, start_inputs()));
+            // The start goes back to Raft when the node has taken the posted blocks. Behind a slow port a look
+            // may have seen that first.
+            if (plan_ == Plan::start && raft_ && std::holds_alternative<AskHead>(task))
+                watch_.node_worked(now_);
+            return;
         case Plan::consult:
             return consulted(answer);
         case Plan::hand_over:

@@ -42,7 +42,7 @@ struct PolicySettings {
     bool strategy_binds{false};  ///< the operator has chosen the transfer strategy, so it may leave members out
     bool yield_when_idle{true};  ///< `paused.yield-leadership`
     bool transfer_at_shutdown{true};   ///< `shutdown.transfer-leadership`
-    bool stop_before_transfer{false};  ///< the node would publish a block whose commit has failed
+    bool refusal_harms{false};         ///< the node publishes a block whose commit has failed, or clings to it
     bool warn_active_sequencer{true};  ///< warn about another active sequencer
     /// `unsafe-repair-depth`: a leader that lacks more blocks gives way to a ready member. 1: no standby is
     /// fed.
@@ -55,9 +55,12 @@ struct PolicySettings {
     Duration catchup_timeout{std::chrono::seconds{9}};    ///< `control.catchup-timeout`
     Duration recovery_grace{std::chrono::seconds{30}};    ///< `control.recovery-grace`
     Duration stop_soft_timeout{std::chrono::seconds{1}};  ///< `control.stop-soft-timeout`
-    Duration node_limit{std::chrono::seconds{10}};        ///< `node.rpc-timeout`: one call to the node
-    Duration confirm_limit{std::chrono::seconds{5}};      ///< `raft.apply-timeout`
-    Duration transfer_limit{std::chrono::seconds{5}};     ///< `raft.transfer-timeout`
+    /// The same after a turn, or for a dead node. One that responds confirms its stop within this time, and
+    /// then publishes no further block beside the next leader's. A frozen one must not hold up the transfer.
+    Duration overdue_stop_wait{std::chrono::milliseconds{100}};
+    Duration node_limit{std::chrono::seconds{10}};     ///< `node.rpc-timeout`: one call to the node
+    Duration confirm_limit{std::chrono::seconds{5}};   ///< `raft.apply-timeout`
+    Duration transfer_limit{std::chrono::seconds{5}};  ///< `raft.transfer-timeout`
     Duration rank_limit{std::chrono::milliseconds{500}};
     Duration settle_limit{std::chrono::seconds{1}};  ///< for stepping down after a successful transfer
     Duration shutdown_limit{std::chrono::seconds{5}};
@@ -159,6 +162,8 @@ public:
     void block_offered(Instant at, BlockNumber number);
     /// Reports that this process has not run for a while, which is not the node's fault either.
     void conductor_stalled(Instant now) { watch_.begin_anew(now); }
+    /// See BlockWatch::set_stall_limit().
+    void set_stall_limit(Duration limit) { watch_.set_stall_limit(limit); }
 
     [[nodiscard]] const BlockWatch& block_watch() const { return watch_; }
     /// Adds what this member's rank consists of, apart from its health.
@@ -279,6 +284,8 @@ private:
     /// From when on a silent node counts as dead; empty if it answers.
     [[nodiscard]] std::optional<Instant> dead_at() const;
     [[nodiscard]] bool node_is_dead() const { return dead_at().value_or(Instant::max()) <= now_; }
+    /// Only its silence speaks against the node, so it may be at work.
+    [[nodiscard]] bool guesses() const;
     [[nodiscard]] bool tries_unknown(const peer_status::Rank& own) const;
     [[nodiscard]] Successors members_that_follow_l1() const;
     void step_aside();

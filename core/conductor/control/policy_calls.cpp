@@ -1,4 +1,5 @@
 // The policy issues and abandons calls, schedules retries, and logs the result of an action.
+#include <algorithm>
 #include <utility>
 
 #include "core/conductor/control/policy.hpp"
@@ -19,13 +20,18 @@ void Policy::issue(Task task) {
     if (std::holds_alternative<AskActive>(task)) refresh_due_ = false;
     if (starts) log_step("starting sequencer", "seq_start");
     if (stops) log_step("stopping sequencer", "seq_stop");
-    if (std::holds_alternative<PostPayload>(task)) log(Level::debug, "posting unsafe head to op-node", "", {});
+    if (std::holds_alternative<PostPayload>(task))
+        log(Level::debug,
+            settings_.start.names_op_node ? "posting unsafe head to op-node" : "posting a block to the node",
+            "", {});
     const auto limit = limit_of(task);
     pending = PendingCall{Call{++calls_}, std::move(task), now_ + limit};
     out_.actions.push_back({pending->call, pending->task, limit});
 }
 
 Duration Policy::limit_of(const Task& task) const {
+    if (std::holds_alternative<StopSequencer>(task))
+        return std::max(settings_.node_limit, settings_.stop_soft_timeout);
     if (target_of(task) == CallTarget::node) return settings_.node_limit;
     if (std::holds_alternative<AwaitCommit>(task)) return commit_wait().value_or(Duration::zero());
     if (std::holds_alternative<RankTargets>(task)) return settings_.rank_limit;

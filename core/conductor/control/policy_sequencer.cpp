@@ -76,9 +76,10 @@ void Policy::follow() {
 
 void Policy::feed_answered(const Answer& answer) {
     plan_ = Plan::none;
+    if (const auto* done = std::get_if<Done>(&answer)) feed_.post_accepted(now_, done->bytes);
     const auto* failed = std::get_if<Failed>(&answer);
-    if (!failed) return feed_.post_accepted(now_);
-    failed->kind == FailureKind::timed_out ? feed_.abandon() : feed_.refused(now_);
+    if (!failed) return;
+    failed->kind == FailureKind::timed_out ? feed_.abandon() : feed_.post_failed(now_);
 }
 
 bool Policy::head_is_published() const {

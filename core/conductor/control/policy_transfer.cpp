@@ -11,10 +11,6 @@ namespace conductor::control {
 
 namespace {
 
-// A node that responds confirms its stop within this time, and then publishes no further block beside the next
-// leader's. A frozen one must not hold up the transfer.
-constexpr Duration overdue_stop_wait = std::chrono::milliseconds{100};
-
 constexpr Duration longest_commit_wait = std::chrono::seconds{3};
 
 /// Another attempt on this node would end in the same way.
@@ -69,6 +65,7 @@ void Policy::judge_succession() {
                    .followers_of_l1 = members_that_follow_l1(),
                    .has_produced = reign_.lag.has_seen_a_block(),
                    .dead_since = node_is_dead() ? s_.node.silent_since : std::nullopt,
+                   .guessed_at = node_is_dead() && guesses() ? dead_at() : std::nullopt,
                    .failing_since = reign_.failing_since,
                    .won_at = reign_.by_chance ? std::optional{reign_.elected_at} : std::nullopt});
     s_.has_successor = verdict_.motive != Motive::none;
@@ -114,12 +111,27 @@ Fitness Policy::fitness() const {
 std::optional<Instant> Policy::dead_at() const {
     const auto idle_since = watch_.idle_since();
     if (!s_.node.silent_since || !idle_since) return std::nullopt;
-    return *idle_since + silence_limit * 9 / 8;
+    const auto late_at = *idle_since + silence_limit * 9 / 8;
+    if (!guesses()) return late_at;
+    // A stalled seal may outlast the stop, and its commit would then be refused.
+    if (settings_.refusal_harms) return std::nullopt;
+    // A handover discards the block in progress. If load makes each leader silent, a heavy block would never be
+    // finished. So a leader that was handed this block does not guess.
+    if (!reign_.by_chance && !reign_.lag.has_seen_a_block()) return std::nullopt;
+    return std::max(late_at, *s_.node.silent_since + silence_limit);
+}
+
+// If a call to a stopped node has failed, that node cannot be started, and a handover discards nothing.
+bool Policy::guesses() const {
+    const bool has_failed = reign_.start_failure || s_.node.silent_since <= now_ - settings_.node_limit;
+    const bool down = !s_.health.healthy && s_.health.fault == FaultClass::node_down;
+    return !s_.node.refuses && !down && !(has_failed && s_.active != Active::yes);
 }
 
 bool Policy::overrules_log() const {
     const auto& first = s_.node.first_left;
-    return first && newest_ && protocol_overrules(s_.peers, *first, *newest_, OwnNode::left);
+    const auto own = s_.node.abandoned ? OwnNode::left_for_abandoned : OwnNode::left;
+    return first && newest_ && protocol_overrules(s_.peers, *first, *newest_, own);
 }
 
 Successors Policy::members_that_follow_l1() const {
@@ -139,8 +151,10 @@ bool Policy::tries_unknown(const peer_status::Rank& own) const {
 
 // Some faults come with leading, so a member looks sound again as soon as it has handed over. If leadership
 // circles, such a member first leads for a while. A turn without any block has its own length. A check that is
-// broken on all members must not move leadership in circles either.
+// broken on all members must not move leadership in circles either. A node that refuses connections would lead
+// in vain, and its own restarts pace it.
 Instant Policy::held_until() const {
+    if (s_.node.refuses) return Instant::min();
     const bool turn_ended = watch_.deadline(fitness()).value_or(Instant::max()) <= now_;
     const bool holds = reign_.paced && (!turn_ended || reign_.lag.has_seen_a_block());
     const auto paced = holds ? paced_until_ : Instant::min();
@@ -172,18 +186,21 @@ std::optional<Duration> Policy::seal_wait(Instant now) const {
 }
 
 // A block that kona-node seals during the transfer is refused and published all the same. It can then displace
-// the next leader's block on every node.
+// the next leader's block on every node. Base's node offers it for ever. A start that is under way has the same
+// effect.
 void Policy::on(const TransferRequest& event) {
-    const bool stops = settings_.stop_before_transfer && s_.leads && s_.sequencing() &&
-                       !paused_or_not_ready() && !s_.overridden && !s_.stopping;
+    const bool stops =
+        settings_.refusal_harms && s_.leads && !paused_or_not_ready() && !s_.overridden && !s_.stopping;
     if (!stops) return out_.replies.push_back({event.request_id, {}});
     transfers_.push_back(event.request_id);
-    if (plan_ == Plan::none) begin_stop(LoopAction::stop);
+    if (stop_in_flight()) return;
+    abort_plan();
+    begin_stop(LoopAction::stop);
 }
 
 // If the transfer fails, the sequencer is started again after `settle_limit`.
 void Policy::release_transfers() {
-    if (transfers_.empty() || (node_ && std::holds_alternative<StopSequencer>(node_->task))) return;
+    if (transfers_.empty() || stop_in_flight()) return;
     if (s_.leads) reign_.settle_until = now_ + settings_.settle_limit;
     for (const auto request : std::exchange(transfers_, {})) out_.replies.push_back({request, {}});
 }
@@ -220,8 +237,7 @@ void Policy::step_aside() {
         blind || request.successors.empty() || (!s_.health.healthy && s_.health.fault == FaultClass::node_down);
     request.after_commit = motive == Motive::planned && commit_wait();
     begin_hand_over(Plan::hand_over, std::move(request),
-                    gives_up || node_is_dead() ? std::min(settings_.stop_soft_timeout, overdue_stop_wait)
-                                               : settings_.stop_soft_timeout);
+                    gives_up || node_is_dead() ? settings_.overdue_stop_wait : settings_.stop_soft_timeout);
 }
 
 void Policy::explain_hand_over() {

@@ -68,7 +68,7 @@ std::vector<Line> Reminders::check(Instant now, const Situation& situation, cons
                     "the node publishes blocks without committing them, a failover can lose them",
                     "publishes_unstored",
                     {node, stored,
-                     fix_field("restart op-node to end its override, then run conductorctl override off")}});
+                     fix_field("restart the node to end its override, then run conductorctl override off")}});
     if (s.node.offers_rival)
         remind({}, {Level::error,
                     "the node keeps offering a block that contradicts the log, this member cannot lead",

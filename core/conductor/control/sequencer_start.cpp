@@ -166,7 +166,9 @@ StartAction SequencerStart::compare(const StartInputs& inputs) {
 
     if (head.hash == node_.hash) return start(inputs, head);
     lines_.push_back({Level::warn,
-                      "latest unsafe block in consensus is not the same as the one in op-node",
+                      settings_.names_op_node
+                          ? "latest unsafe block in consensus is not the same as the one in op-node"
+                          : "the node is not at the replicated head",
                       "head_mismatch",
                       {{"consensus_hash", to_hex(head.hash)},
                        {"consensus_num", head.number.value()},
@@ -240,7 +242,8 @@ StartAction SequencerStart::post_next(BlockNumber number) {
 StartAction SequencerStart::posted(Instant now, const Answer& answer, const StartInputs& inputs) {
     if (const auto* failed = failure_in(answer)) {
         lines_.push_back({Level::error,
-                          "failed to post unsafe head payload envelope to op-node",
+                          settings_.names_op_node ? "failed to post unsafe head payload envelope to op-node"
+                                                  : "failed to post a block to the node",
                           "post_failed",
                           {{"err", failed->text}}});
         if (failed->kind == FailureKind::corrupt)

@@ -22,6 +22,7 @@ struct StartSettings {
     bool repairs{true};          ///< false: repair only a gap of one block, as op-conductor does
     bool posts_gaps{true};       ///< false: only that limit applies, and the other repairs stay
     bool waits_for_peers{true};  ///< false under `compat=go`: no report holds back or allows a start
+    bool names_op_node{true};    ///< false: the node is another one, so op-conductor's log lines do not fit
     Duration insert_limit{std::chrono::seconds{2}};  ///< for a posted payload to become the node's head
     /// For the other members to report that their nodes have left the replicated head too.
     Duration second_opinion_limit{std::chrono::seconds{1}};

@@ -17,6 +17,9 @@ using peer_status::Tristate;
 // It is longer than a report counts, so the reports from before a reset cause no transfer.
 constexpr Duration time_to_notice_l1 = std::chrono::seconds{3};
 
+// The look for a report begins after the report was asked for, so its age makes it seem older than it is.
+constexpr Duration look_time = std::chrono::milliseconds{250};
+
 // `order` maps a member to its key, where the greater is better, or to nothing if it is no candidate.
 template <class Order>
 Successors grouped(const peer_status::View& peers, const Order& order) {
@@ -72,17 +75,23 @@ Successors relays(const peer_status::View& peers) {
 }
 
 // All nodes may pause at once, and a transfer would then only discard a block. So a dead node gives way before
-// the end of its turn only to one that has answered since.
-bool has_answered_since(const LeaderFacts& facts, const PeerEntry& row) {
-    return !facts.dead_since || !row.asked_at ||
-           *row.asked_at - row.status.node_seen.value_or(Duration::zero()) >= *facts.dead_since;
+// the end of its turn only to one that has answered since. If it may still be at work, the successor must be
+// ready and answer now: the same fault may reach the hosts one after the other, and no node could then be
+// started.
+bool has_answered_since(const LeaderFacts& facts, const Candidate& member) {
+    const auto& row = *member.row;
+    const bool ready = member.rank.continuation == Continuation::ready;
+    if (facts.guessed_at && !ready) return false;
+    if (!facts.guessed_at && ready && !awaits_report(facts, member)) return true;
+    const auto since = facts.guessed_at ? *facts.guessed_at - look_time : facts.dead_since;
+    return !since || !row.asked_at || *row.asked_at - row.status.node_seen.value_or(Duration::zero()) >= *since;
 }
 
 // No block comes anyway, so any member that might produce is worth a try.
 Verdict while_stuck(const LeaderFacts& facts) {
     const bool unable = facts.own.continuation == Continuation::cannot;
     const auto able = [&](const Candidate& member) {
-        const bool lives = facts.overdue == Overdue::commit || has_answered_since(facts, *member.row);
+        const bool lives = facts.overdue == Overdue::commit || has_answered_since(facts, member);
         return lives && member.rank.continuation != Continuation::cannot ? std::optional{member.order()}
                                                                          : std::nullopt;
     };
@@ -117,8 +126,9 @@ bool outranks(const LeaderFacts& facts, const Candidate& member) {
         if (facts.lacks_builder && member.row->status.health == peer_status::Health::degraded) return false;
         // A member that has led in vain must not take away the turn of the only node that may build.
         if (!rank.trusted && !facts.has_produced) return false;
-        if (!facts.own.passes && awaits_report(facts, member)) return false;
     }
+    const bool works = facts.own.continuation == Continuation::ready || facts.has_produced;
+    if (works && !facts.own.passes && awaits_report(facts, member)) return false;
     if (rank.continuation == Continuation::unknown) return facts.tries_unknown;
     return rank.continuation == Continuation::ready && rank > facts.own;
 }

@@ -58,6 +58,7 @@ struct LeaderFacts {
     Successors followers_of_l1{};
     bool has_produced{true};                 ///< in this term
     std::optional<Instant> dead_since{};     ///< its node has been silent since then, and no block comes
+    std::optional<Instant> guessed_at{};     ///< since then it counts as dead, although it may be at work
     std::optional<Instant> failing_since{};  ///< of its checks
     std::optional<Instant> won_at{};         ///< set if no leader has chosen it, so that chance has
 };

@@ -4,7 +4,6 @@
 
 #include "core/conductor/member/saved_state.hpp"
 #include "core/conductor/peer_status/status_json.hpp"
-#include "core/lib/raft/consensus/describe.hpp"
 
 namespace conductor::member {
 
@@ -13,7 +12,6 @@ namespace {
 constexpr Duration tick_period = std::chrono::seconds{1};
 constexpr Duration contact_lasts = std::chrono::seconds{2};  // several heartbeats, also on a slow link
 constexpr Duration shortest_poll_pause = std::chrono::milliseconds{250};
-constexpr const char* founding_pause{"it has founded the cluster"};
 
 std::optional<std::string> marker(bool set) {
     return set ? std::optional{std::string{}} : std::nullopt;
@@ -124,14 +122,17 @@ bool Member::asks_before_listening(const consensus::StoredState& stored) {
 
 void Member::open() {
     open_ = true;
-    sole_voter_.prepare();
+    sole_voter_.prepare(ports_.saved.read(saved_name::displaced));
     watch_.open(ports_.saved.read(saved_name::unstored).has_value());
     tick();
     enable_loop_if_ready();
 }
 
 void Member::begin(std::vector<std::string> own_addresses, const std::optional<PeerAnswers>& early) {
+    const bool was_displaced = sole_voter_.displaced_by().has_value();
     sole_voter_.begin();
+    if (was_displaced && !sole_voter_.displaced_by()) ports_.saved.store(saved_name::displaced, std::nullopt);
+    readiness_.object(sole_voter_.objection());
     rejoin_.begin(std::move(own_addresses), early, [this] { create_cluster([](const std::string&) {}); });
 }
 
@@ -278,36 +279,6 @@ void Member::stop_node(const NodeQueries::StopConfirmed& done) {
         // it. The first look may have begun before the stop.
         const auto reported = [done, was_running, error] { done(was_running, error); };
         watch_.look([this, reported] { watch_.look(reported); });
-    });
-}
-
-// ---- founding -----------------------------------------------------------------------------------------------
-
-void Member::bootstrap(const control::OperatorDone& done) {
-    rejoin_.allow_bootstrap([this, done](const std::string& refusal) {
-        if (!refusal.empty()) return done(refusal);
-        // The pause comes first, so that the new member does not stop a running sequencer before its election.
-        orders_.pause_for({.reason = founding_pause},
-                          [this, done](const std::string&) { create_cluster(done); });
-    });
-}
-
-void Member::create_cluster(const control::OperatorDone& done) {
-    using control::Level;
-    const auto address = readiness_.advertised();
-    write_log({Level::info, "Bootstrapping raft consensus cluster with self", "", {{"addr", address}}});
-    ports_.raft.bootstrap(address, [this, done](std::optional<consensus::RejectReason> refusal) {
-        const auto error = refusal ? consensus::client_text(*refusal, {}) : std::string{};
-        if (!refusal) {
-            loop_.founded();
-            orders_.pause_for({.reason = founding_pause}, [](const std::string&) {});
-            write_log({Level::warn, "Raft cluster bootstrapped, pausing conductor.", "", {}});
-        } else if (refusal == consensus::RejectReason::already_bootstrapped) {
-            write_log({Level::warn, "Raft cluster already exists, skipping bootstrap", "", {}});
-        } else {
-            write_log({Level::error, "bootstrap refused", "", {{"err", error}}});
-        }
-        done(error);
     });
 }
 

@@ -64,6 +64,8 @@ public:
     void open();
     /// Raft runs, and has had no message yet. The arguments are as in Rejoin::begin().
     void begin(std::vector<std::string> own_addresses, const std::optional<PeerAnswers>& early);
+    /// As Rejoin::undecided().
+    [[nodiscard]] bool may_yet_found() const { return rejoin_.undecided(); }
     /// The start is complete, so orders may call the node.
     void started() { orders_.open(); }
     /// At any time: op-node has confirmed that it uses a conductor. The loop acts once the log is open too.
@@ -82,6 +84,8 @@ public:
     void head_moved(const payload::Envelope& block);
     void members_changed();
     void vote_requested(const consensus::Sender& candidate);
+    /// A leader has called this member, although it is a sole voter.
+    void leader_called(const consensus::Sender& leader);
     void vote_hold_changed(consensus::VoteHold hold) { rejoin_.vote_hold_changed(hold); }
 
     /// A round of polls has put its results into table().
@@ -100,6 +104,7 @@ public:
                         std::vector<control::HealthCheck*> checks) {
         loop_.replace_checks(plans, std::move(checks));
     }
+    void set_stall_limit(Duration limit) { loop_.set_stall_limit(limit); }
     void bootstrap(const control::OperatorDone& done);
 
     // ---- reports (member_report.cpp); the first two ask the node for its head ----
@@ -117,6 +122,8 @@ public:
     [[nodiscard]] LeadershipHistory& history() { return history_; }
 
 private:
+    static constexpr const char* founding_pause{"it has founded the cluster"};
+
     [[nodiscard]] control::ControlLoop::Dependencies loop_dependencies();
     [[nodiscard]] OrderKeeper::Dependencies order_dependencies();
     [[nodiscard]] CommitJudge::Dependencies judge_dependencies();
@@ -193,6 +200,7 @@ private:
     LogIndex committed_before_;  ///< at the tick before that
     std::uint64_t polls_{0};
     bool caught_up_{false};  ///< once since the start
+    bool asks_caller_{false};
     bool saved_by_hand_{false};
     bool node_confirmed_{false};
     bool open_{false};

@@ -114,6 +114,7 @@ cluster_view::Facts Member::current_facts() const {
     out.version = settings_.version;
     out.lease_timeout = settings_.peers.lease_timeout;
     out.founding = rejoin_.founding();
+    out.genesis = watch_.genesis();
     if (open_) out.cluster_id = ports_.raft.cluster_id();
     out.ready = peer_status::tristate(ports_.raft.not_ready().empty() && !loop_.stopped());
 
@@ -182,6 +183,7 @@ void Member::add_cluster(cluster_view::Report& report) const {
         if (!row.known && row.asked) report.unknown_peers.push_back(row.member.id.text());
     if (!open_) return;
     report.refused_leader = cluster.refused_leader();
+    report.displaced = sole_voter_.displaced_by().has_value();
     report.awaited_peers = sole_voter_.awaited();
     if (!raft_runs()) return;
     report.term = raft().term().value();

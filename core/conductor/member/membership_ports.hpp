@@ -2,6 +2,7 @@
 // Member implements them. One thread; nothing calls back from inside a Raft step. Pure.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <string>
@@ -24,6 +25,13 @@ struct MembershipSettings {
     bool has_peers{false};  ///< `peers.rpc` names another conductor
     Duration poll_interval{std::chrono::seconds{1}};
     bool compat_go{false};
+    Duration heartbeat_timeout{std::chrono::seconds{1}};
+
+    /// How long `raft.bootstrap` waits for a call of an earlier cluster. A leader calls more often than once a
+    /// second. But if this member was the leader, the others call only when their election timeout ends.
+    [[nodiscard]] Duration listening_time() const {
+        return std::clamp<Duration>(2 * heartbeat_timeout, std::chrono::seconds{2}, std::chrono::seconds{10});
+    }
 };
 
 class MembershipPorts {

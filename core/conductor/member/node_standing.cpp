@@ -32,6 +32,7 @@ using cluster_view::Branch;
 
 void NodeStanding::stored_moved(Instant now, const control::Head& head) {
     const auto before = std::exchange(stored_, head);
+    fit_offered_at_.reset();
     if (before && *before != head) stored_moved_at_ = now;
     // The blocks that were rivals before a reset are the new branch. Another leader might undo the reset.
     if (before && *before != head && head.number <= before->number) rivals_.reset();
@@ -103,7 +104,10 @@ void NodeStanding::evidence_read(Instant now, const control::Head& newest, const
     // In a longer pause the node may have crashed, and then derived some of its lost blocks again.
     if (now - std::exchange(evidence_at_, now) > control::quiet_span) last_settled_.reset();
     if (node_ != newest) return;
+    settled_ = evidence.settled;
     own_.reset();
+    // An engine can be led back to replaced blocks, which must not make its node count as one that keeps them.
+    if (branch_ == Branch::on_chain && settled_contradicts(chain)) own_ = OwnHead{*settled_};
     if (evidence.own_head) own_ = OwnHead{*evidence.own_head};
     if (evidence.settled && evidence.settled->number >= newest.number) arrived_.reset();
     review_departure(chain);
@@ -112,14 +116,17 @@ void NodeStanding::evidence_read(Instant now, const control::Head& newest, const
         departure_ = found;
         departure_->stored = *chain.head;
     }
+    if (departure_ && settled_ && chain.gave_up(*settled_)) departure_->returns |= departure_->replaced;
     of_protocol_ = evidence.of_protocol;
     if (evidence.settled) last_settled_ = {newest.number, evidence.settled->number};
 }
 
-// A binary search, because a derived block shows only that the branches part somewhere below it.
+// A binary search, because a derived block shows only that the branches part somewhere below it. Its first
+// question tells whether the engine shows the node's branch. If not, it ends with the derived block as a bound.
 std::optional<control::Head> NodeStanding::next_to_compare(const control::StoredChain& chain) {
     if (!departure_ || !chain.head) return std::nullopt;
     auto& left = *departure_;
+    if (left.replaced && !left.engine_asked && left.block.number <= node_->number) return left.block;
     while (left.common.next() < left.block.number) {
         const BlockNumber middle{std::midpoint(left.common.value(), left.block.number.value())};
         const auto hash = chain.hash_at(middle);
@@ -134,7 +141,10 @@ std::optional<control::Head> NodeStanding::next_to_compare(const control::Stored
 
 void NodeStanding::compared(const control::Head& stored, bool same) {
     if (!departure_) return;
-    if (same) {
+    departure_->engine_asked = true;
+    if (same && stored == departure_->block) {
+        departure_->common = BlockNumber{stored.number.value() - 1};
+    } else if (same) {
         departure_->common = stored.number;
         departure_->exact = true;
     } else {
@@ -151,12 +161,20 @@ void NodeStanding::review_departure(const control::StoredChain& chain) {
         own_->branch = own_->block.number > chain.head->number ? branch_ : Branch::unknown;
         if (stored) own_->branch = *stored == own_->block.hash ? Branch::on_chain : Branch::forked;
     }
+    head_given_up_ = node_ && own_branch() != Branch::on_chain && chain.gave_up(own_ ? own_->block : *node_);
     if (!departure_) return;
     const auto& block = departure_->block;
     const auto stored = std::exchange(departure_->stored, *chain.head);
     const bool given_up = chain.hash_at(stored.number) != stored.hash;
     const bool over = own_branch() == Branch::on_chain && (!own_ || own_->block.number >= block.number);
-    if (given_up || over) departure_.reset();
+    if (given_up || (over && !settled_contradicts(chain))) departure_.reset();
+}
+
+// A genesis block is not derived from anything. If it differs, the node was set up for another chain.
+bool NodeStanding::settled_contradicts(const control::StoredChain& chain) const {
+    return chain.head && settled_ && settled_->number != BlockNumber{} &&
+           settled_->number <= chain.head->number &&
+           chain.hash_at(settled_->number).value_or(settled_->hash) != settled_->hash;
 }
 
 std::optional<Departure> NodeStanding::find_departure(Instant now, const Evidence& evidence,
@@ -169,20 +187,17 @@ std::optional<Departure> NodeStanding::find_departure(Instant now, const Evidenc
     const bool placed =
         node_->number <= head.number ? chain.hash_at(node_->number).has_value() : against_ == head;
     // The execution client still has stored blocks on which the node refuses to build.
-    if (own_ && own_->block.number < head.number && (departure_ || (placed && branch_ == Branch::on_chain))) {
+    const bool replaced = settled_contradicts(chain);
+    if (!replaced && own_ && own_->block.number < head.number &&
+        (departure_ || (placed && branch_ == Branch::on_chain))) {
         const auto own = own_->block.number;
         return Departure{stored_at(own.next()), now, false, own, chain.hash_at(own.next()).has_value()};
     }
     const auto& settled = evidence.settled;
     if (!settled) return std::nullopt;
-    // A genesis block is not derived from anything. If it differs, the node was set up for another chain.
-    if (settled->number == BlockNumber{}) return std::nullopt;
-    if (placed) {
-        const auto contradicts = settled->number <= head.number
-                                     ? chain.hash_at(settled->number).value_or(settled->hash) != settled->hash
-                                     : branch_ == Branch::forked;
-        return contradicts ? std::optional{Departure{stored_at(settled->number), now, true}} : std::nullopt;
-    }
+    if (replaced || (placed && settled->number > head.number && branch_ == Branch::forked))
+        return Departure{stored_at(settled->number), now, true};
+    if (placed) return std::nullopt;
     // The log does not reach down to the node, as after half a day without batches. A node that loses blocks
     // never gains a settled one in the same step, so a head that falls onto a newly settled block was replaced.
     const bool fell =
@@ -192,6 +207,7 @@ std::optional<Departure> NodeStanding::find_departure(Instant now, const Evidenc
 }
 
 bool NodeStanding::offered(Instant now, bool rival) {
+    fit_offered_at_ = rival ? std::nullopt : std::optional{now};
     if (!rival) {
         rivals_.reset();
         return false;
@@ -236,6 +252,10 @@ std::optional<Departure> NodeStanding::proven_departure() const {
                                                                                           : std::nullopt;
 }
 
+bool NodeStanding::on_abandoned_branch() const {
+    return answers_ && branch() != Branch::on_chain && (head_given_up_ || (departure_ && departure_->returns));
+}
+
 Branch NodeStanding::own_branch() const {
     return own_ ? own_->branch : branch_;
 }
@@ -263,6 +283,7 @@ control::Standing NodeStanding::standing(Instant now) const {
     if (own_) out.rewind = {*node_, own_->block};
     if (answers_ && departure_) out.left_since = departure_->since;
     if (const auto departure = proven_departure()) out.first_left = departure->first();
+    out.abandoned = on_abandoned_branch();
     out.headless = !testifies_;
     out.seen = {own_ ? own_->block : node_.value_or(control::Head{}), arrived_, !node_moved_at_};
     return out;
@@ -274,6 +295,7 @@ void NodeStanding::fill(Instant now, cluster_view::Facts& facts) const {
     facts.contains = contained();
     facts.offers_rival = peer_status::tristate(offers_rival(now));
     facts.unstored = peer_status::tristate(unstored_);
+    facts.abandoned = on_abandoned_branch();
     facts.departed = answers_ && departure_;
     if (const auto departure = proven_departure()) {
         facts.left = stored_;
@@ -281,6 +303,11 @@ void NodeStanding::fill(Instant now, cluster_view::Facts& facts) const {
     }
     facts.follows_reorganisations = of_protocol_;
     facts.receives_blocks = receives_blocks(now);
+    // A node whose port fails can be neither stopped nor started. If that fault has reached all hosts, only the
+    // last sequencer can continue the chain, and its commits are the only sign of that.
+    if (facts.compat_go || !fit_offered_at_ || now >= *fit_offered_at_ + control::silence_limit) return;
+    facts.continuation = peer_status::Continuation::ready;
+    facts.node_seen = std::min(facts.node_seen.value_or(Duration::max()), now - *fit_offered_at_);
 }
 
 void NodeStanding::add_details(Instant now, cluster_view::Report& report) const {

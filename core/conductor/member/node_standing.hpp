@@ -18,10 +18,12 @@ namespace conductor::member {
 struct Departure {
     control::Head block;  ///< the lowest one that is known
     Instant since;
-    bool replaced{false};    ///< by a block that the protocol has derived
-    BlockNumber common{};    ///< the search for the first such block has found none up to here
-    bool exact{false};       ///< the node is known to keep `common`; otherwise the log ends there
-    control::Head stored{};  ///< the replicated head at the last look
+    bool replaced{false};      ///< by a block that the protocol has derived
+    BlockNumber common{};      ///< the search for the first such block has found none up to here
+    bool exact{false};         ///< the node is known to keep `common`; otherwise the log ends there
+    control::Head stored{};    ///< the replicated head at the last look
+    bool engine_asked{false};  ///< for `block`, before the search
+    bool returns{false};       ///< the derived block is one that a reset has given up
 
     /// As peer_status::Status::first_left.
     [[nodiscard]] control::Head first() const { return {block.number, exact ? block.hash : BlockHash{}}; }
@@ -64,10 +66,13 @@ public:
     /// Empty unless the chain's protocol is the reason, the node has just answered, and the first block is
     /// known.
     [[nodiscard]] std::optional<Departure> proven_departure() const;
+    /// The node is forked, and its head or its safe head is a block that a reset has given up.
+    [[nodiscard]] bool on_abandoned_branch() const;
     /// The node is known to be at the replicated head, or at a descendant.
     [[nodiscard]] bool has_stored_head() const { return stored_ && contained() == stored_; }
     /// For how long the replicated head has not moved, as far as this process has seen.
     [[nodiscard]] Duration standstill(Instant now) const { return now - stored_moved_at_.value_or(began_); }
+    [[nodiscard]] Duration watched(Instant now) const { return now - began_; }
     /// Sets `head` and the member's judgement of its node.
     void fill(Instant now, cluster_view::Facts& facts) const;
     /// Sets the two heads, their ages, `watched_ms` and the same judgement.
@@ -81,7 +86,7 @@ private:
         Instant reported;  ///< to the control loop
         std::uint64_t count{0};
     };
-    /// The node's own head, while it is below the newest block of its execution client.
+    /// The node's own head, while its execution client still shows blocks that the node has left.
     struct OwnHead {
         control::Head block;
         cluster_view::Branch branch{cluster_view::Branch::unknown};
@@ -95,6 +100,7 @@ private:
     void review_departure(const control::StoredChain& chain);
     [[nodiscard]] std::optional<Departure> find_departure(Instant now, const Evidence& evidence,
                                                           const control::StoredChain& chain) const;
+    [[nodiscard]] bool settled_contradicts(const control::StoredChain& chain) const;
     [[nodiscard]] cluster_view::Branch own_branch() const;
     [[nodiscard]] cluster_view::Branch branch() const;
     [[nodiscard]] std::optional<control::Head> contained() const;
@@ -111,6 +117,8 @@ private:
     std::optional<control::Head>
         against_;  ///< the replicated head that `branch_` is about, if `node_` reaches it
     std::optional<OwnHead> own_;
+    std::optional<control::Head> settled_;  ///< as in the last evidence
+    bool head_given_up_{false};
     bool of_protocol_{true};  ///< as in the last evidence
     Instant evidence_at_{};
     std::optional<Heights> last_settled_;  ///< at the last evidence with a settled block
@@ -118,6 +126,7 @@ private:
     std::string obstacle_;                 ///< of the last query that has failed
     std::optional<Departure> departure_;
     std::optional<Rivals> rivals_;
+    std::optional<Instant> fit_offered_at_;  ///< a block that fits the log, since the last one was stored
     bool unstored_{false};
     bool sequenced_{false};           ///< at the last look
     std::optional<Instant> arrived_;  ///< as control::Sighting::arrived

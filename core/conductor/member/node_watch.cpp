@@ -4,6 +4,13 @@
 
 namespace conductor::member {
 
+namespace {
+
+// The commit of a program's last block may still be on its way when that program fails.
+constexpr Duration last_commit_time = std::chrono::milliseconds{250};
+
+}  // namespace
+
 NodeWatch::NodeWatch(Dependencies deps, Duration limit)
     : deps_{std::move(deps)}, limit_{limit}, standing_{deps_.clock.now()} {}
 
@@ -15,7 +22,9 @@ void NodeWatch::open(bool unstored) {
 
 void NodeWatch::stored_moved(const control::Head& head) {
     standing_.stored_moved(deps_.clock.now(), head);
-    if (passed_on_.forked_at) pass_on();
+    const auto& situation = deps_.loop.policy().situation();
+    if (situation.leads && situation.active == control::Active::yes) built_at_ = deps_.clock.now();
+    if (passed_on_.forked_at || passed_on_.silent_since) pass_on();
 }
 
 void NodeWatch::offered(bool rival) {
@@ -48,7 +57,7 @@ void NodeWatch::look(std::function<void()> done) {
     look_began_ = deps_.clock.now();
     ask(head_);
     deps_.node.read_head([this](const auto& head) {
-        head_.end(head ? std::nullopt : std::optional{head.error()});
+        head_.end(deps_.clock.now(), head ? std::nullopt : std::optional{head.error()});
         if (head) return head_read(*head);
         head_lost();
         end_look();
@@ -59,6 +68,7 @@ void NodeWatch::look(std::function<void()> done) {
 void NodeWatch::ask(Questions& questions) {
     questions.open = deps_.clock.now();
     if (!questions.unanswered_since) questions.unanswered_since = deps_.clock.now();
+    if (!questions.missed_from) questions.missed_from = deps_.clock.now() + questions.usual;
     deps_.clock.after(control::silence_limit, [this] {
         if (is_silent(head_)) head_lost();
         if (!node_hangs()) return pass_on();
@@ -67,10 +77,18 @@ void NodeWatch::ask(Questions& questions) {
     });
 }
 
-void NodeWatch::Questions::end(const std::optional<control::Failed>& failure) {
-    open.reset();
-    refused = failure && failure->kind == control::FailureKind::unreachable;
-    if (!failure) unanswered_since.reset();
+// A port whose answers all come late is in one long silence. If it begins to refuse connections, that is a new
+// one.
+void NodeWatch::Questions::end(Instant now, const std::optional<control::Failed>& failure) {
+    const auto took = now - std::exchange(open, {}).value_or(now);
+    const bool had_refused =
+        std::exchange(refused, failure && failure->kind == control::FailureKind::unreachable);
+    if (refused && !had_refused) missed_from = now;
+    if (failure) return;
+    unanswered_since.reset();
+    if (took >= control::silence_limit) return;
+    missed_from.reset();
+    usual = took;
 }
 
 bool NodeWatch::is_silent(const Questions& questions) const {
@@ -88,7 +106,7 @@ void NodeWatch::head_read(const control::Link& head) {
     if (!stored) return ask_for_evidence(head);
     ask(head_);
     deps_.node.read_block(stored->number, [this, head, stored](const control::Answer& block) {
-        head_.end({});
+        head_.end(deps_.clock.now(), {});
         standing_.block_read(*stored, block);
         ask_for_evidence(head);
     });
@@ -100,17 +118,27 @@ void NodeWatch::ask_for_evidence(const control::Link& newest) {
     ask(evidence_);
     const auto stored = standing_.stored_head();
     deps_.node.read_evidence(newest, [this, newest, stored, began = *look_began_](const auto& evidence) {
-        evidence_.end(evidence ? std::nullopt : std::optional{evidence.error()});
+        evidence_.end(deps_.clock.now(), evidence ? std::nullopt : std::optional{evidence.error()});
         const auto before = standing_.node_head();
         const auto chain = deps_.applied_chain();
         // After a reset, the evidence may be about blocks that the log has given up.
         const bool current = !stored || !chain.head || chain.hash_at(stored->number) == stored->hash;
         if (evidence) seen_at_ = began;
+        if (evidence) read_genesis();
         if (evidence && current) standing_.evidence_read(deps_.clock.now(), newest.block, *evidence, chain);
         const bool stuck = !evidence && evidence.error().kind == control::FailureKind::bad_config;
         if (!evidence) standing_.evidence_failed(stuck ? evidence.error().text : "");
         if (const auto own = standing_.node_head(); own != before) deps_.loop.node_seen({own->number});
         find_first_left();
+    });
+}
+
+void NodeWatch::read_genesis() {
+    const auto tries = std::exchange(genesis_tries_, 0);
+    if (tries == 0) return;
+    deps_.node.read_block(BlockNumber{}, [this, tries](const control::Answer& answer) {
+        if (const auto* block = std::get_if<control::HeadIs>(&answer)) genesis_ = block->head;
+        if (!genesis_) genesis_tries_ = tries - 1;
     });
 }
 
@@ -142,9 +170,14 @@ void NodeWatch::end_look() {
 
 void NodeWatch::pass_on() {
     standing_.follow(deps_.loop.policy().situation());
+    if (deps_.loop.policy().situation().active == control::Active::no) built_at_ = Instant::min();
     auto current = standing_.standing(deps_.clock.now());
-    for (const auto* questions : {&evidence_, &head_})
-        if (is_silent(*questions)) current.silent_since = questions->unanswered_since;
+    for (const auto* questions : {&evidence_, &head_}) {
+        if (current.refuses || !is_silent(*questions) || built_at_ > *questions->missed_from + last_commit_time)
+            continue;
+        current.silent_since = questions->unanswered_since;
+        current.refuses = questions->refused;
+    }
     if (std::exchange(passed_on_, current) != current) deps_.loop.node_judged(current);
     if (saved_unstored_ && std::exchange(*saved_unstored_, current.unstored) != current.unstored)
         deps_.save_unstored(current.unstored);

@@ -34,9 +34,11 @@ public:
     /// When the last look began that the node has answered in full.
     [[nodiscard]] Instant seen_at() const { return seen_at_; }
     [[nodiscard]] bool node_hangs() const { return evidence_.open && is_old(*evidence_.open); }
-    /// See Standing::silent_since. Under `compat=go`, the control loop does not keep that.
-    [[nodiscard]] bool node_is_silent() const { return passed_on_.silent_since.has_value(); }
+    /// A program refuses connections, or has told no head for control::silence_limit.
+    [[nodiscard]] bool node_is_silent() const { return is_silent(head_) || is_silent(evidence_); }
     [[nodiscard]] const NodeStanding& standing() const { return standing_; }
+    /// Empty if the node does not tell.
+    [[nodiscard]] const std::optional<control::Head>& genesis() const { return genesis_; }
 
     void stored_moved(const control::Head& head);
     /// The node has offered a block to this member, as leader or not.
@@ -49,8 +51,10 @@ private:
     struct Questions {
         std::optional<Instant> open;  ///< since when the present one is
         std::optional<Instant> unanswered_since;
-        bool refused{false};  ///< the last one
-        void end(const std::optional<control::Failed>& failure);
+        bool refused{false};                 ///< the last one
+        std::optional<Instant> missed_from;  ///< an answer was due by then, and none has come in good time
+        Duration usual{};                    ///< the time that the last timely answer took
+        void end(Instant now, const std::optional<control::Failed>& failure);
     };
     void ask(Questions& questions);
     [[nodiscard]] bool is_old(Instant asked) const {
@@ -59,6 +63,7 @@ private:
     [[nodiscard]] bool is_silent(const Questions& questions) const;
     void head_read(const control::Link& head);
     void head_lost();
+    void read_genesis();
     void ask_for_evidence(const control::Link& newest);
     void find_first_left();
     void end_look();
@@ -72,7 +77,10 @@ private:
     std::vector<std::function<void()>> looks_, glances_;
     std::optional<Instant> look_began_;  ///< empty between two looks
     Instant seen_at_{deps_.clock.now()};
+    Instant built_at_{Instant::min()};  ///< when the last block of this node was stored
     Questions head_, evidence_;
+    std::optional<control::Head> genesis_;
+    unsigned genesis_tries_{3};  ///< that are left; an engine may have pruned that block
 };
 
 }  // namespace conductor::member

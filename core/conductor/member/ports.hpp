@@ -90,7 +90,7 @@ public:
     virtual void read_block(BlockNumber number, std::function<void(control::Answer)> done) = 0;
     /// `newest` is a result of read_head().
     virtual void read_evidence(const control::Link& newest, EvidenceDone done) = 0;
-    /// The payload's hash is verified.
+    /// The payload's hash is verified, unless a hard fork has changed its rule.
     virtual void read_payload(const control::Head& block, PayloadDone done) = 0;
     /// Stops the sequencer, whatever the control loop does.
     virtual void confirm_stop(StopConfirmed done) = 0;
@@ -112,6 +112,10 @@ public:
     /// As in MembershipPorts.
     virtual void ask(MembershipPorts::Purpose purpose, MembershipPorts::Answered done) = 0;
     virtual void ask_host_of(const consensus::Sender& candidate, MembershipPorts::Answered done) = 0;
+    using Reported = std::function<void(const std::optional<peer_status::Status>&)>;
+    /// Asks a server outside of the cluster for its report, at its Raft port. Only one that lists this member
+    /// tells.
+    virtual void ask_stranger(const consensus::Sender& server, Reported done) = 0;
 };
 
 /// Small named texts beside the log. A save takes time and may fail, and a crash may cut it off.

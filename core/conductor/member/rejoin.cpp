@@ -15,7 +15,17 @@ namespace {
 constexpr Duration founder_poll = std::chrono::milliseconds{50};
 constexpr Duration founder_wait = std::chrono::seconds{3};
 
+// The wait counts steps, so that a stall of this process does not end it before the calls have been read.
+constexpr Duration listening_step = std::chrono::milliseconds{100};
+// A candidate may be an old member that was forgotten when its cluster was founded anew. If it has a majority,
+// it calls as a leader within so many listening times, also after a split vote.
+constexpr unsigned times_for_an_election = 3;
+
 const char* const not_new = "bootstrap only works on new clusters";
+
+unsigned listening_steps(const MembershipSettings& settings) {
+    return static_cast<unsigned>(settings.listening_time() / listening_step);
+}
 
 template <class Predicate>
 std::string peers_that(const PeerAnswers& responses, Predicate matches) {
@@ -84,8 +94,7 @@ void Rejoin::begin(std::vector<std::string> own_addresses, const std::optional<P
         ports_.write_log({Level::warn, "raft.join is new, releasing the held vote", "vote_lifted"});
         ports_.set_vote_hold({VoteHold::none});
     }
-    const bool founds_alone = settings_.bootstrap && !settings_.has_peers;
-    const bool settled = stored_hold == VoteHold::none && (!is_blank() || founds_alone);
+    const bool settled = stored_hold == VoteHold::none && !is_blank();
     if (settings_.join_new || stored_hold == VoteHold::held || settled) {
         wants_to_found_ = false;
         if (!settings_.bootstrap) return;
@@ -93,14 +102,14 @@ void Rejoin::begin(std::vector<std::string> own_addresses, const std::optional<P
         return bootstrap_();  // Raft refuses it unless the store is untouched
     }
 
-    wants_to_found_ = settings_.bootstrap;
+    wants_to_found_ = settings_.bootstrap && is_blank();
     // If conductors can be asked, this member does not respond to leaders either until the query has ended,
     // which takes less than a second. Otherwise it may well be a new member, whose leader needs responses at
     // once.
-    const bool query_now = settings_.bootstrap || settings_.has_peers;
-    ports_.set_vote_hold({VoteHold::asking, query_now});
+    ports_.set_vote_hold({VoteHold::asking, settings_.has_peers});
     members_changed();
-    if (!asking() || !query_now) return;
+    if (!asking()) return;
+    if (!settings_.has_peers) return wants_to_found_ ? listen({}, 0) : void();
     if (!early) return query_peers();
     peers_responded(*early);
 }
@@ -127,7 +136,7 @@ void Rejoin::found() {
     ports_.found_cluster();
 }
 
-// Returns whether the responses have been dealt with. A silent conductor does not prevent `raft.bootstrap`.
+// Returns whether the responses have been dealt with.
 bool Rejoin::bootstrap_at_start(const PeerAnswers& responses) {
     const auto in_cluster = peers_that(responses, are_in_a_cluster);
     const auto rival = rival_founder(responses, settings_.self);
@@ -135,31 +144,47 @@ bool Rejoin::bootstrap_at_start(const PeerAnswers& responses) {
         ports_.after(founder_poll, [this] { query_peers(); });
         return true;
     }
-    wants_to_found_ = false;
     if (!in_cluster.empty()) {
-        ports_.write_log({Level::warn,
-                          "another conductor is in a cluster already, not bootstrapping",
-                          "not_bootstrapping",
-                          {{"peers", in_cluster}}});
+        give_up_founding("another conductor is in a cluster already, not bootstrapping", in_cluster);
         return false;
     }
     if (rival == Rival::goes_first) {
-        ports_.write_log({Level::warn,
-                          "another conductor is founding the cluster, not bootstrapping",
-                          "not_bootstrapping",
-                          {{"peers", peers_that(responses, are_founding)}}});
+        give_up_founding("another conductor is founding the cluster, not bootstrapping",
+                         peers_that(responses, are_founding));
         return false;
     }
-    release("no conductor reports a cluster, bootstrapping", responses);
-    if (is_new()) found();
-    bootstrap_();
+    refuse_for_now();
+    listen(responses, finds_no_cluster_ ? listening_steps(settings_) : 0);
     return true;
+}
+
+// An operator may have left `raft.bootstrap` set, and the disk may have been lost since. A second cluster would
+// acknowledge the blocks of this node beside those of the first. Silence cannot prevent the founding, because
+// the first member is alone. But a cluster that lists this member keeps calling it.
+void Rejoin::listen(const PeerAnswers& responses, unsigned steps) {
+    if (stopped_) return;
+    if (!wants_to_found_ || !is_blank() || candidates_.size() > 1) {
+        give_up_founding("a cluster calls this member, not bootstrapping", ports_.raft().leader().id.text());
+        return settings_.has_peers ? query_peers() : void();
+    }
+    if (steps < (candidates_.empty() ? 1 : times_for_an_election) * listening_steps(settings_))
+        return ports_.after(listening_step, [this, responses, steps] { listen(responses, steps + 1); });
+    wants_to_found_ = false;
+    settings_.has_peers ? release("no conductor reports a cluster, bootstrapping", responses)
+                        : ports_.set_vote_hold({VoteHold::none});
+    found();
+    bootstrap_();
+}
+
+void Rejoin::give_up_founding(const char* message, const std::string& peers) {
+    wants_to_found_ = false;
+    ports_.write_log({Level::warn, message, "not_bootstrapping", {{"peers", peers}}});
 }
 
 void Rejoin::allow_bootstrap(const Allowed& done) {
     if (stopped_ || !begun_) return done("cannot bootstrap while the conductor starts or stops");
     if (!is_new()) return done(not_new);
-    if (std::exchange(bootstrapping_, true)) return done("another bootstrap is in progress");
+    if (wants_to_found_ || std::exchange(bootstrapping_, true)) return done("another bootstrap is in progress");
     ask_before_bootstrap(done, ports_.now() + founder_wait);
 }
 
@@ -225,7 +250,8 @@ void Rejoin::peers_responded(const PeerAnswers& responses) {
 // this member votes as op-conductor does, because it may be one of the first members of a new cluster.
 void Rejoin::vote_requested(const consensus::Sender& candidate) {
     if (!asking() || querying_) return;  // the running query decides this vote too
-    if (settings_.has_peers) return refuse_for_now();
+    if (wants_to_found_) candidates_.insert(candidate.id);
+    if (settings_.has_peers || wants_to_found_) return refuse_for_now();
     querying_ = true;
     ports_.ask_host_of(candidate, [this](const PeerAnswers& responses) {
         querying_ = false;

@@ -12,6 +12,7 @@
 
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -31,7 +32,7 @@ public:
     /// begin(). No leader can have added this member yet, so a conductor that lists it has known it before.
     [[nodiscard]] bool asks_before_listening(const consensus::StoredState& stored);
     /// Call it when Raft runs, before it gets a message. `bootstrap` is called, possibly before this returns,
-    /// if `raft.bootstrap` is set and no conductor reports a cluster.
+    /// if `raft.bootstrap` is set, no conductor reports a cluster, and no cluster calls.
     void begin(std::vector<std::string> own_addresses, const std::optional<PeerAnswers>& early,
                std::function<void()> bootstrap);
     /// Decides whether `conductor_bootstrap` may create a cluster, and if so releases the vote. This member
@@ -39,6 +40,8 @@ public:
     void allow_bootstrap(const Allowed& done);
     /// This member is about to create a cluster, or has done so. `conductor_peerStatus` reports it.
     [[nodiscard]] bool founding() const noexcept { return wants_to_found_ || bootstrapping_ || founded_; }
+    /// `raft.bootstrap` has neither founded a cluster nor been given up yet.
+    [[nodiscard]] bool undecided() const noexcept { return wants_to_found_; }
     /// At the last query every conductor in `peers.rpc` responded, and none was in a cluster.
     [[nodiscard]] bool finds_no_cluster() const noexcept { return finds_no_cluster_ || !settings_.has_peers; }
 
@@ -57,6 +60,8 @@ private:
     void query_peers();
     void peers_responded(const PeerAnswers& responses);
     [[nodiscard]] bool bootstrap_at_start(const PeerAnswers& responses);
+    void listen(const PeerAnswers& responses, unsigned steps);
+    void give_up_founding(const char* message, const std::string& peers);
     void ask_before_bootstrap(const Allowed& done, Instant until);
     [[nodiscard]] std::string reason_not_to_found(const PeerAnswers& responses) const;
     void found();
@@ -70,9 +75,10 @@ private:
     std::vector<std::string> own_addresses_;
     std::function<void()> bootstrap_;
     std::string why_held_{"the vote was held before the restart"};
+    std::set<ServerId> candidates_;  ///< that have called while `raft.bootstrap` waits
     bool finds_no_cluster_{false};
     bool begun_{false};
-    bool wants_to_found_{false};  ///< `raft.bootstrap` waits for the responses
+    bool wants_to_found_{false};  ///< `raft.bootstrap` waits for responses or calls
     bool bootstrapping_{false};   ///< `conductor_bootstrap` waits for the responses
     bool founded_{false};
     bool held_{false};

@@ -19,8 +19,9 @@ std::optional<ReorganisationFollower::Reset> ReorganisationFollower::due() const
     if (!departure || !node.stored_head() || !deps_.raft.holds_lease()) return std::nullopt;
     const auto peers = deps_.peers();
     const auto& stored = *node.stored_head();
-    if (!control::protocol_overrules(peers, departure->first(), stored, control::OwnNode::left))
-        return std::nullopt;
+    const auto own_word =
+        node.on_abandoned_branch() ? control::OwnNode::left_for_abandoned : control::OwnNode::left;
+    if (!control::protocol_overrules(peers, departure->first(), stored, own_word)) return std::nullopt;
     const auto own = *node.node_head();
     // The second node has confirmed nothing below the first dropped block.
     if (departure->exact && own.number < departure->common) return std::nullopt;

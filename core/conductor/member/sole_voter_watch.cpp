@@ -32,6 +32,33 @@ bool supersedes(const peer_status::PeerAnswer& peer, const consensus::Identity& 
     return listed && theirs.recovered_in >= own.cluster.recovered_in;
 }
 
+// A wrong address can lead any cluster here, and must not stop a chain. So the first blocks decide.
+// op-conductor tells none. A founder then gives way only if no operator has resumed it, as after an
+// accidental founding.
+bool displaces(const std::optional<peer_status::Status>& caller,
+               const std::optional<peer_status::Head>& own_genesis, bool unattended) {
+    // With the flag on all members, the caller has no better claim.
+    if (caller && caller->founding && caller->paused == peer_status::Tristate::yes) return false;
+    return caller && caller->genesis && own_genesis ? caller->genesis == own_genesis : unattended;
+}
+
+bool SoleVoterWatch::is_founder() const {
+    return is_alone() && ports_.raft().latest_configuration_index() == LogIndex{1};
+}
+
+void SoleVoterWatch::displace(std::string leader) {
+    displaced_by_ = std::move(leader);
+    bar(true);
+    log_objection();
+}
+
+void SoleVoterWatch::log_objection() {
+    ports_.write_log({Level::error,
+                      "this sole voter does not lead, its cluster has gone on without it",
+                      "sole_voter_superseded",
+                      {{"why", objection()}}});
+}
+
 // A member whose vote is held may be replaying the founder's first entries.
 bool SoleVoterWatch::is_alone() const {
     const auto& raft = ports_.raft();
@@ -48,12 +75,15 @@ bool SoleVoterWatch::may_stay_silent(const ServerId& peer) const {
            consensus::find_server(ports_.raft().latest_configuration(), peer) == nullptr;
 }
 
-void SoleVoterWatch::prepare() {
+void SoleVoterWatch::prepare(std::optional<std::string> displaced_by) {
+    displaced_by_ = std::move(displaced_by);
     bar(settings_.has_peers);
 }
 
 void SoleVoterWatch::begin() {
-    if (!settings_.has_peers) return;
+    if (!is_founder()) displaced_by_.reset();
+    if (displaced_by_) log_objection();
+    if (!settings_.has_peers) return bar(false);
     waiting_ = true;
     wait_until_ = ports_.now() + silence_wait;
     ask();
@@ -95,11 +125,7 @@ void SoleVoterWatch::responded(const PeerAnswers& responses) {
         }
     }
 
-    if (!objected && !superseded_by_.empty())
-        ports_.write_log({Level::error,
-                          "this sole voter does not lead, its cluster has gone on without it",
-                          "sole_voter_superseded",
-                          {{"why", objection()}}});
+    if (!objected && !superseded_by_.empty()) log_objection();
     if (objected && superseded_by_.empty())
         ports_.write_log({Level::info, "no conductor is in a later cluster any more", "sole_voter_free"});
 
@@ -142,13 +168,14 @@ bool SoleVoterWatch::waive() {
 
 std::vector<std::string> SoleVoterWatch::awaited() const {
     std::vector<std::string> out;
-    if (!waiting_ || !superseded_by_.empty()) return out;
+    if (!waiting_ || !superseded_by_.empty() || displaced_by_) return out;
     out.reserve(awaited_.size());
     for (const auto& id : awaited_) out.push_back(id.text());
     return out;
 }
 
 void SoleVoterWatch::bar(bool barred) {
+    barred = barred || displaced_by_;
     if (std::exchange(barred_, barred) != barred) ports_.set_campaign_bar({barred});
 }
 
@@ -157,8 +184,9 @@ std::string SoleVoterWatch::objection() const {
         return "the only voter in its own data, and a later cluster may run on " + ids_text(awaited_) +
                ": let these conductors respond, or, if their sequencers are down for certain, run conductorctl "
                "waive-peer-check";
-    if (superseded_by_.empty()) return {};
-    return "the only voter in its own data, but a later cluster runs on " + ids_text(superseded_by_) +
+    if (superseded_by_.empty() && !displaced_by_) return {};
+    return "the only voter in its own data, but a later cluster runs on " +
+           displaced_by_.value_or(ids_text(superseded_by_)) +
            ": stop this conductor, empty its data directory and start it again";
 }
 

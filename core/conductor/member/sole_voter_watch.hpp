@@ -1,8 +1,8 @@
 // A sole voter elects itself without asking anybody. If its directory is an old copy, the real cluster has gone
 // on without it, and both would produce blocks. So a sole voter keeps asking the conductors in `peers.rpc`, and
 // does not lead while one of them is in a later cluster, nor after a start until all of them have responded
-// (docs/design/identity.md#a-sole-voter). Without leadership it starts no sequencer, and refuses the commits of
-// one that runs. Pure.
+// (docs/design/identity.md#a-sole-voter). A founder also gives way to an earlier cluster that calls it. Without
+// leadership it starts no sequencer, and refuses the commits of one that runs. Pure.
 #pragma once
 
 #include <set>
@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "core/conductor/member/membership_ports.hpp"
+#include "core/conductor/peer_status/table.hpp"
 
 namespace conductor::member {
 
@@ -18,6 +19,11 @@ namespace conductor::member {
 /// `version`.
 [[nodiscard]] bool supersedes(const peer_status::PeerAnswer& peer, const consensus::Identity& own,
                               LogIndex version);
+
+/// Whether a leader that calls a founder shows that the founder's chain has a cluster already. `caller` is its
+/// report, if it gives one. `unattended`: the founder has `raft.bootstrap`, and is paused.
+[[nodiscard]] bool displaces(const std::optional<peer_status::Status>& caller,
+                             const std::optional<peer_status::Head>& own_genesis, bool unattended);
 
 class SoleVoterWatch {
 public:
@@ -28,12 +34,19 @@ public:
         : settings_{std::move(settings)}, ports_{ports} {}
 
     /// Call it before Raft's first Tick, at which a sole voter would elect itself. It only sets the bar.
-    void prepare();
+    /// `displaced_by` is what an earlier process has saved.
+    void prepare(std::optional<std::string> displaced_by = {});
     /// Call it when Raft runs, before Rejoin::begin(): a founder has just asked, and need not wait.
     void begin();
     /// The latest configuration has changed.
     void members_changed();
     void stop() { stopped_ = true; }
+
+    /// This member has founded its cluster, which has had no change of members and no `recover` since.
+    [[nodiscard]] bool may_be_displaced() const { return !stopped_ && !displaced_by_ && is_founder(); }
+    /// This member never leads that cluster again.
+    void displace(std::string leader);
+    [[nodiscard]] const std::optional<std::string>& displaced_by() const { return displaced_by_; }
 
     /// The operator accepts the silence of awaited(). Returns false, and does nothing, if there is none.
     bool waive();
@@ -45,8 +58,10 @@ public:
 
 private:
     [[nodiscard]] bool is_alone() const;
+    [[nodiscard]] bool is_founder() const;
     [[nodiscard]] bool may_stay_silent(const ServerId& peer) const;
     void lead_despite(const std::set<ServerId>& silent);
+    void log_objection();
     void ask();
     void responded(const PeerAnswers& responses);
     void bar(bool barred);
@@ -54,6 +69,7 @@ private:
     MembershipSettings settings_;
     MembershipPorts& ports_;
     std::set<ServerId> superseded_by_;
+    std::optional<std::string> displaced_by_;
     std::set<ServerId> awaited_;
     Instant wait_until_;
     bool waiting_{false};  ///< for a round in which every conductor responds or may stay silent

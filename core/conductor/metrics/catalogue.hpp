@@ -134,6 +134,8 @@ struct Catalogue {
                              "Time from the loss of leader or health to the first commit under the new leader",
                              failover_buckets};
     Counters commits{registry, "op_conductor_commit_total", "Commits that reached the backend"};
+    Counters payload_checks{registry, "op_conductor_payload_checks_total",
+                            "Payloads whose hash was right, wrong or not checked, or whose layout is unknown"};
     Histograms commit_time{registry, "op_conductor_commit_duration_seconds",
                            "Time until a commit was answered, by transport", commit_buckets};
     Counters bodies_refused{registry, "op_conductor_rpc_server_bodies_refused_total",
@@ -170,9 +172,9 @@ struct Catalogue {
                            "Relay clients that were refused, by reason"};
     Counters observer_events{registry, "op_conductor_observer_events_total",
                              "Events that an observer has handled, or that were lost"};
-    Gauges instance_failing{
-        registry, "op_conductor_instance_failing",
-        "1 while the process of a plugin's instance has failed lately, or an observer's events fail"};
+    Gauges instance_failing{registry, "op_conductor_instance_failing",
+                            "1 while the process of a plugin's instance has failed lately, its library is "
+                            "missing, or an observer's events fail"};
     Counters plugin_refusals{registry, "op_conductor_plugin_metrics_refused_total",
                              "Values of plugins under names that cannot be served"};
 };

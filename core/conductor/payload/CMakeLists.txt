@@ -1,6 +1,6 @@
 conductor_module(payload
   SOURCES block_hash.cpp draft.cpp envelope.cpp hex_kernel.cpp keccak.cpp list_root.cpp rlp.cpp scalar.cpp ssz_pool.cpp
-    transcode_exact.cpp transcode_fast.cpp transcode_output.cpp unsafe_head.cpp
+    transcode_exact.cpp transcode_fast.cpp transcode_output.cpp unknown_keys.cpp unsafe_head.cpp
   LINK conductor_base)
 # Private, so that users of this library need not be compiled for SSE4.2.
 target_link_libraries(conductor_payload PRIVATE conductor_rapidjson)

@@ -86,4 +86,11 @@ Result<void, ErrorText> check_block_hash(const Envelope& envelope, const HashPau
     return {};
 }
 
+Result<HashIs, ErrorText> judge_block_hash(const Envelope& envelope, const HashPause& pause) {
+    const auto checked = check_block_hash(envelope, pause);
+    if (checked) return HashIs::right;
+    if (envelope.unknown_keys.empty()) return checked.error();
+    return HashIs::not_checked;
+}
+
 }  // namespace conductor::payload

@@ -21,4 +21,8 @@ using HashPause = std::function<void()>;
 /// Compares the payload's blockHash with the computed one. The error has op-node's text.
 [[nodiscard]] Result<void, ErrorText> check_block_hash(const Envelope& envelope, const HashPause& pause = {});
 
+enum class HashIs : std::uint8_t { right, not_checked };
+/// As check_block_hash(), but a payload with unknown keys never fails, because its hash may cover them.
+[[nodiscard]] Result<HashIs, ErrorText> judge_block_hash(const Envelope& envelope, const HashPause& pause = {});
+
 }  // namespace conductor::payload

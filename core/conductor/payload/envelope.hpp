@@ -21,6 +21,7 @@ struct Envelope {
     BlockHash hash;  ///< as claimed; block_hash() computes the true one
     BlockHash parent;
     std::uint64_t timestamp_s{0};  ///< unix seconds
+    Bytes unknown_keys{};          ///< what its JSON had beside the fields of `ssz` (unknown_keys.hpp)
 };
 
 struct SszError {

@@ -7,7 +7,6 @@
 #endif
 
 #include <array>
-#include <atomic>
 
 namespace conductor::payload {
 namespace {
@@ -126,7 +125,7 @@ bool decode_neon(const char* text, std::size_t digits, std::uint8_t* out) noexce
 
 #endif
 
-std::atomic<HexKernel> in_use{best_hex_kernel()};
+const HexKernel in_use{best_hex_kernel()};
 
 }  // namespace
 
@@ -151,12 +150,8 @@ bool decode_hex_with(HexKernel kernel, const char* text, std::size_t digits, std
     return decode_portable(text, digits, out);
 }
 
-void use_hex_kernel(HexKernel kernel) noexcept {
-    in_use.store(kernel, std::memory_order_relaxed);
-}
-
 bool decode_hex(const char* text, std::size_t digits, std::uint8_t* out) noexcept {
-    return decode_hex_with(in_use.load(std::memory_order_relaxed), text, digits, out);
+    return decode_hex_with(in_use, text, digits, out);
 }
 
 }  // namespace conductor::payload

@@ -16,7 +16,5 @@ enum class HexKernel : std::uint8_t { portable, ssse3, avx2, neon };
 [[nodiscard]] bool decode_hex_with(HexKernel kernel, const char* text, std::size_t digits,
                                    std::uint8_t* out) noexcept;
 [[nodiscard]] HexKernel best_hex_kernel() noexcept;
-/// For benchmarks: selects the kernel of decode_hex() for all threads.
-void use_hex_kernel(HexKernel kernel) noexcept;
 
 }  // namespace conductor::payload

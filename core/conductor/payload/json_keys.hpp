@@ -1,5 +1,6 @@
 // The JSON keys of a payload envelope, with their types and SSZ offsets. Both JSON decoders and the JSON output
-// read these tables. To accept a new key, follow docs/formats/payloads.md#adding-a-field. Pure.
+// read these tables. Any other key goes to unknown_keys.hpp. To add one, follow
+// docs/formats/payloads.md#adding-a-field. Pure.
 #pragma once
 
 #include <array>

@@ -46,7 +46,7 @@ struct CommitCall {
 /// in any order. Otherwise returns nothing and leaves the body unchanged for the exact decoder.
 [[nodiscard]] std::optional<CommitCall> fast_commit_call(JsonBuffer& body, SszPool& pool);
 
-/// The envelope as JSON, byte for byte as op-conductor prints it.
+/// The envelope as JSON, byte for byte as op-conductor prints it. Unknown keys follow the known ones.
 [[nodiscard]] std::string envelope_to_json(const Envelope& envelope);
 
 }  // namespace conductor::payload

@@ -9,6 +9,7 @@
 #include "core/conductor/payload/draft.hpp"
 #include "core/conductor/payload/scalar.hpp"
 #include "core/conductor/payload/transcode.hpp"
+#include "core/conductor/payload/unknown_keys.hpp"
 #include "core/lib/base/hex.hpp"
 #include "core/lib/base/json_scan.hpp"
 
@@ -60,6 +61,7 @@ public:
 
     std::optional<Payload>& payload() { return payload_; }
     std::optional<std::array<std::uint8_t, 32>>& root() { return root_; }
+    UnknownKeys& unknown() { return unknown_; }
 
 private:
     Result<void, ErrorText> envelope_member(const json::Member& member) {
@@ -68,10 +70,14 @@ private:
             if (member.value.kind == json::Kind::null) return {};
             return read_fixed(member.value, {"", root_key.name, root_key.type}, root_.emplace());
         }
-        if (!json::key_matches(member.key, payload_place.key)) return {};
+        if (!json::key_matches(member.key, payload_place.key)) {
+            unknown_.add_to_envelope(member);
+            return {};
+        }
 
         if (member.value.kind == json::Kind::null) {
             payload_.reset();
+            unknown_.forget_payload();
         } else if (member.value.kind != json::Kind::object) {
             defer_error(cannot_unmarshal(json::kind_name(member.value.kind), payload_place));
         } else {  // a second object merges into the first
@@ -87,7 +93,10 @@ private:
             const auto found = std::ranges::find_if(payload_keys, [&](const Key& candidate) {
                 return json::key_matches(member->key, candidate.name);
             });
-            if (found == payload_keys.end()) continue;
+            if (found == payload_keys.end()) {
+                unknown_.add_to_payload(*member);
+                continue;
+            }
             auto done = field(static_cast<std::size_t>(found - payload_keys.begin()), member->value, payload);
             if (!done) return done;
         }
@@ -189,6 +198,7 @@ private:
 
     std::optional<std::array<std::uint8_t, 32>> root_;
     std::optional<Payload> payload_;
+    UnknownKeys unknown_;
     std::optional<ErrorText> deferred_error_;
 };
 
@@ -278,8 +288,9 @@ Result<Envelope, CommitRefusal> envelope_from_json(std::string_view param, Stric
     // op-conductor replicates such a payload and fails when applying it. Here it is rejected first.
     // encode() stops after the first withdrawal that is too many.
     auto envelope = envelope_from_ssz(encode(*payload), payload->withdrawal_count);
-    if (envelope) return *std::move(envelope);
-    return refuse_argument(envelope.error().text);
+    if (!envelope) return refuse_argument(envelope.error().text);
+    std::move(decoder.unknown()).attach_to(*envelope);
+    return *std::move(envelope);
 }
 
 }  // namespace conductor::payload

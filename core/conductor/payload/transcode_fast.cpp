@@ -1,6 +1,6 @@
 // The fast decoder: one in-place pass of RapidJSON over the request body. It gives up on anything that op-node
 // would not send, and the exact decoder takes over. It therefore needs no error texts, no case-insensitive keys
-// and no withdrawals.
+// and no withdrawals. It only notes where an unknown key stands, and copies its text afterwards.
 //
 // In-place parsing overwrites each closing quote with a zero. Every handler restores the quote, so the exact
 // decoder sees the original body. A body with a backslash is not parsed at all.
@@ -10,11 +10,13 @@
 #include <array>
 #include <cstring>
 #include <span>
+#include <vector>
 
 #include "core/conductor/payload/draft.hpp"
 #include "core/conductor/payload/hex_kernel.hpp"
 #include "core/conductor/payload/scalar.hpp"
 #include "core/conductor/payload/transcode.hpp"
+#include "core/conductor/payload/unknown_keys.hpp"
 #include "core/lib/base/check.hpp"
 #include "core/lib/base/json_buffer.hpp"
 #include "core/lib/base/json_scan.hpp"
@@ -32,6 +34,15 @@ constexpr std::size_t small_payload = 64U << 10U;
 
 constexpr std::string_view commit_method = "conductor_commitUnsafePayload";
 
+// For unknown keys. Beyond these limits the exact decoder takes over.
+constexpr std::size_t most_unknown_keys = 64;
+constexpr std::size_t deepest_unknown_value = 64;
+
+struct UnknownKey {
+    std::string_view quoted;
+    bool of_payload{false};
+};
+
 /// Handles RapidJSON's events according to the position in the call. Returning false ends the parse.
 class CallHandler : public rapidjson::BaseReaderHandler<rapidjson::UTF8<>, CallHandler> {
 public:
@@ -45,6 +56,8 @@ public:
                 return envelopes_++ == 0 && enter(Where::envelope);
             case Where::envelope:
                 return payload_awaited_ && enter(Where::payload);
+            case Where::unknown:
+                return ++unknown_depth_ <= deepest_unknown_value;
             default:
                 return false;
         }
@@ -57,17 +70,21 @@ public:
                 return enter(Where::params);
             case Where::payload:
                 return enter(Where::envelope);
+            case Where::unknown:
+                return leave_unknown_container();
             default:
                 return false;
         }
     }
     bool StartArray() {
+        if (where_ == Where::unknown) return ++unknown_depth_ <= deepest_unknown_value;
         if (where_ == Where::frame && frame_key_ == FrameKey::params) return enter(Where::params);
         if (where_ != Where::payload) return false;
         if (payload_key_ == key::transactions) return enter(Where::transactions);
         return payload_key_ == key::withdrawals && enter(Where::withdrawals);
     }
     bool EndArray(rapidjson::SizeType) {
+        if (where_ == Where::unknown) return leave_unknown_container();
         if (where_ == Where::params) return enter(Where::frame);
         return enter(Where::payload);
     }
@@ -82,7 +99,7 @@ public:
             case Where::payload:
                 return payload_key(name);
             default:
-                return false;
+                return where_ == Where::unknown;
         }
     }
     bool String(const char* text, rapidjson::SizeType size, bool) {
@@ -97,19 +114,24 @@ public:
             case Where::frame:
                 return frame_string({text, size});
             default:
-                return false;
+                return Default();
         }
     }
-    // Only the id may be a number. RapidJSON's text for it is unusable in place, so id_token() finds it later.
+    // RapidJSON's text for a number is unusable in place, so value_after() finds it later.
     bool RawNumber(const char*, rapidjson::SizeType, bool) {
-        return where_ == Where::frame && frame_key_ == FrameKey::id;
+        return where_ == Where::frame ? frame_key_ == FrameKey::id : Default();
     }
-    bool Default() { return false; }  // all other events
+    // All other values are allowed only under an unknown key.
+    bool Default() {
+        if (where_ != Where::unknown) return false;
+        return unknown_depth_ > 0 || enter(unknown_.back().of_payload ? Where::payload : Where::envelope);
+    }
 
     /// Whether the input was exactly one regular call.
     [[nodiscard]] bool complete() const noexcept;
     [[nodiscard]] const char* id_key_end() const noexcept { return id_key_end_; }
     [[nodiscard]] std::size_t bytes() const noexcept { return bytes_; }
+    [[nodiscard]] const std::vector<UnknownKey>& unknown() const noexcept { return unknown_; }
     /// Writes the header and the offset table before the transactions. Returns the start of the SSZ.
     std::uint8_t* finish() noexcept;
 
@@ -122,6 +144,7 @@ private:
         payload,
         transactions,
         withdrawals,
+        unknown,
         done
     };
     enum class FrameKey : std::uint8_t { jsonrpc, id, method, params };
@@ -158,19 +181,35 @@ private:
         }
         return false;
     }
-    bool envelope_key(std::string_view name) noexcept {
+    // Go takes a known key in any letter case, so such a key is not unknown.
+    bool unknown_key(std::string_view name) {
+        const std::string_view quoted{name.data() - 1, name.size() + 2};
+        const auto matches = [quoted](std::string_view known) { return json::key_matches(quoted, known); };
+        const bool of_payload = where_ == Where::payload;
+        const bool known = of_payload ? std::ranges::any_of(payload_keys, matches, &payload::Key::name)
+                                      : matches("executionPayload") || matches(root_key.name);
+        if (known || unknown_.size() == most_unknown_keys) return false;
+        unknown_.push_back({quoted, of_payload});
+        return enter(Where::unknown);
+    }
+    bool leave_unknown_container() {
+        --unknown_depth_;
+        return Default();
+    }
+    bool envelope_key(std::string_view name) {
         payload_awaited_ = name == "executionPayload";
+        if (!payload_awaited_ && name != root_key.name) return unknown_key(name);
         auto& seen = payload_awaited_ ? payload_seen_ : draft_.root_present;
-        if (seen || !(payload_awaited_ || name == root_key.name)) return false;
+        if (seen) return false;
         seen = true;
         return true;
     }
-    bool payload_key(std::string_view name) noexcept {
+    bool payload_key(std::string_view name) {
         // Nodes send the keys in the order of the table.
         const auto at = next_key_ < payload_keys.size() && payload_keys[next_key_].name == name
                             ? payload_keys.begin() + static_cast<std::ptrdiff_t>(next_key_)
                             : std::ranges::find(payload_keys, name, &payload::Key::name);
-        if (at == payload_keys.end()) return false;
+        if (at == payload_keys.end()) return unknown_key(name);
         payload_key_ = static_cast<std::size_t>(at - payload_keys.begin());
         if (draft_.present[payload_key_]) return false;
         draft_.present.set(payload_key_);
@@ -223,6 +262,8 @@ private:
     bool payload_seen_{false};
     std::size_t payload_key_{0};
     std::size_t next_key_{0};
+    std::vector<UnknownKey> unknown_;
+    std::size_t unknown_depth_{0};
     Draft draft_;
     std::uint8_t* bodies_;  ///< the transaction offsets grow downwards from here
     std::size_t bytes_{0};
@@ -256,13 +297,22 @@ std::uint8_t* CallHandler::finish() noexcept {
     return begin;
 }
 
-// The token after the key. The scanner also rejects control characters that RapidJSON accepts in strings.
-std::optional<std::string_view> id_token(const char* key_end, std::string_view body) {
+// The scanner also rejects control characters that RapidJSON accepts in strings.
+std::optional<json::RawValue> value_after(const char* key_end, std::string_view body, std::size_t depth) {
     auto rest = body.substr(static_cast<std::size_t>(key_end - body.data()));
     rest.remove_prefix(rest.find(':') + 1);
-    const auto token = json::first_value(rest, 0);
+    const auto token = json::first_value(rest, depth);
     if (!token) return std::nullopt;
-    return token->raw;
+    return *token;
+}
+
+bool collect(const std::vector<UnknownKey>& keys, std::string_view body, UnknownKeys& out) {
+    for (const auto& [quoted, of_payload] : keys) {
+        const auto value = value_after(quoted.data() + quoted.size(), body, deepest_unknown_value);
+        if (!value || !json::first_value(quoted)) return false;
+        of_payload ? out.add_to_payload({quoted, *value}) : out.add_to_envelope({quoted, *value});
+    }
+    return true;
 }
 
 }  // namespace
@@ -280,8 +330,9 @@ std::optional<CommitCall> fast_commit_call(JsonBuffer& body, SszPool& pool) {
     rapidjson::Reader reader;
     rapidjson::InsituStringStream stream{body.data()};
     if (reader.Parse<flags>(stream, handler).IsError() || !handler.complete()) return std::nullopt;
-    const auto id = id_token(handler.id_key_end(), text);
-    if (!id) return std::nullopt;
+    const auto id = value_after(handler.id_key_end(), text, 0);
+    UnknownKeys unknown;
+    if (!id || !collect(handler.unknown(), text, unknown)) return std::nullopt;
 
     const auto* const begin = handler.finish();
     const auto* const end = buffer->bytes.get() + headroom + handler.bytes();
@@ -289,7 +340,8 @@ std::optional<CommitCall> fast_commit_call(JsonBuffer& body, SszPool& pool) {
     auto envelope =
         envelope_from_ssz(bytes.size() < small_payload ? Bytes::copy_of(bytes) : Bytes{buffer, bytes});
     CONDUCTOR_CHECK(envelope.has_value());
-    return CommitCall{*id, *std::move(envelope)};
+    std::move(unknown).attach_to(*envelope);
+    return CommitCall{id->raw, *std::move(envelope)};
 }
 
 }  // namespace conductor::payload

@@ -3,6 +3,7 @@
 
 #include "core/conductor/payload/draft.hpp"
 #include "core/conductor/payload/transcode.hpp"
+#include "core/conductor/payload/unknown_keys.hpp"
 
 namespace conductor::payload {
 namespace {
@@ -63,7 +64,7 @@ std::string envelope_to_json(const Envelope& envelope) {
     const auto ssz = envelope.ssz.span();
     const auto fields = fields_of(envelope);
     std::string out = R"({"parentBeaconBlockRoot":)";
-    out.reserve(2 * ssz.size() + fields.withdrawals.size() + 1024);
+    out.reserve(2 * ssz.size() + fields.withdrawals.size() + envelope.unknown_keys.size() + 1024);
     put_data(out, fields.parent_beacon_block_root);
     out += R"(,"executionPayload":{)";
     for (const auto& which : payload_keys) {
@@ -85,7 +86,9 @@ std::string envelope_to_json(const Envelope& envelope) {
                 break;
         }
     }
-    out += "}}";
+    const auto unknown = unknown_members(envelope);
+    for (const auto members : {unknown.of_payload, unknown.of_envelope})
+        out.append(members.empty() ? "" : ",").append(members).append("}");
     return out;
 }
 

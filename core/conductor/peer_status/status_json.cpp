@@ -65,6 +65,7 @@ json::Object status_object(const ServerId& id, const Status& status) {
     if (status.builder != Tristate::unknown) object.add("builder", nullable(status.builder));
     if (status.left) object.add("left", nullable(status.left));
     if (status.first_left) object.add("firstLeft", nullable(status.first_left));
+    if (status.abandoned) object.add("abandoned", true);
     if (status.follows_reorganisations) object.add("followsReorganisations", true);
     if (status.receives_blocks) object.add("receivesBlocks", true);
     if (status.drops_head) object.add("dropsHead", true);
@@ -99,6 +100,7 @@ std::string status_json(const Status& status) {
     if (status.node_seen) out.add("nodeSeenMs", nullable(status.node_seen));
     if (status.relapse_wait) out.add("relapseWaitMs", nullable(status.relapse_wait));
     if (!status.rpc_address.empty()) out.add("rpcAddress", status.rpc_address);
+    if (status.genesis) out.add("genesis", nullable(status.genesis));
     if (status.founding) out.add("founding", true);
     if (status.override_since_ms != 0) out.add("overrideSinceMs", status.override_since_ms);
     if (!status.seen_overrides.empty()) out.raw("seenOverrides", seen_overrides_json(status.seen_overrides));
@@ -174,6 +176,7 @@ std::optional<Status> read_status(std::string_view text) {
     status.overridden = flag("overridden");
     status.active = flag("active");
     status.ready = flag("ready");
+    status.genesis = field("genesis", read_head);
     status.head = field("head", read_head);
     status.override_since_ms = object["overrideSinceMs"].u64().value_or(0);
     status.seen_overrides = read_seen_overrides(object["seenOverrides"].raw());
@@ -183,6 +186,7 @@ std::optional<Status> read_status(std::string_view text) {
     status.unstored = flag("unstored");
     status.left = field("left", read_head);
     status.first_left = field("firstLeft", read_head);
+    status.abandoned = flag("abandoned") == Tristate::yes;
     status.follows_reorganisations = flag("followsReorganisations") == Tristate::yes;
     status.receives_blocks = flag("receivesBlocks") == Tristate::yes;
     status.drops_head = flag("dropsHead") == Tristate::yes;

@@ -48,6 +48,7 @@ Report report_of(const Facts& facts) {
         out.branch = facts.forked == Tristate::yes ? Branch::forked : Branch::on_chain;
     out.offers_rival = facts.offers_rival == Tristate::yes;
     out.left = facts.departed;
+    out.abandoned = facts.abandoned;
     out.follows_reorganisations = facts.follows_reorganisations;
     out.receives_blocks = facts.receives_blocks;
     out.continues = to_text(facts.continuation);

@@ -93,6 +93,25 @@ json::Array faults_json(const std::vector<PluginFault>& faults) {
     return out;
 }
 
+json::Array missing_json(const std::vector<MissingPlugin>& plugins) {
+    json::Array out;
+    for (const auto& one : plugins)
+        out.add(json::Object{}
+                    .add("instance", one.instance)
+                    .add("error", one.error)
+                    .add("runs", one.runs)
+                    .add("needed", one.needed));
+    return out;
+}
+
+std::vector<MissingPlugin> read_missing(const json::View& plugins) {
+    std::vector<MissingPlugin> out;
+    for (const auto& one : plugins.elements())
+        out.push_back({string_at(one, "instance"), string_at(one, "error"), one["runs"].boolean() == true,
+                       one["needed"].boolean() == true});
+    return out;
+}
+
 std::vector<PluginFault> read_faults(const json::View& faults) {
     std::vector<PluginFault> out;
     for (const auto& fault : faults.elements())
@@ -228,6 +247,7 @@ std::string to_json(const Report& report) {
         .add("notReady", report.not_ready)
         .add("addressMoved", report.address_moved)
         .add("awaitedPeers", report.awaited_peers)
+        .add("displaced", report.displaced)
         .add("health", report.health)
         .add("healthReason", report.health_reason)
         .add("paused", report.paused)
@@ -247,6 +267,7 @@ std::string to_json(const Report& report) {
         .add("offersRival", report.offers_rival)
         .add("nodeObstacle", report.node_obstacle)
         .add("left", report.left)
+        .add("abandoned", report.abandoned)
         .add("followsReorganisations", report.follows_reorganisations)
         .add("receivesBlocks", report.receives_blocks)
         .add("stranded", report.stranded)
@@ -277,6 +298,11 @@ std::string to_json(const Report& report) {
         .raw("observers", observers_json(report.observers))
         .add("relapseWaitMs", report.relapse_wait_ms)
         .add("loopbackPeers", report.loopback_peers)
+        .add("unknownKeys", report.unknown_keys)
+        .add("keepsUnknownKeys", report.keeps_unknown_keys)
+        .add("unknownLayout", report.unknown_layout)
+        .add("wrongHash", report.wrong_hash)
+        .add("missingPlugins", missing_json(report.missing_plugins))
         .text();
 }
 
@@ -304,6 +330,7 @@ std::optional<Report> read_report(std::string_view text) {
     report.refused_leader = string_at(in, "refusedLeader");
     report.vote_held = in["voteHeld"].boolean().value_or(false);
     report.not_ready = string_at(in, "notReady");
+    report.displaced = in["displaced"].boolean().value_or(false);
     for (const auto& id : in["awaitedPeers"].elements())
         report.awaited_peers.push_back(id.string().value_or(""));
     report.health = string_at(in, "health");
@@ -331,6 +358,7 @@ std::optional<Report> read_report(std::string_view text) {
     report.offers_rival = in["offersRival"].boolean().value_or(false);
     report.node_obstacle = string_at(in, "nodeObstacle");
     report.left = in["left"].boolean().value_or(false);
+    report.abandoned = in["abandoned"].boolean().value_or(false);
     report.follows_reorganisations = in["followsReorganisations"].boolean().value_or(false);
     report.receives_blocks = in["receivesBlocks"].boolean().value_or(false);
     report.stranded = in["stranded"].boolean().value_or(false);
@@ -354,6 +382,10 @@ std::optional<Report> read_report(std::string_view text) {
     report.unknown_peers = strings_at(in, "unknownPeers");
     report.relapse_wait_ms = in["relapseWaitMs"].i64();
     report.loopback_peers = strings_at(in, "loopbackPeers");
+    report.unknown_keys = strings_at(in, "unknownKeys");
+    report.keeps_unknown_keys = in["keepsUnknownKeys"].boolean();
+    report.unknown_layout = string_at(in, "unknownLayout");
+    report.wrong_hash = string_at(in, "wrongHash");
     report.tls_mode = string_at(in, "tlsMode");
     report.certificate_left_ms = in["certificateLeftMs"].i64();
     report.certificate_hosts = strings_at(in, "certificateHosts");
@@ -362,6 +394,7 @@ std::optional<Report> read_report(std::string_view text) {
     report.restart_pending = strings_at(in, "restartPending");
     report.checks = read_checks(in["checks"]);
     report.plugin_faults = read_faults(in["pluginFaults"]);
+    report.missing_plugins = read_missing(in["missingPlugins"]);
     report.observers = read_observers(in["observers"].raw());
     return report;
 }

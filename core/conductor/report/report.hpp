@@ -88,6 +88,15 @@ struct PluginFault {
     friend bool operator==(const PluginFault&, const PluginFault&) = default;
 };
 
+/// An instance whose library a start would not find, or would not accept.
+struct MissingPlugin {
+    std::string instance{};
+    std::string error{};
+    bool runs{false};    ///< the member has loaded it earlier
+    bool needed{false};  ///< the member cannot start without it
+    friend bool operator==(const MissingPlugin&, const MissingPlugin&) = default;
+};
+
 /// A problem of `status`, as observers are told of it.
 struct ToldProblem {
     std::string key{};  ///< stays while the text changes
@@ -130,11 +139,13 @@ struct Report {
     bool address_moved{false};     ///< it is not ready because the cluster lists it under another address
     /// It is the only voter in its own data, and does not lead until these conductors of `peers.rpc` respond.
     std::vector<std::string> awaited_peers{};
+    bool displaced{false};  ///< it has founded a cluster, and an earlier one of its chain has called it
 
     std::string health{};         ///< healthy, degraded, stalled or unhealthy, by its checks alone
     std::string health_reason{};  ///< the failing checks, each with its reason
     std::vector<CheckState> checks{};
     std::vector<PluginFault> plugin_faults{};
+    std::vector<MissingPlugin> missing_plugins{};
     std::vector<ObserverState> observers{};
     bool paused{false};
     std::optional<Pause> pause{};
@@ -159,6 +170,7 @@ struct Report {
     /// Its node has left the replicated head, because the chain's protocol has dropped that block. `branch` is
     /// then `forked`, and `head` is the block on which the node would build, which may be an ancestor.
     bool left{false};
+    bool abandoned{false};                ///< its node is on a branch that a reset has given up
     bool follows_reorganisations{false};  ///< its driver can give the evidence that an automatic reset needs
     /// Within the last 5 s, its stopped node has got a block that is neither stored nor derived.
     bool receives_blocks{false};
@@ -170,6 +182,12 @@ struct Report {
     std::optional<std::int64_t> stored_head_age_ms{};
     std::optional<std::int64_t> watched_ms{};     ///< for how long it has been watching the heads
     std::optional<std::int64_t> block_time_ms{};  ///< by the timestamps of the latest blocks
+
+    std::vector<std::string> unknown_keys{};  ///< of the replicated head, as far as it has them in memory
+    /// It could give such keys of that block to its node. Versions up to 0.5 do not tell, and drop them.
+    std::optional<bool> keeps_unknown_keys{};
+    std::string unknown_layout{};  ///< why it could not decode a payload; no block was stored since
+    std::string wrong_hash{};      ///< of the last payload that it has checked, although all keys are known
 
     // What its rank consists of, apart from `health`; as in `conductor_peerStatus`.
     std::string continues{};  ///< ready, behind or cannot

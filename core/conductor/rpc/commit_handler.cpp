@@ -25,13 +25,18 @@ RpcError rpc_error(const payload::CommitRefusal& refusal) {
 
 }  // namespace
 
-CommitHandler::CommitHandler(control::Committer& committer, RpcObserver& observer, CommitRules rules)
-    : committer_{committer}, observer_{observer}, rules_{rules} {}
+CommitHandler::CommitHandler(control::Committer& committer, RpcObserver& observer, CommitRules rules,
+                             Refused refused)
+    : committer_{committer}, observer_{observer}, rules_{rules}, refused_{std::move(refused)} {}
 
 asio::awaitable<Answer> CommitHandler::commit(payload::Envelope envelope, CommitVia via) {
     if (rules_.refuse_bad_hash) {
-        const auto checked = payload::check_block_hash(envelope);
-        if (!checked) co_return invalid_argument(0, checked.error().text);
+        const auto checked = payload::judge_block_hash(envelope);
+        if (!checked) {
+            refused_(PayloadFault::wrong_hash,
+                     "block " + std::to_string(envelope.number.value()) + ": " + checked.error().text);
+            co_return invalid_argument(0, checked.error().text);
+        }
     }
     const auto started = now();
     CommitRecord record{via, envelope.number, envelope.hash, {}, envelope.ssz.size(), {}};
@@ -74,7 +79,10 @@ asio::awaitable<Answer> CommitHandler::commit_json(Params params) {
 
 asio::awaitable<Answer> CommitHandler::commit_ssz(Bytes ssz) {
     auto envelope = payload::envelope_from_ssz(std::move(ssz));
-    if (!envelope) co_return application_error("invalid ssz payload: " + envelope.error().text);
+    if (!envelope) {
+        refused_(PayloadFault::unknown_layout, "a binary commit: " + envelope.error().precise);
+        co_return application_error("invalid ssz payload: " + envelope.error().text);
+    }
     observer_.payload_transcoded(Duration{});
     co_return co_await commit(std::move(*envelope), CommitVia::binary);
 }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
+#include <functional>
 #include <optional>
 #include <string>
 
@@ -21,10 +22,16 @@ struct CommitRules {
     bool refuse_bad_hash{false};  ///< `commit.check-hash` is `sync`; costs milliseconds per megabyte
 };
 
+/// A node whose commits are refused for one of these reasons cannot produce.
+enum class PayloadFault : std::uint8_t { unknown_layout, wrong_hash };
+
 class CommitHandler {
 public:
+    using Refused = std::function<void(PayloadFault fault, const std::string& why)>;
     /// `committer` and `observer` outlive the handler.
-    CommitHandler(control::Committer& committer, RpcObserver& observer, CommitRules rules);
+    CommitHandler(
+        control::Committer& committer, RpcObserver& observer, CommitRules rules,
+        Refused refused = [](PayloadFault, const std::string&) {});
 
     /// Stores the envelope on a quorum and returns `null`. The caller sets the timeout; a commit that timed out
     /// may still succeed. Fails with `failed to apply payload envelope…`, or with −32602 for a wrong block
@@ -41,6 +48,7 @@ private:
     control::Committer& committer_;
     RpcObserver& observer_;
     CommitRules rules_;
+    Refused refused_;
 };
 
 }  // namespace conductor::rpc

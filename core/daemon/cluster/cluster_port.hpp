@@ -10,7 +10,7 @@
 #include "core/conductor/control/loop_interfaces.hpp"
 #include "core/conductor/peer_status/table.hpp"
 #include "core/daemon/node/fetched_payload.hpp"
-#include "core/plugin/leader_transfer.hpp"
+#include "core/plugin/kinds/leader_transfer.hpp"
 
 namespace conductor::daemon {
 

@@ -24,17 +24,24 @@ void HashCheck::commit(payload::Envelope envelope, control::CommitDone done) {
     ++in_flight_;
     auto answered = [this, envelope, done = std::move(done)](Result<void, control::CommitError> result) {
         done(std::move(result));
+        last_answer_ = now();
+        --in_flight_;
+        const std::lock_guard lock{mutex_};
         enqueue(envelope);
     };
     next_.commit(std::move(envelope), std::move(answered));
 }
 
-void HashCheck::enqueue(const payload::Envelope& envelope) {
-    last_answer_ = now();
-    --in_flight_;
+void HashCheck::check_stored(const payload::Envelope& envelope) {
     const std::lock_guard lock{mutex_};
+    if (in_flight_ == 0 && envelope.hash != last_queued_) enqueue(envelope);
+}
+
+// The caller holds the mutex.
+void HashCheck::enqueue(const payload::Envelope& envelope) {
+    last_queued_ = envelope.hash;
     if (queue_.size() >= queue_limit) {
-        ++stats_.skipped;
+        ++stats_.not_checked;
         return;
     }
     queue_.push_back(envelope);
@@ -60,27 +67,31 @@ void HashCheck::work() {
     while (true) {
         changed_.wait(lock, [&] { return stopping_ || !queue_.empty(); });
         if (stopping_) return;
-        const auto envelope = std::move(queue_.front());
+        auto envelope = std::move(queue_.front());
         queue_.pop_front();
         lock.unlock();
-        check(envelope);
+        check(std::exchange(envelope, {}));  // its memory is freed without the lock
         lock.lock();
     }
 }
 
 void HashCheck::check(const payload::Envelope& envelope) {
-    const auto checked = payload::check_block_hash(envelope, [this] { wait_for_quiet(); });
+    const auto checked = payload::judge_block_hash(envelope, [this] { wait_for_quiet(); });
+    auto error =
+        checked ? "" : "block " + std::to_string(envelope.number.value()) + ": " + checked.error().text;
     {
         const std::lock_guard lock{mutex_};
-        ++stats_.checked;
+        stats_.error.swap(error);
         if (!checked) ++stats_.wrong;
+        if (checked) ++(*checked == payload::HashIs::right ? stats_.right : stats_.not_checked);
     }
     if (checked) return;
     ++unlogged_;
     if (!log_limiter_.due(now())) return;
-    logging::error(
-        "committed payload has a bad block hash",
-        {{"number", envelope.number}, {"err", checked.error().text}, {"times", std::exchange(unlogged_, 0)}});
+    logging::error("committed payload has a bad block hash", {{"number", envelope.number},
+                                                              {"err", checked.error().text},
+                                                              {"times", std::exchange(unlogged_, 0)},
+                                                              {"event", "wrong_hash"}});
 }
 
 }  // namespace conductor::daemon

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <deque>
 #include <mutex>
+#include <string>
 #include <thread>
 
 #include "core/conductor/control/interfaces.hpp"
@@ -19,9 +20,10 @@ namespace conductor::daemon {
 class HashCheck final : public control::Committer {
 public:
     struct Stats {
-        std::uint64_t checked{0};
+        std::uint64_t right{0};
+        std::uint64_t not_checked{0};  ///< with unknown keys, or skipped
         std::uint64_t wrong{0};
-        std::uint64_t skipped{0};
+        std::string error;  ///< of the last payload that was hashed
     };
 
     /// Forwards every commit to `next`, which must answer all of them before this object is destroyed.
@@ -29,6 +31,8 @@ public:
     ~HashCheck() override;
 
     void commit(payload::Envelope envelope, control::CommitDone done) override;
+    /// For a payload that another member has stored. Does nothing if it was the last one to be checked.
+    void check_stored(const payload::Envelope& envelope);
     [[nodiscard]] Stats stats() const;
 
 private:
@@ -42,10 +46,11 @@ private:
     void check(const payload::Envelope& envelope);
 
     control::Committer& next_;
-    mutable std::mutex mutex_;  // guards queue_ and stats_; never held while hashing
+    mutable std::mutex mutex_;  // guards the next four members; never held while hashing
     std::condition_variable changed_;
     std::deque<payload::Envelope> queue_;
     Stats stats_;
+    BlockHash last_queued_;
     std::atomic<std::size_t> in_flight_{0};
     std::atomic<Instant> last_answer_{Instant{}};
     std::atomic<bool> stopping_{false};

@@ -5,6 +5,7 @@
 #include <boost/asio/post.hpp>
 
 #include "core/conductor/config/load.hpp"
+#include "core/conductor/peer_status/status_json.hpp"
 #include "core/lib/base/go_text.hpp"
 #include "core/lib/base/masked_url.hpp"
 #include "core/lib/http/endpoint.hpp"
@@ -92,6 +93,13 @@ void PeerWatch::ask_host_of(const consensus::Sender& candidate, Answered done) {
             if (!report->empty()) return done({{candidate.id, peer_status::MembershipAnswer::listed}});
             if (links_ != nullptr) queries_.ask_host_of(candidate, done);
         });
+}
+
+void PeerWatch::ask_stranger(const consensus::Sender& server, Reported done) {
+    if (links_ == nullptr) return;
+    links_->ask_stranger(server, [done = std::move(done)](const Result<std::string, ErrorText>& report) {
+        done(report ? peer_status::read_status(*report) : std::nullopt);
+    });
 }
 
 std::string PeerWatch::rpc_url(const ServerId& id) const {

@@ -38,6 +38,7 @@ public:
     void ask(member::MembershipPorts::Purpose purpose, Answered done) override {
         queries_.ask(purpose, std::move(done));
     }
+    void ask_stranger(const consensus::Sender& server, Reported done) override;
     void ask_host_of(const consensus::Sender& candidate, Answered done) override;
 
     [[nodiscard]] MembershipQueries& queries() { return queries_; }

@@ -20,8 +20,11 @@ ControlRuntime::ControlRuntime(const config::Settings& settings, Dependencies de
     peers_.fill(member_.table(), [this] { member_.peers_polled(); });
     if (auto* strategy = deps_.plugins.transfer())
         cluster_port_.set_strategy(*strategy, [this] { return member_.peers(); });
-    deps_.plugins.on_checks_changed(
-        [this] { member_.replace_checks(deps_.plugins.plans(), deps_.plugins.checks()); });
+    member_.set_stall_limit(stall_limit(deps_.plugins.plan()));
+    deps_.plugins.on_checks_changed([this] {
+        member_.set_stall_limit(stall_limit(deps_.plugins.plan()));
+        member_.replace_checks(deps_.plugins.plans(), deps_.plugins.checks());
+    });
 }
 
 std::unique_ptr<NodePort> ControlRuntime::make_node_port() {
@@ -31,8 +34,11 @@ std::unique_ptr<NodePort> ControlRuntime::make_node_port() {
         if (raft_node_ == nullptr) return done(ErrorText{"the log is not open yet"});
         raft_node_->payload_json(number, std::move(done));
     };
-    return std::make_unique<NodePort>(
-        NodePort::Dependencies{clock_, *driver, fetched_payload_, stored_payload, deps_.worker});
+    const auto replicated_head = [this] {
+        return raft_node_ != nullptr ? raft_node_->head().head() : std::nullopt;
+    };
+    return std::make_unique<NodePort>(NodePort::Dependencies{clock_, *driver, fetched_payload_, stored_payload,
+                                                             deps_.worker, replicated_head});
 }
 
 void ControlRuntime::read_stored(BlockNumber number, bool with_envelope,
@@ -105,6 +111,7 @@ void ControlRuntime::open(chain_log::ChainLog& raft_node, raft_node::IdentityGua
         clock_.post([this, number, with_envelope, done] { read_stored(number, with_envelope, done); });
     });
     raft_.open(raft_node, &identity);
+    identity.report_leaders([this](const consensus::Sender& leader) { member_.leader_called(leader); });
     cluster_admin_.open(raft_node);
     deps_.plugins.set_role(CONDUCTOR_FOLLOWER);
     member_.open();
@@ -131,7 +138,7 @@ void ControlRuntime::probe_node(std::function<void(std::string)> done) {
         },
         [this, done = std::move(done)](const NodeProbe::Outcome& outcome) {
             if (!outcome.error.empty()) return done("failed to initialize sequencer control: " + outcome.error);
-            if (outcome.method_missing)
+            if (outcome.method_missing && opstack::drives_op_node(settings_))
                 logging::warn(
                     "Warning: conductorEnabled method not found, please upgrade your op-node to the latest "
                     "version, continuing...");

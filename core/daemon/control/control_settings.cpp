@@ -10,6 +10,21 @@ namespace conductor::daemon {
 
 using namespace std::chrono_literals;
 
+namespace {
+
+// A longer stop timeout is how an operator or a profile says that the node must finish its block. Under
+// `compat=go` it only restores op-conductor's wait.
+void set_stop_rules(control::PolicySettings& out, const config::Settings& settings) {
+    constexpr std::string_view option = "control.stop-soft-timeout";
+    const bool kona = opstack::drives_kona(settings);
+    if (!kona && !settings.values.given(option)) return;
+    const Duration timeout = settings.values.given(option) ? settings.values.duration(option) : 10s;
+    out.refusal_harms = kona || (timeout > out.stop_soft_timeout && !settings.compat_go);
+    out.stop_soft_timeout = out.overdue_stop_wait = timeout;
+}
+
+}  // namespace
+
 control::PolicySettings policy_settings(const config::Settings& settings, std::uint64_t seed,
                                         const opstack::ChainFacts& chain) {
     control::PolicySettings out;
@@ -28,6 +43,9 @@ control::PolicySettings policy_settings(const config::Settings& settings, std::u
     out.recovery_grace = or_auto("control.recovery-grace", std::max<Duration>(30s, lag_limit));
     out.succession.settle = std::max<Duration>(3 * settings.health.interval,
                                                settings.health.interval + 2 * settings.peers.poll_interval);
+    // After a handover or a pause the head is old already, and a turn of 5 s would discard the next heavy block
+    // too. op-node allows itself 10 s for a seal.
+    if (!settings.compat_go && values.duration("control.block-timeout") == 0s) out.turn = 10s;
     // However fast the chain is, a sequencer that has stood still needs seconds for its first block.
     if (const auto fact = chain.find("block_time_s"); fact != chain.end())
         out.turn = std::max<Duration>(out.turn, config::block_time_of(fact->second).value_or(0s) * 5 / 2);
@@ -35,9 +53,9 @@ control::PolicySettings policy_settings(const config::Settings& settings, std::u
     out.priority = values.count("priority");
     out.builder = opstack::checks_builder(settings);
     out.strategy_binds = settings.plugins.transfer.has_value();
-    out.stop_before_transfer = opstack::drives_kona(settings);
     out.depth = values.count("unsafe-repair-depth");
     out.depth_by_block_time = !values.given("unsafe-repair-depth") && !settings.compat_go;
+    out.start.names_op_node = opstack::drives_op_node(settings);
     // op-conductor repairs only a gap of one block. A greater depth enables our repairs under compat=go too.
     out.start.posts_gaps = out.depth > 1;
     out.start.repairs = out.start.repairs || out.start.posts_gaps;
@@ -51,7 +69,7 @@ control::PolicySettings policy_settings(const config::Settings& settings, std::u
     out.block_timeout = values.duration("control.block-timeout");
     out.transfer_at_shutdown = values.flag("shutdown.transfer-leadership");
     out.warn_active_sequencer = values.flag("control.warn-active-sequencer");
-    out.stop_soft_timeout = values.duration("control.stop-soft-timeout");
+    set_stop_rules(out, settings);
     out.node_limit = settings.node.timeout;
     out.confirm_limit = values.duration("raft.apply-timeout");
     out.transfer_limit = settings.raft.transfer_timeout;
@@ -74,7 +92,8 @@ member::MembershipSettings membership_settings(const config::Settings& settings)
             settings.raft.join == config::Join::fresh,
             std::ranges::any_of(settings.peers.rpc, is_another),
             settings.peers.poll_interval,
-            settings.compat_go};
+            settings.compat_go,
+            settings.values.duration("raft.heartbeat-timeout")};
 }
 
 member::Settings member_settings(const config::Settings& settings, std::string version, std::uint64_t seed,

@@ -6,7 +6,7 @@
 #include <thread>
 #include <utility>
 
-#include "core/plugin/timer_thread.hpp"
+#include "core/plugin/common/timer_thread.hpp"
 
 namespace conductor::daemon {
 

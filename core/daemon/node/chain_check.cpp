@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/conductor/config/derived_limits.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/lib/runtime/deadline.hpp"
 #include "core/lib/runtime/logging.hpp"
@@ -23,8 +24,16 @@ constexpr auto retry_interval = std::chrono::seconds{15};
 
 opstack::ChainFacts facts_for(const config::NetworkSettings& network, opstack::ChainFacts facts) {
     if (facts.empty()) facts = opstack::facts_in_rollup_config(network.rollup_config);
-    if (!facts.empty())
-        for (const auto& [fork, time] : network.overrides) facts["forks." + fork] = std::to_string(time);
+    if (facts.empty()) return facts;
+    for (const auto& [fork, time] : network.overrides) {
+        if (config::is_known_fork(fork)) {
+            facts["forks." + fork] = std::to_string(time);
+            continue;
+        }
+        // Flag and key may have different names: Mantle's `override.arsia` sets `mantle_arsia_time`.
+        for (auto& [fact, value] : facts)
+            if (fact.starts_with("forks.") && fact.ends_with(fork)) value = std::to_string(time);
+    }
     return facts;
 }
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "core/conductor/control/loop_interfaces.hpp"
-#include "core/plugin/sequencer_driver.hpp"
+#include "core/plugin/kinds/sequencer_driver.hpp"
 
 namespace conductor::daemon {
 

@@ -5,6 +5,7 @@
 
 #include "core/conductor/payload/block_hash.hpp"
 #include "core/conductor/payload/transcode.hpp"
+#include "core/conductor/payload/unknown_keys.hpp"
 #include "core/lib/base/check.hpp"
 
 namespace conductor::daemon {
@@ -45,11 +46,19 @@ control::HeadIs head_of(const plugin::Block& block) {
     return {{block.number, block.hash}};
 }
 
-// Decodes the payload and verifies by computing its hash that it is `block`.
-Result<payload::Envelope, ErrorText> checked_payload(const std::string& json, const peer_status::Head& block) {
-    const auto envelope = payload::envelope_from_json(json, {});
+// Decodes the payload and verifies by computing its hash that it is `block`. After a hard fork that may be
+// impossible. The block's keys show such a fork, and so does a replicated head with a hash of another rule. A
+// refusal would then stop the chain, although the leader needs only the number, hash and parent to go on.
+Result<payload::Envelope, ErrorText> checked_payload(const std::string& json, const peer_status::Head& block,
+                                                     const std::optional<payload::Envelope>& replicated) {
+    auto envelope = payload::envelope_from_json(json, {});
     if (!envelope) return ErrorText{envelope.error().message};
-    if (const auto verified = payload::check_block_hash(*envelope); !verified) return verified.error();
+    if (const auto hash = payload::judge_block_hash(*envelope); !hash) {
+        if (!replicated || payload::check_block_hash(*replicated)) return hash.error();
+        envelope->unknown_keys = Bytes::copy_of(payload::untold_keys);
+    } else if (*hash == payload::HashIs::right) {
+        envelope->unknown_keys = {};  // engines show keys that are no part of a payload
+    }
     if (envelope->number != block.number || envelope->hash != block.hash)
         return ErrorText{"the node returned block " + to_hex(envelope->hash) + ", expected " +
                          to_hex(block.hash)};
@@ -60,9 +69,14 @@ bool is_query(plugin::DriverUse use) {
     return static_cast<std::size_t>(use) < plugin::query_lanes;
 }
 
-bool has_its_hash(const std::string& json) {
+// A node refuses a payload that is too large or damaged. Only its hash tells which, whatever the node's text
+// is. If the hash cannot be checked, neither is known, and the post is repeated.
+FailureKind cause_of_refusal(const std::string& json) {
     const auto envelope = payload::envelope_from_json(json, {});
-    return envelope && payload::check_block_hash(*envelope);
+    if (!envelope) return FailureKind::corrupt;
+    const auto hash = payload::judge_block_hash(*envelope);
+    if (!hash) return FailureKind::corrupt;
+    return *hash == payload::HashIs::right ? FailureKind::refused : FailureKind::remote_error;
 }
 
 }  // namespace
@@ -283,9 +297,10 @@ void NodePort::fetched(Result<std::string, plugin::CallError> json, peer_status:
         }
         ended(control::Done{});
     });
-    deps_.worker([&core = deps_.core, keep, json = std::move(*json), block] {
-        core.post([keep, payload = checked_payload(json, block)] { keep(payload); });
-    });
+    deps_.worker(
+        [&core = deps_.core, keep, json = std::move(*json), block, replicated = deps_.replicated_head()] {
+            core.post([keep, payload = checked_payload(json, block, replicated)] { keep(payload); });
+        });
 }
 
 void NodePort::post_payload(BlockNumber number) {
@@ -301,20 +316,17 @@ void NodePort::post_payload(BlockNumber number) {
     deps_.stored_payload(number, while_alive(post));
 }
 
-// A node refuses a payload that is too large or damaged. Only its hash tells which, whatever the node's text
-// is.
 void NodePort::posted(const Result<control::Done, plugin::CallError>& result,
                       std::shared_ptr<const std::string> json) {
-    if (result) return ended(*result);
+    if (result) return ended(control::Done{result->already, result->head, json->size()});
     const auto failed = failure_of(result.error());
     if (failed.kind != FailureKind::refused || current_->abandoned) return ended(failed);
     reading_ = true;
-    const auto judged = while_alive([this, failed, read = ++reads_](bool intact) {
-        if (reading_ && reads_ == read)
-            ended(control::Failed{intact ? FailureKind::refused : FailureKind::corrupt, failed.text});
+    const auto judged = while_alive([this, failed, read = ++reads_](FailureKind cause) {
+        if (reading_ && reads_ == read) ended(control::Failed{cause, failed.text});
     });
     deps_.worker([&core = deps_.core, judged, json = std::move(json)] {
-        core.post([judged, intact = has_its_hash(*json)] { judged(intact); });
+        core.post([judged, cause = cause_of_refusal(*json)] { judged(cause); });
     });
 }
 

@@ -15,7 +15,7 @@
 
 #include "core/conductor/control/loop_interfaces.hpp"
 #include "core/daemon/node/fetched_payload.hpp"
-#include "core/plugin/sequencer_driver.hpp"
+#include "core/plugin/kinds/sequencer_driver.hpp"
 
 namespace conductor::daemon {
 
@@ -34,6 +34,7 @@ public:
         std::function<void(BlockNumber, JsonDone)> stored_payload;
         /// Runs slow work, such as decoding and hashing a block, on another thread.
         std::function<void(std::function<void()>)> worker;
+        std::function<std::optional<payload::Envelope>()> replicated_head = [] { return std::nullopt; };
     };
     explicit NodePort(Dependencies deps);
 

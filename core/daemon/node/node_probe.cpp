@@ -35,10 +35,11 @@ void NodeProbe::answered(const control::Answer& answer) {
     if (const auto* enabled = std::get_if<control::ActiveIs>(&answer)) {
         if (enabled->active) return done_({});
         if (disabled_responses_ == 0)
-            logging::warn(
-                "conductor is not enabled on sequencer, waiting",
-                {{"fix", "restart op-node with OP_NODE_CONDUCTOR_ENABLED=true and OP_NODE_CONDUCTOR_RPC"},
-                 {"event", "conductor_not_enabled"}});
+            logging::warn("conductor is not enabled on sequencer, waiting",
+                          {{"fix",
+                            "restart the node with its conductor enabled, as with "
+                            "OP_NODE_CONDUCTOR_ENABLED=true and OP_NODE_CONDUCTOR_RPC"},
+                           {"event", "conductor_not_enabled"}});
         disabled_responses_ = (disabled_responses_ + 1) % attempts_per_minute;
         attempts_ = 0;
         return retry_later();

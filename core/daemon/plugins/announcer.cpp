@@ -41,6 +41,7 @@ Announcer::Announcer(Dependencies deps)
 
 void Announcer::fill(cluster_view::Report& report) const {
     report.plugin_faults = deps_.plugins.faults();
+    report.missing_plugins = deps_.plugins.missing();
     for (const auto& [name, feed] : feeds_) report.observers.push_back(feed->state());
 }
 
@@ -121,6 +122,7 @@ void Announcer::renew_feeds() {
 void Announcer::note_faults() {
     metrics::Gauges::Values failing;
     for (const auto& row : deps_.plugins.rows()) failing[{{"plugin", row.instance}}] = false;
+    for (const auto& missing : deps_.plugins.missing()) failing[{{"plugin", missing.instance}}] = true;
     const auto known = std::exchange(crashed_, {});
     for (const auto& fault : deps_.plugins.faults()) {
         failing[{{"plugin", fault.instance}}] = true;

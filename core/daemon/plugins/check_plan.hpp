@@ -3,7 +3,7 @@
 
 #include "core/conductor/config/settings.hpp"
 #include "core/conductor/control/health_scheduler.hpp"
-#include "core/plugin/registry.hpp"
+#include "core/plugin/loading/registry.hpp"
 
 namespace conductor::daemon {
 

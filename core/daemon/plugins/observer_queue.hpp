@@ -11,7 +11,7 @@
 
 #include "core/conductor/metrics/metrics.hpp"
 #include "core/conductor/report/report.hpp"
-#include "core/plugin/observer.hpp"
+#include "core/plugin/kinds/observer.hpp"
 
 namespace conductor::daemon {
 

@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "core/lib/runtime/log_format.hpp"
-#include "core/plugin/ports.hpp"
+#include "core/plugin/services/ports.hpp"
 
 namespace conductor::daemon {
 

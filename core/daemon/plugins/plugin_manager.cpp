@@ -11,8 +11,8 @@
 
 #include "core/daemon/plugins/plugin_log.hpp"
 #include "core/lib/runtime/logging.hpp"
-#include "core/plugin/crash.hpp"
-#include "core/plugin/process_guard.hpp"
+#include "core/plugin/process/crash.hpp"
+#include "core/plugin/process/process_guard.hpp"
 
 namespace conductor::daemon {
 
@@ -83,6 +83,7 @@ Result<std::unique_ptr<PluginManager>, Problems> PluginManager::load(boost::asio
         if (resolved.request.kind == CONDUCTOR_LEADER_TRANSFER) manager->transfer_.emplace(instance);
     }
     manager->plan_ = std::move(*plan);
+    if (purpose == Purpose::start) manager->library_watch_.emplace();
     manager->note_libraries();
     return manager;
 }
@@ -133,6 +134,7 @@ void PluginManager::note_libraries() {
     std::set<std::string> files;
     for (const auto& slot : slots_) files.insert(slot.resolved.loaded.library->path.string());
     libraries_->set(std::move(files));
+    if (library_watch_) library_watch_->follow(plan());
 }
 
 std::unique_ptr<plugin::Instance> PluginManager::make(const ResolvedPlugin& resolved, Purpose purpose) const {
@@ -269,6 +271,12 @@ std::vector<cluster_view::PluginFault> PluginManager::faults() const {
     // A strategy that has crashed the daemon has no instance.
     for (const auto& [name, id] : plan_.left_out)
         out.push_back({name, id, true, "it has crashed the daemon twice, and is left out until a restart"});
+    return out;
+}
+
+std::vector<cluster_view::MissingPlugin> PluginManager::missing() const {
+    auto out = library_watch_ ? library_watch_->missing() : std::vector<cluster_view::MissingPlugin>{};
+    for (const auto& [name, why] : plan_.missing) out.push_back({name, why});
     return out;
 }
 

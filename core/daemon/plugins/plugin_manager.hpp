@@ -15,13 +15,14 @@
 #include "core/conductor/control/reload.hpp"
 #include "core/conductor/control/status_provider.hpp"
 #include "core/conductor/metrics/metrics.hpp"
+#include "core/daemon/plugins/library_watch.hpp"
 #include "core/daemon/plugins/observer_queue.hpp"
 #include "core/daemon/plugins/plugin_plan.hpp"
 #include "core/daemon/plugins/plugin_rebuild.hpp"
 #include "core/lib/base/live.hpp"
 #include "core/opstack/bindings/node_gauges.hpp"
-#include "core/plugin/blocking_http.hpp"
-#include "core/plugin/leader_transfer.hpp"
+#include "core/plugin/kinds/leader_transfer.hpp"
+#include "core/plugin/services/blocking_http.hpp"
 
 namespace conductor::daemon {
 
@@ -65,6 +66,7 @@ public:
     [[nodiscard]] plugin::Instance* driver() { return driver_; }
     [[nodiscard]] plugin::LeaderTransfer* transfer() { return transfer_ ? &*transfer_ : nullptr; }
     [[nodiscard]] std::vector<cluster_view::PluginFault> faults() const;
+    [[nodiscard]] std::vector<cluster_view::MissingPlugin> missing() const;
     /// The files of the running libraries. Any thread may read the result.
     [[nodiscard]] std::shared_ptr<const Live<std::set<std::string>>> libraries() const { return libraries_; }
     [[nodiscard]] std::vector<control::PluginRow> rows() const;
@@ -122,6 +124,7 @@ private:
     std::function<void()> checks_changed_{[] {}};
     boost::asio::steady_timer close_timer_{core_};
     std::shared_ptr<Live<std::set<std::string>>> libraries_{std::make_shared<Live<std::set<std::string>>>()};
+    std::optional<LibraryWatch> library_watch_;  ///< only in a daemon that starts
     bool closing_{false};
 };
 

@@ -63,6 +63,7 @@ void PluginManager::commit(const std::shared_ptr<Reload>& reload) {
 
     plan_.endpoint_tables = updated.endpoint_tables;
     plan_.values = updated.values;
+    plan_.missing = updated.missing;
     Slots removed;
     for (auto next = slots_.begin(); next != slots_.end();) {
         const auto slot = next++;

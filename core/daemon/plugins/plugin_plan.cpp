@@ -8,19 +8,14 @@
 
 #include "core/daemon/plugins/check_plan.hpp"
 #include "core/daemon/plugins/plugin_log.hpp"
+#include "core/lib/base/text.hpp"
 #include "core/lib/runtime/logging.hpp"
 #include "core/plugin/isolation/isolated_library.hpp"
-#include "core/plugin/withheld_variables.hpp"
+#include "core/plugin/process/withheld_variables.hpp"
 
 namespace conductor::daemon {
 
 namespace {
-
-plugin::LibraryRequest lookup_of(const opstack::PluginRequest& request) {
-    const auto& wanted = request.instance;
-    return {wanted.plugin, request.kind, request.subject, wanted.plugin_place,
-            wanted.sha256.value_or(std::string{})};
-}
 
 using plugin::is_ours;
 
@@ -54,6 +49,7 @@ public:
         for (const auto& [name, endpoint] : opstack::endpoints_of_flags(settings_))
             out_.fixed_endpoints.insert(name);
         for (const auto& [name, endpoint] : out_.endpoints) endpoints_.push_back(name);
+        std::erase_if(out_.endpoints, [](const auto& named) { return named.second.url.empty(); });
         for (const auto& table : settings_.plugins.endpoints) out_.endpoint_tables.insert(table.name);
         out_.values = settings_.values;
         if (context_.running == nullptr) prepare_start(*requests);
@@ -84,7 +80,7 @@ private:
             return notes ? add_isolated(request, {copy, *notes}, true) : add_loaded(request, *earlier);
         }
         const auto found = registry_.find(lookup_of(request));
-        if (!found) return problems_.push_back(found.error().text);
+        if (!found) return not_found(request, found.error().text);
         const bool ours = is_ours(found->bundled, id);
         if (ours && !starts_programs(id)) return add_to_daemon(request, *found);
         const bool banned = has_crashed_daemon(*found);
@@ -103,6 +99,17 @@ private:
         }
         // A new driver or strategy waits for a restart. Its process only describes it, and ends with this plan.
         add_isolated(request, *checked, ours);
+    }
+
+    // A reload still refuses a new mistake, because its operator sees that at once.
+    void not_found(const opstack::PluginRequest& request, const std::string& why) {
+        const auto& name = request.instance.name;
+        if (request.if_installed && !registry_.has(request.instance.plugin)) return;
+        const bool tolerated =
+            context_.patient || (context_.running && context_.running->missing.contains(name));
+        if (!tolerated || !is_dispensable(request)) return problems_.push_back(why);
+        logging::error("plugin left out", {{"err", why}, {"event", "plugin_left_out"}});
+        out_.missing.emplace(name, why);
     }
 
     void add_to_daemon(const opstack::PluginRequest& request, const plugin::Installed& found) {
@@ -179,9 +186,14 @@ private:
             logging::warn(
                 "a library is loaded from its file, so replace it with install and not with cp",
                 {{"path", copy.original.string()}, {"err", copy.not_copied}, {"event", "plugin_not_copied"}});
-        for (const auto& name : endpoints_)
-            if (request.fixed && options->names_endpoint(*loaded.descriptor, name))
-                out_.fixed_endpoints.insert(name);
+        for (const auto& name : endpoints_) {
+            if (!options->names_endpoint(*loaded.descriptor, name)) continue;
+            if (request.fixed) out_.fixed_endpoints.insert(name);
+            if (!out_.endpoints.contains(name))
+                problems_.push_back(text::concat(
+                    plugin::to_prefix(request.instance.place), request.subject, " uses the endpoint ", name,
+                    ", so flag ", name == "node" ? "node.rpc" : "execution.rpc", " is required"));
+        }
         out_.plugins.push_back({request, loaded, std::move(*options),
                                 plan_of(request.instance, loaded, settings_.values), file_changed});
     }
@@ -265,6 +277,12 @@ void add_changed_profiles(const PluginPlan& one, const PluginPlan& other, std::s
 
 }  // namespace
 
+plugin::LibraryRequest lookup_of(const opstack::PluginRequest& request) {
+    const auto& wanted = request.instance;
+    return {wanted.plugin, request.kind, request.subject, wanted.plugin_place,
+            wanted.sha256.value_or(std::string{})};
+}
+
 const ResolvedPlugin* PluginPlan::find(const ResolvedPlugin& other) const {
     for (const auto& resolved : plugins)
         if (resolved.request.kind == other.request.kind && resolved.name() == other.name()) return &resolved;
@@ -279,6 +297,13 @@ Result<PluginPlan, Problems> resolve_plugins(const config::Settings& settings, c
 
 std::filesystem::path crash_marks_file(const config::Settings& settings) {
     return std::filesystem::path{settings.raft.storage_dir} / "plugin-crashes";
+}
+
+Duration stall_limit(const PluginPlan& plan) {
+    const bool watched = std::ranges::any_of(plan.plugins, [](const ResolvedPlugin& resolved) {
+        return is_gate(resolved.request) && resolved.request.instance.plugin == opstack::sync_id;
+    });
+    return watched ? Duration::zero() : plan.values.duration("healthcheck.unsafe-interval");
 }
 
 Difference difference_of(const ResolvedPlugin& previous, const ResolvedPlugin& updated) {

@@ -10,8 +10,8 @@
 #include "core/conductor/config/settings.hpp"
 #include "core/conductor/control/health_scheduler.hpp"
 #include "core/opstack/bindings/plugin_requests.hpp"
-#include "core/plugin/crash.hpp"
-#include "core/plugin/registry.hpp"
+#include "core/plugin/loading/registry.hpp"
+#include "core/plugin/process/crash.hpp"
 
 namespace conductor::daemon {
 
@@ -20,6 +20,14 @@ using opstack::Problems;
 [[nodiscard]] inline bool is_advice(const opstack::PluginRequest& request) {
     return request.kind == CONDUCTOR_HEALTH_CHECK && request.instance.role == "advice";
 }
+
+/// The chain does not depend on advice or on an observer, so its library must not decide whether a member
+/// starts.
+[[nodiscard]] inline bool is_dispensable(const opstack::PluginRequest& request) {
+    return is_advice(request) || request.kind == CONDUCTOR_OBSERVER;
+}
+
+[[nodiscard]] plugin::LibraryRequest lookup_of(const opstack::PluginRequest& request);
 
 struct ResolvedPlugin {
     opstack::PluginRequest request;
@@ -40,6 +48,7 @@ struct PluginPlan {
     /// Those of the flags, which the daemon calls too, and those of fixed plugins. Only a restart moves them.
     std::set<std::string> fixed_endpoints{};
     std::map<std::string, std::string> left_out{};  ///< the ids of plugins that crash the daemon, by instance
+    std::map<std::string, std::string> missing{};   ///< why a dispensable instance has no library, by its name
 
     /// The instance with the kind and name of `other`, or null.
     [[nodiscard]] const ResolvedPlugin* find(const ResolvedPlugin& other) const;
@@ -61,6 +70,9 @@ struct PlanContext {
 [[nodiscard]] Result<PluginPlan, Problems> resolve_plugins(const config::Settings& settings,
                                                            const PlanContext& context);
 [[nodiscard]] std::filesystem::path crash_marks_file(const config::Settings& settings);
+
+/// How long a healthy leader may commit nothing. Zero if the bundled gate for the head's age sees to that.
+[[nodiscard]] Duration stall_limit(const PluginPlan& plan);
 
 /// How the configuration of one instance has changed.
 enum class Difference : std::uint8_t {

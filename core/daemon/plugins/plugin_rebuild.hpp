@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
-#include "core/plugin/health_check.hpp"
-#include "core/plugin/instance.hpp"
+#include "core/plugin/kinds/health_check.hpp"
+#include "core/plugin/kinds/instance.hpp"
 
 namespace conductor::daemon {
 

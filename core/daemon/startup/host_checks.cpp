@@ -16,7 +16,7 @@
 #include "core/opstack/bindings/flashblocks.hpp"
 #include "core/opstack/bindings/node_endpoints.hpp"
 #include "core/opstack/proxy/proxy.hpp"
-#include "core/plugin/rehearsal.hpp"
+#include "core/plugin/process/rehearsal.hpp"
 
 namespace conductor::daemon {
 

@@ -51,7 +51,7 @@ NodeAnswer answer_status(NodeCalls& node) {
         co_return driver_error(status.error());
     } else {
         auto direct = co_await node.ask_op_node("optimism_syncStatus");
-        if (direct || direct.error().code != rpc::code::method_not_found) co_return direct;
+        if (direct) co_return direct;
     }
     const auto head = co_await node.head(NodeCalls::call_limit);
     if (!head) co_return driver_error(head.error());
@@ -108,9 +108,12 @@ NodeAnswer answer_stop(NodeCalls& node) {
 NodeAnswer answer_override(NodeCalls& node) {
     const auto overridden = co_await node.override_conductor();
     if (overridden) co_return std::string{"null"};
-    if (overridden.error().status == CONDUCTOR_UNSUPPORTED)
-        co_return co_await node.ask_op_node("admin_overrideLeader");
-    co_return driver_error(overridden.error());
+    if (overridden.error().status != CONDUCTOR_UNSUPPORTED) co_return driver_error(overridden.error());
+    auto direct = co_await node.ask_op_node("admin_overrideLeader");
+    if (direct) co_return direct;
+    auto error = direct.error();
+    error.message = "the driver lacks the function override_conductor; " + error.message;
+    co_return error;
 }
 
 struct ProbeEnd {
@@ -118,6 +121,10 @@ struct ProbeEnd {
 };
 
 NodeAnswer pass_to_node(NodeAdmin admin, std::string method, NodeArgument argument) {
+    if (method == "may_override") {
+        const bool possible = co_await admin.node.may_override();
+        co_return json::encode(possible);
+    }
     const auto facts = admin.facts();
     if (auto refusal = node_call_refusal(facts, method); !refusal.empty()) {
         if (node_call_forks(facts, method)) co_return rpc::application_error(std::move(refusal));

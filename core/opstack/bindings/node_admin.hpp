@@ -1,7 +1,7 @@
 // Lets conductorctl reach this member's node when it knows only the conductor's address
 // (docs/conductorctl.md#access-to-op-node). The calls have op-node's names, results and errors, whatever node
-// is behind the driver. The RPC port has no authentication, so `conductor_callNode` offers six calls only, each
-// under its own condition. The caller chooses no address and sees no credential.
+// is behind the driver. The RPC port has no authentication, so `conductor_callNode` offers seven calls only,
+// each under its own condition. The caller chooses no address and sees no credential.
 #pragma once
 
 #include <atomic>

@@ -38,6 +38,13 @@ ChainPart part_of(const Result<std::string, http::RpcFailure>& reply, ChainFacts
     return {{}, reply.error().message, reply.error().kind != http::RpcFailure::Kind::remote};
 }
 
+// The server at `node.rpc` has another API than op-node, or that option is not set.
+bool is_other_api(const http::RpcFailure& failure) {
+    using enum http::RpcFailure::Kind;
+    if (failure.kind == status) return failure.code < 500 || failure.code == 501;
+    return failure.kind == no_answer || (failure.kind == remote && failure.code == rpc::code::method_not_found);
+}
+
 // op-node reports zeros while it resets.
 std::optional<control::Head> unsafe_head_in(const std::string& status) {
     const auto block = json::View::parse(status)["unsafe_l2"];
@@ -139,6 +146,14 @@ NodeCalls::Asked<control::Done> NodeCalls::override_conductor() {
     return ask<control::Done>(DriverUse::command, call_limit, &SequencerDriver::override_conductor);
 }
 
+asio::awaitable<bool> NodeCalls::may_override() {
+    auto asking = ask<bool>(DriverUse::state, call_limit, &SequencerDriver::has_override_conductor);
+    const auto offered = co_await std::move(asking);
+    if (!offered || *offered) co_return true;
+    const auto direct = co_await call(consensus_, "admin_sequencerActive", "[]", call_limit);
+    co_return direct || !is_other_api(direct.error());
+}
+
 NodeCalls::Asked<std::string> NodeCalls::status() {
     return ask<std::string>(DriverUse::report, call_limit, &SequencerDriver::node_status);
 }
@@ -170,6 +185,12 @@ asio::awaitable<ChainReport> NodeCalls::chain_of_op_node(Duration limit) {
     ChainReport report;
     const auto config = co_await call(consensus_, "optimism_rollupConfig", "[]", limit);
     report.node = part_of(config, &facts_in_rollup_config);
+    if (!config && is_other_api(config.error())) {
+        report.node.error = "the driver lacks the function chain_facts";
+        report.node.unreachable = false;
+        report.not_offered = true;
+        co_return report;
+    }
     const auto chain_id = co_await call(execution_, "eth_chainId", "[]", limit);
     auto execution = part_of(chain_id, &facts_in_chain_id);
     if (config && chain_id) {
@@ -201,6 +222,7 @@ asio::awaitable<NodeCalls::Reply> NodeCalls::call(const Target& target, std::str
                                                   Duration limit) {
     if (!target) {
         http::RpcFailure failure;
+        failure.kind = http::RpcFailure::Kind::no_answer;
         failure.message = target.error().text;
         co_return failure;
     }

@@ -14,7 +14,7 @@
 #include "core/lib/http/jsonrpc_client.hpp"
 #include "core/lib/runtime/task_group.hpp"
 #include "core/opstack/bindings/chain_facts.hpp"
-#include "core/plugin/sequencer_driver.hpp"
+#include "core/plugin/kinds/sequencer_driver.hpp"
 
 namespace conductor::opstack {
 
@@ -40,6 +40,8 @@ public:
     Asked<control::Done> start_sequencer(std::optional<BlockHash> head);
     Asked<control::Done> stop_sequencer();
     Asked<control::Done> override_conductor();
+    /// False if the driver lacks override_conductor, and `node.rpc` does not stand in for it. Changes nothing.
+    boost::asio::awaitable<bool> may_override();
     /// The driver's JSON object, unchecked.
     Asked<std::string> status();
     boost::asio::awaitable<ChainReport> chain(Duration limit);

@@ -14,10 +14,12 @@ std::string ca_of(std::string_view endpoint, const config::PluginTables& plugins
 }  // namespace
 
 Result<http::Endpoint, ErrorText> consensus_node(const config::Settings& settings) {
+    if (settings.node.url.empty()) return ErrorText{"it is not set"};
     return http::read_endpoint(settings.node.url, ca_of("node", settings.plugins));
 }
 
 Result<http::Endpoint, ErrorText> execution_node(const config::Settings& settings) {
+    if (settings.execution.url.empty()) return ErrorText{"it is not set"};
     return http::read_endpoint(settings.execution.url, ca_of("execution", settings.plugins));
 }
 

@@ -10,7 +10,7 @@
 
 #include "core/conductor/metrics/metrics.hpp"
 #include "core/lib/base/clock.hpp"
-#include "core/plugin/ports.hpp"
+#include "core/plugin/services/ports.hpp"
 
 namespace conductor::opstack {
 

@@ -8,13 +8,13 @@
 #include <utility>
 
 #include "core/conductor/config/load.hpp"
+#include "core/conductor/config/validate.hpp"
 #include "core/lib/base/go_duration.hpp"
 
 namespace conductor::opstack {
 
 namespace {
 
-constexpr const char* sync_id = "io.conductord.op-node-sync";
 constexpr const char* peers_id = "io.conductord.op-node-peers";
 constexpr const char* driver_id = "io.conductord.op-node";
 constexpr const char* kona_id = "io.conductord.kona";
@@ -90,10 +90,12 @@ config::PluginInstance bundled_instance(const char* name, const char* id) {
     return instance;
 }
 
-/// In op-conductor's order.
-std::vector<config::PluginInstance> default_checks(const config::Resolved& values) {
-    std::vector<config::PluginInstance> checks{bundled_instance("op-node-sync", sync_id),
-                                               bundled_instance("op-node-peers", peers_id)};
+/// In op-conductor's order. Without `node.rpc` there is no op-node to ask.
+std::vector<config::PluginInstance> default_checks(const config::Resolved& values,
+                                                   const config::PluginTables& tables) {
+    std::vector<config::PluginInstance> checks;
+    if (config::asks_op_node(values, tables))
+        checks = {bundled_instance("op-node-sync", sync_id), bundled_instance("op-node-peers", peers_id)};
     if (values.flag("healthcheck.execution-p2p-enabled"))
         checks.push_back(bundled_instance("el-peers", el_peers_id));
     if (values.flag("rollup-boost.enabled") || values.flag("rollup-boost.next-enabled")) {
@@ -106,7 +108,7 @@ std::vector<config::PluginInstance> default_checks(const config::Resolved& value
 /// The default checks, followed by those of the file. A check in the file replaces a default one with the same
 /// name or plugin.
 std::vector<config::PluginInstance> all_checks(const config::Settings& settings) {
-    auto checks = default_checks(settings.values);
+    auto checks = default_checks(settings.values, settings.plugins);
     std::erase_if(checks, [&](const config::PluginInstance& check) {
         return std::ranges::any_of(settings.plugins.health, [&](const config::PluginInstance& of_file) {
             return of_file.name == check.name || of_file.plugin == check.plugin;
@@ -160,7 +162,7 @@ bool is_op_conductor_check(std::string_view id) {
 std::vector<std::string> advice_in_place_of_gates(const config::Settings& settings) {
     const auto& own = settings.plugins.health;
     std::vector<std::string> names;
-    for (const auto& gate : default_checks(settings.values)) {
+    for (const auto& gate : default_checks(settings.values, settings.plugins)) {
         const bool intended = std::ranges::any_of(own, [&](const config::PluginInstance& check) {
             return check.name == gate.name || (check.plugin == gate.plugin && check.role == "gate");
         });
@@ -179,6 +181,10 @@ bool checks_builder(const config::Settings& settings) {
 
 bool drives_kona(const config::Settings& settings) {
     return settings.plugins.driver && settings.plugins.driver->plugin == kona_id;
+}
+
+bool drives_op_node(const config::Settings& settings) {
+    return !settings.plugins.driver || settings.plugins.driver->plugin == driver_id;
 }
 
 bool is_live_plugin_flag(std::string_view name) {
@@ -200,7 +206,8 @@ Result<std::vector<PluginRequest>, Problems> plugin_requests(const config::Setti
         // Whether a member checks a builder is a part of its rank, which is set up at the start.
         const bool fixed =
             instance.plugin == builder_id || (kind != CONDUCTOR_HEALTH_CHECK && kind != CONDUCTOR_OBSERVER);
-        out.push_back({instance, std::string{kind}, table + " \"" + instance.name + '"', fixed});
+        const bool if_installed = instance.plugin == health_aware_id && !settings.plugins.transfer;
+        out.push_back({instance, std::string{kind}, table + " \"" + instance.name + '"', fixed, if_installed});
     };
     for (const auto& check : checks) add(CONDUCTOR_HEALTH_CHECK, "health", check);
     add(CONDUCTOR_SEQUENCER_DRIVER, "driver",

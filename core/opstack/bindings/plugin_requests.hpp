@@ -7,8 +7,8 @@
 
 #include "core/conductor/config/settings.hpp"
 #include "core/lib/base/result.hpp"
-#include "core/plugin/blocking_http.hpp"
-#include "core/plugin/options.hpp"
+#include "core/plugin/loading/options.hpp"
+#include "core/plugin/services/blocking_http.hpp"
 
 namespace conductor::opstack {
 
@@ -17,11 +17,15 @@ using Problems = std::vector<std::string>;  ///< each begins with file, line and
 /// op-conductor's strategy. The daemon writes op-conductor's log lines when it is in use.
 inline constexpr const char* round_robin_id = "io.conductord.round-robin";
 
+/// The default check of the head's age.
+inline constexpr const char* sync_id = "io.conductord.op-node-sync";
+
 struct PluginRequest {
     config::PluginInstance instance;
     std::string kind;
-    std::string subject;  ///< the instance in messages: `health "data-disk"`
-    bool fixed{false};    ///< only a restart adds or removes it
+    std::string subject;       ///< the instance in messages: `health "data-disk"`
+    bool fixed{false};         ///< only a restart adds or removes it
+    bool if_installed{false};  ///< a default that the core can do without
 };
 
 /// The endpoints that flags define. An `[endpoints.…]` table with the same name replaces one.
@@ -45,5 +49,6 @@ struct PluginRequest {
 /// A gate checks this member's rollup-boost and its builder.
 [[nodiscard]] bool checks_builder(const config::Settings& settings);
 [[nodiscard]] bool drives_kona(const config::Settings& settings);
+[[nodiscard]] bool drives_op_node(const config::Settings& settings);
 
 }  // namespace conductor::opstack

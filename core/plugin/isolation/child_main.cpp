@@ -8,14 +8,14 @@
 #include <cstdio>
 #include <fstream>
 
-#include "core/plugin/blocking_http.hpp"
-#include "core/plugin/child.hpp"
-#include "core/plugin/health_check.hpp"
 #include "core/plugin/isolation/init_process.hpp"
 #include "core/plugin/isolation/messages.hpp"
 #include "core/plugin/isolation/process.hpp"
-#include "core/plugin/ordinary_signals.hpp"
-#include "core/plugin/process_guard.hpp"
+#include "core/plugin/kinds/health_check.hpp"
+#include "core/plugin/process/child.hpp"
+#include "core/plugin/process/ordinary_signals.hpp"
+#include "core/plugin/process/process_guard.hpp"
+#include "core/plugin/services/blocking_http.hpp"
 
 namespace conductor::plugin::isolation {
 namespace {

@@ -7,8 +7,8 @@
 #include <cstdio>
 #include <cstring>
 
-#include "core/plugin/descendants.hpp"
 #include "core/plugin/isolation/process.hpp"
+#include "core/plugin/process/descendants.hpp"
 
 namespace conductor::plugin::isolation {
 namespace {
@@ -21,9 +21,7 @@ int reap_until_end_of(pid_t child) {
     ::sigaddset(&awaited, end_signal);
     for (bool told_to_end = false; !told_to_end;) {
         told_to_end = ::sigwaitinfo(&awaited, nullptr) == end_signal;
-        int status = 0;
-        for (pid_t ended = 0; (ended = ::waitpid(-1, &status, WNOHANG | __WALL)) > 0;)
-            if (ended == child) return status;
+        if (const auto status = reap_ended(child).status) return *status;
     }
     ::kill(child, SIGKILL);
     return W_EXITCODE(0, SIGKILL);
@@ -45,11 +43,8 @@ int reap_until_end_of(pid_t child) {
 }  // namespace
 
 void fork_below_init(char* name) {
-    ::prctl(PR_SET_PDEATHSIG, end_signal);
-    ::prctl(PR_SET_CHILD_SUBREAPER, 1);
-    ::signal(SIGCHLD, SIG_DFL);
-    const pid_t child = ::fork();
-    if (child == 0) return void(::prctl(PR_SET_PDEATHSIG, SIGKILL));
+    const pid_t child = fork_below_reaper(end_signal);
+    if (child == 0) return;
     if (child < 0) {
         std::perror("fork");
         ::_exit(1);

@@ -4,8 +4,8 @@
 #pragma once
 
 #include "core/plugin/isolation/process.hpp"
-#include "core/plugin/ports.hpp"
-#include "core/plugin/registry.hpp"
+#include "core/plugin/loading/registry.hpp"
+#include "core/plugin/services/ports.hpp"
 
 namespace conductor::plugin::isolation {
 

@@ -6,7 +6,7 @@
 #include <variant>
 
 #include "core/conductor/control/health_status.hpp"
-#include "core/plugin/observer.hpp"
+#include "core/plugin/kinds/observer.hpp"
 
 namespace conductor::plugin::isolation {
 

@@ -10,7 +10,7 @@
 #include <cstring>
 
 #include "core/plugin/isolation/init_process.hpp"
-#include "core/plugin/withheld_variables.hpp"
+#include "core/plugin/process/withheld_variables.hpp"
 
 namespace conductor::plugin::isolation {
 namespace {

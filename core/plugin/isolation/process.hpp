@@ -8,7 +8,7 @@
 #include <set>
 #include <vector>
 
-#include "core/plugin/library_copy.hpp"
+#include "core/plugin/loading/library_copy.hpp"
 
 namespace conductor::plugin::isolation {
 

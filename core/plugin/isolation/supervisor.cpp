@@ -9,8 +9,8 @@
 #include "core/lib/base/go_duration.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/lib/resources/resources.hpp"
-#include "core/plugin/crash_report.hpp"
 #include "core/plugin/isolation/usage.hpp"
+#include "core/plugin/process/crash_report.hpp"
 
 namespace conductor::plugin::isolation {
 namespace {

@@ -9,7 +9,7 @@
 
 #include "core/lib/base/text.hpp"
 #include "core/lib/resources/resources.hpp"
-#include "core/plugin/descendants.hpp"
+#include "core/plugin/process/descendants.hpp"
 
 namespace conductor::plugin::isolation {
 namespace {

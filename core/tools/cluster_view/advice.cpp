@@ -27,13 +27,14 @@ std::string action_sentence(const Advice& advice) {
         case Action::check_network:
             return "Check the network between " + ids + " and the other members.";
         case Action::restart_node:
-            return "Restart op-node on " + ids + (advice.command.empty() ? "." : " first.");
+            return "Restart " + advice.node + " on " + ids + (advice.command.empty() ? "." : " first.");
         case Action::resync_node:
-            return "Restart op-node on " + ids +
+            return "Restart " + advice.node + " on " + ids +
                    ", so that it syncs from the other nodes. If it does not reach their chain, rewind its "
                    "execution client to a block that they share, or restore it from another node.";
         case Action::empty_member:
-            return "On " + ids + ", stop the conductor, restart op-node with its sequencer stopped, and " +
+            return "On " + ids + ", stop the conductor, restart " + advice.node +
+                   " with its sequencer stopped, and " +
                    "move the conductor's data directory away. Start it again only if it is to be a member.";
         case Action::finish_maintenance:
             return "Wait until the maintenance of " + ids + " is over.";
@@ -59,6 +60,11 @@ std::string_view name_of(Action action) {
          "inspect", "decide"});
     static_assert(names.size() == static_cast<std::size_t>(Action::decide) + 1);
     return names.at(static_cast<std::size_t>(action));
+}
+
+std::string to_text(Advice advice, std::string node_name) {
+    advice.node = std::move(node_name);
+    return to_text(advice);
 }
 
 std::string to_text(const Advice& advice) {

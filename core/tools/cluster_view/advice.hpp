@@ -35,6 +35,7 @@ struct Advice {
     /// Sentences for a person: details, and other ways out with their conditions.
     std::string remark{};
     bool doctor{false};  ///< the reports do not show the cause, so the text ends with `conductorctl doctor`
+    std::string node{"op-node"};  ///< what the text calls the node
 
     [[nodiscard]] bool needs_person() const { return action != Action::run && action != Action::wait; }
     friend bool operator==(const Advice&, const Advice&) = default;
@@ -45,5 +46,6 @@ struct Advice {
 [[nodiscard]] std::string_view name_of(Action action);
 /// A command in the text ends at a semicolon or at the end.
 [[nodiscard]] std::string to_text(const Advice& advice);
+[[nodiscard]] std::string to_text(Advice advice, std::string node_name);
 
 }  // namespace conductor::cluster_view

@@ -128,6 +128,18 @@ std::optional<std::uint64_t> Cluster::lag(const Member& member) const {
     return newest - own;
 }
 
+std::string Member::node_name() const {
+    const bool other = report && report->settings.contains("driver") &&
+                       report->settings.at("driver") != "io.conductord.op-node";
+    return other ? "the node" : "op-node";
+}
+
+std::string Cluster::node_name() const {
+    const auto other =
+        std::ranges::find_if(members, [](const Member& member) { return member.node_name() != "op-node"; });
+    return other == members.end() ? "op-node" : other->node_name();
+}
+
 std::string Cluster::network() const {
     std::vector<std::string> names;
     for (const auto& member : members) {

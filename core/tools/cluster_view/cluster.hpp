@@ -48,6 +48,8 @@ struct Member {
     /// Its RPC port has responded.
     [[nodiscard]] bool takes_calls() const { return report && rpc_error.empty(); }
     [[nodiscard]] bool locked() const { return cause == NoReport::locked; }
+    /// `op-node`, or `the node` if it reports another driver.
+    [[nodiscard]] std::string node_name() const;
 };
 
 struct Cluster {
@@ -80,6 +82,8 @@ struct Cluster {
     /// A larger lag counts as "behind".
     [[nodiscard]] std::uint64_t tolerated_lag() const;
     [[nodiscard]] std::optional<std::int64_t> block_time_ms() const;
+    /// As Member::node_name(), of any member that reports another driver.
+    [[nodiscard]] std::string node_name() const;
     /// The names that the members have for their network, with commas; empty if none has one.
     [[nodiscard]] std::string network() const;
     /// As the leader sees the member, or else as the member sees its leader. Empty for the leader.

@@ -67,6 +67,7 @@ bool Diagnosis::has(std::string_view code, std::string_view member) const {
 void Diagnosis::add(Severity severity, std::string code, const Member* member, const std::string& text,
                     Advice advice, std::string instance) {
     const bool stopped = severity == Severity::stopped;
+    advice.node = cluster.node_name();
     Problem problem{.critical = severity != Severity::warning,
                     .code = std::move(code),
                     .member = member != nullptr ? member->id : "",
@@ -96,9 +97,11 @@ std::vector<Problem> diagnose(const Cluster& cluster) {
     check_addresses(diagnosis);
     check_strangers(diagnosis);
     check_leadership(diagnosis);
+    check_payloads(diagnosis);
     check_chain(diagnosis);
     check_members(diagnosis);
     check_reserve(diagnosis);
+    check_unknown_keys(diagnosis);
     check_plugins(diagnosis);
     check_changes(diagnosis);
     return by_cause(cluster, std::move(diagnosis.problems));

@@ -70,7 +70,7 @@ Advice advice_for_peers(const Diagnosis& d, const StartObstacle& obstacle) {
                     {},
                     "Only the nonvoter " + id +
                         " has the last blocks of its override. Repair the peer-to-peer connections, so that "
-                        "the other nodes get them. Or restart its op-node, and let it continue: " +
+                        "the other nodes get them. Or restart its node, and let it continue: " +
                         command_for("member promote", id) +
                         "; or give these blocks up: conductorctl waive-peer-check --force"};
             if (const auto hindrance = why_not_leader(d.cluster, *member)) return hindrance->advice;
@@ -127,7 +127,7 @@ Advice advice_for_start(const Diagnosis& d) {
                 Advice{Action::inspect,
                        {leader.id},
                        {},
-                       "The log of op-node on " + leader.id +
+                       "The log of " + leader.node_name() + " on " + leader.id +
                            " says why it drops the stored blocks. Check its L1 endpoint."});
         }
         case behind:
@@ -242,7 +242,7 @@ void check_production(Diagnosis& d, const Member& producer) {
                   {},
                   std::string{"Its node gets blocks that it does not commit. If it derives them from L1, the "
                               "sequencing window has expired: "} +
-                      window_remedy + ". Otherwise restart op-node on " + id + "."};
+                      window_remedy + ". Otherwise restart " + producer.node_name() + " on " + id + "."};
     d.add(Severity::stopped, "chain_stalled", &producer,
           "The sequencer of " + id + " is active, but builds no block" +
               (age ? "; the newest one came " + span_text(*age) + " ago." : "."),
@@ -386,11 +386,12 @@ Advice advice_for_override(const Diagnosis& d, const Member& member) {
         advice = {Action::decide,
                   {next->id},
                   {},
-                  "When the node of " + next->id + " has caught up: " + to_text(advice)};
+                  "When the node of " + next->id + " has caught up: " + to_text(advice, member.node_name())};
     return advice;
 }
 
 void check_chain(Diagnosis& d) {
+    if (leader_refuses_payloads(d)) return check_sequencers(d);
     // Such a node also lacks the head or refuses its start, and the advice for those would not help.
     if (d.leader != nullptr && !d.leader->report->paused && stands_still(*d.leader->report) &&
         d.cluster.override_producer() == nullptr && check_node_obstacle(d, *d.leader, Severity::stopped))

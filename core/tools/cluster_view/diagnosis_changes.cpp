@@ -42,6 +42,18 @@ void report_fault(Diagnosis& d, const Member& member, const PluginFault& fault) 
               fault.instance);
 }
 
+void report_missing(Diagnosis& d, const Member& member, const MissingPlugin& plugin) {
+    const auto* effect = plugin.needed ? " would fail at its next start: "
+                         : plugin.runs ? " would lack a plugin after its next start: "
+                                       : " runs without a plugin: ";
+    d.add(Severity::warning, "plugin_missing", &member, member.id + effect + plugin.error,
+          {Action::configure,
+           {member.id},
+           {},
+           "On " + member.id + ", install the library or remove the instance, and reload."},
+          plugin.instance);
+}
+
 }  // namespace
 
 void check_certificates(Diagnosis& d) {
@@ -77,6 +89,7 @@ void check_plugins(Diagnosis& d) {
                    "On " + member->id +
                        ", find what uses them up (systemctl status conductord), or raise TasksMax or "
                        "LimitNOFILE."});
+        for (const auto& plugin : member->report->missing_plugins) report_missing(d, *member, plugin);
         const auto& faults = member->report->plugin_faults;
         for (const auto& fault : faults)
             if (!is_gate(*member->report, fault.instance)) report_fault(d, *member, fault);

@@ -78,6 +78,18 @@ bool report_locked_out(Diagnosis& d) {
     return true;
 }
 
+bool report_displaced_founder(Diagnosis& d) {
+    const auto displaced = d.select([](const Report& report) { return report.displaced; });
+    if (displaced.empty() || d.cluster.voters() != 1) return false;
+    const auto* member = displaced.front();
+    d.add(Severity::critical, "founder_displaced", member,
+          member->id +
+              " has founded a cluster on an empty data directory, but an earlier cluster still calls it. It "
+              "acknowledges no block. The other members may still be producing.",
+          {Action::empty_member, {member->id}, {}, "First remove raft.bootstrap from its settings."});
+    return true;
+}
+
 bool report_waiting_sole_voter(Diagnosis& d) {
     const auto* member = d.cluster.waiting_sole_voter();
     if (member == nullptr) return false;
@@ -189,7 +201,9 @@ void check_leadership(Diagnosis& d) {
             {Action::start_conductor, ids_of(all), {}, "Or ask another member: conductorctl status --rpc URL"});
     }
     if (d.cluster.voters() == 0) return report_no_cluster(d);
-    if (report_hidden_leader(d) || report_locked_out(d) || report_waiting_sole_voter(d)) return;
+    if (report_hidden_leader(d) || report_locked_out(d) || report_displaced_founder(d) ||
+        report_waiting_sole_voter(d))
+        return;
 
     const bool produces =
         !d.select([](const Report& report) { return report.overridden && report.sequencing == true; }).empty();

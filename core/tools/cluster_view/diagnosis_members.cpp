@@ -75,7 +75,8 @@ void check_membership(Diagnosis& d, const Member& member, const Report& report) 
     const auto warn = [&](const char* code, const std::string& text, const Advice& advice) {
         d.add(Severity::warning, code, &member, text, advice);
     };
-    if (!report.refused_leader.empty())
+    if (d.has("founder_displaced", id)) return;
+    if (!report.refused_leader.empty() && !report.displaced)
         warn("foreign_leader",
              id + " has refused the leader of another cluster: " + report.refused_leader + ".",
              {Action::decide,
@@ -166,8 +167,8 @@ void check_node(Diagnosis& d, const Member& member, const Report& report) {
               {Action::inspect,
                {id},
                {},
-               "Check the peer-to-peer connections of op-node and of its execution client: " +
-                   command_for("health", id)});
+               "Check the peer-to-peer connections of " + member.node_name() +
+                   " and of its execution client: " + command_for("health", id)});
 }
 
 void check_pause(Diagnosis& d, const Member& member, const Report& report) {
@@ -241,7 +242,8 @@ void check_strangers(Diagnosis& d) {
               member.id + " at " + member.rpc + " belongs to another cluster" +
                   (active ? ", which it leads or sequences for. If that has the same chain, the chain may fork."
                           : "."),
-              left_behind ? Advice{Action::empty_member, {member.id}} : advice_for_silence(member));
+              left_behind || report.displaced ? Advice{Action::empty_member, {member.id}}
+                                              : advice_for_silence(member));
     }
 }
 

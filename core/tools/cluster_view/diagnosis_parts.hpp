@@ -46,6 +46,12 @@ void check_addresses(Diagnosis& diagnosis);
 void check_strangers(Diagnosis& diagnosis);
 /// Why there is not exactly one leader.
 void check_leadership(Diagnosis& diagnosis);
+/// Blocks that a member cannot decode, or whose hash is wrong. They come before the halt that they cause.
+void check_payloads(Diagnosis& diagnosis);
+/// The chain stands for that reason, so no advice about its nodes would help.
+[[nodiscard]] bool leader_refuses_payloads(const Diagnosis& diagnosis);
+/// Members that could not give the fields of a hard fork back.
+void check_unknown_keys(Diagnosis& diagnosis);
 /// Whether exactly one sequencer produces blocks, and whether they are stored.
 void check_chain(Diagnosis& diagnosis);
 /// Returns false if the driver of this member names no obstacle.

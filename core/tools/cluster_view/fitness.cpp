@@ -216,7 +216,7 @@ Advice advice_for_branch(const Member& member) {
     return {Action::inspect,
             {member.id},
             {},
-            "Check the L1 endpoint of op-node on " + member.id +
+            "Check the L1 endpoint of " + member.node_name() + " on " + member.id +
                 ": compare its newest blocks with those of the other nodes' endpoints. If L1 was just "
                 "reorganised, the other nodes follow by themselves."};
 }
@@ -232,12 +232,12 @@ Advice advice_for_pause(const Member& member) {
 }
 
 std::string fix_for_pause(const Member& member) {
-    return to_text(advice_for_pause(member));
+    return to_text(advice_for_pause(member), member.node_name());
 }
 
 std::string before_resume(const Member& member) {
     if (!member.report || !member.report->override_ended) return {};
-    return "Restart op-node on " + member.id + " first. " + unless_restarted + " ";
+    return "Restart " + member.node_name() + " on " + member.id + " first. " + unless_restarted + " ";
 }
 
 }  // namespace conductor::cluster_view

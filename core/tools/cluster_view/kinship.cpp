@@ -20,9 +20,12 @@ const Report* first_report(const std::vector<Query>& queries, Wanted wanted) {
 
 // Numbers do not decide: after `recover` the old members can be more than the new ones.
 std::string chosen_cluster(const std::vector<Query>& queries, const std::string& expected) {
-    if (!expected.empty() && first_report(queries, [&](const Report& r) { return r.cluster_id == expected; }))
+    if (!expected.empty() &&
+        first_report(queries, [&](const Report& r) { return r.cluster_id == expected && !r.displaced; }))
         return expected;
-    const auto* first = first_report(queries, [](const Report& r) { return !r.cluster_id.empty(); });
+    const auto* first =
+        first_report(queries, [](const Report& r) { return !r.cluster_id.empty() && !r.displaced; });
+    if (first == nullptr) first = first_report(queries, [](const Report& r) { return !r.cluster_id.empty(); });
     if (first == nullptr) return {};
     // `recover` has replaced the first contact's cluster if one of its own members is in a later one.
     const auto* recovered = first_report(queries, [&](const Report& r) {

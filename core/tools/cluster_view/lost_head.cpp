@@ -81,7 +81,7 @@ std::string condition_for(const Member& leader, HeadLoss loss) {
         case HeadLoss::behind:
             return window + "If no node outside the cluster has the replicated head either";
         case HeadLoss::dropped:
-            return "The log of op-node on " + leader.id + " says why it drops " + block +
+            return "The log of " + leader.node_name() + " on " + leader.id + " says why it drops " + block +
                    ". If L1 was reorganised, or the block is invalid";
         case HeadLoss::refused:
             return "The log of the execution client of " + leader.id + " says why it does not take " + block +
@@ -142,11 +142,19 @@ Advice advice_for_lost_head(const Cluster& cluster, HeadLoss loss) {
     if (const auto unseen = unseen_nodes(cluster); !unseen.empty())
         advice.remark = "The node of " + text::join(unseen, " or ") +
                         " cannot be seen and may have that block: if you can, bring it back first. ";
-    advice.remark +=
-        condition_for(leader, loss) +
-        (loss == HeadLoss::unseen ? ", this command asks op-node and names the way out: conductorctl reset-head"
-                                  : ", give up the replicated blocks that the node lacks: " +
-                                        command_for("reset-head", leader.report->head->hash));
+    if (leader.report->abandoned) {
+        advice.action = Action::inspect;
+        advice.remark +=
+            "The node of " + leader.id +
+            " is on a branch that the log has given up. Check its L1 endpoint, or the source that it "
+            "follows. If that is late, the node leaves the branch by itself.";
+        return advice;
+    }
+    advice.remark += condition_for(leader, loss) +
+                     (loss == HeadLoss::unseen
+                          ? ", this command asks the node and names the way out: conductorctl reset-head"
+                          : ", give up the replicated blocks that the node lacks: " +
+                                command_for("reset-head", leader.report->head->hash));
     return advice;
 }
 

@@ -37,11 +37,11 @@ struct LostHead {
 /// The node has refused a start, because it would build on another block than the newest one of its engine.
 [[nodiscard]] bool disowns_head(const Report& report);
 
-/// The ways out of a lost head. The last one is `reset-head`.
+/// The ways out of a lost head. The last one is `reset-head`, unless a reset has given up that branch.
 [[nodiscard]] Advice advice_for_lost_head(const Cluster& cluster, HeadLoss loss);
 
 /// What ends the reorganisations of an expired sequencing window. It continues a condition.
 inline constexpr const char* window_remedy =
-    "put every op-node into recover mode (admin_setRecoverMode, or --sequencer.recover) and repair the batcher";
+    "put every node into recover mode (admin_setRecoverMode, or --sequencer.recover) and repair the batcher";
 
 }  // namespace conductor::cluster_view

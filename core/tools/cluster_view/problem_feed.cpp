@@ -91,7 +91,9 @@ void ProblemFeed::settled(Instant now, std::int64_t unix_ms, const Post& post, b
         sightings_[key].next_post = lost ? now + pause_after_loss : now;
         if (!delivered) continue;
         // The members' clocks differ, so each step of a key gets a later time than the one before.
-        auto at = state_.ended.contains(key) ? std::max(unix_ms, state_.ended[key] + 1) : unix_ms;
+        auto at = unix_ms;
+        if (const auto end = state_.ended.find(key); end != state_.ended.end())
+            at = std::max(at, std::min(end->second, INT64_MAX - 1) + 1);
         for (const auto& told : state_.open)
             if (told.key == key) at = std::max(at, told.told_ms);
         auto told = post.problem;

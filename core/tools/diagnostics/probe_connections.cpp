@@ -49,6 +49,7 @@ public:
         out.add("links", links_).add("handshakes", handshakes_).add("certificates", certificates_);
         if (!targets_.chain.empty())
             out.add("network", network.profile.empty() ? "rollup.config" : network.profile);
+        if (chain.not_offered) out.add("networkNotChecked", chain.node.error);
         return out.add("node", facts_json(&chain.node)).add("engine", engine).text();
     }
 
@@ -123,8 +124,8 @@ private:
     }
 
     void start_certificate_checks(const std::vector<peer_status::Contact>& contacts) {
-        if (!settings_.witness) start(check_tls("node.rpc", node_));
-        if (!settings_.witness) start(check_tls("execution.rpc", engine_));
+        if (!settings_.witness && !settings_.node.url.empty()) start(check_tls("node.rpc", node_));
+        if (!settings_.witness && !settings_.execution.url.empty()) start(check_tls("execution.rpc", engine_));
         for (const auto& contact : contacts)
             start(check_tls("peers.rpc", http::Endpoint{contact.url, contact.trust}));
         for (const auto& url : settings_.relay.urls)

@@ -101,6 +101,7 @@ LocalDaemon find_local_daemon(Environment environment, const Files& files, const
     else if (files.exists(env_file))
         out.problems.push_back("open " + env_file + ": " + content.error().text);
     out.settings = load_unchecked(deps, out.problems);
+    out.variables = deps.environment;
 
     auto host = out.settings.rpc.addr;
     if (host.empty() || host == "0.0.0.0" || host == "::") host = "127.0.0.1";

@@ -17,6 +17,7 @@ struct LocalDaemon {
     std::string rpc_url;                ///< with a loopback address if the daemon listens on all addresses
     std::string rpc_source;             ///< the variable or file that sets the port; empty for the default
     std::vector<std::string> problems;  ///< files, lines and values that could not be read
+    Environment variables;              ///< those of the caller and of the environment file
 };
 
 /// A variable in `environment` takes precedence over the same one in `env_file`, which may be absent.

@@ -3,9 +3,9 @@ import json
 import re
 import unittest
 
-from doubles import Terminal, as_op_conductor, serve
-from harness import RpcError, post, reserve_port
-from hosts import HostsTest, eventually, run_tool
+from rig.doubles import Terminal, as_op_conductor, serve
+from rig.harness import RpcError, post, reserve_port
+from rig.hosts import HostsTest, eventually, run_tool
 
 
 class Changes(HostsTest):

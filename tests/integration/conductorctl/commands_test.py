@@ -6,9 +6,9 @@ import unittest
 import urllib.error
 import urllib.request
 
-from doubles import serve
-from harness import RpcError, post
-from hosts import HostsTest, eventually, run_tool
+from rig.doubles import serve
+from rig.harness import RpcError, post, rpc
+from rig.hosts import HostsTest, eventually, run_tool
 
 
 def status(host):
@@ -122,6 +122,16 @@ class Commands(HostsTest):
             run.result(0)
         self.assertEqual([row["voter"] for row in status(hosts[3])["members"]], [True] * 3)
         self.assert_one_growing_chain()
+
+    def test_bootstrap_is_refused_beside_a_sequencer_that_would_not_lead(self):
+        hosts = self.make_hosts(PAUSED="true")
+        for host in hosts.all:
+            host.start()
+        hosts[1].call("conductor_bootstrap")
+        rpc(hosts[2].node_url, "admin_overrideLeader")
+        rpc(hosts[2].node_url, "admin_startSequencer", hosts[2].sim("status")["head"]["hash"])
+        eventually(lambda: hosts[1].call("conductor_leader") and hosts[2].call("conductor_status")["sequencing"])
+        self.assert_prints(hosts[1].ctl("bootstrap", 1), "the sequencer of seq-2 is active, but seq-1 is to lead")
 
     def test_a_change_that_needs_the_leader_waits_for_an_election(self):
         hosts = self.make_hosts(network=True).bootstrap()

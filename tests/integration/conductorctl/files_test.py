@@ -5,7 +5,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from hosts import ENVIRONMENT, PRODUCT, HostsTest, run_tool
+from rig.hosts import ENVIRONMENT, PRODUCT, HostsTest, run_tool
 
 MEMBER = '[sequencers.a]\nconductor_rpc_url = "http://127.0.0.1:1"\n'
 NODES = "nodes:\n  a:\n    rpc_address: http://127.0.0.1:1\n"
@@ -101,7 +101,8 @@ class Files(HostsTest):
             ('{"l2_chain_id":1,"canyon_time":"n/a"}', "canyon_time must be a whole number"),
             ('{"l2_chain_id":1,"genesis":{"l2":5}}', "genesis.l2 must be an object"),
             ('{"result":{"l2_chain_id":1}}', "whole RPC response"),
-            ('{"config":{"chainId":1},"alloc":{}}', "it has no l2_chain_id"),
+            ('{"config":{"chainId":1},"alloc":{}}', "it is the engine's genesis.json"),
+            ('{"block_time":2}', "it has no l2_chain_id"),
             ('{\n "l2_chain_id": 1,\n}', "3:1: unexpected"),
             ('{"l2_chain_id":1}'.encode("utf-16"), "save the file as UTF-8"),
             ("[" * 20000, "nested more than"),

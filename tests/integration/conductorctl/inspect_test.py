@@ -5,15 +5,15 @@ import subprocess
 import threading
 import unittest
 
-from doubles import Terminal, reporting, serve
-from harness import post
-from hosts import Hosts, HostsTest, run_tool
+from rig.doubles import Terminal, reporting, serve
+from rig.harness import post
+from rig.hosts import Hosts, HostsTest, run_tool
 
 
 class Inspect(HostsTest):
     @classmethod
     def setUpClass(cls):
-        cls.hosts = Hosts(4)
+        cls.hosts = Hosts(4, patient=True)
         cls.addClassCleanup(cls.hosts.close)
         cls.hosts.bootstrap()
         cls.rpc = f"--rpc {cls.hosts[2].url}"

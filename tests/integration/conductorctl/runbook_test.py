@@ -2,6 +2,7 @@
 
 A line without a prompt must appear in the output of the command above it. The test plays systemd.
 """
+# ctest: COST 200
 import json
 import re
 import shlex
@@ -10,8 +11,8 @@ import subprocess
 import unittest
 from pathlib import Path
 
-from harness import ROOT
-from hosts import ENVIRONMENT, HostsTest, eventually, run_tool
+from rig.harness import ROOT
+from rig.hosts import ENVIRONMENT, HostsTest, eventually, run_tool
 
 PAGES = ("cluster.md", "everyday.md", "recovery.md")
 
@@ -76,7 +77,7 @@ class Runbook(HostsTest):
 
     def test_every_section_with_commands_is_followed(self):
         # tests/play takes the tour of the playground, which is a block of text.
-        # tests/sdk/drop_in_test.py and own_chain_test.py run the blocks of text, which are about profiles.
+        # tests/sdk/drop_in_test.py and own_chain_test.py of this folder run the blocks of text, which are about profiles.
         written = {title for page in PAGES for title, blocks in sections(page).items()
                    if any(language != "text" for language, _ in blocks)}
         self.assertEqual(written, set(re.findall(r'self\.follow\("([^"]+)"\)', Path(__file__).read_text())))
@@ -118,9 +119,11 @@ class Runbook(HostsTest):
         self.follow("Hand over")
         before = self.status(hosts[1])
         self.assertEqual(before["leader"], "seq-1")
+        steady = self.expect_steady(elections=2)
         self.follow("Rolling restart")
         # Two transfers, from seq-1 to seq-2 and back, and no other election.
         self.assertEqual(self.status(hosts[1])["members"][0]["term"], before["members"][0]["term"] + 2)
+        steady.end()
         self.follow("Pause and resume")
         self.follow("Control the sequencer by hand")
         self.follow("Reload")
@@ -141,6 +144,7 @@ class Runbook(HostsTest):
         hosts[3].ctl("override on")
         hosts[1].start()
         hosts[2].start()
+        hosts.await_contact()
         advice = "Restart op-node on seq-3 first"
         for done in (hosts[3].ctl("override off"), hosts[1].ctl("status", 3), hosts[1].ctl("transfer --to seq-3", 1),
                      hosts[1].ctl("drain", 1)):
@@ -170,6 +174,7 @@ class Runbook(HostsTest):
         self.assert_one_growing_chain()
         hosts[1].start()
         hosts[2].start()
+        hosts.await_contact()
         commands += self.follow("When the others are back")
         self.assertLessEqual(commands, 5)
         hosts[3].ctl("status")

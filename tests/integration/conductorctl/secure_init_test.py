@@ -6,7 +6,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from hosts import HostsTest, run_tool
+from rig.hosts import HostsTest, run_tool
 
 THREE = "seq-1=10.0.0.1 seq-2=fd00::2 seq-3=seq-3.example.org seq-3=10.0.0.3"
 

@@ -4,7 +4,7 @@ import signal
 import time
 import unittest
 
-from hosts import HostsTest, eventually
+from rig.hosts import HostsTest, eventually
 
 
 class Status(HostsTest):

@@ -4,9 +4,9 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from doubles import serve
-from harness import ROOT
-from hosts import HostsTest, run_tool
+from rig.doubles import serve
+from rig.harness import ROOT
+from rig.hosts import HostsTest, run_tool
 
 
 class Usage(HostsTest):

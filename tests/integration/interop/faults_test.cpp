@@ -9,6 +9,7 @@
 
 #include "tests/integration/interop/mixed_cluster.hpp"
 #include "tests/integration/interop/needs_go.hpp"
+#include "tests/support/steady.hpp"
 
 using namespace conductor;
 using namespace conductor::test;
@@ -18,72 +19,90 @@ namespace {
 
 const MemberOptions with_node{false, {}, {}, {}, true};
 
+/// After an election, the logs may differ in uncommitted entries until the new leader has committed a block.
+void commit_everywhere(MixedCluster& cluster, std::uint64_t number) {
+    REQUIRE(ask_each_leader([&] { return cluster.at(cluster.leader()).commit(small_block(number)); }) == "");
+    for (std::size_t i = 0; i < cluster.size(); ++i)
+        REQUIRE(eventually(time_limit, [&] { return cluster.at(i).head_number() == number; }));
+}
+
 /// Drops single appends of a busy Go leader. After each, all members must catch up within the limit. The limit
 /// is generous, because a stopped pipeline never recovers.
 void lose_appends(int rounds, std::chrono::seconds time_limit) {
-    MixedCluster cluster{{Kind::go, Kind::conductord}, with_node};
-    REQUIRE(cluster.form() == "");
-    auto& go = cluster.go(0);
-    std::uint64_t height = 2'000'000;
-    for (int round = 0; round < rounds; ++round) {
-        INFO("round " << round);
-        REQUIRE(go.command("/fault?drop-appends=1") == "");
-        // Commits without waiting fill the pipeline, so further appends follow the gap.
-        REQUIRE(go.load(small_block(height), height, 40) == "");
-        height += 40;
-        REQUIRE(eventually(time_limit, [&] { return cluster.at(1).head_number() == height - 1; }));
-        REQUIRE(go.state_number("drops-left") == 0);
-        REQUIRE(cluster.leader() == 0);
-    }
-    auto go_side = go.log();
-    auto cpp_side = cluster.at(1).log();
-    REQUIRE((!go_side.empty() && !cpp_side.empty()));
-    // Members retain different amounts below their snapshots.
-    const auto first = std::max(go_side.front().index, cpp_side.front().index);
-    for (auto* log : {&go_side, &cpp_side})
-        std::erase_if(*log, [&](const auto& line) { return line.index < first; });
-    const bool same = cpp_side == go_side;
-    CHECK(same);
+    run_steady(default_stall, [&](Steady& steady) {
+        MixedCluster cluster{{Kind::go, Kind::conductord}, with_node};
+        REQUIRE(cluster.form() == "");
+        auto& go = cluster.go(0);
+        std::uint64_t height = 2'000'000;
+        for (int round = 0; round < rounds; ++round) {
+            INFO("round " << round);
+            REQUIRE(go.command("/fault?drop-appends=1") == "");
+            // Commits without waiting fill the pipeline, so further appends follow the gap.
+            const auto error = go.load(small_block(height), height, 40);
+            steady.expect(!lost_leadership(error), error);
+            if (lost_leadership(error)) break;
+            REQUIRE(error == "");
+            height += 40;
+            REQUIRE(eventually(time_limit, [&] { return cluster.at(1).head_number() == height - 1; }));
+            REQUIRE(go.state_number("drops-left") == 0);
+            steady.expect(cluster.leader() == 0);
+        }
+        if (!steady.disruptions().empty()) commit_everywhere(cluster, height + 40);
+        auto go_side = go.log();
+        auto cpp_side = cluster.at(1).log();
+        REQUIRE((!go_side.empty() && !cpp_side.empty()));
+        // Members retain different amounts below their snapshots.
+        const auto first = std::max(go_side.front().index, cpp_side.front().index);
+        for (auto* log : {&go_side, &cpp_side})
+            std::erase_if(*log, [&](const auto& line) { return line.index < first; });
+        const bool same = cpp_side == go_side;
+        REQUIRE(same);
+    });
 }
 
 /// Repeatedly kills and restarts a conductord follower. The busy Go leader must keep replicating to it.
 void restart_under_load(std::chrono::milliseconds span) {
-    MixedCluster cluster{{Kind::go, Kind::conductord, Kind::conductord}, with_node};
-    REQUIRE(cluster.form() == "");
-    auto& go = cluster.go(0);
-    std::uint64_t height = 2'000'000;
-    const auto until = std::chrono::steady_clock::now() + span;
-    for (std::size_t round = 0; round < 3 || std::chrono::steady_clock::now() < until; ++round) {
-        INFO("round " << round);
-        const auto victim = 1 + round % 2;
-        std::string error;
-        std::thread load{[&] { error = go.load(small_block(height), height, 300); }};
-        std::this_thread::sleep_for(20ms);
-        cluster.at(victim).kill();
-        const bool started = cluster.at(victim).start();
-        load.join();
-        REQUIRE(started);
-        INFO(cluster.states_and_logs());
-        REQUIRE(error == "");
-        height += 300;
-        for (const std::size_t i : {1U, 2U})
-            REQUIRE(eventually(time_limit, [&] { return cluster.at(i).head_number() == height - 1; }));
-    }
-    // Snapshots have compacted each log up to a different index.
-    const auto go_side = go.log();
-    for (const std::size_t i : {1U, 2U}) {
-        const auto cpp_side = cluster.at(i).log();
-        REQUIRE_FALSE(cpp_side.empty());
-        const auto first = std::max(cpp_side.front().index, go_side.front().index);
-        const auto from_first = [first](std::vector<EntrySummary> log) {
-            std::erase_if(log, [first](const EntrySummary& line) { return line.index < first; });
-            return log;
-        };
-        const auto shared = from_first(cpp_side);
-        CHECK(shared.size() >= 300);
-        const bool same = shared == from_first(go_side);
-        CHECK(same);
-    }
+    run_steady(default_stall, [&](Steady& steady) {
+        MixedCluster cluster{{Kind::go, Kind::conductord, Kind::conductord}, with_node};
+        REQUIRE(cluster.form() == "");
+        auto& go = cluster.go(0);
+        std::uint64_t height = 2'000'000;
+        const auto until = std::chrono::steady_clock::now() + span;
+        for (std::size_t round = 0; round < 3 || std::chrono::steady_clock::now() < until; ++round) {
+            INFO("round " << round);
+            const auto victim = 1 + round % 2;
+            std::string error;
+            std::thread load{[&] { error = go.load(small_block(height), height, 300); }};
+            std::this_thread::sleep_for(20ms);
+            cluster.at(victim).kill();
+            const bool started = cluster.at(victim).start();
+            load.join();
+            REQUIRE(started);
+            INFO(cluster.states_and_logs());
+            steady.expect(!lost_leadership(error), error);
+            if (lost_leadership(error)) break;
+            REQUIRE(error == "");
+            height += 300;
+            for (const std::size_t i : {1U, 2U})
+                REQUIRE(eventually(time_limit, [&] { return cluster.at(i).head_number() == height - 1; }));
+        }
+        if (!steady.disruptions().empty()) commit_everywhere(cluster, height + 300);
+        // Snapshots have compacted each log up to a different index.
+        const auto go_side = go.log();
+        for (const std::size_t i : {1U, 2U}) {
+            const auto cpp_side = cluster.at(i).log();
+            REQUIRE_FALSE(cpp_side.empty());
+            const auto first = std::max(cpp_side.front().index, go_side.front().index);
+            const auto from_first = [first](std::vector<EntrySummary> log) {
+                std::erase_if(log, [first](const EntrySummary& line) { return line.index < first; });
+                return log;
+            };
+            const auto shared = from_first(cpp_side);
+            if (steady.disruptions().empty()) REQUIRE(shared.size() >= 300);
+            const bool same = shared == from_first(go_side);
+            REQUIRE(same);
+        }
+    });
 }
 
 /// Kills, freezes or isolates one random member at a time, and commits blocks in each round.
@@ -120,13 +139,15 @@ void random_rounds(const std::vector<Kind>& kinds, int rounds) {
 }
 
 void idle(std::chrono::milliseconds span) {
-    MixedCluster cluster{{Kind::conductord, Kind::go, Kind::go}};
-    REQUIRE(cluster.form() == "");
-    REQUIRE(cluster.commit_many(3) == "");
-    const auto term = cluster.go(1).term();
-    std::this_thread::sleep_for(span);
-    CHECK(cluster.leader() == 0);
-    for (std::size_t i = 0; i < cluster.size(); ++i) CHECK(cluster.at(i).term() == term);
+    run_steady(default_stall, [&](Steady& steady) {
+        MixedCluster cluster{{Kind::conductord, Kind::go, Kind::go}};
+        REQUIRE(cluster.form() == "");
+        REQUIRE(cluster.commit_many(3) == "");
+        const auto term = cluster.go(1).term();
+        std::this_thread::sleep_for(span);
+        steady.expect(cluster.leader() == 0);
+        for (std::size_t i = 0; i < cluster.size(); ++i) steady.expect(cluster.at(i).term() == term);
+    });
 }
 
 }  // namespace
@@ -184,25 +205,27 @@ TEST_CASE("Go learns of a commit when traffic stops", "[integration][interop][fa
 
 TEST_CASE("a returning conductord does not depose the leader", "[integration][interop][fault][C-33][C-35]") {
     NEEDS_GO();
-    MixedCluster cluster{{Kind::go, Kind::go, Kind::conductord}};
-    REQUIRE(cluster.form() == "");
-    REQUIRE(cluster.commit_many(3) == "");
-    const auto term = cluster.at(0).term();
-    cluster.at(2).signal(SIGSTOP);
-    REQUIRE(cluster.commit_many(3) == "");
-    std::this_thread::sleep_for(4s);
-    cluster.at(2).signal(SIGCONT);
-    std::this_thread::sleep_for(500ms);
-    REQUIRE(cluster.commit_many(3) == "");
-    CHECK(cluster.leader() == 0);
+    run_steady(default_stall, [&](Steady& steady) {
+        MixedCluster cluster{{Kind::go, Kind::go, Kind::conductord}};
+        REQUIRE(cluster.form() == "");
+        REQUIRE(cluster.commit_many(3) == "");
+        const auto term = cluster.at(0).term();
+        cluster.at(2).signal(SIGSTOP);
+        REQUIRE(cluster.commit_many(3) == "");
+        std::this_thread::sleep_for(4s);
+        cluster.at(2).signal(SIGCONT);
+        std::this_thread::sleep_for(500ms);
+        REQUIRE(cluster.commit_many(3) == "");
+        steady.expect(cluster.leader() == 0);
 
-    // If the others are unreachable, its pre-votes do not raise the term.
-    for (const std::size_t i : {0U, 1U}) cluster.at(i).signal(SIGSTOP);
-    std::this_thread::sleep_for(5s);
-    CHECK(cluster.at(2).term() == term);
-    for (const std::size_t i : {0U, 1U}) cluster.at(i).signal(SIGCONT);
-    REQUIRE(cluster.commit_many(3) == "");
-    CHECK(cluster.compare() == "");
+        // If the others are unreachable, its pre-votes do not raise the term.
+        for (const std::size_t i : {0U, 1U}) cluster.at(i).signal(SIGSTOP);
+        std::this_thread::sleep_for(5s);
+        steady.expect(cluster.at(2).term() == term);
+        for (const std::size_t i : {0U, 1U}) cluster.at(i).signal(SIGCONT);
+        REQUIRE(cluster.commit_many(3) == "");
+        REQUIRE(cluster.compare() == "");
+    });
 }
 
 TEST_CASE("a conductord leader steps down when the Go voters are frozen, or after it was frozen",
@@ -211,7 +234,7 @@ TEST_CASE("a conductord leader steps down when the Go voters are frozen, or afte
     MixedCluster cluster{{Kind::conductord, Kind::go, Kind::go}};
     REQUIRE(cluster.form() == "");
     REQUIRE(cluster.commit_many(3) == "");
-    REQUIRE(cluster.at(0).leads());
+    REQUIRE(cluster.make_leader(0) == "");
     for (const std::size_t i : {1U, 2U}) cluster.at(i).signal(SIGSTOP);
     std::this_thread::sleep_for(600ms);
     CHECK_FALSE(cluster.at(0).leads());
@@ -220,7 +243,7 @@ TEST_CASE("a conductord leader steps down when the Go voters are frozen, or afte
     REQUIRE(cluster.commit_many(3) == "");
 
     cluster.at(0).signal(SIGSTOP);
-    std::this_thread::sleep_for(3s);
+    CHECK(eventually(time_limit, [&] { return cluster.at(1).leads() || cluster.at(2).leads(); }));
     cluster.at(0).signal(SIGCONT);
     CHECK_FALSE(cluster.at(0).leads());
     CHECK(cluster.leader() != 0);

@@ -4,6 +4,7 @@
 
 #include "tests/integration/interop/mixed_cluster.hpp"
 #include "tests/integration/interop/needs_go.hpp"
+#include "tests/support/steady.hpp"
 
 using namespace conductor;
 using namespace conductor::test;
@@ -25,7 +26,7 @@ bool all_have(const std::vector<Member*>& members, const std::string& configurat
 }
 
 /// `leader` adds, promotes, demotes and removes `subject`, and adds it again.
-void cycle_membership(Member& leader, Member& subject) {
+void cycle_membership(Steady& steady, Member& leader, Member& subject) {
     REQUIRE(leader.start());
     REQUIRE(subject.start());
     REQUIRE(eventually(time_limit, [&] { return leader.leads(); }));
@@ -37,36 +38,36 @@ void cycle_membership(Member& leader, Member& subject) {
 
     const auto first = row("Voter", leader.server_address());
     REQUIRE(leader.add_nonvoter(subject.server_address()) == "");
-    CHECK(all_have({&leader, &subject}, first + row("Nonvoter", subject.server_address())));
+    REQUIRE(all_have({&leader, &subject}, first + row("Nonvoter", subject.server_address())));
     REQUIRE(eventually(time_limit, [&] { return subject.head_number() == number; }));
     REQUIRE(leader.add_voter(subject.server_address()) == "");
-    CHECK(all_have({&leader, &subject}, first + row("Voter", subject.server_address())));
-    CHECK(leader.add_nonvoter(subject.server_address()) == "");
-    CHECK(all_have({&leader, &subject}, first + row("Voter", subject.server_address())));
+    REQUIRE(all_have({&leader, &subject}, first + row("Voter", subject.server_address())));
+    REQUIRE(leader.add_nonvoter(subject.server_address()) == "");
+    REQUIRE(all_have({&leader, &subject}, first + row("Voter", subject.server_address())));
     REQUIRE(commit() == "");
     REQUIRE(leader.demote(subject.id()) == "");
-    CHECK(all_have({&leader, &subject}, first + row("Nonvoter", subject.server_address())));
-    CHECK(leader.demote("nobody") == "");
-    CHECK(leader.remove("nobody") == "");
+    REQUIRE(all_have({&leader, &subject}, first + row("Nonvoter", subject.server_address())));
+    REQUIRE(leader.demote("nobody") == "");
+    REQUIRE(leader.remove("nobody") == "");
     REQUIRE(leader.remove(subject.id()) == "");
-    CHECK(all_have({&leader}, first));
+    REQUIRE(all_have({&leader}, first));
     REQUIRE(commit() == "");
 
     // The removed member must cause no election, even after the longest election timeout.
     const auto term = leader.term();
     std::this_thread::sleep_for(3500ms);
-    CHECK(leader.leads());
-    CHECK(leader.term() == term);
+    steady.expect(leader.leads());
+    steady.expect(leader.term() == term);
 
     REQUIRE(leader.add_voter(subject.server_address()) == "");
     REQUIRE(commit() == "");
-    CHECK(all_have({&leader, &subject}, first + row("Voter", subject.server_address())));
-    CHECK(eventually(time_limit, [&] { return subject.head_number() == number; }));
+    REQUIRE(all_have({&leader, &subject}, first + row("Voter", subject.server_address())));
+    REQUIRE(eventually(time_limit, [&] { return subject.head_number() == number; }));
 
     auto& go = leader.is_go() ? leader : subject;
     auto& cpp_side = leader.is_go() ? subject : leader;
     const auto go_side = go.log();
-    CHECK(cpp_side.log() == go_side);
+    REQUIRE(cpp_side.log() == go_side);
 }
 
 }  // namespace
@@ -75,20 +76,24 @@ TEST_CASE(
     "a conductord member with an ID of 33 bytes is added, promoted, demoted, removed and added again by Go",
     "[integration][interop][membership][C-22][C-36][C-67][C-72][C-73]") {
     NEEDS_GO();
-    const TempDir work{"interop-membership"};
-    GoPeer leader{"go-1", work.path() / "go", {true, {}, {}, {}}};
-    ConductordPeer subject{"cpp-of-thirty-three-bytes-at-last", work.path() / "cpp", {}};
-    REQUIRE(subject.id().size() == 33);
-    cycle_membership(leader, subject);
+    run_steady(default_stall, [&](Steady& steady) {
+        const TempDir work{"interop-membership"};
+        GoPeer leader{"go-1", work.path() / "go", {true, {}, {}, {}}};
+        ConductordPeer subject{"cpp-of-thirty-three-bytes-at-last", work.path() / "cpp", {}};
+        REQUIRE(subject.id().size() == 33);
+        cycle_membership(steady, leader, subject);
+    });
 }
 
 TEST_CASE("a member of hashicorp/raft is added, promoted, demoted, removed and added again by conductord",
           "[integration][interop][membership][C-21][C-68][C-72][C-73]") {
     NEEDS_GO();
-    const TempDir work{"interop-membership"};
-    ConductordPeer leader{"cpp-1", work.path() / "cpp", {true, {}, {}, {}}};
-    GoPeer subject{"go-of-thirty-three-bytes-in-total", work.path() / "go", {}};
-    cycle_membership(leader, subject);
+    run_steady(default_stall, [&](Steady& steady) {
+        const TempDir work{"interop-membership"};
+        ConductordPeer leader{"cpp-1", work.path() / "cpp", {true, {}, {}, {}}};
+        GoPeer subject{"go-of-thirty-three-bytes-in-total", work.path() / "go", {}};
+        cycle_membership(steady, leader, subject);
+    });
 }
 
 TEST_CASE("a member of hashicorp/raft is known by a host name", "[integration][interop][membership][C-76]") {

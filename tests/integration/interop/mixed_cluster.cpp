@@ -8,6 +8,7 @@
 #include "core/lib/base/hex.hpp"
 #include "core/lib/raft/storage/log_store.hpp"
 #include "core/lib/raft/storage/posix_files.hpp"
+#include "tests/support/patient.hpp"
 
 namespace conductor::test {
 namespace {
@@ -21,6 +22,10 @@ std::map<std::string, std::string> environment_of(const MemberOptions& member_op
                  {"OP_CONDUCTOR_METRICS_ENABLED", "true"},
                  {"OP_CONDUCTOR_METRICS_ADDR", "127.0.0.1"},
                  {"OP_CONDUCTOR_METRICS_PORT", "0"}});
+    // Raft keeps its default timeouts. hashicorp/raft, configured as in op-conductor, elects after 1 s, so a
+    // longer lease would be unsafe.
+    for (const auto& [name, value] : patient_timeouts())
+        if (!name.starts_with("OP_CONDUCTOR_RAFT_")) more.try_emplace(name, value);
     if (member_options.snapshot_interval)
         more["OP_CONDUCTOR_RAFT_SNAPSHOT_INTERVAL"] =
             std::to_string(member_options.snapshot_interval->count()) + "ms";
@@ -233,7 +238,8 @@ std::string MixedCluster::form() {
         if (!member->start()) return member->id() + " does not start: " + last_lines(member->output());
     if (leader() != 0) return "the first does not lead";
     for (std::size_t i = 1; i < size(); ++i)
-        if (auto refusal = at(0).add_voter(at(i).server_address()); !refusal.empty())
+        if (auto refusal = ask_each_leader([&] { return at(leader()).add_voter(at(i).server_address()); });
+            !refusal.empty())
             return at(i).id() + ": " + refusal;
     // A new conductord holds its vote until it has the leader's log.
     for (std::size_t i = 1; i < size(); ++i)
@@ -283,13 +289,9 @@ RecordedBlock MixedCluster::next_block(std::size_t bytes) {
 
 std::string MixedCluster::commit(std::size_t bytes) {
     const auto block = next_block(bytes);
-    std::string error;
     // On a starved machine ten mebibytes can cost a leader its lease more than once.
-    const auto done = eventually(60s, [&] {
-        error = at(leader()).commit(block);
-        return error.empty();
-    });
-    if (!done) return error + "\n" + states_and_logs();
+    const auto error = ask_each_leader([&] { return at(leader()).commit(block); }, 60s);
+    if (!error.empty()) return error + "\n" + states_and_logs();
     acknowledged_[sha256_of(block.envelope.ssz.span())] = number_;
     return {};
 }

@@ -79,8 +79,8 @@ public:
     [[nodiscard]] std::size_t leader();
     /// Transfers leadership until `successor` leads. Returns the last error, empty on success.
     [[nodiscard]] std::string make_leader(std::size_t successor);
-    /// Commits the next block through the current leader, with retries. Returns the last error, empty on
-    /// success.
+    /// Commits the next block through the current leader, and through the next one if leadership changes.
+    /// Returns the last error, empty on success.
     [[nodiscard]] std::string commit(std::size_t bytes = 0);
     [[nodiscard]] std::string commit_many(int count, std::size_t bytes = 0);
     [[nodiscard]] std::uint64_t newest() const noexcept { return number_; }

@@ -2,6 +2,7 @@
 // other, each under the id and the address of its predecessor, while blocks are committed.
 #include <algorithm>
 #include <catch2/catch.hpp>
+#include <csignal>
 
 #include "tests/integration/interop/mixed_cluster.hpp"
 #include "tests/integration/interop/needs_go.hpp"
@@ -43,7 +44,7 @@ public:
     void commit(int blocks) {
         for (int i = 0; i < blocks; ++i) {
             const auto block = small_block(++number_);
-            REQUIRE(eventually(time_limit, [&] { return leader().commit(block) == ""; }));
+            REQUIRE(ask_each_leader([&] { return leader().commit(block); }) == "");
         }
     }
 
@@ -64,6 +65,18 @@ public:
         REQUIRE(leader().add_voter(server) == "");
         commit(3);
     }
+
+    /// That member comes back as a conductord with an empty directory and `raft.bootstrap`.
+    Member& empty_with_the_flag(std::size_t index) {
+        members_[index]->kill();
+        members_[index] = make(Kind::conductord, index, {true, {}, {}, {}});
+        REQUIRE(members_[index]->start());
+        return *members_[index];
+    }
+    void signal_followers(int number) {
+        for (std::size_t index = 1; index < cluster_size; ++index) members_[index]->signal(number);
+    }
+    [[nodiscard]] std::uint64_t newest() const { return number_; }
 
     /// Checks that all members have each block once and in the same order. All of them must be hashicorp/raft.
     void compare() {
@@ -111,4 +124,25 @@ TEST_CASE("a cluster of op-conductors becomes one of conductords, member by memb
     for (const std::size_t index : {0U, 2U, 1U}) cluster.replace(index, Kind::conductord);
     for (const std::size_t index : {1U, 0U, 2U}) cluster.replace(index, Kind::go);
     cluster.compare();
+}
+
+TEST_CASE("an emptied founder returns to a cluster of op-conductors", "[integration][interop][membership]") {
+    NEEDS_GO();
+    RollingCluster cluster;
+    cluster.commit(5);
+    auto& founder = cluster.empty_with_the_flag(0);
+    CHECK(eventually(time_limit, [&] { return founder.head_number() == cluster.newest(); }));
+}
+
+TEST_CASE("an emptied founder gives way to an op-conductor that calls late",
+          "[integration][interop][membership]") {
+    NEEDS_GO();
+    RollingCluster cluster;
+    cluster.commit(5);
+    cluster.signal_followers(SIGSTOP);
+    auto& founder = cluster.empty_with_the_flag(0);
+    REQUIRE(eventually(time_limit, [&] { return founder.leads(); }));
+    cluster.signal_followers(SIGCONT);
+    REQUIRE(eventually(time_limit, [&] { return !founder.leads(); }));
+    CHECK(founder.commit(small_block(cluster.newest() + 1)) != "");
 }

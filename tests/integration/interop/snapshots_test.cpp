@@ -5,6 +5,7 @@
 
 #include "tests/integration/interop/mixed_cluster.hpp"
 #include "tests/integration/interop/needs_go.hpp"
+#include "tests/support/steady.hpp"
 
 using namespace conductor;
 using namespace conductor::test;
@@ -136,22 +137,24 @@ TEST_CASE("a tail that conflicts with Go's snapshot is discarded", "[integration
 TEST_CASE("our heartbeats are answered by a hashicorp/raft that is busy with a snapshot",
           "[integration][interop][snapshot][C-11]") {
     NEEDS_GO();
-    MixedCluster cluster{{Kind::conductord, Kind::go, Kind::conductord}, snapshots_often};
-    REQUIRE(cluster.form() == "");
-    REQUIRE(cluster.commit_many(5) == "");
-    REQUIRE(cluster.agree());  // the term gauge is now current
-    cluster.at(1).kill();
-    compact(cluster);
-    cluster.go(1).delay_restore(2500ms);
-    REQUIRE(cluster.at(1).start());
-    REQUIRE(eventually(time_limit, [&] { return cluster.go(1).state_number("restoring") == 1; }));
-    cluster.at(2).signal(SIGSTOP);  // the quorum now needs the restoring member
-    const auto term = cluster.at(0).term();
-    bool always = true;
-    while (cluster.go(1).state_number("restoring") == 1) always = always && cluster.at(0).leads();
-    CHECK(always);
-    cluster.at(2).signal(SIGCONT);
-    CHECK(cluster.commit_many(3) == "");
-    CHECK(cluster.at(0).term() == term);
-    CHECK(cluster.compare() == "");
+    run_steady(default_stall, [&](Steady& steady) {
+        MixedCluster cluster{{Kind::conductord, Kind::go, Kind::conductord}, snapshots_often};
+        REQUIRE(cluster.form() == "");
+        REQUIRE(cluster.commit_many(5) == "");
+        REQUIRE(cluster.agree());  // the term gauge is now current
+        cluster.at(1).kill();
+        compact(cluster);
+        cluster.go(1).delay_restore(2500ms);
+        REQUIRE(cluster.at(1).start());
+        REQUIRE(eventually(time_limit, [&] { return cluster.go(1).state_number("restoring") == 1; }));
+        cluster.at(2).signal(SIGSTOP);  // the quorum now needs the restoring member
+        const auto term = cluster.at(0).term();
+        bool always = true;
+        while (cluster.go(1).state_number("restoring") == 1) always = always && cluster.at(0).leads();
+        steady.expect(always);
+        cluster.at(2).signal(SIGCONT);
+        REQUIRE(cluster.commit_many(3) == "");
+        steady.expect(cluster.at(0).term() == term);
+        REQUIRE(cluster.compare() == "");
+    });
 }

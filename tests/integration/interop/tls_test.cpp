@@ -4,6 +4,7 @@
 #include "tests/integration/interop/mixed_cluster.hpp"
 #include "tests/integration/interop/needs_go.hpp"
 #include "tests/support/certificates.hpp"
+#include "tests/support/patient.hpp"
 
 using namespace conductor;
 using namespace conductor::test;
@@ -15,9 +16,8 @@ TEST_CASE("conductords that prefer TLS lead and follow hashicorp/raft", "[integr
     for (const std::size_t member : {0U, 1U}) {
         const auto files = authority.issue(cluster.at(member).id());
         auto& daemon = cluster.conductord(member).daemon();
-        // On a machine that stalls, the first voter may need more than the default lease to respond.
-        daemon.set("OP_CONDUCTOR_RAFT_HEARTBEAT_TIMEOUT", "3s");
-        daemon.set("OP_CONDUCTOR_RAFT_LEASE_TIMEOUT", "3s");
+        // The conductords are a majority, so hashicorp/raft cannot elect a leader within their lease.
+        for (const auto& [name, value] : patient_timeouts()) daemon.set(name, value);
         daemon.set("OP_CONDUCTOR_TLS_MODE", "prefer");
         daemon.set("OP_CONDUCTOR_TLS_CA", authority.ca().path);
         daemon.set("OP_CONDUCTOR_TLS_CERT", files.cert.path);

@@ -9,6 +9,7 @@
 #include "core/lib/raft/wire/protocol.hpp"
 #include "tests/integration/interop/mixed_cluster.hpp"
 #include "tests/integration/interop/needs_go.hpp"
+#include "tests/support/steady.hpp"
 
 using namespace conductor;
 using namespace conductor::test;
@@ -84,48 +85,53 @@ TEST_CASE("the vote of a conductord outlives SIGKILL right after it was given",
 TEST_CASE("a paused conductord declines Go's transfer once, and Go stays leader",
           "[integration][interop][transfer][C-88]") {
     NEEDS_GO();
-    const TempDir work{"interop-paused"};
-    SimnodeProcess node{{conductord_program().parent_path() / "simnode",
-                         work.path(),
-                         "node",
-                         {"--block-time-ms=100", "--genesis-seed=7",
-                          "--genesis-time=" + std::to_string(std::time(nullptr) - 10)}}};
-    node.start();
-    REQUIRE(node.serves());
-    (void)node.sim("sim_peerCount", "[3]");
-    GoPeer leader{"go-1", work.path() / "go-1", {true, {}, {}, {}}};
-    ConductordPeer unpaused{"cpp-2",
-                            work.path() / "cpp-2",
-                            {},
-                            {{"OP_CONDUCTOR_PAUSED", "false"},
-                             {"OP_CONDUCTOR_NODE_RPC", node.cl_url()},
-                             {"OP_CONDUCTOR_EXECUTION_RPC", node.el_url()}}};
-    ConductordPeer paused{"cpp-3", work.path() / "cpp-3", {}};
-    REQUIRE(leader.start());
-    REQUIRE(unpaused.start());
-    paused.daemon().set("OP_CONDUCTOR_PEERS_RPC",
-                        "cpp-2=http://127.0.0.1:" + std::to_string(unpaused.daemon().port()));
-    REQUIRE(paused.start());
-    REQUIRE(eventually(time_limit, [&] { return leader.leads(); }));
-    for (const auto* member : {&unpaused, &paused}) REQUIRE(leader.add_voter(member->server_address()) == "");
-    // No block is committed yet: the node of cpp-2 would lack it, and cpp-2 could not be the successor.
-    REQUIRE(eventually(time_limit, [&] {
-        const auto table = paused.call("conductor_peers");
-        const auto row = table.find("\"id\":\"cpp-2\"");
-        if (row == std::string::npos) return false;
-        const auto cells = table.substr(row, table.find('}', row) - row);
-        return cells.find("\"health\":\"healthy\"") != std::string::npos &&
-               cells.find("\"ready\":true") != std::string::npos;
-    }));
-    REQUIRE(paused.daemon().process().line_with("event=vote_free", time_limit));  // it started without data
+    run_steady(default_stall, [&](Steady& steady) {
+        const TempDir work{"interop-paused"};
+        SimnodeProcess node{{conductord_program().parent_path() / "simnode",
+                             work.path(),
+                             "node",
+                             {"--block-time-ms=100", "--genesis-seed=7",
+                              "--genesis-time=" + std::to_string(std::time(nullptr) - 10)}}};
+        node.start();
+        REQUIRE(node.serves());
+        (void)node.sim("sim_peerCount", "[3]");
+        GoPeer leader{"go-1", work.path() / "go-1", {true, {}, {}, {}}};
+        ConductordPeer unpaused{"cpp-2",
+                                work.path() / "cpp-2",
+                                {},
+                                {{"OP_CONDUCTOR_PAUSED", "false"},
+                                 {"OP_CONDUCTOR_NODE_RPC", node.cl_url()},
+                                 {"OP_CONDUCTOR_EXECUTION_RPC", node.el_url()}}};
+        ConductordPeer paused{"cpp-3", work.path() / "cpp-3", {}};
+        REQUIRE(leader.start());
+        REQUIRE(unpaused.start());
+        paused.daemon().set("OP_CONDUCTOR_PEERS_RPC",
+                            "cpp-2=http://127.0.0.1:" + std::to_string(unpaused.daemon().port()));
+        REQUIRE(paused.start());
+        REQUIRE(eventually(time_limit, [&] { return leader.leads(); }));
+        for (const auto* member : {&unpaused, &paused})
+            REQUIRE(leader.add_voter(member->server_address()) == "");
+        // No block is committed yet: the node of cpp-2 would lack it, and cpp-2 could not be the successor.
+        REQUIRE(eventually(time_limit, [&] {
+            const auto table = paused.call("conductor_peers");
+            const auto row = table.find("\"id\":\"cpp-2\"");
+            if (row == std::string::npos) return false;
+            const auto cells = table.substr(row, table.find('}', row) - row);
+            return cells.find("\"health\":\"healthy\"") != std::string::npos &&
+                   cells.find("\"ready\":true") != std::string::npos;
+        }));
+        REQUIRE(paused.daemon().process().line_with("event=vote_free", time_limit));  // it started without data
 
-    const auto term = leader.term();
-    const auto error = leader.transfer_to(paused.server_address());
-    CHECK(error == "failed to make TimeoutNow RPC to cpp-3: not eligible for leadership: paused");
-    CHECK(leader.commit(small_block(1)) == "");
-    CHECK(leader.term() == term);
-    CHECK(leader.transfer_to(paused.server_address()) == "");
-    // The member becomes leader, and transfers leadership again because it is paused.
-    CHECK(paused.daemon().process().line_with("transferring leadership to target", time_limit).has_value());
-    CHECK(eventually(time_limit, [&] { return leader.term() > term && leader.leader_id() != paused.id(); }));
+        const auto term = leader.term();
+        const auto error = leader.transfer_to(paused.server_address());
+        REQUIRE(error == "failed to make TimeoutNow RPC to cpp-3: not eligible for leadership: paused");
+        REQUIRE(leader.commit(small_block(1)) == "");
+        steady.expect(leader.term() == term);
+        REQUIRE(leader.transfer_to(paused.server_address()) == "");
+        // The member becomes leader, and transfers leadership again because it is paused.
+        REQUIRE(
+            paused.daemon().process().line_with("transferring leadership to target", time_limit).has_value());
+        REQUIRE(
+            eventually(time_limit, [&] { return leader.term() > term && leader.leader_id() != paused.id(); }));
+    });
 }

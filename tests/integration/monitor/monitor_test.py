@@ -2,21 +2,25 @@
 import re
 import socket
 import unittest
-from pathlib import Path
 
-from harness import BIN, LIMIT, fetch, local, until
-from processes import Case, Conductor, Process, form_cluster, scrape, three_members
-from rpc_proxy import UNKNOWN_METHOD, RpcProxy
+from rig.case import Program
+from rig.harness import BIN, LIMIT, ROOT, fetch, local, scrape, until
+from rig.hosts import HostsTest
+from rig.rpc_proxy import UNKNOWN_METHOD, RpcProxy
 
 
-class MonitorTest(Case):
+class MonitorTest(HostsTest):
     def setUp(self):
-        super().setUp()
         self.metrics = self.port()
 
     def launch(self, config):
         (self.work / "mon.yaml").write_text(config)
-        return Process(self, "monitor", BIN / "conductorctl", "monitor", self.work / "mon.yaml").launch()
+        return Program(self, "monitor", BIN / "conductorctl", "monitor", self.work / "mon.yaml")
+
+    def lone_member(self, **variables):
+        host = self.make_hosts(1, PEERS_RPC="", **variables)[1]
+        host.start()
+        return host
 
     def watch(self, more, **nodes):
         return self.launch(f"metrics: {{enabled: yes, host: 127.0.0.1, port: '{self.metrics}'}}\npoll_interval: 100ms\n{more}\nnodes:\n" +
@@ -30,11 +34,10 @@ class MonitorTest(Case):
         return until(matching)
 
     def test_the_file_of_the_manual_shows_a_cluster_through_an_override_and_a_failover(self):
-        members, healthz = three_members(self), self.port()
-        form_cluster(members)
-        config = re.search(r"```yaml\n(.*?)```", (Path(__file__).resolve().parents[3] / "docs/exporter.md").read_text(), re.S)[1]
+        members, healthz = self.make_hosts().bootstrap().all, self.port()
+        config = re.search(r"```yaml\n(.*?)```", (ROOT / "docs/exporter.md").read_text(), re.S)[1]
         changes = {"0.0.0.0": "127.0.0.1", "port: 7310": f"port: {self.metrics}", "port: 8080": f"port: {healthz}", "30s": "100ms"}
-        for old, new in (changes | {f"http://{member.id}:8547": local(member.rpc) for member in members}).items():
+        for old, new in (changes | {f"http://{member.id}:8547": member.url for member in members}).items():
             self.assertIn(old, config)
             config = config.replace(old, new)
         monitor = self.launch(config)
@@ -45,27 +48,27 @@ class MonitorTest(Case):
         self.assertIn('rpc_latency{method="conductor.LeaderWithID",node="seq-1"}', found)
         self.assertEqual(fetch(healthz, "/healthz"), "OK")
 
-        members[2].call("overrideLeader", True)
+        members[2].call("conductor_overrideLeader", True)
         self.assertNotIn("N/A", str(self.expect({"leader_count": 2, 'node_state{node="seq-3",state="overridden"}': 1})))
-        members[2].call("overrideLeader", False)
+        members[2].call("conductor_overrideLeader", False)
         self.expect({"leader_count": 1})
         members[0].kill()
         self.expect({"leader_count": 1, 'node_up{node="seq-1"}': 0, 'node_state{node="seq-1",state="leader"}': None})
         self.assertEqual(monitor.stop(), 0)
 
     def test_a_hanging_node_expires_and_delays_neither_the_others_nor_the_exit(self):
-        conductor = Conductor(self, raft_bootstrap=False).start()
-        slow = RpcProxy(self, conductor.rpc)
-        monitor = self.watch("rpc_timeout: 1h\nnode_state_expiration: 500ms", a=slow.url, b=local(conductor.rpc))
+        conductor = self.lone_member()
+        slow = RpcProxy(self, conductor.url)
+        monitor = self.watch("rpc_timeout: 1h\nnode_state_expiration: 500ms", a=slow.url, b=conductor.url)
         self.expect({'node_up{node="a"}': 1, 'node_state{node="b",state="paused"}': 0})
         slow.responds.clear()
         self.expect({'node_up{node="a"}': 0, 'node_state{node="a",state="paused"}': None})
-        conductor.call("pause")
+        conductor.call("conductor_pause")
         self.expect({'node_state{node="b",state="paused"}': 1})
         self.assertEqual(monitor.stop(), 0)
 
     def test_a_failed_method_is_counted_and_the_other_values_stay(self):
-        odd = RpcProxy(self, Conductor(self).start().rpc, conductor_paused=UNKNOWN_METHOD, conductor_active={"result": "yes"},
+        odd = RpcProxy(self, self.lone_member(RAFT_BOOTSTRAP="true").url, conductor_paused=UNKNOWN_METHOD, conductor_active={"result": "yes"},
                        conductor_leaderWithID={"result": {"id": 'a"\nb'}},
                        conductor_clusterMembership={"result": [{"id": "a", "suffrage": 0}, {"id": "b", "suffrage": 1}]})
         monitor = self.watch("pol_interval: 1s", odd=odd.url)

@@ -7,9 +7,8 @@ import ssl
 import time
 import unittest
 
-from peers import Builder, Client, RawClient, RelayCase, on_loop
-from harness import LIMIT, fetch, local, until
-from processes import Conductor, Node
+from peers import Builder, Client, RawClient, RelayCase, on_loop, peak_mib
+from rig.harness import LIMIT, fetch, until
 
 
 class BuilderTest(RelayCase):
@@ -59,8 +58,7 @@ class BuilderTest(RelayCase):
         self.follower(Builder(self, process_request=refuse).start().url).await_log("HTTP status 401")
 
     def stay_silent(self, seconds, **options):
-        node = Node(self, "--conductor", local(self.port()))  # without a node, conductord exits after five minutes
-        client = Client(self, self.leader(node_rpc=local(node.cl), execution_rpc=local(node.el), **options))
+        client = Client(self, self.leader(**options))
         time.sleep(seconds)
         self.assert_forwards(self.builder, client)
         self.assertEqual(len(self.builder.connections), 1)
@@ -81,10 +79,10 @@ class BuilderTest(RelayCase):
 
     def test_a_message_of_64_mb_is_discarded_without_being_stored(self):
         conductor = self.leader(rollupboost_ws_max_message_size=1 << 19)
-        client, before = Client(self, conductor), conductor.peak_mib()
+        client, before = Client(self, conductor), peak_mib(conductor)
         self.builder.send(bytes(64 << 20))
         self.assert_forwards(self.builder, client)
-        self.assertLess(conductor.peak_mib() - before, 32)
+        self.assertLess(peak_mib(conductor) - before, 32)
         self.assertEqual(conductor.metric('ws_messages_total{result="too_large"}'), 1)
         self.assertIn("rollupboost.ws-max-message-size", conductor.log())
 
@@ -136,13 +134,16 @@ class BuilderTest(RelayCase):
         for options, text in [({"websocket_server_port": taken}, "websocket.server-port): address already in use"),
                               ({"rollupboost_ws_url": "ws://127.0.0.1:99999"}, "ws://127.0.0.1:99999"),
                               ({"rollupboost_ws_ca": self.work / "missing"}, "rollupboost.ws-ca")]:
-            conductor = Conductor(self, rollupboost_ws_url=Builder(self).url).set(**options).launch()
-            self.assertEqual(conductor.child.wait(LIMIT), 1)
+            conductor = self.unstarted(**{"rollupboost_ws_url": Builder(self).url} | options)
+            conductor.launch()
+            self.assertEqual(conductor.daemon.wait(LIMIT), 1)
             self.assertIn(text, conductor.log())
 
     def test_without_a_url_the_port_stays_closed(self):
+        conductor = self.unstarted()
+        conductor.start()
         with self.assertRaises(ConnectionRefusedError):
-            RawClient(self, Conductor(self).start())
+            RawClient(self, conductor)
 
 
 if __name__ == "__main__":

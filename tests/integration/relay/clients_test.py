@@ -5,9 +5,8 @@ import resource
 import socket
 import unittest
 
-from peers import UPGRADE, Builder, Client, RawClient, RelayCase, flashblock, on_loop
-from harness import LIMIT, until
-from processes import Conductor
+from peers import UPGRADE, Builder, Client, RawClient, RelayCase, descriptors, flashblock, on_loop
+from rig.harness import LIMIT, until
 from websockets.extensions.permessage_deflate import ClientPerMessageDeflateFactory
 
 CLIENTS = "websocket_clients_connected"
@@ -121,10 +120,10 @@ class ClientsTest(RelayCase):
 
     def test_1000_opened_and_closed_connections_leave_nothing_behind(self):
         conductor = self.leader()
-        before = conductor.descriptors()
+        before = descriptors(conductor)
         for _ in range(1000):
             RawClient(self, conductor).close()
-        until(lambda: conductor.metric(CLIENTS) == 0 and conductor.descriptors() < before + 10)
+        until(lambda: conductor.metric(CLIENTS) == 0 and descriptors(conductor) < before + 10)
         conductor.await_log('"Client unregistered from hub" totalClients=')
         self.assertLess(conductor.log().count("WebSocket client connected"), 500)
 
@@ -136,18 +135,19 @@ class ClientsTest(RelayCase):
         self.assertEqual({client.frame() for client in clients}, {(0x81, b"all")})
 
     def test_clients_use_at_most_half_of_the_file_descriptors(self):
-        conductor = Conductor(self, rollupboost_ws_url=Builder(self).url)
-        conductor.command[:0] = ["/usr/bin/prlimit", "--nofile=256"]
-        before = conductor.start().await_log("event=ws_limit_lowered").descriptors()
+        conductor = self.unstarted(rollupboost_ws_url=Builder(self).url, raft_bootstrap=True)
+        conductor.wrapper = ["/usr/bin/prlimit", "--nofile=256"]
+        conductor.start()
+        before = descriptors(conductor.await_log("event=ws_limit_lowered"))
         self.assertEqual([RawClient(self, conductor).status for _ in range(113)], [101] * 112 + [503])
         for _ in range(300):
             self.enterContext(socket.create_connection(("127.0.0.1", conductor.ws), LIMIT))
-        until(lambda: conductor.call("leader"))
-        self.assertLess(conductor.descriptors(), before + 128 + 10)
+        until(lambda: conductor.call("conductor_leader"))
+        self.assertLess(descriptors(conductor), before + 128 + 10)
 
     def test_a_new_client_gets_the_current_block_only_with_the_option(self):
         for replay in (False, True):
-            conductor = self.leader(name=f"seq-{replay}", websocket_replay_block=replay, websocket_client_queue=1)
+            conductor = self.leader(websocket_replay_block=replay, websocket_client_queue=1)
             self.builder.send(flashblock(1, 0), flashblock(1, 1), flashblock(2, 0), "no JSON", flashblock(2, 1))
             self.builder.sync()
             client = Client(self, conductor)
@@ -177,7 +177,7 @@ class ClientsTest(RelayCase):
         self.overflow(1, 4 << 20)
         self.enterContext(socket.create_connection(("127.0.0.1", self.conductor.ws)))
         client, upstream = Client(self, self.conductor), self.builder.connection()
-        self.assertEqual(self.conductor.stop(), 0)
+        self.conductor.stop()
         self.assertEqual(client.close_code(), 1001)
         on_loop(upstream.wait_closed)
         self.assertEqual((upstream.close_code, upstream.close_reason), (1000, "shutting down"))

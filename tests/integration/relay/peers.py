@@ -2,14 +2,18 @@
 import asyncio
 import json
 import logging
+import os
+import re
 import socket
 import threading
 import time
+from pathlib import Path
 
 import websockets.legacy.client  # the interface that versions 10 and 15 share
 import websockets.legacy.server
-from harness import LIMIT, until
-from processes import Case, Conductor
+
+from rig.harness import LIMIT, until
+from rig.hosts import HostsTest
 
 logging.getLogger("websockets").setLevel(logging.CRITICAL)
 LOOP = asyncio.new_event_loop()
@@ -109,17 +113,37 @@ class RawClient:
         self.socket.close()
 
 
-class RelayCase(Case):
+def descriptors(conductor):
+    return len(os.listdir(f"/proc/{conductor.daemon.pid}/fd"))
+
+
+def peak_mib(conductor):
+    return int(re.search(r"VmHWM:\s*(\d+)", Path(f"/proc/{conductor.daemon.pid}/status").read_text())[1]) / 1024
+
+
+class RelayCase(HostsTest):
+    def give_ports(self, host, **options):
+        """Options are variables without their prefix: websocket_max_clients=2."""
+        host.ws, host.metrics = self.port(), self.port()
+        options = {"websocket_server_port": host.ws, "metrics_addr": "127.0.0.1", "metrics_port": host.metrics, "log_format": "logfmt",
+                   "log_compat": True} | options
+        host.set(**{name.upper(): str(value) for name, value in options.items()})
+        return host
+
+    def unstarted(self, **options):
+        return self.give_ports(self.make_hosts(1, PEERS_RPC="")[1], **options)
+
     def follower(self, url=None, **options):
         """A conductor outside of any cluster. Without `url` it reads from a new `self.builder`."""
         if url is None:
             self.builder = Builder(self).start()
         options = {"raft_bootstrap": False, "websocket_addr": "127.0.0.1"} | options
-        conductor = Conductor(self, rollupboost_ws_url=url or self.builder.url, **options).start()
-        self.addCleanup(lambda: self.assertEqual(conductor.stop(), 0, conductor.log()[-3000:]))
+        conductor = self.unstarted(rollupboost_ws_url=url or self.builder.url, **options)
+        conductor.start()
+        self.addCleanup(conductor.stop)
         return conductor
 
     def leader(self, url=None, **options):
         conductor = self.follower(url, raft_bootstrap=True, **options)
-        until(lambda: conductor.call("leader"))
+        until(lambda: conductor.call("conductor_leader"))
         return conductor

@@ -7,7 +7,7 @@ import ssl
 import unittest
 
 import websockets.legacy.client
-from harness import LIMIT, until
+from rig.harness import LIMIT, until
 from peers import Client, RawClient, RelayCase, on_loop
 
 
@@ -57,7 +57,7 @@ class TlsTest(RelayCase):
         self.assertRegex(conductor.log(), "port=relay address=127.0.0.1 event=plain_client")
         self.ca.write_bytes(self.own.read_bytes())
         self.set_mode("require")
-        conductor.child.send_signal(signal.SIGHUP)
+        conductor.daemon.send_signal(signal.SIGHUP)
         self.assertEqual([plain.close_code(), known.close_code()], [1008, 1008])
         refused = RawClient(self, conductor)
         self.assertEqual(refused.status, 403)

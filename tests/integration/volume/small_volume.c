@@ -19,9 +19,12 @@ static int add(const char* path, const struct stat* status, int type) {
 
 int statvfs(const char* path, struct statvfs* result) {
     (void)path;
-    const long long size = atoll(getenv("CONDUCTOR_VOLUME_BYTES"));
+    const char* directory = getenv("CONDUCTOR_VOLUME");
+    const char* bytes = getenv("CONDUCTOR_VOLUME_BYTES");
+    if (directory == NULL || bytes == NULL) abort();
+    const long long size = strtoll(bytes, NULL, 10);
     used = 0;
-    ftw(getenv("CONDUCTOR_VOLUME"), add, 8);
+    ftw(directory, add, 8);
     *result = (struct statvfs){.f_frsize = 1, .f_bavail = (fsblkcnt_t)(used < size ? size - used : 0)};
     return 0;
 }

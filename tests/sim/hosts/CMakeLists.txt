@@ -8,13 +8,14 @@ planted_library(sim_hosts_planted LINK conductor_ctl conductor_daemon)
 
 set(world actors.cpp chain.cpp conductor.cpp conductor_rpc.cpp driver.cpp liveness_judge.cpp node.cpp peer_calls.cpp raft_loop.cpp
   world.cpp ../cluster/block.cpp)
-set(stories advice_proof.cpp background_stories.cpp main.cpp override_stories.cpp progress_stories.cpp reorganisation_stories.cpp scene.cpp slow_stories.cpp stories.cpp
+set(stories advice_proof.cpp background_stories.cpp founder_stories.cpp main.cpp override_stories.cpp progress_stories.cpp reorganisation_stories.cpp scene.cpp slow_stories.cpp stories.cpp
   succession_stories.cpp)
+set(twins twin_differences.cpp twin_script.cpp twin_run.cpp twins.cpp)
 set(with_asio operator.cpp settings.cpp)
-add_executable(sim_hosts ${world} ${stories} ${with_asio})
+add_executable(sim_hosts ${world} ${stories} ${twins} ${with_asio})
 conductor_unity(sim_hosts 0)
 set_target_properties(sim_hosts PROPERTIES UNITY_BUILD_MODE GROUP)
-foreach(group IN ITEMS world stories with_asio)
+foreach(group IN ITEMS world stories twins with_asio)
   set_source_files_properties(${${group}} PROPERTIES UNITY_GROUP ${group})
 endforeach()
 target_link_libraries(sim_hosts PRIVATE $<LINK_LIBRARY:WHOLE_ARCHIVE,sim_hosts_planted> conductor_test_ledger)
@@ -26,6 +27,13 @@ target_link_options(sim_hosts PRIVATE LINKER:--allow-multiple-definition)
 
 # The stage `hosts` of .ci/full runs all cases of the advice, and many more seeds.
 add_test(NAME sim_hosts COMMAND sim_hosts --seeds 400)
+add_test(NAME sim_hosts_twins COMMAND sim_hosts --twins --seeds 300)
+set_tests_properties(sim_hosts_twins PROPERTIES TIMEOUT 900 LABELS sim)
+# Ports that fail host by host, a heavy block after a handover, and successors whose engines fail or are slow.
+foreach(seed IN ITEMS 425 603 795 2592 3441 4813 6009)
+  add_test(NAME sim_hosts_twins_${seed} COMMAND sim_hosts --twins --seed ${seed})
+  set_tests_properties(sim_hosts_twins_${seed} PROPERTIES TIMEOUT 900 LABELS sim)
+endforeach()
 # Each of these pairs of faults has once led to a fork or to advice that did not work.
 foreach(case IN ITEMS
     "follower 1: left overridden + follower 1: disk lost"

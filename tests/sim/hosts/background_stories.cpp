@@ -146,8 +146,10 @@ void fault_on_a_background(World& world, Twists& /*twists*/) {
     world.say("the pair is" + pair);
     if (background.name == std::string_view{"distance"}) world.distance = 20ms;
     world.block_timeout = {};
-    const auto hosts = found_cluster(world, NodeKind::op_node);
+    auto hosts = found_cluster(world, NodeKind::op_node);
     world.actors.sleep(8s);
+    std::iter_swap(hosts.begin(),
+                   std::ranges::find(hosts, &sequencer_of(hosts)));  // a priority may have moved it
     const auto allowed = background.begin(hosts);
 
     const auto elections = world.elections;
@@ -169,7 +171,11 @@ void fault_on_a_background(World& world, Twists& /*twists*/) {
     const auto gap = std::max(audience.longest_gap, world.schedule.now() - audience.last_block_at);
     require(gap <= strike.gap + allowed.always + (strike.hit != nullptr ? allowed.in_a_failover : Duration{}),
             "progress: the users get no block for " + std::to_string(gap / 1ms) + " ms" + pair);
-    require(audience.lag <= allowed.always + 2 * block_time, "pace: the chain is behind the clock" + pair);
+    const auto in_step = [&] { return audience.lag <= allowed.always + 2 * block_time; };
+    // Between heavy blocks the chain regains only a third of a second in each second.
+    const auto end = world.schedule.now() + (hosts.front()->node.has_heavy_blocks ? 2 * gap : Duration{});
+    while (!in_step() && world.schedule.now() < end) world.actors.sleep(block_time);
+    require(in_step(), "pace: the chain is behind the clock" + pair);
 }
 
 }  // namespace conductor::sim::hosts

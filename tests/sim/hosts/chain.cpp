@@ -20,6 +20,7 @@ Block& Chain::add(BlockNumber number, const BlockHash& parent, Instant slot) {
 const Block& Chain::add_child(const Block& parent, Instant slot) {
     auto& block = add(parent.number.next(), parent.hash, slot);
     block.orphaned = parent.orphaned;
+    block.unnoticed = parent.unnoticed;
     block.invalid = std::exchange(spoils_next_block, false);
     return block;
 }
@@ -29,15 +30,17 @@ const Block& Chain::build_on(const Block& parent) {
 }
 
 const Block& Chain::rebuild_on(const Block& parent) {
-    return add_child(parent, std::min(schedule_.now(), parent.built + block_time));
+    return add_child(parent, std::min(schedule_.now(), parent.built + slot_time.value_or(block_time)));
 }
 
-void Chain::orphan(const Block& block) {
+void Chain::orphan(const Block& block, bool unnoticed) {
     ledger.dropped_by_l1(to_hex(block.hash));
     for (auto& [hash, other] : blocks_) {
         const Block* ancestor = &other;
         while (ancestor->number > block.number) ancestor = find(ancestor->parent);
-        other.orphaned = other.orphaned || ancestor == &block;
+        if (ancestor != &block) continue;
+        other.orphaned = true;
+        other.unnoticed = unnoticed;
     }
 }
 
@@ -64,7 +67,12 @@ void Chain::publish(const std::string& node, const Block& block) {
 
 void Chain::reaches_users(const Block& block) {
     const auto now = schedule_.now();
-    audience = {now, std::max(audience.longest_gap, now - audience.last_block_at), now - block.built};
+    if (block.number <= audience.highest) {
+        ++audience.replaced;
+        return;
+    }
+    audience = {now, std::max(audience.longest_gap, now - audience.last_block_at), now - block.built,
+                block.number, audience.replaced};
 }
 
 void Chain::status_arrived(const std::string& speaker, const std::string& listener) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -13,13 +14,15 @@
 
 namespace conductor::sim::hosts {
 
+/// Of every story that does not set Chain::slot_time.
 constexpr Duration block_time = std::chrono::seconds{1};
 
 struct Block : payload::Envelope {
     Instant built{};
     bool published{false};
-    bool orphaned{false};  ///< L1 has dropped it, or an ancestor
-    bool invalid{false};   ///< every engine refuses it
+    bool orphaned{false};   ///< L1 has dropped it, or an ancestor
+    bool unnoticed{false};  ///< it is orphaned, but a node learns that only by deriving the replacement
+    bool invalid{false};    ///< every engine refuses it
     [[nodiscard]] peer_status::Head head() const { return {number, hash}; }
 };
 
@@ -33,7 +36,7 @@ public:
     /// The same with the timestamp that follows the parent's, as a sequencer that catches up builds it.
     [[nodiscard]] const Block& rebuild_on(const Block& parent);
     /// L1 no longer allows `block`, nor anything that is built on it.
-    void orphan(const Block& block);
+    void orphan(const Block& block, bool unnoticed = false);
     /// Null for a block of another chain.
     [[nodiscard]] const Block* find(const BlockHash& hash) const;
     [[nodiscard]] const Block* find(const std::string& hex) const;
@@ -45,6 +48,8 @@ public:
         Instant last_block_at{};
         Duration longest_gap{};  ///< between two blocks; a story resets it
         Duration lag{};          ///< of the last block behind the clock
+        BlockNumber highest{};
+        unsigned replaced{0};  ///< blocks that did not come above all earlier ones
     };
     Audience audience;
     /// Whether a block was published in the last two block times.
@@ -61,7 +66,11 @@ public:
     void sequencer_works(const std::string& member);
 
     test::Ledger ledger;
-    bool spoils_next_block{false};  ///< the next block that is built is invalid
+    /// If set, this is the block time, and every block has its slot. Nodes then build missed slots at full
+    /// speed.
+    std::optional<Duration> slot_time;
+    std::map<BlockNumber, Duration> slow_blocks;  ///< these need so long on any node
+    bool spoils_next_block{false};                ///< the next block that is built is invalid
 
 private:
     Block& add(BlockNumber number, const BlockHash& parent, Instant slot);

@@ -95,6 +95,9 @@ void Conductor::node_calls_back() {
 
 void Conductor::receive(const consensus::Sender& from, const consensus::Message& request,
                         const Respond<RaftLoop::Reply>& respond) {
+    if (raft_.runs() && std::holds_alternative<consensus::AppendRequest>(request) &&
+        raft_.raft().is_sole_voter())
+        member_.leader_called(from);
     raft_.runs() ? raft_.receive(from, request, respond) : respond({});
 }
 

@@ -6,17 +6,22 @@ namespace {
 
 constexpr Duration node_latency = std::chrono::microseconds{500};
 
-control::Failed failure(bool answered) {
-    return answered ? control::Failed{control::FailureKind::unreachable, "connection refused"}
-                    : control::Failed{control::FailureKind::timed_out, "context deadline exceeded"};
+const control::Failed no_connection{control::FailureKind::unreachable, "connection refused"};
+const control::Failed no_response{control::FailureKind::timed_out, "context deadline exceeded"};
+
+const Block& reported_head(const Node& node) {
+    return node.engine_shows != nullptr && !node.tells_own_head ? *node.engine_shows : node.newest();
 }
 
 }  // namespace
 
-void Driver::call(const Program& program, Duration limit, const std::function<void(bool)>& then) {
+void Driver::call(const Program& program, Duration limit, const std::function<void(const Failure&)>& then) {
     const auto frozen_for = std::max(program.frozen_until - process_.world.schedule.now(), Duration::zero());
     const auto takes = node_latency + (node_.up() ? frozen_for + program.delay : Duration{});
-    process_.later(std::min(takes, limit), [then, answered = takes <= limit] { then(answered); });
+    Failure failure;
+    if (program.errs && node_.up()) failure = {control::FailureKind::remote_error, "HTTP status 429"};
+    if (takes > limit) failure = no_response;
+    process_.later(std::min(takes, limit), [then, failure] { then(failure); });
 }
 
 void Driver::ask(const control::Task& task, const TakeAnswer& done) {
@@ -25,17 +30,22 @@ void Driver::ask(const control::Task& task, const TakeAnswer& done) {
                            std::holds_alternative<control::FetchPayload>(task);
     auto program = of_engine ? node_.engine : node_.op_node;
     if (std::holds_alternative<control::PostPayload>(task)) program.delay += node_.import_time;
-    call(program, settings_.node.timeout, [this, task, done](bool answered) {
-        if (!answered) return done(failure(answered));
-        const bool changes = std::holds_alternative<control::StartSequencer>(task) ||
-                             std::holds_alternative<control::StopSequencer>(task);
-        if (changes && node_.committing())
-            return process_.later(10 * node_latency, [this, task, done] { ask(task, done); });
-        const auto result = answer(task);
-        const auto* failed = std::get_if<control::Failed>(&result);
-        const bool hangs = failed != nullptr && failed->kind == control::FailureKind::timed_out;
-        process_.later(hangs ? settings_.node.timeout : node_latency, [done, result] { done(result); });
+    const auto until = process_.world.schedule.now() + settings_.node.timeout;
+    call(program, settings_.node.timeout, [this, task, until, done](const Failure& failure) {
+        failure ? done(*failure) : finish(task, until, done);
     });
+}
+
+void Driver::finish(const control::Task& task, Instant until, const TakeAnswer& done) {
+    if (process_.world.schedule.now() > until) return done(no_response);
+    const bool changes = std::holds_alternative<control::StartSequencer>(task) ||
+                         std::holds_alternative<control::StopSequencer>(task);
+    if (changes && node_.committing())
+        return process_.later(10 * node_latency, [this, task, until, done] { finish(task, until, done); });
+    const auto result = answer(task);
+    const auto* failed = std::get_if<control::Failed>(&result);
+    const bool hangs = failed != nullptr && failed->kind == control::FailureKind::timed_out;
+    process_.later(hangs ? settings_.node.timeout : node_latency, [done, result] { done(result); });
 }
 
 control::Answer Driver::answer(const control::Task& task) {
@@ -46,11 +56,11 @@ control::Answer Driver::answer(const control::Task& task) {
     if (std::holds_alternative<control::AskActive>(task)) return control::ActiveIs{node_.active()};
     if (node_.engine_down && std::holds_alternative<control::AskHead>(task))
         return control::Failed{FailureKind::unreachable, "connection refused"};
-    if (std::holds_alternative<control::AskHead>(task)) return control::HeadIs{node_.newest().head()};
+    if (std::holds_alternative<control::AskHead>(task)) return control::HeadIs{reported_head(node_).head()};
     if (std::holds_alternative<control::StopSequencer>(task)) return node_.stop();
     if (const auto* start = std::get_if<control::StartSequencer>(&task)) return node_.start(start->head);
     if (const auto* wanted = std::get_if<control::AskBlock>(&task)) {
-        if (const auto* block = node_.at(wanted->number)) return control::HeadIs{block->head()};
+        if (const auto* block = node_.shown_at(wanted->number)) return control::HeadIs{block->head()};
     } else if (const auto* fetch = std::get_if<control::FetchPayload>(&task)) {
         log_.fetched = node_.at(fetch->block.number);
         if (log_.fetched != nullptr && log_.fetched->hash == fetch->block.hash) return control::Done{};
@@ -68,9 +78,9 @@ control::Answer Driver::answer(const control::Task& task) {
 }
 
 void Driver::read_head(HeadDone done) {
-    call(node_.engine, settings_.node.timeout, [this, done = std::move(done)](bool answered) {
-        if (!answered || !node_.up() || node_.engine_down) return done(failure(answered));
-        done(control::Link{node_.newest().head(), node_.newest().parent});
+    call(node_.engine, settings_.node.timeout, [this, done = std::move(done)](const Failure& failure) {
+        if (failure || !node_.up() || node_.engine_down) return done(failure.value_or(no_connection));
+        done(control::Link{reported_head(node_).head(), reported_head(node_).parent});
     });
 }
 
@@ -84,8 +94,8 @@ bool Driver::has_dropped_blocks() const {
 }
 
 void Driver::read_evidence(const control::Link& newest, EvidenceDone done) {
-    call(node_.op_node, settings_.node.timeout, [this, newest, done = std::move(done)](bool answered) {
-        if (!answered || !node_.up()) return done(failure(answered));
+    call(node_.op_node, settings_.node.timeout, [this, newest, done = std::move(done)](const Failure& failure) {
+        if (failure || !node_.up()) return done(failure.value_or(no_connection));
         if (node_.headless) return done(control::Failed{control::FailureKind::remote_error, "no head"});
         member::Evidence evidence{.of_protocol = node_.gives_evidence};
         if (has_dropped_blocks() && node_.newest().head() == newest.block)
@@ -98,8 +108,8 @@ void Driver::read_evidence(const control::Link& newest, EvidenceDone done) {
 
 void Driver::read_payload(const control::Head& block, PayloadDone done) {
     process_.later(node_latency, [this, block, done = std::move(done)] {
-        const auto* found = node_.up() ? node_.at(block.number) : nullptr;
-        if (found == nullptr || found->hash != block.hash) return done(ErrorText{"not found"});
+        const auto* found = node_.tells_own_head ? node_.at(block.number) : node_.shown_at(block.number);
+        if (!node_.up() || found == nullptr || found->hash != block.hash) return done(ErrorText{"not found"});
         done(static_cast<const payload::Envelope&>(*found));
     });
 }
@@ -125,14 +135,14 @@ void Driver::probe_override(std::function<void(bool)> done) {
 
 void Driver::judge(Duration /*limit*/, std::function<void(std::optional<control::Finding>)> done) {
     const auto limit = settings_.values.duration("healthcheck.timeout");
-    call(node_.op_node, limit, [this, done = std::move(done)](bool answered) {
+    call(node_.op_node, limit, [this, done = std::move(done)](const Failure& failure) {
         using control::FaultClass;
         const auto fails = [&](FaultClass fault) {
             done(control::Finding{control::CheckStatus::unhealthy, fault, {}, {}});
         };
         if (!process_.host.witness) {
-            if (!answered || !node_.up()) return fails(FaultClass::node_down);
-            if (node_.unhealthy) return fails(FaultClass::hard);
+            if (failure || !node_.up()) return fails(FaultClass::node_down);
+            if (node_.unhealthy || node_.gate_fails) return fails(FaultClass::hard);
             if (process_.world.schedule.now() - node_.head().built > settings_.health.unsafe_interval)
                 return fails(FaultClass::stale);
             if (node_.builder_down) return fails(FaultClass::builder_partial);

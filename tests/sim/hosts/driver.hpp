@@ -29,8 +29,10 @@ public:
 private:
     void make(const control::Action& action, TakeAnswer done) override { ask(action.task, done); }
     void abandon(control::Call /*call*/) override {}
-    /// Calls `then` when the program has answered, or with false after `limit`.
-    void call(const Program& program, Duration limit, const std::function<void(bool answered)>& then);
+    using Failure = std::optional<control::Failed>;
+    /// Calls `then` when the program has answered, or after `limit`.
+    void call(const Program& program, Duration limit, const std::function<void(const Failure&)>& then);
+    void finish(const control::Task& task, Instant until, const TakeAnswer& done);
     [[nodiscard]] bool has_dropped_blocks() const;
     [[nodiscard]] control::Answer answer(const control::Task& task);
 

@@ -151,7 +151,7 @@ plant(leader_without_a_head_stays conductor/control/policy_transfer.cpp
 plant(relapses_are_not_damped conductor/control/policy_transfer.cpp
   [[    const bool holds = ]] [[    const bool holds = !PLANTED && ]])
 plant(common_pause_moves_leadership conductor/control/succession.cpp
-  [[    return !facts.dead_since ||]] [[    return PLANTED || !facts.dead_since ||]])
+  [[        const bool lives = ]] [[        const bool lives = PLANTED || ]])
 plant(late_answers_are_discarded conductor/member/node_watch.cpp
   [[        if (head) return head_read(]] [[        if (head && !(PLANTED && deps_.clock.now() > *look_began_ + limit_)) return head_read(]])
 plant(fork_emptied_member_votes conductor/member/rejoin.cpp
@@ -160,3 +160,33 @@ plant(fork_emptied_member_votes conductor/member/rejoin.cpp
     if (std::ranges::any_of(responses, &PeerAnswer::raft_port_silent))]])
 plant(late_import_looks_like_lost_gossip conductor/control/feed.cpp
   [[starved_ >= grace_ * 2 / 5]] [[(PLANTED || starved_ >= grace_ * 2 / 5)]])
+
+plant(fork_founder_does_not_listen conductor/member/rejoin.cpp
+  [[    if (steps < (]] [[    if (!PLANTED && steps < (]])
+foreach(fault IN ITEMS fork_founder_does_not_listen fork_founder_ignores_its_old_cluster)
+  plant(${fault} conductor/member/sole_voter_watch.cpp
+    [[    // With the flag on all members]] [[    if (PLANTED) return false;
+    // With the flag on all members]])
+endforeach()
+
+# The twins find these.
+plant(silent_port_is_a_dead_node conductor/member/node_watch.cpp
+  [[    auto current = standing_]] [[    if (PLANTED) built_at_ = Instant::min();
+    auto current = standing_]])
+plant(silent_port_is_a_dead_node conductor/control/policy_transfer.cpp
+  [[    const bool down = ]] [[    if (PLANTED && !settings_.refusal_harms) return false;
+    const bool down = ]])
+plant(stall_refuses_a_commit conductor/control/policy_transfer.cpp
+  [[    if (settings_.refusal_harms) return]] [[    if (!PLANTED && settings_.refusal_harms) return]])
+plant(stall_refuses_a_commit conductor/control/policy_transfer.cpp
+  [[    plan_ = plan;]] [[    plan_ = plan;
+    if (PLANTED && node_is_dead()) stop_wait = {};]])
+plant(pace_keeps_a_killed_node conductor/control/policy_transfer.cpp
+  [[    if (s_.node.refuses) return]] [[    if (!PLANTED && s_.node.refuses) return]])
+
+plant(engine_hides_a_replacement conductor/member/node_standing.cpp
+  [[    if (branch_ == Branch::on_chain && settled_contradicts]] [[    if (!PLANTED && branch_ == Branch::on_chain && settled_contradicts]])
+plant(late_standbys_turn_the_log_back conductor/control/ancestry.cpp
+  [[    if (way_back && left < nodes)]] [[    if (!PLANTED && way_back && left < nodes)]])
+plant(abandoned_block_is_acknowledged conductor/control/ancestry.cpp
+  [[        return chain.gave_up(]] [[        return !PLANTED && chain.gave_up(]])

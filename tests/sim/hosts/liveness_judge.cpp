@@ -94,7 +94,7 @@ Duration time_to_notice(const Host& host) {
     const auto& settings = settings_of(host);
     const auto& policy = settings.member.policy;
     if (policy.block_timeout > Duration::zero()) return {};
-    return std::max(settings.daemon.health.unsafe_interval, policy.long_turn - policy.turn);
+    return std::max(settings.daemon.health.unsafe_interval, policy.long_turn - 5s);
 }
 
 bool is_overridden(const Host& host) {
@@ -105,10 +105,13 @@ bool is_overridden(const Host& host) {
 // These halts protect published blocks or obey an operator, and `status` names the way out.
 bool halts_on_purpose(const Host& host, const Stored& log) {
     const auto& node = host.node;
-    const bool above_log =
-        node.up() && node.head().number > log.head->number && node.at(log.head->number) == log.head;
-    return is_overridden(host) || above_log ||
-           (host.conductor && host.conductor->is_elected() && is_paused(host));
+    const bool leads = host.conductor && host.conductor->is_elected();
+    // Without reports, a leader cannot tell a foreign branch from that of an override which has replaced the
+    // head.
+    const bool cannot_tell = leads && std::ranges::any_of(host.peers, &Host::mute);
+    const bool above_log = node.up() && node.head().number > log.head->number &&
+                           (node.at(log.head->number) == log.head || cannot_tell);
+    return is_overridden(host) || above_log || (leads && is_paused(host));
 }
 
 auto merits(const Host& host) {
@@ -118,7 +121,7 @@ auto merits(const Host& host) {
 }  // namespace
 
 LivenessJudge::LivenessJudge(World& world, const Chain& chain) : world_{world}, chain_{chain} {
-    world_.schedule.after(sample_period, [this] { sample(); });
+    if (!chain.slot_time) world_.schedule.after(sample_period, [this] { sample(); });
 }
 
 std::vector<const Host*> LivenessJudge::hosts() const {
@@ -238,6 +241,7 @@ void LivenessJudge::log_reset(const Host& leader) {
 }
 
 void LivenessJudge::elected(const Host& host) {
+    if (chain_.slot_time) return;
     const auto now = world_.schedule.now();
     const auto* before = std::exchange(calm_leader_, nullptr);
     if (before != nullptr && now - calm_since_ >= aftermath &&

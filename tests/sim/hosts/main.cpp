@@ -12,6 +12,7 @@
 #include "scene.hpp"
 #include "stories.hpp"
 #include "tests/sim/cluster/mutations/planted.hpp"
+#include "twins.hpp"
 
 namespace conductor::sim::hosts {
 namespace {
@@ -22,6 +23,8 @@ constexpr const char* usage =
     "       sim_hosts --seed S [--story NAME] [--trace] [--shrink] [--skip N,...]\n"
     "       sim_hosts --advice [--seed CASE [--trace]] [--every K]\n"
     "       sim_hosts --advice --case NAME [--seeds N]\n"
+    "       sim_hosts --twins [--seeds N] [--first S] [--every K] [--shrink]\n"
+    "       sim_hosts --twins --seed S [--skip N,...] [--trace]\n"
     "       sim_hosts --planted [--seeds N]\n";
 
 struct Options {
@@ -33,7 +36,7 @@ struct Options {
     std::optional<std::size_t> advice_case;  ///< otherwise the seed is the number of the case
     std::string fault;
     std::set<unsigned> skipped;
-    bool trace{false}, shrink{false}, twice{false}, advice{false}, planted{false};
+    bool trace{false}, shrink{false}, twice{false}, advice{false}, planted{false}, twins{false};
 };
 
 struct Run {
@@ -72,6 +75,10 @@ std::optional<std::size_t> advice_case_named(const std::string& name) {
 Run run_seed(const Options& options, std::uint64_t seed) {
     last_words = {};
     ("in seed " + std::to_string(seed) + "\n").copy(last_words.data(), last_words.size() - 1);
+    if (options.twins) {
+        auto verdict = play_twins(seed, options.skipped, options.trace);
+        return {std::move(verdict.violation), std::move(verdict.ending), verdict.events, verdict.hash};
+    }
     World world{seed, setup_for(options, seed)};
     if (options.trace) world.trace.write_to(std::cout);
     Twists twists{world, options.skipped};
@@ -116,11 +123,19 @@ void shrink(Options options, std::uint64_t seed, const Run& whole) {
     std::vector<std::string> skipped;
     skipped.reserve(options.skipped.size());
     for (const auto twist : options.skipped) skipped.push_back(std::to_string(twist));
-    std::cout << "  smallest:" << (options.advice ? " --advice" : "")
+    std::cout << "  smallest:" << (options.advice ? " --advice" : "") << (options.twins ? " --twins" : "")
               << (options.story.empty() ? "" : " --story " + options.story)
               << (options.setup ? " --setup " + setup_name(*options.setup) : "")
               << (options.fault.empty() ? "" : " --fault " + options.fault) << " --seed " << seed
               << (skipped.empty() ? "" : " --skip " + text::join(skipped, ",")) << " --trace\n";
+    if (options.twins) std::cout << "    " << run_seed(options, seed).violation << '\n';
+}
+
+std::string subject_of(const Options& options, std::uint64_t seed) {
+    if (options.twins) return "twins";
+    return (options.advice ? advice_case_name(options.advice_case.value_or(seed))
+                           : std::string{story_for(options, seed).name}) +
+           ", " + setup_name(setup_for(options, seed));
 }
 
 int run_seeds(const Options& options) {
@@ -139,10 +154,8 @@ int run_seeds(const Options& options) {
             continue;
         }
         ++failed;
-        std::cout << "seed " << seed << " ("
-                  << (options.advice ? advice_case_name(options.advice_case.value_or(seed))
-                                     : story_for(options, seed).name)
-                  << ", " << setup_name(setup_for(options, seed)) << "): " << run.violation << std::endl;
+        std::cout << "seed " << seed << " (" << subject_of(options, seed) << "): " << run.violation
+                  << std::endl;
         if (options.shrink) shrink(options, seed, run);
     }
     for (const auto& [ending, times] : endings) std::cout << "  " << times << " " << ending << '\n';
@@ -157,6 +170,7 @@ int hunt(const Options& given) {
         if (!given.fault.empty() && given.fault != planted_names[i]) continue;
         auto options = given;
         if (options.story.empty()) options.story = story_of_fault(planted_names[i]);
+        options.twins = options.story == "twins";
         std::string found;
         const bool placed = std::ranges::count(planted_misplaced, planted_names[i]) == 0;
         for (auto seed = options.first;
@@ -166,8 +180,7 @@ int hunt(const Options& given) {
             planted_fault = Fault::none;
             const bool fits = !planted_names[i].starts_with("fork_") || rule_of(run) == "one chain";
             if (!run.violation.empty() && fits && run_seed(options, seed).violation.empty())
-                found = "seed " + std::to_string(seed) + " (" + std::string{story_for(options, seed).name} +
-                        "): " + run.violation;
+                found = "seed " + std::to_string(seed) + " (" + options.story + "): " + run.violation;
         }
         if (found.empty()) ++missed;
         std::cout << planted_names[i] << ": "
@@ -213,11 +226,9 @@ bool read_option(Options& options, const std::string& name, const std::string& v
 
 int run_program(const std::vector<std::string>& words) {
     Options options;
-    const std::map<std::string, bool*> flags{{"--trace", &options.trace},
-                                             {"--shrink", &options.shrink},
-                                             {"--twice", &options.twice},
-                                             {"--advice", &options.advice},
-                                             {"--planted", &options.planted}};
+    const std::map<std::string, bool*> flags{{"--trace", &options.trace}, {"--shrink", &options.shrink},
+                                             {"--twice", &options.twice}, {"--advice", &options.advice},
+                                             {"--twins", &options.twins}, {"--planted", &options.planted}};
     for (std::size_t i = 0; i < words.size(); ++i) {
         if (const auto flag = flags.find(words[i]); flag != flags.end()) {
             *flag->second = true;

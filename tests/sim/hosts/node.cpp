@@ -12,10 +12,15 @@ using namespace std::chrono_literals;
 Node::Node(Host& host, NodeKind node_kind)
     : kind{node_kind},
       import_time{host.world.random.between(0ms, 15ms)},
-      build_time{host.world.random.between(0ms, 300ms)},
+      build_time{host.world.random.between(0ms, host.chain.slot_time ? 40ms : 300ms)},
       host_{host},
       blocks_{&host.chain.genesis()} {
     host.world.schedule.after(host.world.random.between(1ms, block_time), [this] { tick(); });
+    if (host.chain.slot_time) keep_slots();
+}
+
+Duration Node::slot_time() const {
+    return host_.chain.slot_time.value_or(block_time);
 }
 
 void Node::kill() {
@@ -25,7 +30,7 @@ void Node::kill() {
     failing_stops = 0;
     op_node.frozen_until = engine.frozen_until = {};
     engine_down = headless = above_engine = false;
-    sealed_ = rewound_to_ = nullptr;
+    sealed_ = rewound_to_ = engine_shows = nullptr;
     stop_waits_ = false;
 }
 
@@ -46,7 +51,7 @@ void Node::restart_engine(std::size_t lost) {
 
 bool Node::allows(const Block& block) const {
     const bool distrusts = distrusted != nullptr && at(distrusted->number) == distrusted;
-    return !block.orphaned && !(distrusts && block.number >= distrusted->number);
+    return (!block.orphaned || block.unnoticed) && !(distrusts && block.number >= distrusted->number);
 }
 
 void Node::notice_l1() {
@@ -74,6 +79,17 @@ void Node::derive(const std::vector<const Block*>& derived) {
     sealed_ = committing_ ? sealed_ : nullptr;
 }
 
+void Node::follow_source(const Block& safe) {
+    if (at(safe.number) != &safe) resync(safe);
+    safe_ = safe.number.value();
+}
+
+void Node::seal_late(const Block& parent) {
+    if (committing_) return;
+    sealed_ = &host_.chain.build_on(parent);
+    commit();
+}
+
 void Node::branch_off(std::size_t back, std::size_t length) {
     host_.world.disturb();
     rewound_to_ = nullptr;
@@ -97,12 +113,19 @@ bool Node::sound() const {
     return up_ && !stalled && !engine_down && !headless && !clings && !frozen();
 }
 
+bool Node::offers_rival() const {
+    const auto* last = host_.chain.last_published();
+    return sealed_ != nullptr && last != nullptr && sealed_->number <= last->number;
+}
+
 bool Node::frozen() const {
     return host_.world.schedule.now() < std::max(op_node.frozen_until, engine.frozen_until);
 }
 
 Duration Node::next_build_time() const {
-    return has_heavy_blocks && head().number.value() % 6 == 5 ? 3 * block_time : build_time;
+    const auto& slow = host_.chain.slow_blocks;
+    if (const auto found = slow.find(head().number.next()); found != slow.end()) return found->second;
+    return has_heavy_blocks && head().number.value() % 6 == 5 ? 3 * slot_time() : build_time;
 }
 
 bool Node::builds() const {
@@ -111,6 +134,13 @@ bool Node::builds() const {
 
 const Block* Node::at(BlockNumber number) const {
     return number.value() < blocks_.size() ? blocks_[number.value()] : nullptr;
+}
+
+const Block* Node::shown_at(BlockNumber number) const {
+    if (engine_shows == nullptr) return at(number);
+    const auto* block = engine_shows;
+    while (block->number > number) block = host_.chain.find(block->parent);
+    return block->number == number ? block : nullptr;
 }
 
 // ---- the calls of the driver ----
@@ -125,6 +155,7 @@ control::Answer Node::start(const BlockHash& on) {
     active_ = true;
     withholds_ = false;
     ++starts;
+    retry_at_ = {};
     building_since_ = std::max(host_.world.schedule.now(), busy_until_);
     works();
     host_.say("its node starts on block " + std::to_string(head().number.value()));
@@ -195,6 +226,7 @@ void Node::insert(const Block& block) {
         blocks_.resize(block.number.value());
         blocks_.push_back(&block);
     }
+    engine_shows = nullptr;
     rewound_to_ = &block == &newest() ? nullptr : &block;
 }
 
@@ -211,9 +243,29 @@ void Node::tick() {
             if (hears(other)) catch_up(other.node);
         return;
     }
+    if (host_.chain.slot_time) return;
     const auto unfinished = building_since_ + next_build_time() - host_.world.schedule.now();
     if (unfinished <= Duration::zero()) return seal();
     if (next_build_time() < block_time) host_.world.schedule.after(unfinished, [this] { seal(); });
+}
+
+void Node::keep_slots() {
+    auto& schedule = host_.world.schedule;
+    schedule.after(50ms, [this] { keep_slots(); });
+    if (!active_ || committing_ || schedule.now() < std::max(head().built + slot_time(), retry_at_)) return;
+    if (kind == NodeKind::base && sealed_ != nullptr) return;
+    if (kind != NodeKind::op_node && schedule.now() < engine.frozen_until) return seal_in_stalled_engine();
+    rebuilds_ = true;
+    seal();
+}
+
+// kona-node and Base's node cannot give up a seal, so they offer that block even after a handover.
+void Node::seal_in_stalled_engine() {
+    sealed_ = &host_.chain.rebuild_on(head());
+    committing_ = true;
+    host_.world.schedule.at(engine.frozen_until, [this, run = run_] {
+        if (run == run_) commit();
+    });
 }
 
 void Node::seal() {
@@ -243,6 +295,7 @@ void Node::commit() {
 void Node::committed(bool stored) {
     committing_ = false;
     if (!stored) host_.say("the commit of block " + std::to_string(sealed_->number.value()) + " fails");
+    if (!stored && kind == NodeKind::op_node) retry_at_ = host_.world.schedule.now() + 1s;
     if (!stored && kind != NodeKind::kona) return;
     if (!stored) host_.chain.ledger.commit_failed(to_hex(sealed_->hash));
     publish(*std::exchange(sealed_, nullptr));

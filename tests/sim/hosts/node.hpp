@@ -23,6 +23,7 @@ enum class NodeKind : std::uint8_t {
 struct Program {
     Duration delay{};        ///< of each call
     Instant frozen_until{};  ///< it neither answers nor works meanwhile
+    bool errs{false};        ///< its port answers with HTTP 429, while it works as usual
 };
 
 class Node {
@@ -45,6 +46,10 @@ public:
     void notice_l1();
     /// It derives these blocks from L1, in place of those that it has of their numbers.
     void derive(const std::vector<const Block*>& derived);
+    /// Its source calls this block safe, so it goes to that block's branch.
+    void follow_source(const Block& safe);
+    /// It seals and commits a block that it had begun on `parent`.
+    void seal_late(const Block& parent);
 
     // The calls of the driver.
     [[nodiscard]] control::Answer start(const BlockHash& on);
@@ -59,6 +64,8 @@ public:
     [[nodiscard]] const Block& newest() const { return *blocks_.back(); }
     [[nodiscard]] const Block& safe_head() const { return *blocks_[std::min(safe_, head().number.value())]; }
     [[nodiscard]] const Block* at(BlockNumber number) const;
+    /// The same as the engine shows it.
+    [[nodiscard]] const Block* shown_at(BlockNumber number) const;
     [[nodiscard]] bool up() const { return up_; }
     [[nodiscard]] bool active() const { return active_; }
     [[nodiscard]] bool overridden() const { return overridden_; }
@@ -66,6 +73,8 @@ public:
     [[nodiscard]] bool sound() const;
     /// It would produce if it were started.
     [[nodiscard]] bool builds() const;
+    /// It keeps offering a block whose number another node has published.
+    [[nodiscard]] bool offers_rival() const;
     /// Calls that change it wait meanwhile.
     [[nodiscard]] bool committing() const { return committing_; }
 
@@ -76,15 +85,18 @@ public:
     bool engine_rewinds{false};        ///< its engine goes back with op-node, so only the log keeps the blocks
     bool gives_evidence{true};         ///< its driver has the function `reorganisation`
     const Block* distrusted{nullptr};  ///< its L1 endpoint wrongly lacks the origin of this block
-    bool builder_down{false};          ///< its rollup-boost is partially healthy
-    bool imports_nothing{false};       ///< its engine takes no block of another node
-    bool stalled{false};               ///< it responds, but builds nothing
-    bool unhealthy{false};             ///< its health check fails
-    bool engine_down{false};           ///< op-node responds, and its engine does not
-    bool headless{false};              ///< op-node is in a reset that does not end
-    bool imports_late{false};          ///< it needs 3 s for every tenth block of another node
-    bool has_heavy_blocks{false};      ///< every sixth block needs three block times
-    Duration gossip_delay{};           ///< blocks of other nodes reach it so much later
+    const Block* engine_shows{nullptr};  ///< the head of a replaced branch, until the node gets a new head
+    bool tells_own_head{true};           ///< its driver then reports op-node's head, as the bundled ones do
+    bool builder_down{false};            ///< its rollup-boost is partially healthy
+    bool imports_nothing{false};         ///< its engine takes no block of another node
+    bool stalled{false};                 ///< it responds, but builds nothing
+    bool unhealthy{false};               ///< its health check fails
+    bool engine_down{false};             ///< op-node responds, and its engine does not
+    bool headless{false};                ///< op-node is in a reset that does not end
+    bool gate_fails{false};              ///< as `unhealthy`, for a reason outside of the node
+    bool imports_late{false};            ///< it needs 3 s for every tenth block of another node
+    bool has_heavy_blocks{false};        ///< every sixth block needs three block times
+    Duration gossip_delay{};             ///< blocks of other nodes reach it so much later
     Program op_node, engine;
     const Duration import_time;
     Duration build_time;        ///< of each block; a stop discards the work
@@ -94,6 +106,9 @@ public:
 
 private:
     void tick();
+    void keep_slots();
+    void seal_in_stalled_engine();
+    [[nodiscard]] Duration slot_time() const;
     void seal();
     [[nodiscard]] bool frozen() const;
     [[nodiscard]] Duration next_build_time() const;
@@ -115,6 +130,7 @@ private:
     std::uint64_t safe_{0};
     Instant overridden_at_{};
     Instant building_since_{};
+    Instant retry_at_{};      ///< after a failed commit
     Instant busy_until_{};    ///< with the block that a stop has discarded
     bool rebuilds_{false};    ///< its head has fallen, and it has not caught up with the clock
     bool stop_waits_{false};  ///< its head has fallen since it last sealed a block

@@ -81,6 +81,17 @@ void PeerCalls::poll_again() {
     });
 }
 
+void PeerCalls::ask_stranger(const consensus::Sender& server, Reported done) {
+    process_.call<peer_status::Status>(
+        reporter({server.id, server.address}), settings_.peers.poll_interval,
+        [](Conductor& other, const Respond<peer_status::Status>& respond) {
+            other.member().own_status(respond);
+        },
+        [done](Result<peer_status::Status, Loss> status) {
+            done(status ? std::optional{*status} : std::nullopt);
+        });
+}
+
 void PeerCalls::ask_host_of(const consensus::Sender& candidate, Answered done) {
     using peer_status::PeerAnswer;
     const auto& host = process_.host;

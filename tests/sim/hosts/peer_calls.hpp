@@ -18,6 +18,7 @@ public:
     void poll_again() override;
     [[nodiscard]] std::string rpc_url(const ServerId& id) const override;
     void ask(member::MembershipPorts::Purpose purpose, Answered done) override;
+    void ask_stranger(const consensus::Sender& server, Reported done) override;
     void ask_host_of(const consensus::Sender& candidate, Answered done) override;
 
 private:

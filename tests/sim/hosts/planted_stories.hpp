@@ -35,6 +35,9 @@ namespace conductor::sim::hosts {
         {"reorganisation_stops_the_chain", "l1_reorganised"},
         {"followers_of_l1_never_lead", "l1_reorganised"},
         {"derived_blocks_stop_the_chain", "window_expired"},
+        {"engine_hides_a_replacement", "block_invalidated"},
+        {"late_standbys_turn_the_log_back", "block_invalidated"},
+        {"abandoned_block_is_acknowledged", "block_invalidated"},
         {"deep_reorganisation_moves_leadership", "l1_reorganised"},
         {"stop_hangs_after_a_rewind", "l1_reorganised"},
         {"stall_goes_unnoticed", "silent_fault"},
@@ -54,6 +57,11 @@ namespace conductor::sim::hosts {
         {"common_pause_moves_leadership", "pairs"},
         {"late_answers_are_discarded", "pairs"},
         {"fork_emptied_member_votes", "emptied_member"},
+        {"fork_founder_does_not_listen", "founder_emptied"},
+        {"fork_founder_ignores_its_old_cluster", "founder_emptied_apart"},
+        {"silent_port_is_a_dead_node", "twins"},
+        {"stall_refuses_a_commit", "twins"},
+        {"pace_keeps_a_killed_node", "twins"},
         {"priority_is_ignored", "preferred_member"},
         {"stall_causes_an_election", "conductors_stall"}};
     return stories.at(fault);

@@ -37,6 +37,44 @@ void require_new_branch(const Hosts& hosts, Duration limit, const std::string& w
     }
 }
 
+/// A block with an invalid message of another chain. The protocol replaces it, although it was safe already.
+struct Invalidation {
+    const Block* invalid;
+    const Block* old_head;  ///< the last one that was published on its branch
+    std::vector<const Block*> replacement;
+};
+
+// The leader's node hears of it a poll later. The standbys queue its last blocks meanwhile.
+Invalidation invalidate(const Hosts& hosts) {
+    auto& world = hosts.front()->world;
+    auto& chain = hosts.front()->chain;
+    auto& leader = sequencer_of(hosts);
+    const auto& first = block_at_depth(leader.node, 8 + world.below(5));
+    world.say("the protocol replaces block " + std::to_string(first.number.value()));
+    chain.orphan(first, true);
+    std::vector<const Block*> derived{&chain.rebuild_on(*chain.find(first.parent))};
+    for (auto more = world.below(3); more > 0; --more) derived.push_back(&chain.rebuild_on(*derived.back()));
+    const bool engines_go_back = !world.one_in(4);
+    for (auto* host : hosts) {
+        if (host == &leader) continue;
+        host->node.tells_own_head = world.one_in(2);
+        host->node.derive(derived);
+        if (engines_go_back) host->node.engine_shows = &leader.node.head();
+    }
+    world.actors.sleep(world.random.between(0ms, 4s));
+    const auto* old_head = &leader.node.head();
+    leader.node.derive(derived);
+    return {&first, old_head, derived};
+}
+
+void require_no_advice_to_reset(const Hosts& hosts) {
+    for (auto* host : hosts)
+        if (const auto sight = status(*host))
+            for (const auto& problem : sight->problems)
+                require(problem.fix.find("reset-head") == std::string::npos,
+                        "advice: a reset onto an abandoned branch: " + describe(problem));
+}
+
 }  // namespace
 
 void reorganise_l1(const Hosts& hosts, std::uint64_t depth, bool all_notice) {
@@ -125,6 +163,42 @@ void window_expired(World& world, Twists& twists) {
                     require_new_branch(hosts, 5s, "on top of the derived ones");
                     world.actors.sleep(15s);
                 }});
+    mend(hosts);
+}
+
+// The liveness judge accuses every reset that gives up the replacement.
+void block_invalidated(World& world, Twists& twists) {
+    const auto hosts = found_cluster(world, NodeKind::op_node);
+    world.actors.sleep(20s);
+    const auto event = invalidate(hosts);
+    require_new_branch(hosts, 15s, "on top of the replacement");
+    const auto late_seal = [&] {
+        auto& leader = sequencer_of(hosts);
+        if (leader.node.head().number >= event.old_head->number) return;
+        leader.node.seal_late(*event.old_head);
+        world.actors.sleep(100ms);
+        require(!leader.chain.last_published()->orphaned,
+                "reset: a block of the abandoned branch is acknowledged");
+    };
+    const auto late_standbys = [&] {
+        auto& leader = sequencer_of(hosts);
+        for (auto* host : hosts)
+            if (host != &leader) host->node.follow_source(*event.invalid);
+        if (world.one_in(2)) {
+            world.actors.sleep(8s);
+            require_blocks(hosts, 3s, "beside two late standbys");
+        } else {
+            leader.kill();
+            world.actors.sleep(10s);
+        }
+        require_no_advice_to_reset(hosts);
+        for (auto* host : hosts)
+            if (host != &leader) host->node.derive(event.replacement);
+        leader.start();
+        require_new_branch(hosts, 15s, "after the standbys have caught up");
+    };
+    twists.draw(0, 1, {late_seal});
+    twists.draw(0, 1, {late_standbys});
     mend(hosts);
 }
 

@@ -14,6 +14,7 @@ void expire_window(const Hosts& hosts, std::uint64_t depth, std::uint64_t length
 
 void l1_reorganised(World& world, Twists& twists);
 void window_expired(World& world, Twists& twists);
+void block_invalidated(World& world, Twists& twists);
 void confused_node(World& world, Twists& twists);
 
 }  // namespace conductor::sim::hosts

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 
+#include "conductor.hpp"
+#include "core/lib/base/json_write.hpp"
 #include "core/lib/base/text.hpp"
 
 namespace conductor::sim::hosts {
@@ -59,6 +61,43 @@ Hosts found_cluster(World& world, NodeKind kind, const std::string& prefix) {
     std::iter_swap(hosts.begin(), std::ranges::find(hosts, &sequencer_of(hosts)));
     if (world.one_in(2)) std::swap(hosts[1], hosts[2]);
     return hosts;
+}
+
+bool call_rpc(Host& host, const std::string& method, const std::string& params) {
+    host.say("is called with " + method);
+    bool ended = false, succeeded = false;
+    host.world.call<RpcAnswer>(
+        host, &host, 30s,
+        [=](Conductor& conductor, const Respond<RpcAnswer>& respond) {
+            conductor.serve({method, params, "", "operator:1"}, respond);
+        },
+        [&](const Result<RpcAnswer, Loss>& answer) {
+            ended = true;
+            succeeded = answer && answer->code == 0;
+        });
+    host.world.actors.await(ended);
+    return succeeded;
+}
+
+bool follow_runbook(const Hosts& hosts) {
+    auto& founder = *hosts.front();
+    auto& world = founder.world;
+    founder.founds = true;
+    for (auto* host : hosts) {
+        host->starts_paused = true;
+        host->start();
+        world.actors.sleep(world.random.between(1ms, 1s));
+    }
+    for (const auto end = world.schedule.now() + 10s; !founder.conductor->claims_leadership();
+         world.actors.sleep(100ms))
+        if (world.schedule.now() > end) return false;
+    for (const auto* host : hosts)
+        if (host != &founder && !call_rpc(founder, "conductor_addServerAsVoter",
+                                          json::Array{}.add(host->id).add(host->raft_address()).add(0).text()))
+            return false;
+    (void)founder.node.start(founder.node.head().hash);
+    world.actors.sleep(2s);
+    return std::ranges::all_of(hosts, [](Host* host) { return call_rpc(*host, "conductor_resume"); });
 }
 
 void choose_block_timeout(World& world) {

@@ -15,6 +15,11 @@ using Hosts = std::vector<Host*>;
 Hosts start_hosts(World& world, NodeKind kind, const std::string& prefix = "seq-");
 /// The same after `conductorctl bootstrap`, with some blocks. The leader comes first.
 Hosts found_cluster(World& world, NodeKind kind, const std::string& prefix = "seq-");
+/// Calls a method of that conductor as curl would, and waits. Returns whether it has succeeded.
+bool call_rpc(Host& host, const std::string& method, const std::string& params = "[]");
+/// op-conductor's runbook: all start paused, and the first one with `raft.bootstrap`. That one adds the others,
+/// its sequencer is started by hand, and all are resumed. Returns whether every call has succeeded.
+bool follow_runbook(const Hosts& hosts);
 /// Gives all members a `control.block-timeout` of two or four block times. Call it first.
 void choose_block_timeout(World& world);
 /// Three to five members, near or 300 ms apart. Some may be witnesses, or the last one a nonvoter.

@@ -3,12 +3,16 @@
 #include "core/daemon/control/control_settings.hpp"
 #include "core/daemon/startup/part_options.hpp"
 #include "core/lib/base/go_duration.hpp"
-#include "core/plugin/network_lookup.hpp"
+#include "core/plugin/profiles/network_lookup.hpp"
 #include "world.hpp"
 
 namespace conductor::sim::hosts {
 
 namespace {
+
+NodeKind kind_in_settings(const Host& host) {
+    return host.world.follows_manual ? host.node.kind : NodeKind::op_node;
+}
 
 config::Environment variables_of(const Host& host, Setup setup, const std::string& peers) {
     config::Environment out{{"OP_CONDUCTOR_RAFT_SERVER_ID", host.id},
@@ -24,6 +28,13 @@ config::Environment variables_of(const Host& host, Setup setup, const std::strin
             {{"OP_CONDUCTOR_HEALTHCHECK_INTERVAL", "1"}, {"OP_CONDUCTOR_HEALTHCHECK_UNSAFE_INTERVAL", "12"}});
     if (host.world.block_timeout > Duration::zero())
         out.emplace("OP_CONDUCTOR_CONTROL_BLOCK_TIMEOUT", go_duration(host.world.block_timeout));
+    if (host.founds) out.emplace("OP_CONDUCTOR_RAFT_BOOTSTRAP", "true");
+    if (host.starts_paused) out.emplace("OP_CONDUCTOR_PAUSED", "true");
+    if (kind_in_settings(host) == NodeKind::base) out["OP_CONDUCTOR_NETWORK"] = "base-mainnet";
+    if (kind_in_settings(host) == NodeKind::kona)
+        out.insert({{"OP_CONDUCTOR_COMMIT_ON_SIBLING", "go"},
+                    {"OP_CONDUCTOR_CONTROL_STOP_SOFT_TIMEOUT", "10s"},
+                    {"OP_CONDUCTOR_RAFT_FAST_FAILOVER", "false"}});
     if (setup == Setup::compat_go) out.emplace("OP_CONDUCTOR_COMPAT", "go");
     if (setup == Setup::compat_go || setup == Setup::drop_in) return out;
     out.insert({{"OP_CONDUCTOR_PEERS_RPC", peers}, {"OP_CONDUCTOR_PAUSED_PERSIST", "true"}});
@@ -46,6 +57,8 @@ HostSettings read_settings(const Host& host, const std::string& peers) {
     };
     out.daemon = config::load_unchecked(deps, out.local.problems);
     if (!out.local.problems.empty()) throw Violation{"settings: " + out.local.problems.front()};
+    if (kind_in_settings(host) == NodeKind::kona)
+        out.daemon.plugins.driver.emplace().plugin = "io.conductord.kona";
     const auto& settings = out.daemon;
     out.raft = daemon::raft_node_options(settings, host.raft_address()).raft;
     out.member =
@@ -61,9 +74,9 @@ const HostSettings& settings_of(const Host& host) {
     std::string peers;
     for (const auto* peer : host.peers)
         peers += (peers.empty() ? "" : ",") + peer->id + "=http://" + peer->ip + ":8547";
-    const auto key = host.id + (host.witness ? " witness " : " ") + std::to_string(host.priority) + peers +
-                     go_duration(host.world.block_timeout) +
-                     std::string{setup_names.at(static_cast<std::size_t>(host.world.setup))};
+    auto key = peers;
+    for (const auto& [name, value] : variables_of(host, host.world.setup, peers))
+        key.append(name).append(value);
     const auto found = known.find(key);
     return found != known.end() ? found->second : known.emplace(key, read_settings(host, peers)).first->second;
 }

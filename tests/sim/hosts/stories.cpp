@@ -7,6 +7,7 @@
 #include "conductor.hpp"
 #include "core/lib/base/json_write.hpp"
 #include "core/lib/base/text.hpp"
+#include "founder_stories.hpp"
 #include "override_stories.hpp"
 #include "progress_stories.hpp"
 #include "reorganisation_stories.hpp"
@@ -476,7 +477,7 @@ void two_operators(World& world, Twists& /*twists*/) {
     mend(hosts);
 }
 
-constexpr std::array<Story, 41> all_stories{
+constexpr std::array<Story, 47> all_stories{
     {{"storm", 5, storm, Setup::no_reports},
      {"override", 6, overridden, Setup::drop_in},
      {"override_ended", 2, override_ended, Setup::drop_in},
@@ -499,6 +500,7 @@ constexpr std::array<Story, 41> all_stories{
      {"override_replaces_a_block", 1, override_replaces_a_block, Setup::drop_in},
      {"l1_reorganised", 3, l1_reorganised, Setup::readme},
      {"window_expired", 1, window_expired, Setup::drop_in},
+     {"block_invalidated", 2, block_invalidated, Setup::readme},
      {"confused_node", 1, confused_node, Setup::drop_in},
      {"far_behind", 1, far_behind_after_power_cut, Setup::drop_in},
      {"single_link_cut", 1, single_link_cut, Setup::drop_in},
@@ -517,6 +519,11 @@ constexpr std::array<Story, 41> all_stories{
      {"best_successor", 1, best_successor_leads, Setup::drop_in},
      {"shallow_reorganisation", 1, shallow_reorganisation, Setup::drop_in},
      {"emptied_member", 1, emptied_member, Setup::drop_in},
+     {"founder_emptied", 2, founder_emptied, Setup::compat_go},
+     {"founder_emptied_apart", 1, founder_emptied_apart, Setup::compat_go},
+     {"flag_on_all", 1, flag_on_all, Setup::compat_go},
+     {"founded_anew", 1, founded_anew, Setup::drop_in},
+     {"called_by_mistake", 1, called_by_mistake, Setup::drop_in},
      {"pairs", 12, fault_on_a_background, Setup::drop_in}}};
 
 }  // namespace

@@ -67,6 +67,7 @@ World::World(std::uint64_t seed, Setup its_setup)
 
 std::vector<Host*> World::add_cluster(const std::vector<std::string>& ids, NodeKind kind) {
     auto& chain = chains.emplace_back(schedule, chains.size() + 1);
+    chain.slot_time = slot_time;
     judges.emplace_back(*this, chain);
     std::vector<Host*> cluster;
     for (const auto& id : ids) {

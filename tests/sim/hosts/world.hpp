@@ -49,6 +49,8 @@ struct Host {
     DataDirectory data;
     bool witness{false};        ///< set it before the first start; its node is then never up
     std::uint64_t priority{0};  ///< set it before the first start
+    bool founds{false};         ///< `raft.bootstrap`
+    bool starts_paused{false};  ///< `paused`
     bool powered{true};
     bool mute{false};        ///< it neither gives nor gets reports, as an older version behind a firewall
     bool saves_fail{false};  ///< of its saved state; the log is not affected
@@ -118,6 +120,9 @@ public:
     bool loses_reports{false};  ///< Raft works, but no member gets the status of another
     Duration distance{};        ///< the time that a message between two hosts takes in addition; set it first
     Duration block_timeout{};   ///< `control.block-timeout` of all members; set it first
+    std::optional<Duration>
+        slot_time;               ///< for Chain::slot_time; set it first. No LivenessJudge watches such a chain
+    bool follows_manual{false};  ///< the members have the settings that docs/nodes.md gives for their node
 
 private:
     void deliver(Host& to, std::function<void(Conductor&)> work);

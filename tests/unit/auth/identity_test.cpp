@@ -3,6 +3,8 @@
 
 #include <catch2/catch.hpp>
 
+#include "core/lib/auth/node_call.hpp"
+
 using namespace conductor;
 using auth::Role;
 
@@ -18,6 +20,14 @@ auth::Identity who(const auth::Proof& proof) {
 }
 
 }  // namespace
+
+TEST_CASE("a node's certificate may commit only under a name that has that right", "[auth]") {
+    const auto file = auth::read_credentials(
+        "op-node node node-0123456789abc\ngrafana monitor monitor-0123456789\n", "tokens");
+    REQUIRE(file.has_value());
+    CHECK(auth::judge({.certificate = "op-node"}, *file) == auth::NodeCredential::valid);
+    CHECK(auth::judge({.certificate = "grafana"}, *file) == auth::NodeCredential::refused);
+}
 
 TEST_CASE("a token arrives as a bearer token, as the password, or as a user without a password", "[auth]") {
     CHECK(auth::token_of("Bearer abc") == "abc");

@@ -71,6 +71,27 @@ TEST_CASE("a crash during recovery loses no block and frees no held vote in the 
     }
 }
 
+TEST_CASE("a survivor recovers the members and the head that only its snapshot has", "[chain_log][recover]") {
+    const bool decodes = GENERATE(true, false);
+    CrashFiles files{survivor()};
+    const auto members = contents_of(files).configuration;
+    auto write = snapshot_at(3, 4, 5, decodes ? small_block(12) : Bytes::copy_of("no block"));
+    write.snapshot.value().configuration = members;
+    must_write(*must_open(files), write);
+
+    const auto before = contents_of(files);
+    CHECK(before.configuration == members);
+    if (!decodes) {
+        CHECK_THAT(before.damage, Catch::Contains("the stored snapshot does not decode"));
+        return;
+    }
+    REQUIRE(DataDirectory::open(files, store_options())->make_sole_voter(ServerId{"a"}, "a:50050").has_value());
+    const auto after = contents_of(files);
+    CHECK(after.configuration.servers.size() == 1);
+    CHECK(after.head.value().number == BlockNumber{12});
+    CHECK(after.damage.empty());
+}
+
 TEST_CASE("an unreadable block is reported as damage", "[chain_log][recover]") {
     CrashFiles files{survivor()};
     auto& segment = *files.disk().find(segment_path(files, 0));

@@ -110,3 +110,20 @@ TEST_CASE("the stored chain follows parent hashes, and leaves out what a reset h
     CHECK_FALSE(chain.hash_at(BlockNumber{3}));
     CHECK_FALSE(chain.hash_at(BlockNumber{9}));
 }
+
+TEST_CASE("after a reset, no block is acknowledged on top of the blocks that it gave up", "[chain_log]") {
+    auto state = state_with({small_block(5), small_block(6), small_block(7), small_block(8), reset_to(6)});
+    const auto link = [](std::uint64_t number) {
+        const auto envelope = *payload::envelope_from_ssz(small_block(number));
+        return control::Link{{envelope.number, envelope.hash}, envelope.parent};
+    };
+    const auto chain = state.logged_chain({});
+    CHECK(control::judge_commit(link(9), chain) == control::Descent::rival);
+    CHECK(control::judge_commit(link(8), chain) == control::Descent::rival);
+    CHECK(control::judge_commit(link(7), chain) == control::Descent::on_chain);  // a node may build it again
+    CHECK(control::judge_commit(link(12), chain) == control::Descent::skips);
+    CHECK_FALSE(chain.gave_up(link(5).block));
+
+    REQUIRE(state.apply(LogIndex{5}, reset_to(6)).has_value());
+    CHECK(state.former_head(BlockNumber{6}).value().index == LogIndex{2});
+}

@@ -224,3 +224,112 @@ TEST_CASE_METHOD(Scripted, "a witness cannot be overridden", "[unstored]") {
     c.witness = true;
     CHECK_THAT(be_refused("override on", {{"ID", "c"}, {"--force", "true"}}), Contains("is a witness"));
 }
+
+TEST_CASE_METHOD(Scripted, "no sequencer is started by hand where it could fork the chain", "[refusals]") {
+    a.paused = b.paused = c.paused = true;
+    SECTION("on a follower") {
+        CHECK_THAT(be_refused("sequencer start", {{"ID", "b"}}), Contains("b does not lead"));
+    }
+    SECTION("under a conductor that decides by itself") {
+        a.paused = false;
+        CHECK_THAT(be_refused("sequencer start"), Contains("a is not paused"));
+    }
+    SECTION("beside an override") {
+        c.overridden = true;
+        const auto* command = GENERATE("sequencer start", "sequencer move");
+        CHECK_THAT(be_refused(command, {{"ID", "a"}}), Contains("c is overridden"));
+    }
+    SECTION("beside the override of a silent member") {
+        silent = {"c"};
+        a.held_overrides = {"c"};
+        CHECK_THAT(be_refused("sequencer start"), Contains("c is overridden"));
+    }
+    SECTION("on another branch") {
+        a.head = Block{100, "0xff"};
+        a.branch = Branch::forked;
+        CHECK_THAT(be_refused("sequencer start"), Contains("on another branch"));
+    }
+    SECTION("below the node of another member") {
+        b.head = Block{101, "0x65"};
+        CHECK_THAT(be_refused("sequencer start"), Contains("b has block 101"));
+    }
+    SECTION("on a nonvoter") {
+        add("d", false);
+        CHECK_THAT(be_refused("sequencer move", {{"ID", "d"}}), Contains("d is not a voter"));
+    }
+    SECTION("on an unhealthy member, in place of one that works") {
+        a.sequencing = true;
+        b.health = "unhealthy";
+        CHECK_THAT(be_refused("sequencer move", {{"ID", "b"}}), Contains("b is unhealthy"));
+    }
+}
+
+TEST_CASE_METHOD(Scripted, "an override is refused where another sequencer may run", "[refusals]") {
+    for (auto& [id, report] : reports) {
+        report.leader = false;
+        report.leader_id.clear();
+    }
+    const auto refusal = [this] { return be_refused("override on", {{"ID", "a"}}); };
+    SECTION("a majority may still elect a leader") {
+        CHECK_THAT(refusal(), Contains("a majority of the voters responds"));
+    }
+    SECTION("a nonvoter has an override") {
+        auto& d = add("d", false);
+        d.leader_id.clear();
+        d.overridden = true;
+        silent = {"b", "c"};
+        CHECK_THAT(refusal(), Contains("d is overridden already"));
+    }
+    SECTION("a silent member had one") {
+        silent = {"b", "c"};
+        a.held_overrides = {"c"};
+        CHECK_THAT(refusal(), Contains("c was overridden"));
+    }
+    SECTION("its own node builds rivals") {
+        silent = {"b", "c"};
+        a.sequencing = true;
+        a.offers_rival = true;
+        CHECK_THAT(refusal(), Contains("builds rivals of replicated blocks"));
+    }
+    SECTION("its last override has not ended yet") {
+        silent = {"b", "c"};
+        a.overridden = a.override_ending = true;
+        CHECK_THAT(refusal(), Contains("has not confirmed the stop"));
+    }
+}
+
+TEST_CASE_METHOD(Scripted, "a resume is refused if it would stop or fork the chain", "[refusals]") {
+    a.paused = true;
+    SECTION("two members claim to lead") {
+        b.leader = true;
+        b.leader_id = "b";
+        CHECK_THAT(be_refused("resume", {{"ID", "a"}}), Contains("several members report that they lead"));
+    }
+    SECTION("an unhealthy op-conductor would stop the only sequencer") {
+        op_conductors = {"a"};
+        a.sequencing = true;
+        a.health = b.health = c.health = "unhealthy";
+        CHECK_THAT(be_refused("resume", {{"ID", "a"}}), Contains("no voter can take over"));
+    }
+}
+
+TEST_CASE_METHOD(Scripted, "a change of members is refused if it would take a working voter away",
+                 "[refusals]") {
+    SECTION("the address is that of another member") {
+        CHECK_THAT(be_refused("member add", {{"ID", "d"}, {"RAFT_ADDRESS", "b:1"}, {"--force", "true"}}),
+                   Contains("b:1 is the address of b"));
+    }
+    SECTION("the member works at another address") {
+        CHECK_THAT(be_refused("member add", {{"ID", "b"}, {"RAFT_ADDRESS", "b:2"}}),
+                   Contains("b works at b:1"));
+    }
+    SECTION("the replacement is silent") {
+        silent = {"c"};
+        CHECK_THAT(be_refused("member replace", {{"OLD", "c"}, {"NEW", "c"}, {"RAFT_ADDRESS", "c:1"}}),
+                   Contains("c would be removed first"));
+    }
+    SECTION("the replacement votes already") {
+        CHECK_THAT(be_refused("member replace", {{"OLD", "c"}, {"NEW", "b"}, {"RAFT_ADDRESS", "b:1"}}),
+                   Contains("b is a voter already"));
+    }
+}

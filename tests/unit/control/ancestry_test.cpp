@@ -119,6 +119,15 @@ TEST_CASE("a node above the log starts only if it has the last block of an overr
     CHECK(attempt.refusal().blocked_by == std::vector<ServerId>{peer_b});
 }
 
+TEST_CASE("a node that cannot show the last block of an override is not started", "[control][ancestry]") {
+    StartAttempt attempt{{}, {judged(peer_b, block(15), Tristate::yes)}};
+    attempt.compare(block(10), block(20));
+    attempt.answer(HeadIs{block(10)});
+    REQUIRE(attempt.asks<AskBlock>());
+    attempt.fail();
+    CHECK(attempt.refusal().why == StartRefusal::head_unreadable);
+}
+
 TEST_CASE("a leader whose node keeps offering a rival hands over, unless it acts as op-conductor",
           "[control][ancestry]") {
     const bool go = GENERATE(true, false);

@@ -118,6 +118,25 @@ TEST_CASE("without a timeout a leader gets as long for a block as op-conductor g
     CHECK(leader.is_pending("stop"));
 }
 
+TEST_CASE("without a gate for the head's age, a healthy leader has the turns of one whose head ages",
+          "[control]") {
+    BlockWatch watch{0s, 10s, 23s};
+    const auto stored = start_of_time;
+    watch.block_stored(stored, BlockNumber{1}, 0, true);
+    const auto deadline_if_elected = [&](Duration after) {
+        watch.expect(stored, false);
+        watch.expect(stored + after, true);
+        return watch.deadline(Fitness::healthy);
+    };
+    CHECK_FALSE(deadline_if_elected(0s).has_value());
+    watch.set_stall_limit(12s);
+    CHECK((deadline_if_elected(0s) == stored + 12s));
+    CHECK((deadline_if_elected(5s) == stored + 15s));
+    CHECK((deadline_if_elected(12s) == stored + 35s));
+    watch.set_stall_limit(1h);
+    CHECK((deadline_if_elected(12s) == stored + 1h));
+}
+
 TEST_CASE("after a slow block the turns stay long for ten minutes", "[control]") {
     BlockWatch watch{2s, 5s, 23s};
     auto now = start_of_time;
@@ -134,8 +153,9 @@ TEST_CASE("after a slow block the turns stay long for ten minutes", "[control]")
     CHECK(watch.limit(Fitness::healthy) == 2s);
 }
 
-TEST_CASE("a silent node is dead once no block comes, and gives way to one that has answered since",
-          "[control]") {
+TEST_CASE(
+    "a node that refuses connections is dead once no block comes, and gives way to one that has answered since",
+    "[control]") {
     PolicyDriver leader;
     leader.send(HeadMoved{block(10)});
     leader.sequence();
@@ -146,7 +166,7 @@ TEST_CASE("a silent node is dead once no block comes, and gives way to one that 
         row.status.node_seen = seen_ago;
         leader.see({row});
     };
-    leader.send(NodeJudged{{.silent_since = silent_since}});
+    leader.send(NodeJudged{{.silent_since = silent_since, .refuses = true}});
     for (std::uint64_t number = 11; number < 15; ++number) {
         leader.pass(2s);
         see_standby(0s);
@@ -157,6 +177,30 @@ TEST_CASE("a silent node is dead once no block comes, and gives way to one that 
     CHECK_FALSE(leader.is_pending("stop"));
     see_standby(1s);
     CHECK(leader.is_pending("stop"));
+}
+
+TEST_CASE("silence moves leadership once for a block, to a ready node that answers now", "[control]") {
+    using enum peer_status::Continuation;
+    PolicyDriver leader;
+    leader.send(HeadMoved{block(10)});
+    leader.lead();
+    leader.answer_until_start();
+    const bool has_produced = GENERATE(true, false);
+    if (has_produced) leader.send(HeadMoved{block(11)});
+    leader.answer("start", Done{});
+    const auto stops_for = [&](peer_status::Continuation continuation, Duration seen_ago) {
+        auto row = standby(peer_b, continuation);
+        row.asked_at = leader.now;
+        row.status.node_seen = seen_ago;
+        leader.see({row});
+        return leader.is_pending("stop");
+    };
+    leader.see({silent_peer(peer_b)});
+    leader.send(NodeJudged{{.silent_since = leader.now}});
+    leader.pass(2250ms);
+    CHECK_FALSE(stops_for(ready, 1s));
+    CHECK_FALSE(stops_for(behind, 0s));
+    CHECK(stops_for(ready, 0s) == has_produced);
 }
 
 TEST_CASE("gossip counts as lost only if two nodes get none, and one is fed", "[control]") {

@@ -139,6 +139,38 @@ TEST_CASE("a node that does not take a block cannot continue, and is tried again
     CHECK(member.report().continuation != Continuation::cannot);
 }
 
+TEST_CASE("a node that takes blocks gets several at once, within limits", "[control][feed]") {
+    DeafStandby member;
+    member.send(HeadMoved{block(1000)});
+    member.look(2s, 10);
+    const auto posts = [&](std::size_t bytes) {
+        std::uint64_t count = 0;
+        for (; member.is_pending("post"); ++count) member.answer("post", Done{false, {}, bytes});
+        return count;
+    };
+    std::uint64_t head = 10;
+    for (const auto window : {1U, 4U, 16U, 64U, 128U, 128U}) {
+        CHECK(posts(1000) == window);
+        member.answer("head", HeadIs{block(head += window)});
+    }
+    SECTION("large blocks") {
+        CHECK(posts(4U << 20U) == 4);
+    }
+    SECTION("it refuses a block") {
+        member.fail("post");
+        CHECK(posts(1000) == 0);
+        member.look(1s, head);
+        CHECK(posts(1000) == 1);
+    }
+    SECTION("it has no queue") {
+        member.answer("post", Done{});
+        member.fail("post");
+        CHECK(member.report().continuation == Continuation::behind);
+        member.look(1s, head);
+        for (int single = 0; single < 3; ++single) member.imports(++head);
+    }
+}
+
 TEST_CASE("an election does not wait for a post", "[control][feed]") {
     DeafStandby member;
     member.look(2s, 10);

@@ -54,6 +54,13 @@ TEST_CASE("once leadership circles, a leader retries its start for 10 s", "[cont
     CHECK(loop.counted(Counter::transfers, true) == 3);
 }
 
+TEST_CASE("the pace does not keep a node that refuses connections", "[control][pace]") {
+    auto loop = back_again();
+    const bool refuses = GENERATE(false, true);
+    loop.send(NodeJudged{{.silent_since = loop.now, .refuses = refuses}});
+    CHECK(loop.is_pending("rank") == refuses);
+}
+
 TEST_CASE("a node that starts again and again without a block does not keep its turn", "[control][pace]") {
     BlockWatch watch{2s, 5s, 23s};
     watch.expect(start_of_time, true);

@@ -36,6 +36,15 @@ TEST_CASE("the log follows two nodes, and never one beside another", "[control][
     CHECK_FALSE(overrules({leaver(peer_b), other}));
 }
 
+TEST_CASE("the way back to an abandoned branch takes every node", "[control][reorganisation]") {
+    auto late = leaver(peer_b);
+    late.status.abandoned = true;
+    CHECK_FALSE(overrules({late, silent_peer(peer_c)}));
+    CHECK_FALSE(
+        protocol_overrules({{leaver(peer_b), peer(peer_c)}}, block(8), block(10), OwnNode::left_for_abandoned));
+    CHECK(overrules({late, leaver(peer_c)}));
+}
+
 TEST_CASE("a second opinion concerns the same first block", "[control][reorganisation]") {
     const auto confirmed_by = [](const std::optional<Head>& first) {
         auto other = leaver(peer_b);

@@ -9,7 +9,7 @@ conductor_test(daemon
     plugins/plugin_log_test.cpp plugins/plugin_plan_test.cpp plugins/plugin_rebuild_test.cpp
     plugins/plugin_requests_test.cpp rpc_log_test.cpp ${PROJECT_SOURCE_DIR}/tests/support/faulty_files.cpp
     ${PROJECT_SOURCE_DIR}/tests/unit/http/peer.cpp ${PROJECT_SOURCE_DIR}/tests/unit/raft/node/memory_store.cpp
-  LINK conductor_daemon conductor_test_blocks)
+  LINK conductor_daemon conductor_test_blocks conductor_test_support)
 target_compile_definitions(test_daemon PRIVATE CONDUCTOR_TEST_PLUGINS="${CONDUCTOR_PLUGIN_OUTPUT_DIRECTORY}"
   CONDUCTOR_SAMPLE_PLUGINS="${PROJECT_BINARY_DIR}/tests/unit/plugin/libraries")
 add_dependencies(test_daemon ${CONDUCTOR_BUNDLED_PLUGINS} sample memory-frozen crash-in-constructor)

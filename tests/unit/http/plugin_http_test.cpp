@@ -7,7 +7,7 @@
 #include <thread>
 #include <vector>
 
-#include "core/plugin/blocking_http.hpp"
+#include "core/plugin/services/blocking_http.hpp"
 #include "tests/support/port.hpp"
 #include "tests/unit/http/peer.hpp"
 

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "core/lib/http/client.hpp"
-#include "core/plugin/blocking_http.hpp"
+#include "core/plugin/services/blocking_http.hpp"
 #include "tests/unit/http/tls_server.hpp"
 
 using namespace conductor;

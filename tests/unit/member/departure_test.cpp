@@ -101,6 +101,20 @@ TEST_CASE("a settled block that contradicts the log is evidence at any height", 
     CHECK(member.status().first_left == (number == 3 ? Head{member.lowest, {}} : block(8)));
 }
 
+TEST_CASE("a settled block is evidence although the engine shows the stored ones", "[member][reorganisation]") {
+    WatchedMember member;
+    member.look(block(10), {.settled = derived_block(7)});
+    const auto since = member.node.proven_departure().value().since;
+    member.now += 1s;
+    member.look(block(10), {.settled = derived_block(7)});
+    CHECK(member.node.proven_departure().value().since == since);
+    CHECK(member.status().first_left == Head{BlockNumber{7}, {}});
+    CHECK_FALSE(control::has_block(member.status(), block(10)));
+
+    member.look(block(10), {.settled = block(7)});
+    CHECK_FALSE(member.status().left);
+}
+
 TEST_CASE("below the log a fall onto a settled block counts only if the node was watched",
           "[member][reorganisation]") {
     WatchedMember member;

@@ -88,7 +88,8 @@ TEST_CASE("every well-formed envelope text becomes the bytes that Go writes", "[
         CHECK(hex(answer->ssz.span()) == recording.need("ssz"));
         const auto printed =
             recording.text("json_from_ssz") ? recording.text("json_from_ssz") : recording.text("json_out");
-        CHECK(envelope_to_json(*answer) == printed.value_or(recording.need("json")));
+        // Go prints only the keys that it knows.
+        CHECK(envelope_to_json(*envelope_from_ssz(answer->ssz)) == printed.value_or(recording.need("json")));
     }
 }
 

@@ -26,6 +26,7 @@ bool fast_agrees(const std::string& text, SszPool& pool) {
     const auto exact = envelope_from_json(arguments[0].raw);
     REQUIRE(exact.has_value());
     REQUIRE(fast->envelope.ssz == exact->ssz);
+    REQUIRE(fast->envelope.unknown_keys == exact->unknown_keys);
     REQUIRE(fast->envelope.version == exact->version);
     REQUIRE(fast->envelope.number == exact->number);
     REQUIRE(fast->envelope.hash == exact->hash);

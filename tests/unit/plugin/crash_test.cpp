@@ -1,4 +1,4 @@
-#include "core/plugin/crash.hpp"
+#include "core/plugin/process/crash.hpp"
 
 #include <sys/wait.h>
 
@@ -8,8 +8,8 @@
 #include <optional>
 #include <thread>
 
-#include "core/plugin/crash_report.hpp"
-#include "core/plugin/process_guard.hpp"
+#include "core/plugin/process/crash_report.hpp"
+#include "core/plugin/process/process_guard.hpp"
 #include "tests/unit/plugin/host_fixture.hpp"
 
 using namespace conductor::plugin;

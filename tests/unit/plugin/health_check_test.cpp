@@ -1,4 +1,4 @@
-#include "core/plugin/health_check.hpp"
+#include "core/plugin/kinds/health_check.hpp"
 
 #include "tests/unit/plugin/host_fixture.hpp"
 

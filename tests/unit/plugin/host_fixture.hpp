@@ -18,9 +18,9 @@
 #include <string>
 #include <vector>
 
-#include "core/plugin/health_check.hpp"
-#include "core/plugin/instance.hpp"
-#include "core/plugin/registry.hpp"
+#include "core/plugin/kinds/health_check.hpp"
+#include "core/plugin/kinds/instance.hpp"
+#include "core/plugin/loading/registry.hpp"
 
 // Catch would otherwise try to print error types that have no operator<<.
 namespace Catch {
@@ -162,6 +162,16 @@ public:
     fs::path write(const std::string& name, const std::string& text) const {
         std::ofstream{path_ / name, std::ios::binary} << text;
         return path_ / name;
+    }
+    /// Creates `name` and its parents with mode 0755. The umask could let the group write them, which the
+    /// daemon refuses above a library.
+    void make_directories(const fs::path& name) const {
+        auto directory = path_;
+        for (const auto& part : name) {
+            directory /= part;
+            fs::create_directory(directory);
+            fs::permissions(directory, fs::perms{0755});
+        }
     }
 
 private:

@@ -5,8 +5,8 @@
 #include <string_view>
 
 #include "core/lib/base/json_write.hpp"
-#include "core/plugin/json_select.hpp"
-#include "core/plugin/text.hpp"
+#include "core/plugin/common/text.hpp"
+#include "core/plugin/services/json_select.hpp"
 
 namespace conductor::plugin {
 

@@ -1,7 +1,7 @@
 // Calls to the plugin kinds other than health checks: drivers, transfer strategies and profile providers.
-#include "core/plugin/leader_transfer.hpp"
-#include "core/plugin/network_profile.hpp"
-#include "core/plugin/sequencer_driver.hpp"
+#include "core/plugin/kinds/leader_transfer.hpp"
+#include "core/plugin/kinds/network_profile.hpp"
+#include "core/plugin/kinds/sequencer_driver.hpp"
 #include "tests/unit/plugin/host_fixture.hpp"
 
 using namespace conductor::plugin;

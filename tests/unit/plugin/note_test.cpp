@@ -1,4 +1,4 @@
-#include "core/plugin/note.hpp"
+#include "core/plugin/loading/note.hpp"
 
 #include <elf.h>
 

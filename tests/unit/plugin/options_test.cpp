@@ -1,4 +1,4 @@
-#include "core/plugin/options.hpp"
+#include "core/plugin/loading/options.hpp"
 
 #include <algorithm>
 #include <cmath>

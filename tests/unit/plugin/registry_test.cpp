@@ -1,4 +1,4 @@
-#include "core/plugin/registry.hpp"
+#include "core/plugin/loading/registry.hpp"
 
 #include <sys/stat.h>
 
@@ -13,9 +13,7 @@ namespace {
 class Installation {
 public:
     Installation() {
-        fs::create_directories(bundled());
-        fs::create_directories(third_party());
-        fs::create_directories(root_.path() / "bin");
+        for (const auto* name : {"lib/conductord/plugins", "foreign", "bin"}) root_.make_directories(name);
         root_.write("bin/conductord", "program");
         ::chmod(executable().c_str(), 0755);
     }
@@ -67,7 +65,8 @@ TEST_CASE("bundled plugins are found relative to the executable", "[plugin][regi
     const auto file = installation.install(installation.bundled(), "sample");
     const auto loaded = installation.registry().find_and_load(request("org.example.second"));
     REQUIRE(loaded);
-    CHECK(loaded->bundled);
+    CHECK(installation.registry().find(request("org.example.second"))->bundled);
+    CHECK_FALSE(loaded->bundled);  // another package has put it there, so its crashes count
     CHECK(loaded->library->path == file);
     CHECK(loaded->descriptor->name == "Second");
 }
@@ -84,7 +83,8 @@ TEST_CASE("a configured directory comes before the bundled ones", "[plugin][regi
 
 TEST_CASE("the id in the note decides, never the name of the file", "[plugin][registry]") {
     const Installation installation;
-    fs::copy_file(library("sample"), installation.third_party() / "health-something.so");
+    fs::rename(installation.install(installation.third_party(), "sample"),
+               installation.third_party() / "health-something.so");
     CHECK(installation.registry().find_and_load(request("org.example.sample")));
 }
 

@@ -1,7 +1,7 @@
 #include <catch2/catch.hpp>
 #include <cstring>
 
-#include "core/plugin/text.hpp"
+#include "core/plugin/common/text.hpp"
 #include "tests/unit/plugin/json_slice.hpp"
 
 using namespace conductor::plugin;

@@ -1,4 +1,4 @@
-#include "core/plugin/services.hpp"
+#include "core/plugin/services/services.hpp"
 
 #include <poll.h>
 

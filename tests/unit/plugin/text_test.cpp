@@ -1,4 +1,4 @@
-#include "core/plugin/text.hpp"
+#include "core/plugin/common/text.hpp"
 
 #include <catch2/catch.hpp>
 #include <vector>
@@ -60,6 +60,25 @@ TEST_CASE("every occurrence of a secret is masked", "[plugin][text]") {
                         binary) == "it is ***.");
     const std::vector<std::string> nested{"abc", "abcdef"};
     CHECK(sanitize_text("abcdef abc", nested) == "*** ***");
+}
+
+TEST_CASE("a secret is masked in the encodings of HTTP clients and of JSON", "[plugin][text]") {
+    const std::vector<std::string> secrets{"k+y/ü 5%\"<&=😀"};
+    for (const std::string written : {
+             "k%2By%2F%C3%BC+5%25%22%3C%26%3D%F0%9F%98%80",      // Go's url.QueryEscape
+             "k+y/%c3%bc%205%%22%3c&=%f0%9f%98%80",              // as few escapes as a query needs
+             "k%252By%252F%25C3%25BC%25205%2525%2522%253C&=😀",  // a URL within a URL
+             R"(k+y/ü 5%\"\u003c\u0026=😀)",                     // Go's encoding/json
+             R"(k+y\/\u00FC 5%\"<&=\ud83d\ude00)",               // JSON in ASCII
+         })
+        CHECK(sanitize_text("?key=" + written + "&next", secrets) == "?key=***&next");
+    CHECK(sanitize_text("?key=k%2By%2F%C3%B", secrets) == "?key=***");
+    CHECK(sanitize_text("100% of k%2B, or \\u", secrets) == "100% of k%2B, or \\u");
+
+    const std::vector<std::string> password{"hunter2-hunter2"};
+    CHECK(sanitize_text("Basic YWI6aHVudGVyMi1odW50ZXIy.", password) == "Basic YWI6***.");  // ab:
+    CHECK(sanitize_text("Basic YTpodW50ZXIyLWh1bnRlcjI=", password) == "Basic YTp***I=");   // a:
+    CHECK(sanitize_text("Basic Omh1bnRlcjItaHVudGVyMg==", password) == "Basic Om***g==");   // no user
 }
 
 TEST_CASE("a truncated secret at the end of a text is masked", "[plugin][text]") {

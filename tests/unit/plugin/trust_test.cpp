@@ -1,4 +1,4 @@
-#include "core/plugin/trust.hpp"
+#include "core/plugin/loading/trust.hpp"
 
 #include <sys/stat.h>
 
@@ -90,7 +90,7 @@ TEST_CASE("a link in the middle of a chain is checked", "[plugin][trust]") {
 TEST_CASE("relative links are followed, and loops and dangling links are rejected", "[plugin][trust]") {
     const TemporaryDirectory directory;
     const auto file = good_library(directory);
-    fs::create_directory(directory.path() / "below");
+    directory.make_directories("below");
     fs::create_symlink("../good.so", directory.path() / "below/up.so");
     fs::create_symlink("./below/../below/up.so", directory.path() / "round.so");
     CHECK(check_trust(directory.path() / "round.so", Trust::user));
@@ -107,7 +107,7 @@ TEST_CASE("a directory that the path leaves through .. is checked", "[plugin][tr
     const TemporaryDirectory safe;
     const TemporaryDirectory writable;
     const auto file = good_library(safe);
-    fs::create_directory(writable.path() / "turn");
+    writable.make_directories("turn");
     const auto detour = writable.path() / "turn/../.." / fs::relative(file, writable.path().parent_path());
     REQUIRE(fs::equivalent(detour, file));
     CHECK(check_trust(detour, Trust::user));
@@ -131,8 +131,8 @@ TEST_CASE("a set-uid file, a pipe and a missing file are rejected", "[plugin][tr
 
 TEST_CASE("a bundled library must be protected as well as the executable", "[plugin][trust]") {
     const TemporaryDirectory prefix;
-    fs::create_directories(prefix.path() / "bin");
-    fs::create_directories(prefix.path() / "lib/conductord/plugins");
+    prefix.make_directories("bin");
+    prefix.make_directories("lib/conductord/plugins");
     const auto program = prefix.write("bin/conductord", "program");
     const auto file = prefix.write("lib/conductord/plugins/a.so", "library");
     ::chmod(program.c_str(), 0755);

@@ -1,4 +1,4 @@
-#include "core/plugin/worker.hpp"
+#include "core/plugin/kinds/worker.hpp"
 
 #include <poll.h>
 

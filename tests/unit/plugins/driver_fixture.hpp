@@ -1,7 +1,7 @@
 // Blocking calls to a sequencer driver whose nodes are scripted.
 #pragma once
 
-#include "core/plugin/sequencer_driver.hpp"
+#include "core/plugin/kinds/sequencer_driver.hpp"
 #include "tests/unit/plugins/recorded.hpp"
 
 namespace conductor::plugin::test {

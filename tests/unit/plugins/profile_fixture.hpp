@@ -1,7 +1,7 @@
 // Blocking calls to a network profile plugin.
 #pragma once
 
-#include "core/plugin/network_profile.hpp"
+#include "core/plugin/kinds/network_profile.hpp"
 #include "tests/unit/plugin/host_fixture.hpp"
 
 namespace conductor::plugin::test {

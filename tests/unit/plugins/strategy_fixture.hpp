@@ -1,7 +1,7 @@
 // Blocking calls to a transfer strategy, and members with an unknown state.
 #pragma once
 
-#include "core/plugin/leader_transfer.hpp"
+#include "core/plugin/kinds/leader_transfer.hpp"
 #include "tests/unit/plugin/host_fixture.hpp"
 
 namespace conductor::plugin::test {

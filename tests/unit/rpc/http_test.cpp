@@ -245,6 +245,16 @@ TEST_CASE("malformed chunks are a parse error and close the connection", "[rpc][
     CHECK(client.closed_within(3s));
 }
 
+TEST_CASE("a binary commit with malformed chunks is refused", "[rpc][http]") {
+    RpcFixture fixture;
+    RawClient client{fixture.port()};
+    REQUIRE(client.send(
+        "POST /commit-unsafe-payload HTTP/1.1\r\nHost: t\r\nContent-Type: application/octet-stream\r\n"
+        "Transfer-Encoding: chunked\r\n\r\nzz\r\n"));
+    CHECK_THAT(client.receive()->body, Catch::Contains("malformed chunked encoding"));
+    CHECK(fixture.committer.received().empty());
+}
+
 TEST_CASE("stop closes idle connections and completes requests in progress", "[rpc][http][stop]") {
     RpcFixture fixture;
     fixture.committer.hold_back(true);

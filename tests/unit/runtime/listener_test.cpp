@@ -25,7 +25,10 @@ TEST_CASE("a wildcard listener accepts IPv4 and IPv6, and reports IPv4 clients a
     tcp::acceptor acceptor{context};
     REQUIRE_FALSE(listen_at(acceptor, {make_address(wildcard), 0}));
     for (const std::string from : {"127.0.0.1", "::1"}) {
-        if (!host_has(from)) continue;
+        if (!host_has(from)) {
+            WARN("skipped: this system has no address " << from);
+            continue;
+        }
         tcp::socket client{context};
         error_code refused;
         client.connect({make_address(from), acceptor.local_endpoint().port()}, refused);

@@ -42,7 +42,7 @@ bool is_request(const Message& message) {
 }
 
 EntryFacts facts_of(const Entry& entry) {
-    return {entry.position, entry.type, entry.data.size(), entry.configuration};
+    return {entry.position, entry.type, entry.bytes(), entry.configuration};
 }
 
 template <class... F>
@@ -79,8 +79,10 @@ void Raft::woke(Instant now, Instant due) {
 }
 
 void Raft::set_proposal_interval(std::optional<Duration> interval) {
-    // Both waits together stay above the default lease, which already bounds a stall of the followers.
-    constexpr Duration shortest = std::chrono::milliseconds{400};
+    // Both waits together stay above the lease, because the operator has chosen it as the stall of the
+    // followers that the leader must sit out.
+    const auto shortest = std::clamp<Duration>(state_->settings.lease_timeout * 4 / 5,
+                                               std::chrono::milliseconds{400}, longest_stuck_grace);
     state_->stuck_grace = std::clamp(2 * interval.value_or(longest_stuck_grace), shortest, longest_stuck_grace);
 }
 
@@ -359,20 +361,21 @@ void Raft::State::set_leader(Sender next) {
     out.leader = LeaderChanged{leader};
 }
 
-Position Raft::State::append_own(EntryType type, Bytes data,
-                                 std::shared_ptr<const Configuration> configuration) {
+Position Raft::State::append_own(EntryType type, Bytes data, std::shared_ptr<const Configuration> configuration,
+                                 Bytes extensions) {
     Entry entry;
     entry.position = {hard.term, log.last().index.next()};
     entry.type = type;
     entry.data = std::move(data);
     entry.configuration = std::move(configuration);
+    entry.extensions = std::move(extensions);
     append_entry(entry);
     return entry.position;
 }
 
 void Raft::State::append_entry(const Entry& entry) {
     log.append(facts_of(entry));
-    bytes_since_snapshot += entry.data.size();
+    bytes_since_snapshot += entry.bytes();
     if (entry.configuration) membership.appended(*entry.configuration, entry.position.index);
     write().entries.push_back(entry);
 }
@@ -482,7 +485,7 @@ void Raft::State::propose(const Proposed& request) {
     if (!leader_state) return refuse(request.request_id, RejectReason::not_leader);
     if (leader_state->transfer) return refuse(request.request_id, RejectReason::transfer_in_progress);
 
-    const auto position = append_own(EntryType::command, request.command, nullptr);
+    const auto position = append_own(EntryType::command, request.command, nullptr, request.extensions);
     out.accepted.push_back({request.request_id, position});
 }
 

@@ -74,6 +74,7 @@ struct Bootstrap {
 struct Proposed {
     RequestId request_id;
     Bytes command;
+    Bytes extensions{};
 };
 struct ReadIndexRequest {  ///< answered once the current leadership is confirmed
     RequestId request_id;

@@ -205,7 +205,8 @@ struct Raft::State {  // NOLINT(clang-analyzer-optin.performance.Padding): one e
     Exchange request(const ServerId& to, Message message);
     void refuse(RequestId request_id, RejectReason why, std::string detail = {});
     void set_leader(Sender next);
-    Position append_own(EntryType type, Bytes data, std::shared_ptr<const Configuration> configuration);
+    Position append_own(EntryType type, Bytes data, std::shared_ptr<const Configuration> configuration,
+                        Bytes extensions = {});
     void append_entry(const Entry& entry);
     void truncate(LogIndex from);
     void rebuild_membership();

@@ -71,7 +71,9 @@ struct Entry {
     /// Set exactly if changes_configuration(type). The entry's decoder fills it.
     std::shared_ptr<const Configuration> configuration;
     Stamp appended_at;
-    Bytes extensions;  ///< always empty in op-conductor; kept as received
+    Bytes extensions;  ///< stored and sent with the entry; no state machine reads them
+    /// What counts against the limits of batches, of memory and of the retained log.
+    [[nodiscard]] std::size_t bytes() const noexcept { return data.size() + extensions.size(); }
     friend bool operator==(const Entry& a, const Entry& b) noexcept {
         return a.position == b.position && a.type == b.type && a.data == b.data &&
                a.appended_at == b.appended_at && a.extensions == b.extensions;

@@ -38,6 +38,9 @@ std::optional<std::string> IdentityGuard::check_request(const consensus::Sender&
     if (!runs()) return std::nullopt;
     auto refusal = admission_.check_request(raft_node_->raft(), from, request);
     if (refusal) note_refusal(from, request);
+    if (called_ && std::holds_alternative<consensus::AppendRequest>(request) &&
+        raft_node_->raft().is_sole_voter())
+        called_(from);
     save();
     return refusal;
 }

@@ -22,6 +22,9 @@ public:
     /// Call it before the node starts. It must live as long as the core thread runs.
     void open(NodeLoop& raft_node) { raft_node_ = &raft_node; }
 
+    /// `called` gets each leader that calls this member while it is a sole voter.
+    void report_leaders(std::function<void(const consensus::Sender&)> called) { called_ = std::move(called); }
+
     // As in consensus::Admission. They do nothing unless the node runs.
     [[nodiscard]] std::optional<std::string> check_request(const consensus::Sender& from,
                                                            const consensus::Message& request);
@@ -45,6 +48,7 @@ private:
     storage::FileSystem& files_;
     std::string directory_;
     std::function<void(const consensus::ClusterId&)> changed_;
+    std::function<void(const consensus::Sender&)> called_;
     NodeLoop* raft_node_{nullptr};
     std::string refused_leader_;
     Instant refused_until_{Instant::min()};

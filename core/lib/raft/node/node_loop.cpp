@@ -97,7 +97,7 @@ void NodeLoop::receive(consensus::Received received) {
         }
     }
     if (append != nullptr)
-        for (const auto& entry : append->entries) message_bytes_ += entry.data.size();
+        for (const auto& entry : append->entries) message_bytes_ += entry.bytes();
     step(received);
     message_bytes_ = 0;
 }

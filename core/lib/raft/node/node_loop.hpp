@@ -112,7 +112,7 @@ public:
     // Requests. `done` is called once, possibly before the method returns. It must not submit another request.
 
     /// Appends a command without copying it. Done once it is committed and applied.
-    void propose(Bytes command, RequestDone done);
+    void propose(Bytes command, RequestDone done, Bytes extensions = {});
     /// Why propose() would reject a command of this size now.
     [[nodiscard]] std::optional<RequestError> check_proposal(std::size_t bytes) const;
     /// If an identical command is in flight, calls `done` with its outcome and returns true.
@@ -153,6 +153,8 @@ public:
 
 protected:
     void run_on_disk(DiskWorker::Job job) { disk_.run(std::move(job)); }
+    /// Null unless the entry is in memory.
+    [[nodiscard]] const wire::EncodedEntry* cached(LogIndex index) const { return cache_.find(index); }
     void report_unreadable(LogIndex index, const storage::StoreError& error);
 
 private:

@@ -44,10 +44,11 @@ consensus::RequestId NodeLoop::track(RequestDone done, std::uint64_t bytes) {
     return request;
 }
 
-void NodeLoop::propose(Bytes command, RequestDone done) {
-    if (const auto error = check_proposal(command.size())) return done(*error);
-    const auto request = track(std::move(done), command.size());
-    step(consensus::Proposed{request, std::move(command)});
+void NodeLoop::propose(Bytes command, RequestDone done, Bytes extensions) {
+    const auto bytes = command.size() + extensions.size();
+    if (const auto error = check_proposal(bytes)) return done(*error);
+    const auto request = track(std::move(done), bytes);
+    step(consensus::Proposed{request, std::move(command), std::move(extensions)});
 }
 
 bool NodeLoop::join_proposal(const Bytes& command, const RequestDone& done) {

@@ -225,7 +225,7 @@ void RaftLinks::ask_stranger(const consensus::Sender& server, transport::ReportD
     set_members(members_);
     if (!stopped_ && std::ranges::count(members_.servers, server.id, &consensus::Server::id) == 0)
         link_to(server.id, server.address);
-    ask_for_report(server.id, std::move(done));
+    ask_for_report(server.id, std::move(done), {.of_stranger = true});
 }
 
 void RaftLinks::reopen_bulk(const ServerId& member) {

@@ -55,6 +55,8 @@ Result<void, StoreError> DiskLog::finish_open() {
     for (const auto& slot : view_.slots()) {
         if (slot.position.index < first) continue;
         consensus::EntryFacts facts{slot.position, slot.type, slot.data_bytes, nullptr};
+        if (slot.body_bytes > slot.data_at + facts.bytes + wire::longest_plain_tail)
+            facts.bytes = slot.body_bytes - slot.data_at;  // with its extensions
         auto readable = slot.readable;
         using enum consensus::EntryType;
         if (readable && (slot.type == configuration || slot.type == add_peer || slot.type == remove_peer)) {

@@ -181,7 +181,9 @@ void PeerLink::ask_for_report(const wire::Question& question, ReportDone done) {
     OutgoingRequest outgoing;
     outgoing.exchange = last_question_ = last_question_.next();
     outgoing.rpc = wire::Rpc::request_vote;
-    outgoing.bytes = wire::encode(wire::report_request(self_, question));
+    auto from = self_;
+    if (question.of_stranger) from.cluster = consensus::ClusterId{};
+    outgoing.bytes = wire::encode(wire::report_request(from, question));
     awaited_reports_.emplace(last_question_, std::move(done));
     (void)reports_.ask(std::move(outgoing));  // a request without a size always has room
 }

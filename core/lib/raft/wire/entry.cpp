@@ -97,7 +97,7 @@ void write_bytes(msgpack::Writer& writer, const Bytes& bytes) {
 
 EncodedEntry encode_entry(const Entry& entry) {
     EncodedEntry encoded;
-    encoded.facts = {entry.position, entry.type, entry.data.size(), entry.configuration};
+    encoded.facts = {entry.position, entry.type, entry.bytes(), entry.configuration};
     encoded.data = entry.data;
     if (changes_configuration(entry.type) && entry.data.empty()) {
         CONDUCTOR_CHECK(entry.type == EntryType::configuration);
@@ -121,6 +121,7 @@ EncodedEntry encode_entry(const Entry& entry) {
     msgpack::Writer tail;
     tail.raw("Extensions");
     write_bytes(tail, entry.extensions);
+    const auto extensions_at = tail.size() - entry.extensions.size();
     tail.raw("Index");
     tail.unsigned_number(entry.position.index.value());
     tail.raw("Term");
@@ -128,6 +129,8 @@ EncodedEntry encode_entry(const Entry& entry) {
     tail.raw("Type");
     tail.unsigned_number(static_cast<std::uint8_t>(entry.type));
     encoded.tail = tail.take();
+    if (!entry.extensions.empty())
+        encoded.extensions = encoded.tail.slice(extensions_at, entry.extensions.size());
     return encoded;
 }
 

@@ -16,11 +16,15 @@ namespace conductor::wire {
 /// disk and all followers and never copied. The concatenation is the encoding.
 struct EncodedEntry {
     consensus::EntryFacts facts;
-    Bytes head;  ///< map, AppendedAt, key and length of Data
-    Bytes data;  ///< the body itself; empty where Data is nil
-    Bytes tail;  ///< Extensions, Index, Term, Type
+    Bytes head;          ///< map, AppendedAt, key and length of Data
+    Bytes data;          ///< the body itself; empty where Data is nil
+    Bytes tail;          ///< Extensions, Index, Term, Type
+    Bytes extensions{};  ///< a part of `tail`
     [[nodiscard]] std::size_t size() const noexcept { return head.size() + data.size() + tail.size(); }
 };
+
+/// The size of EncodedEntry::tail is at most this, unless the entry has extensions.
+inline constexpr std::size_t longest_plain_tail = 47;
 
 /// Data is nil (c0) for types that carry none; a configuration entry without bytes is encoded here.
 [[nodiscard]] EncodedEntry encode_entry(const consensus::Entry& entry);

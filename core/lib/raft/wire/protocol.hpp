@@ -21,7 +21,8 @@ namespace conductor::wire {
 struct Question {
     using Proof = std::array<std::uint64_t, 2>;
     bool full{false};
-    Proof proof{};  ///< of a credential; only the application reads it
+    Proof proof{};            ///< of a credential; only the application reads it
+    bool of_stranger{false};  ///< it is sent without the id of the sender's cluster
 };
 
 /// A request for consensus.

@@ -3,19 +3,20 @@
 namespace conductor::conductorctl {
 namespace {
 
-std::optional<Obstacle> obstacle_of(const std::optional<cluster_view::Hindrance>& hindrance) {
+std::optional<Obstacle> obstacle_of(const Member& member,
+                                    const std::optional<cluster_view::Hindrance>& hindrance) {
     if (!hindrance) return std::nullopt;
-    return Obstacle{hindrance->reason, to_text(hindrance->advice)};
+    return Obstacle{hindrance->reason, to_text(hindrance->advice, member.node_name())};
 }
 
 }  // namespace
 
 std::optional<Obstacle> unfit(const Cluster& cluster, const Member& member) {
-    return obstacle_of(why_unfit(cluster, member));
+    return obstacle_of(member, why_unfit(cluster, member));
 }
 
 std::optional<Obstacle> cannot_lead(const Cluster& cluster, const Member& member) {
-    return obstacle_of(why_not_leader(cluster, member));
+    return obstacle_of(member, why_not_leader(cluster, member));
 }
 
 bool counts_for_quorum(const Member& member) {

@@ -3,6 +3,7 @@
 #include <map>
 
 #include "core/lib/base/go_duration.hpp"
+#include "core/lib/base/json_view.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/tools/conductorctl/change/steps.hpp"
 #include "core/tools/conductorctl/commands.hpp"
@@ -139,17 +140,29 @@ void check_active_node_has_the_log(Change& change, const std::string& id) {
     try {
         if (resume) change.session.command(id, "conductor_resume");
     } catch (const CommandError& failed) {
-        throw CommandError{cause + "; the override was undone, but " + id + " stays paused: " + failed.what(),
-                           "Restart op-node on " + id + ", then: " + command_for("undrain", id)};
+        throw CommandError{
+            cause + "; the override was undone, but " + id + " stays paused: " + failed.what(),
+            "Restart " + change.cluster().node_name() + " on " + id + ", then: " + command_for("undrain", id)};
     }
     throw CommandError{cause + "; the earlier steps were undone", error.fix};
+}
+
+// An older conductor cannot tell. Its node then refuses the step, and the earlier ones are undone.
+void check_node_may_be_overridden(Change& change, const std::string& id) {
+    const auto& member = change.session.member(id);
+    if (member.node_name() == "op-node" || !member.takes_calls()) return;
+    const auto possible = change.session.call(change.session.contact(id).conductor, "conductor_callNode",
+                                              params_of("may_override"));
+    if (possible && json::View::parse(*possible).boolean() == false)
+        throw CommandError{"refused: the driver of " + id + " lacks the function override_conductor",
+                           "Start the missing conductors. If they are gone for good: conductorctl recover"};
 }
 
 void override_node(Change& change, const std::string& id) {
     const auto response = change.session.call_node(id, "admin_overrideLeader");
     if (!response)
         throw CommandError{
-            "op-node of " + id + ": " + response.error().message,
+            change.cluster().node_name() + " of " + id + ": " + response.error().message,
             "Run the command on the host of " + id + ", or give its node_rpc_url with --cluster FILE."};
 }
 
@@ -180,6 +193,7 @@ void plan_override_on(Change& change) {
     const auto report = change.report(id);
     if (report.witness)
         throw CommandError{"refused: " + id + " is a witness, and has no node", "conductorctl status"};
+    check_node_may_be_overridden(change, id);
     auto params = params_of(true);
     std::string period;
     if (change.context.has("--for")) {
@@ -194,7 +208,7 @@ void plan_override_on(Change& change) {
     if (report.override_ending)
         throw CommandError{
             "refused: the override of " + id + " is ending, and its node has not confirmed the stop",
-            "Restart op-node on " + id + ", then repeat this command."};
+            "Restart " + change.cluster().node_name() + " on " + id + ", then repeat this command."};
     change.goal(id + " produces blocks on its own" + period +
                 ". When a majority is back: " + command_for("override off", id));
     const bool running = report.overridden && report.paused && report.sequencing == true;
@@ -231,7 +245,7 @@ void plan_override_on(Change& change) {
         });
     };
     // A failed call is no reason to stop a sequencer that runs.
-    step("override leadership on the op-node of " + id, override_node, !running);
+    step("override leadership on the node of " + id, override_node, !running);
     step("start the sequencer of " + id, start_sequencer, !running);
     step("wait for the next block", await_overridden_block, true);
 }
@@ -275,7 +289,8 @@ std::string override_successor(Change& change, const std::string& id, bool produ
     change.settle([&] { return candidate() == nullptr || can_continue() || (!producing && !has_majority()); });
     if (const auto hindrance = why_override_must_last(change.cluster(), change.session.member(id));
         hindrance && producing && has_majority())
-        change.refuse("the chain would stop: " + hindrance->reason, to_text(hindrance->advice));
+        change.refuse("the chain would stop: " + hindrance->reason,
+                      to_text(hindrance->advice, change.cluster().node_name()));
     const auto* next = candidate();
     if (has_majority() && can_continue()) {
         const auto preferred = next->id;  // a copy, because the reports are replaced
@@ -284,7 +299,7 @@ std::string override_successor(Change& change, const std::string& id, bool produ
     if (!producing) return {};
     if (next == nullptr) {
         change.refuse("no other voter can continue the chain",
-                      "Restart op-node on " + id + ", then repeat this command.");
+                      "Restart " + change.cluster().node_name() + " on " + id + ", then repeat this command.");
     } else if (!has_majority()) {
         change.refuse("the majority is still missing, so the chain would stop",
                       "Start the missing conductors. If they are gone for good: conductorctl recover");
@@ -332,7 +347,7 @@ void plan_override_off(Change& change) {
     const auto rival = rival_sequencer(change.cluster(), id, report);
     std::string goal = id + " is not overridden.";
     if (report.overridden ? !ordinary_leader : report.override_ended && report.paused)
-        goal = "the override has ended. op-node on " + id +
+        goal = "the override has ended, but " + change.cluster().node_name() + " on " + id +
                " keeps its own until it restarts. After that restart: " + command_for("undrain", id);
     if (!rival.empty())
         goal = "the chain has forked: " + rival + " has gone on, and the blocks that " + id +

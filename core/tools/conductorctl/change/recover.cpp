@@ -7,7 +7,8 @@
 #include "core/conductor/chain_log/data_directory.hpp"
 #include "core/lib/base/json_view.hpp"
 #include "core/lib/base/text.hpp"
-#include "core/plugin/account.hpp"
+#include "core/opstack/bindings/plugin_requests.hpp"
+#include "core/plugin/process/account.hpp"
 #include "core/tools/cluster_view/member_query.hpp"
 #include "core/tools/conductorctl/cluster/session.hpp"
 #include "core/tools/conductorctl/commands.hpp"
@@ -114,7 +115,7 @@ void require_no_new_blocks(Session& session, const std::string& id) {
         if (!first) first = number;
         if (number > first && number > status["safe_l2"]["number"].u64())
             throw CommandError{
-                "refused: the stopped op-node of " + id + " still gets new blocks (now " +
+                "refused: the stopped node of " + id + " still gets new blocks (now " +
                     std::to_string(*number) + "), so a sequencer runs, and a recovery would fork the chain",
                 "Run conductorctl status on another host, and repair the network. If the node is only "
                 "catching up, repeat the command when it has finished."};
@@ -149,7 +150,7 @@ json::Object describe_recovery(const Context& context, const chain_log::Director
                     << "\nLast log entry:  term " << term << ", index " << index
                     << "\nNewest block:    " << block << "\n\n";
         if (!others.empty())
-            context.out << "These machines must be fenced. Neither their conductor nor their op-node may run\n"
+            context.out << "These machines must be fenced. Neither their conductor nor their node may run\n"
                            "again before the conductor's data directory is emptied:\n\n"
                         << table.text(context.color) << '\n';
     }
@@ -162,13 +163,15 @@ json::Object describe_recovery(const Context& context, const chain_log::Director
         .add("fence", fence);
 }
 
-std::string steps_after_recovery(const std::filesystem::path& directory) {
+std::string steps_after_recovery(const std::filesystem::path& directory, const config::Settings& settings) {
+    const std::string restart =
+        opstack::drives_op_node(settings) ? "  (restart op-node)\n" : "  (restart the node)\n";
     std::string out = "  sudo systemctl start conductord\n";
     std::error_code ignored;
     if (std::filesystem::exists(directory / "override", ignored)) {
-        out += "  (restart op-node)\n  sudo conductorctl override off\n  sudo conductorctl undrain\n";
+        out += restart + "  sudo conductorctl override off\n  sudo conductorctl undrain\n";
     } else if (std::filesystem::exists(directory / "override-ended", ignored)) {
-        out += "  (restart op-node)\n  sudo conductorctl undrain\n";
+        out += restart + "  sudo conductorctl undrain\n";
     } else if (std::filesystem::exists(directory / "paused", ignored)) {
         out += "  sudo conductorctl resume\n";
     }
@@ -223,7 +226,7 @@ int recover(const Context& context) {
     if (const auto written = directory->make_sole_voter(ServerId{id}, address); !written)
         throw CommandError{written.error().text, "The command can be repeated."};
     return finish("done", "Done: " + id + " is the only voter and has kept its whole log. Next:\n" +
-                              steps_after_recovery(path));
+                              steps_after_recovery(path, local.settings));
 }
 
 }  // namespace conductor::conductorctl

@@ -67,11 +67,11 @@ std::optional<Block> own_head(Change& change, const std::string& id) {
 std::string fix_by_another_leader(const Cluster& cluster, const std::string& id) {
     for (const auto& other : cluster.members)
         if (other.voter && other.id != id && other.report && other.report->follows_reorganisations &&
-            other.report->head)
+            other.report->head && !other.report->abandoned)
             return "Let " + other.id + " do it: conductorctl pause --all; " +
                    command_for("transfer --force --to", other.id) + "; " +
                    command_for("reset-head", other.report->head->hash) + "; conductorctl resume --all";
-    return "Run conductord 0.3 or later, with its bundled driver, on " + id +
+    return "Run conductord 0.3 or later, with a driver that has the function reorganisation, on " + id +
            ". Then look again: conductorctl status";
 }
 
@@ -131,6 +131,7 @@ void check_loss(Change& change, const std::string& id, const Block& stored, cons
     if (!change.context.has("HASH"))
         change.refuse(loss, "If the node's head is the right one: " + command_for("reset-head", wanted.hash));
     change.note("With this reset " + loss + ".");
+    if (change.report(id).abandoned) change.note("An earlier reset has given up the branch of this node.");
     for (const auto& other : change.cluster().members)
         if (other.id != id && other.report && other.report->follows_reorganisations &&
             keeps_head(change.cluster(), other))

@@ -12,19 +12,22 @@ namespace {
 constexpr std::int64_t invalid_params_code = -32602;
 
 /// `harmless` is the part of the error with which op-node says that the call was not needed.
-void check_node_response(const std::string& id, const Response& response, const std::string& harmless = {}) {
+void check_node_response(const Change& change, const std::string& id, const Response& response,
+                         const std::string& harmless = {}) {
     if (response || (!harmless.empty() && response.error().message.find(harmless) != std::string::npos)) return;
-    throw CommandError{
-        "op-node of " + id + ": " + response.error().message,
-        is_unknown_method(response) ? "Set OP_NODE_RPC_ENABLE_ADMIN=true on it." : command_for("health", id)};
+    const auto node = change.cluster().node_name();
+    throw CommandError{node + " of " + id + ": " + response.error().message,
+                       is_unknown_method(response) && node == "op-node"
+                           ? "Set OP_NODE_RPC_ENABLE_ADMIN=true on it."
+                           : command_for("health", id)};
 }
 
 // A report can be a second old, so the node itself is asked.
 std::string head_hash(Change& change, const std::string& id) {
     const auto status = change.session.call_node(id, "optimism_syncStatus");
-    check_node_response(id, status);
+    check_node_response(change, id, status);
     const auto hash = json::View::parse(*status)["unsafe_l2"]["hash"].string();
-    if (!hash) throw CommandError{"op-node of " + id + " reports no unsafe head", command_for("health", id)};
+    if (!hash) throw CommandError{"the node of " + id + " reports no unsafe head", command_for("health", id)};
     return *hash;
 }
 
@@ -67,7 +70,7 @@ void check_no_override(Change& change, const std::string& id) {
                           held ? "conductorctl status" : command_for("override off", other.id));
     }
     if (report.override_ended)
-        change.note("Unless op-node on " + id +
+        change.note("Unless " + change.cluster().node_name() + " on " + id +
                     " was restarted after its override, its blocks are not replicated.");
 }
 
@@ -176,7 +179,7 @@ void start_sequencer(Change& change, const std::string& id) {
             started = change.session.call_node(id, "admin_startSequencer");
         return started.has_value() || started.error().message.find("already") != std::string::npos;
     });
-    check_node_response(id, started, "already");
+    check_node_response(change, id, started, "already");
     change.wait(id, [](const Report& report) { return report.sequencing == true; }, "does not sequence");
 }
 
@@ -187,7 +190,7 @@ void plan_start_sequencer(Change& change, const std::string& id) {
 
 std::string stop_sequencer(Change& change, const std::string& id) {
     const auto stopped = change.session.call_node(id, "admin_stopSequencer");
-    check_node_response(id, stopped, "not running");
+    check_node_response(change, id, stopped, "not running");
     const auto returned = stopped ? json::View::parse(*stopped).string() : std::nullopt;
     return returned ? *returned : head_hash(change, id);
 }
@@ -202,7 +205,7 @@ void plan_stop_sequencer(Change& change, const std::string& id, const std::strin
             return report.sequencing == false || (report.leader && !report.paused);
         };
         if (successor.empty()) {
-            check_node_response(id, change.session.call_node(id, "admin_stopSequencer"), "not running");
+            check_node_response(change, id, change.session.call_node(id, "admin_stopSequencer"), "not running");
             return change.wait(id, is_stopped, "still sequences");
         }
         const auto last = stop_sequencer(change, id);

@@ -227,7 +227,7 @@ std::vector<Command> emergency_commands() {
         {"override on",
          override_on,
          "Produce blocks on one member without a majority",
-         "Pauses the member, overrides leadership on its conductor and its op-node, and starts its sequencer. "
+         "Pauses the member, overrides leadership on its conductor and its node, and starts its sequencer. "
          "Its blocks are not replicated. If another sequencer runs, the chain forks. If no block follows, the "
          "override is undone.",
          {optional_id(),
@@ -240,7 +240,7 @@ std::vector<Command> emergency_commands() {
         {"override off",
          override_off,
          "End an override and hand the chain back to the leader",
-         "The member stays paused, because op-node forgets its override only when it restarts.",
+         "The member stays paused, because the node forgets its override only when it restarts.",
          {{"ID", Value::member, "", "The member. Default: the overridden one."}},
          is_change},
         {"reset-head",
@@ -323,12 +323,20 @@ std::vector<Command> plugin_commands() {
           {"--limit", Value::duration, "TIME", "Timeout for one plugin.", Count::optional, "60s"}}},
         {"plugin try",
          plugin_try,
-         "Run a health check once, or send an observer a test event",
-         "PLUGIN may also be the name of a configured instance, whose options then apply. The daemon is not "
-         "involved. "
-         "The endpoints are those of the local configuration. Exits with 3 if the verdict is not healthy, and "
-         "with 1 if there is none.",
-         {library, set}},
+         "Run a health check, send an observer a test event, or try a driver",
+         "PLUGIN may also be the name of a configured instance, or the word driver. Its options then apply. "
+         "The daemon is not "
+         "involved. The endpoints and variables are those of the local configuration. A driver only reads from "
+         "its node, unless you "
+         "give --rehearse. Exits with 3 if a verdict is not healthy or a rule has failed, and with 1 if a run "
+         "has no result.",
+         {library,
+          set,
+          {"--repeat", Value::number, "N", "Run one instance N times, at its interval.", Count::optional},
+          flag_option("--rehearse",
+                      "Start and stop the node of a driver, which then publishes blocks. Only for a node that "
+                      "is in no running cluster."),
+          yes_option()}},
         {"profile list", profile_list, "List the known networks"},
         {"profile create",
          profile_create,

@@ -366,8 +366,7 @@ Response Session::call_node(const std::string& id, const std::string& method, co
         if (!declined || !target.node) return response;
     }
     if (!target.node)
-        throw CommandError{"the op-node of " + id + " is unknown",
-                           "Give its node_rpc_url with --cluster FILE."};
+        throw CommandError{"the node of " + id + " is unknown", "Give its node_rpc_url with --cluster FILE."};
     return call(*target.node, method, hash.empty() ? "[]" : params_of(hash), limit);
 }
 

@@ -4,6 +4,8 @@
 #include <cstdlib>
 #include <set>
 
+#include "core/conductor/config/derived_limits.hpp"
+#include "core/conductor/config/rollup_config.hpp"
 #include "core/lib/base/go_duration.hpp"
 #include "core/lib/base/json_view.hpp"
 #include "core/lib/base/text.hpp"
@@ -389,6 +391,8 @@ private:
 
     void check_network(const json::View& connections) {
         if (cluster_.find(id_)->is_witness()) return add(Grade::ok, "a witness has no node");
+        if (const auto why = connections["networkNotChecked"].string())
+            return add(Grade::skipped, "not checked: " + *why);
         const auto network = string_of(connections["network"]);
         const auto node = connections["node"];
         const auto engine = connections["engine"];
@@ -405,6 +409,9 @@ private:
         compare("chain ids", node["facts"]["chain_id"], engine["facts"]["chain_id"]);
         compare("genesis blocks", node["facts"]["genesis_l2_hash"], engine["genesisHash"]);
         for (const auto& [fact, value] : node["facts"].members()) chains_[id_][fact] = string_of(value);
+        const config::Profile reported{chains_[id_].begin(), chains_[id_].end()};
+        for (auto& [fact, value] : chains_[id_])
+            if (fact.starts_with("forks.")) value = config::fork_time_since_genesis(value, reported);
         // kona-node writes the name of a known chain in place of its id.
         if (const auto id = engine["facts"]["chain_id"].string()) chains_[id_].emplace("chain_id", *id);
         otherwise_ok("node and engine are on chain " + chain_of(id_) +
@@ -429,7 +436,26 @@ private:
         for (const auto& [fact, groups] : different)
             if (fact == "chain_id" || !different.contains("chain_id"))
                 add(Grade::error, "The nodes differ in " + fact + ": " + groups_text(groups) + ".",
-                    "Give all op-nodes the same rollup configuration and version.");
+                    "Give all nodes the same rollup configuration and version.");
+        std::map<std::string, std::string> of_any_node;
+        for (const auto& [id, times] : forks) of_any_node.insert(times.begin(), times.end());
+        for (const auto& [fact, time] : of_any_node) check_fork(fact.substr(fact.find('.') + 1), time);
+    }
+
+    // If a fork has come and has broken something, `status` says so.
+    void check_fork(const std::string& name, const std::string& time) {
+        constexpr std::int64_t year_9999 = 253'402'300'799;
+        const auto at = text::to_integer<std::int64_t>(time);
+        if (config::is_known_fork(name) || !at || *at > year_9999) return;
+        const auto has_come = [at](const Member& member) {
+            return member.report && member.report->unix_ms.value_or(0) / 1000 >= *at;
+        };
+        if (std::ranges::any_of(cluster_.members, has_come))
+            return add(Grade::ok, "the fork " + name + ", which this release does not know, is active");
+        add(Grade::warning,
+            "The fork " + name + " is scheduled for " + cluster_view::utc_text(*at * 1000).substr(0, 19) +
+                " UTC, and this release does not know it.",
+            "New fields of a JSON commit need no new release. Read \"Before a hard fork\" in upgrade.md.");
     }
 
     const cluster_view::Cluster& cluster_;

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "core/plugin/library.hpp"
-#include "core/plugin/options.hpp"
+#include "core/plugin/loading/library.hpp"
+#include "core/plugin/loading/options.hpp"
 
 namespace conductor::conductorctl {
 

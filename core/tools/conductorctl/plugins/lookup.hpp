@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "core/plugin/registry.hpp"
-#include "core/plugin/rehearsal.hpp"
+#include "core/plugin/loading/registry.hpp"
+#include "core/plugin/process/rehearsal.hpp"
 #include "core/tools/conductorctl/context.hpp"
 
 namespace conductor::conductorctl {

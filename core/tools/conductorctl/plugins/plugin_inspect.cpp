@@ -4,9 +4,9 @@
 
 #include "core/lib/base/json_write.hpp"
 #include "core/lib/base/text.hpp"
-#include "core/plugin/child.hpp"
-#include "core/plugin/library.hpp"
-#include "core/plugin/text.hpp"
+#include "core/plugin/common/text.hpp"
+#include "core/plugin/loading/library.hpp"
+#include "core/plugin/process/child.hpp"
 #include "core/tools/conductorctl/commands.hpp"
 #include "core/tools/conductorctl/plugins/lookup.hpp"
 

@@ -4,7 +4,7 @@
 
 #include "core/lib/base/json_view.hpp"
 #include "core/lib/base/text.hpp"
-#include "core/plugin/text.hpp"
+#include "core/plugin/common/text.hpp"
 #include "core/tools/conductorctl/cluster/session.hpp"
 #include "core/tools/conductorctl/commands.hpp"
 #include "core/tools/conductorctl/plugins/lookup.hpp"
@@ -62,7 +62,7 @@ std::vector<std::string> row_of(const plugin::Installed& found, const Instances&
             short_kind(found.note.kind),
             version,
             abi.value_or(plugin::abi_of(found.note)),
-            found.bundled ? "bundled" : found.file.parent_path().string(),
+            plugin::is_ours(found.bundled, found.note.id) ? "bundled" : found.file.parent_path().string(),
             state_of(found, instances) + (version == on_disk ? "" : "; the file has " + on_disk)};
 }
 

@@ -1,58 +1,44 @@
-// `plugin try`: runs a health check once, or gives an observer a test event. It does so in a child process,
-// with the endpoints of the local daemon.
+// `plugin try`: runs a health check, gives an observer a test event, or tries a driver on its node.
 #include <algorithm>
-#include <future>
 #include <ostream>
+#include <thread>
 
-#include "core/lib/base/json_view.hpp"
 #include "core/lib/base/json_write.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/opstack/bindings/plugin_requests.hpp"
-#include "core/plugin/child.hpp"
-#include "core/plugin/health_check.hpp"
-#include "core/plugin/observer.hpp"
+#include "core/plugin/kinds/health_check.hpp"
+#include "core/plugin/kinds/observer.hpp"
 #include "core/tools/conductorctl/commands.hpp"
-#include "core/tools/conductorctl/plugins/lookup.hpp"
+#include "core/tools/conductorctl/plugins/driver_trial.hpp"
 #include "core/tools/conductorctl/show/status.hpp"
-#include "core/tools/local_daemon/local_daemon.hpp"
 
 namespace conductor::conductorctl {
 namespace {
 
-constexpr std::chrono::seconds trial_open_limit{5};
+constexpr std::chrono::seconds one_run_limit{90};
+constexpr std::chrono::seconds longest_pause_between_runs{60};
+constexpr std::int64_t most_runs = 1000;
 
-/// Begins a call of the plugin, and returns what its callback gets.
-template <class Outcome, class Begin>
-Outcome outcome_of(Begin begin) {
-    const auto promise = std::make_shared<std::promise<Outcome>>();
-    begin([promise](Outcome outcome) { promise->set_value(std::move(outcome)); });
-    return promise->get_future().get();
-}
-
-/// The table of that name in the local configuration, or one that names only the plugin.
+/// The table of that name in the local configuration, or one that names only the plugin. There is only one
+/// driver, so its id and the word `driver` name its table too.
 config::PluginInstance table_for(const std::string& word, const config::Settings& settings) {
-    if (const auto requests = opstack::plugin_requests(settings))
+    if (const auto requests = opstack::plugin_requests(settings)) {
         for (const auto& request : *requests)
             if (request.instance.name == word) return request.instance;
+        for (const auto& request : *requests)
+            if (request.kind == CONDUCTOR_SEQUENCER_DRIVER &&
+                (word == "driver" || word == request.instance.plugin))
+                return request.instance;
+    }
     config::PluginInstance table;
     table.name = "try";
     table.plugin = word;
     return table;
 }
 
-/// The others may be unset on a host without a daemon.
-plugin::HttpEndpoints needed_endpoints(plugin::HttpEndpoints endpoints, const plugin::OptionValues& options,
-                                       const plugin::Descriptor& descriptor) {
-    std::erase_if(endpoints, [&](const auto& one) { return !options.names_endpoint(descriptor, one.first); });
-    for (const auto& [name, endpoint] : endpoints)
-        if (endpoint.url.empty())
-            throw CommandError{"the endpoint " + name + " has no URL; set " +
-                               (name == "node" ? "OP_CONDUCTOR_NODE_RPC" : "OP_CONDUCTOR_EXECUTION_RPC") +
-                               ", or name the daemon's environment file in CONDUCTORCTL_ENV_FILE"};
-    return endpoints;
-}
-
-control::Finding send_test_event(plugin::Instance& instance, Duration limit, const config::Settings& settings) {
+TrialRow send_test_event(const Trial& trial, plugin::Instance& instance) {
+    const auto& settings = trial.daemon.settings;
+    const auto limit = trial.table.timeout.value_or(instance.descriptor().timeout_or(plugin::observer_timeout));
     const auto& self = settings.raft.server_id;
     const auto unix_ms = std::chrono::system_clock::now().time_since_epoch() / std::chrono::milliseconds{1};
     const auto event =
@@ -63,100 +49,92 @@ control::Finding send_test_event(plugin::Instance& instance, Duration limit, con
                           self, settings.network.profile);
     const auto told = outcome_of<Result<conductor_status, plugin::CallError>>(
         [&](const auto& done) { plugin::observe(instance, event, limit, done); });
-    if (!told) return {control::CheckStatus::unknown, {}, {}, told.error().text};
-    return {control::CheckStatus::healthy, {}, {}, "it has taken the test event"};
+    if (!told) return {{}, {}, told.error().text};
+    return {"healthy", {}, "it has taken the test event"};
 }
 
-plugin::LoadedPlugin load_plugin(const plugin::Rehearsal& rehearsal, const ChosenLibrary& chosen,
-                                 const std::string& id) {
-    const auto library = load_for_rehearsal(rehearsal, chosen);
-    if (!library) throw CommandError{"plugin \"" + id + "\" cannot be loaded: " + library.error().text};
-    const auto descriptor = std::ranges::find((*library)->plugins, id, &plugin::Descriptor::id);
-    if (descriptor == (*library)->plugins.end())
-        throw CommandError{"its library has changed while it was read"};
-    return {*library, &*descriptor, chosen.bundled};
-}
-
-control::Finding run_once(const Context& context, const plugin::Rehearsal& rehearsal,
-                          const ChosenLibrary& chosen, const plugin::Note& note,
-                          const config::PluginInstance& table, const config::Settings& settings) {
-    const auto variables = config::process_environment();  // the secrets are about to be removed from it
-    const auto loaded = load_plugin(rehearsal, chosen, note.id);
-    const auto endpoints = opstack::endpoints_of(settings);
-    if (!endpoints) throw CommandError{text::join(endpoints.error(), "; ")};
-    std::vector<std::string> names;
-    for (const auto& [name, endpoint] : *endpoints) names.push_back(name);
-    auto given = options_from_set(*loaded.library, *loaded.descriptor, context.list("--set"));
-    for (const auto& entry : table.options.entries)
-        if (std::ranges::count(given, entry.key, &config::TomlEntry::key) == 0) given.push_back(entry);
-    auto options = plugin::check_options("--set", {}, *loaded.descriptor, given, names, variables);
-    if (!options) throw CommandError{text::join(options.error(), "; ")};
-    const auto needed = needed_endpoints(*endpoints, *options, *loaded.descriptor);
-
-    // Without an event loop, a callback runs on the thread that has ended the call.
-    plugin::Instance instance{{table.name, loaded, std::move(*options)},
-                              {.http = value_or_fail(plugin::BlockingHttp::make(needed))},
-                              std::make_shared<plugin::TimerThread>(),
-                              [](const std::function<void()>& callback) { callback(); }};
-    const auto opened = outcome_of<Result<void, plugin::CallError>>(
-        [&](const auto& done) { instance.open(trial_open_limit, done); });
-    if (!opened) throw CommandError{"it does not start: " + opened.error().text};
-    const bool observes = note.kind == CONDUCTOR_OBSERVER;
-    const auto limit = table.timeout.value_or(loaded.descriptor->timeout_or(
-        observes ? plugin::observer_timeout : settings.values.duration("healthcheck.timeout")));
+TrialRow judge_once(const Trial& trial, plugin::Instance& instance) {
+    const auto limit = trial.table.timeout.value_or(
+        instance.descriptor().timeout_or(trial.daemon.settings.values.duration("healthcheck.timeout")));
     plugin::HealthCheck check{instance};
-    const auto found =
-        observes
-            ? std::optional{send_test_event(instance, limit, settings)}
-            : outcome_of<std::optional<control::Finding>>([&](const auto& done) { check.judge(limit, done); });
-    (void)outcome_of<bool>([&](const auto& done) { instance.close(trial_open_limit, done); });
-    return found.value_or(control::Finding{});
+    const auto found = outcome_of<std::optional<control::Finding>>([&](const auto& done) {
+                           check.judge(limit, done);
+                       }).value_or(control::Finding{});
+    return {std::string{to_text(found.status)}, found.reason, found.detail};
 }
 
-std::string finding_json(const std::string& id, const control::Finding& found) {
-    return json::Object{}
-        .add("plugin", id)
-        .add("verdict", unless_empty(std::string{to_text(found.status)}))
-        .add("reason", unless_empty(found.reason))
-        .add("detail", unless_empty(found.detail))
-        .text();
+/// One instance makes all runs, at the interval that it has in the daemon.
+TrialResult try_repeatedly(const Trial& trial, TrialRow (*once)(const Trial&, plugin::Instance&),
+                           std::int64_t runs) {
+    const auto work = [&](plugin::Instance& instance, const Trial::Tell& tell) {
+        const auto usual = std::max<Duration>(trial.daemon.settings.health.interval, std::chrono::seconds{1});
+        const auto interval = trial.table.interval.value_or(instance.descriptor().interval_or(usual));
+        for (std::int64_t run = 1; run <= runs; ++run) {
+            const auto next =
+                std::chrono::steady_clock::now() + std::min<Duration>(interval, longest_pause_between_runs);
+            tell(once(trial, instance));
+            if (run < runs) std::this_thread::sleep_until(next);
+        }
+    };
+    return trial.run(work, runs * one_run_limit);
+}
+
+/// An observer acts on the world, so it is not tried merely because it shares a library with a check.
+std::string kind_to_try(const Context& context, const ChosenLibrary& chosen) {
+    const auto has = [&](const char* kind) {
+        return std::ranges::count(chosen.notes, kind, &plugin::Note::kind) != 0;
+    };
+    if (context.has("--rehearse") && !has(CONDUCTOR_SEQUENCER_DRIVER))
+        throw CommandError{
+            "--rehearse is for a driver, and " + context.value("PLUGIN") + " is none", {}, exit_usage};
+    for (const auto* kind : {CONDUCTOR_HEALTH_CHECK, CONDUCTOR_OBSERVER})
+        if (has(kind) && !context.has("--rehearse")) return kind;
+    if (has(CONDUCTOR_SEQUENCER_DRIVER)) return CONDUCTOR_SEQUENCER_DRIVER;
+    throw CommandError{context.value("PLUGIN") + " is not a health check or an observer, and no driver"};
 }
 
 }  // namespace
 
 int plugin_try(const Context& context) {
-    const auto settings = context.local_daemon().settings;
-    const auto configured = table_for(context.value("PLUGIN"), settings);
+    const auto daemon = context.local_daemon();
+    const auto configured = table_for(context.value("PLUGIN"), daemon.settings);
     const auto chosen = choose(context, configured.plugin);
-    // An observer acts on the world, so it is not tried merely because it shares a library with a check.
-    const bool has_checks = std::ranges::count(chosen.notes, CONDUCTOR_HEALTH_CHECK, &plugin::Note::kind) != 0;
+    const auto kind = kind_to_try(context, chosen);
+    const auto runs =
+        context.has("--repeat") ? text::to_integer<std::int64_t>(context.value("--repeat")).value_or(0) : 1;
+    if (runs < 1 || runs > most_runs || (runs > 1 && kind == CONDUCTOR_SEQUENCER_DRIVER))
+        throw CommandError{"--repeat takes 1 to 1000 runs of a check or an observer", {}, exit_usage};
+
     Table table{{"plugin", "result", "reason"}};
     json::Array rows;
     std::vector<std::string> verdicts;
     for (const auto& note : chosen.notes) {
-        if (note.kind != (has_checks ? CONDUCTOR_HEALTH_CHECK : CONDUCTOR_OBSERVER)) continue;
-        const plugin::Rehearsal rehearsal{settings.values, settings.plugins};
-        const auto work = [&](int out) {
-            try {
-                plugin::write_all(out, finding_json(note.id, run_once(context, rehearsal, chosen, note,
-                                                                      configured, settings)));
-            } catch (const CommandError& error) {
-                plugin::write_all(out, json::Object{}.add("error", error.what()).text());
-            }
-        };
-        const auto end = plugin::in_child(work, std::chrono::seconds{90});
-        const auto result = json::View::parse(end.written);
-        if (!result["plugin"].exists())
-            throw CommandError{
-                note.id + ": " + result["error"].string().value_or("the plugin " + end.failure),
-                "conductorctl plugin inspect --options " + cluster_view::shell_word(configured.plugin)};
-        auto reason = result["reason"].string().value_or("");
-        if (const auto detail = result["detail"].string()) reason += (reason.empty() ? "" : ": ") + *detail;
-        const auto& verdict = verdicts.emplace_back(result["verdict"].string().value_or("no result"));
-        table.add({note.id, verdict, reason}, {Color::none, health_color(verdict)});
-        rows.raw(end.written);
+        if (note.kind != kind) continue;
+        const auto& driver = daemon.settings.plugins.driver;
+        const Trial trial{context, daemon, chosen, note.id,
+                          driver && driver->plugin == note.id ? *driver : configured};
+        auto result =
+            kind == CONDUCTOR_SEQUENCER_DRIVER
+                ? try_driver(trial)
+                : try_repeatedly(trial, kind == CONDUCTOR_OBSERVER ? send_test_event : judge_once, runs);
+        if (result.rows.empty())
+            throw CommandError{note.id + ": " + result.error, "conductorctl plugin inspect --options " +
+                                                                  cluster_view::shell_word(configured.plugin)};
+        if (!result.error.empty()) result.rows.push_back({{}, {}, result.error});
+        for (const auto& row : result.rows) {
+            const auto& verdict = verdicts.emplace_back(row.verdict.empty() ? "no result" : row.verdict);
+            const auto* between = row.reason.empty() || row.detail.empty() ? "" : ": ";
+            const auto color = verdict == rule_kept     ? Color::green
+                               : verdict == rule_broken ? Color::red
+                                                        : health_color(verdict);
+            table.add({note.id, verdict, row.reason + between + row.detail}, {Color::none, color});
+            rows.add(json::Object{}
+                         .add("plugin", note.id)
+                         .add("verdict", unless_empty(row.verdict))
+                         .add("reason", unless_empty(row.reason))
+                         .add("detail", unless_empty(row.detail)));
+        }
     }
-    if (verdicts.empty()) throw CommandError{context.value("PLUGIN") + " is not a health check or an observer"};
     const auto refused = refusal(context, chosen);
     if (context.json()) {
         context.out << json::Object{}.add("checks", rows).add("refused", refused).text() << '\n';
@@ -166,7 +144,10 @@ int plugin_try(const Context& context) {
             context.out << "\nthe daemon would not load it from this path: " << refused << '\n';
     }
     if (std::ranges::count(verdicts, "no result") != 0) return exit_failed;
-    return std::ranges::count(verdicts, "healthy") == std::ssize(verdicts) ? exit_ok : exit_degraded;
+    const auto is_good = [](const std::string& verdict) {
+        return verdict == "healthy" || verdict == rule_kept || verdict == rule_not_checked;
+    };
+    return std::ranges::all_of(verdicts, is_good) ? exit_ok : exit_degraded;
 }
 
 }  // namespace conductor::conductorctl

@@ -5,9 +5,10 @@
 #include <sstream>
 
 #include "core/lib/base/json_write.hpp"
-#include "core/plugin/child.hpp"
-#include "core/plugin/library.hpp"
-#include "core/plugin/text.hpp"
+#include "core/plugin/common/text.hpp"
+#include "core/plugin/loading/library.hpp"
+#include "core/plugin/process/child.hpp"
+#include "core/plugin/profiles/profile_plugins.hpp"
 #include "core/tools/conductorctl/commands.hpp"
 #include "core/tools/conductorctl/plugins/conformance.hpp"
 #include "core/tools/conductorctl/plugins/lookup.hpp"
@@ -51,6 +52,15 @@ ValidationResult decoded(const std::string& written) {
     return out;
 }
 
+/// What the daemon demands beyond the SDK's suite.
+std::string daemons_refusal(const plugin::LoadedPlugin& loaded, const std::vector<config::TomlEntry>& given) {
+    const auto& kind = loaded.descriptor->kind;
+    if (kind == CONDUCTOR_NETWORK_PROFILE) return plugin::profile_plugin_refusal(loaded, given);
+    const bool known = kind == CONDUCTOR_HEALTH_CHECK || kind == CONDUCTOR_OBSERVER ||
+                       kind == CONDUCTOR_SEQUENCER_DRIVER || kind == CONDUCTOR_LEADER_TRANSFER;
+    return known ? "" : "the daemon uses no plugin of the kind " + kind;
+}
+
 void validate_in_child(int out, const plugin::Rehearsal& rehearsal, const ChosenLibrary& chosen,
                        const std::string& id, const std::vector<std::string>& values) {
     const auto begins = [out](const std::string& name) { plugin::write_all(out, encoded('b', {name})); };
@@ -63,9 +73,13 @@ void validate_in_child(int out, const plugin::Rehearsal& rehearsal, const Chosen
     if (library) {
         const auto& plugins = (*library)->plugins;
         const auto descriptor = std::ranges::find(plugins, id, &plugin::Descriptor::id);
-        if (descriptor != plugins.end())
-            run_conformance_suite(**library, *descriptor, options_from_set(**library, *descriptor, values),
-                                  {begins, ended});
+        if (descriptor != plugins.end()) {
+            const auto given = options_from_set(**library, *descriptor, values);
+            run_conformance_suite(**library, *descriptor, given, {begins, ended});
+            constexpr const char* accepted = "the daemon accepts it";
+            begins(accepted);
+            ended({accepted, daemons_refusal({*library, &*descriptor}, given), {}});
+        }
     }
     plugin::write_all(out, encoded('f', {}));
 }

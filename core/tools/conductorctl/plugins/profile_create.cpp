@@ -6,13 +6,16 @@
 #include <fstream>
 #include <ostream>
 
+#include "core/conductor/config/rollup_config.hpp"
+#include "core/conductor/config/rollup_keys.hpp"
 #include "core/lib/base/go_text.hpp"
 #include "core/lib/base/json_view.hpp"
 #include "core/lib/base/json_write.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/lib/base/text_file.hpp"
 #include "core/opstack/bindings/chain_facts.hpp"
-#include "core/plugin/network_lookup.hpp"
+#include "core/plugin/common/text.hpp"
+#include "core/plugin/profiles/network_lookup.hpp"
 #include "core/tools/conductorctl/cluster/surroundings.hpp"
 #include "core/tools/conductorctl/commands.hpp"
 
@@ -30,42 +33,48 @@ RollupText read_rollup_text(const Context& context, const std::string& source) {
         if (!file) throw CommandError{"cannot read " + source + ": " + file.error().text};
         return {source, file->text};
     }
+    if (const auto path = text::lower(source.substr(0, source.find_first_of("?#")));
+        path.ends_with(".json") || path.ends_with(".toml"))
+        throw CommandError{"that URL names a file, but a URL must be the RPC address of op-node",
+                           "Download the file, and name your copy."};
     const auto node = value_or_fail(http::read_endpoint(source, context.value("--cert")), exit_usage);
     http::RpcCall call{node, "optimism_rollupConfig"};
     if (context.has("--timeout")) call.limit = context.duration("--timeout");
     const auto answer = real_surroundings()->call_all({call}).front();
     if (!answer)
         throw CommandError{node.shown() + ": optimism_rollupConfig: " + answer.error().message,
-                           "Give the RPC address of op-node, not that of its engine or its conductor."};
+                           "Give the RPC address of op-node, not that of its engine or its conductor. If the "
+                           "URL names a file, download it first."};
     return {node.shown(), *answer};
 }
 
-opstack::ChainFacts checked_facts(const RollupText& rollup) {
+opstack::ChainFacts checked_facts(const RollupText& rollup, std::vector<std::string>& notes) {
     const auto fail = [&rollup](const std::string& problem) {
         return CommandError{rollup.name + ":" + problem};
     };
     const auto file = text::without_byte_order_mark(rollup.text);
     if (const auto problem = text::encoding_problem(rollup.text)) throw fail(*problem);
+    if (const auto other = config::other_kind_of_text(file)) throw fail(" " + *other);
     if (const auto problem = text::json_problem(file)) throw fail(*problem);
     auto document = json::View::parse(file);
     if (document["jsonrpc"].exists() && document["result"].is_object()) document = document["result"];
 
-    std::vector<opstack::RollupProblem> problems;
-    auto facts = opstack::read_rollup_facts(document, problems);
-    // A key that we do not know may end in `_time` without being the time of a fork.
-    std::erase_if(problems, [](const auto& problem) { return !problem.known_key; });
-    if (!problems.empty()) {
-        const auto offset = static_cast<std::size_t>(problems.front().value.data() - file.data());
-        throw fail(text::line_and_column(file, offset) + ": " + problems.front().text);
+    std::vector<config::RollupProblem> problems;
+    auto facts = config::read_rollup_facts(document, problems);
+    for (const auto& problem : problems) {
+        const auto offset = static_cast<std::size_t>(problem.value.data() - file.data());
+        if (!problem.tolerable) throw fail(text::line_and_column(file, offset) + ": " + problem.text);
+        if (problem.value.data() == document[config::chain_id_key.path].raw().data())
+            notes.push_back(problem.text);
     }
-    for (const auto& [fact, key] : {std::pair{"chain_id", "l2_chain_id"}, {"block_time_s", "block_time"}})
-        if (!facts.contains(fact))
-            throw fail(text::concat(" it has no ", key, "; is it op-node's rollup.json?"));
+    if (const auto other = config::other_kind_of_file(document)) throw fail(" " + *other);
+    if (!facts.contains(config::block_time_key.fact))
+        throw fail(text::concat(" it has no ", config::block_time_key.path, "; is it op-node's rollup.json?"));
     return facts;
 }
 
 std::string profile_text_of(const opstack::ChainFacts& facts) {
-    constexpr std::string_view fork = "forks.";
+    constexpr auto fork = config::fork_prefix;
     std::string plain;
     std::string forks;
     for (const auto& [fact, value] : facts) {
@@ -118,11 +127,18 @@ int profile_create(const Context& context) {
         throw CommandError{"the network's name " + go_quote(context.value("NETWORK")) +
                                " may have only letters, digits, - and _",
                            "conductorctl profile create our-chain rollup.json", exit_usage};
-    const auto profile = profile_text_of(checked_facts(read_rollup_text(context, context.value("SOURCE"))));
+    const auto rollup = read_rollup_text(context, context.value("SOURCE"));
+    std::vector<std::string> notes;
+    const auto profile = profile_text_of(checked_facts(rollup, notes));
+    if (profile.size() > plugin::profile_bound)
+        throw CommandError{rollup.name + ": its facts need more than the 256 KiB that a profile may have",
+                           "Remove the keys that end in _time and are no forks."};
     const auto merged = merged_with_shipped(network, profile);
+    notes.insert(notes.end(), merged.warnings.begin(), merged.warnings.end());
     const auto file = std::filesystem::absolute(context.value("--to")) / (network + ".toml");
     write_profile(file, profile, context.has("--force"));
 
+    for (const auto& note : notes) context.err << "warning: " << note << '\n';
     json::Object values;
     Table table{{"key", "value"}};
     for (const auto& [part, entries] : {std::pair{"facts.", &merged.facts}, {"policy.", &merged.policy}})

@@ -7,7 +7,7 @@
 #include "core/lib/base/go_text.hpp"
 #include "core/lib/base/json_write.hpp"
 #include "core/lib/base/text.hpp"
-#include "core/plugin/profile_plugins.hpp"
+#include "core/plugin/profiles/profile_plugins.hpp"
 #include "core/tools/conductorctl/commands.hpp"
 #include "core/tools/conductorctl/plugins/lookup.hpp"
 #include "core/tools/local_daemon/local_daemon.hpp"

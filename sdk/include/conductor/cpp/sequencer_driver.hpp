@@ -111,6 +111,13 @@ struct DriverGlue {
         });
     }
 };
+
+/// A host must know before an override whether the driver has the function, and cannot try it.
+template <class T, class = void>
+inline constexpr bool inherits_override = false;
+template <class T>
+inline constexpr bool inherits_override<T, std::void_t<decltype(&T::override_conductor)>> =
+    std::is_same_v<decltype(&T::override_conductor), void (SequencerDriver::*)(const conductor_call&)>;
 }  // namespace detail
 
 /// All functions report errors by throwing Failure. They run one at a time, unless `driver_flags` has
@@ -120,20 +127,21 @@ public:
     static constexpr const char* kind = CONDUCTOR_SEQUENCER_DRIVER;
     static constexpr std::uint32_t driver_flags = 0;  ///< CONDUCTOR_NEEDS_NO_HEAD, CONDUCTOR_CONCURRENT_QUERIES
     template <class T>
-    static constexpr conductor_sequencer_driver table{sizeof(conductor_sequencer_driver),
-                                                      T::driver_flags,
-                                                      &detail::DriverGlue<T>::start_sequencer,
-                                                      &detail::DriverGlue<T>::stop_sequencer,
-                                                      &detail::DriverGlue<T>::active,
-                                                      &detail::DriverGlue<T>::conductor_enabled,
-                                                      &detail::DriverGlue<T>::unsafe_head,
-                                                      &detail::DriverGlue<T>::block_at,
-                                                      &detail::DriverGlue<T>::post_payload,
-                                                      &detail::DriverGlue<T>::payload_at,
-                                                      &detail::DriverGlue<T>::override_conductor,
-                                                      &detail::DriverGlue<T>::chain_facts,
-                                                      &detail::DriverGlue<T>::node_status,
-                                                      &detail::DriverGlue<T>::reorganisation};
+    static constexpr conductor_sequencer_driver table{
+        sizeof(conductor_sequencer_driver),
+        T::driver_flags,
+        &detail::DriverGlue<T>::start_sequencer,
+        &detail::DriverGlue<T>::stop_sequencer,
+        &detail::DriverGlue<T>::active,
+        &detail::DriverGlue<T>::conductor_enabled,
+        &detail::DriverGlue<T>::unsafe_head,
+        &detail::DriverGlue<T>::block_at,
+        &detail::DriverGlue<T>::post_payload,
+        &detail::DriverGlue<T>::payload_at,
+        detail::inherits_override<T> ? nullptr : &detail::DriverGlue<T>::override_conductor,
+        &detail::DriverGlue<T>::chain_facts,
+        &detail::DriverGlue<T>::node_status,
+        &detail::DriverGlue<T>::reorganisation};
 
     virtual Outcome start_sequencer(const conductor_call& call, const std::optional<Hash>& head) = 0;
     /// Leave `head` zero if the node does not report it.
@@ -146,21 +154,21 @@ public:
     virtual conductor_block block_at(const conductor_call& call, std::uint64_t number) = 0;
     virtual Outcome post_payload(const conductor_call& call, std::string_view envelope) = 0;
     virtual std::string payload_at(const conductor_call&, std::uint64_t) {
-        throw Failure(CONDUCTOR_UNSUPPORTED, "this driver cannot read payloads back");
+        throw Failure(CONDUCTOR_UNSUPPORTED, "the driver lacks the function payload_at");
     }
     virtual void override_conductor(const conductor_call&) {
-        throw Failure(CONDUCTOR_UNSUPPORTED, "this driver cannot override the node's conductor");
+        throw Failure(CONDUCTOR_UNSUPPORTED, "the driver lacks the function override_conductor");
     }
     virtual ChainFacts chain_facts(const conductor_call&) {
-        throw Failure(CONDUCTOR_UNSUPPORTED, "this driver cannot read the facts of the chain");
+        throw Failure(CONDUCTOR_UNSUPPORTED, "the driver lacks the function chain_facts");
     }
     /// A JSON object. `{}` is enough: the host adds the head.
     virtual std::string node_status(const conductor_call&) {
-        throw Failure(CONDUCTOR_UNSUPPORTED, "this driver cannot read the node's status");
+        throw Failure(CONDUCTOR_UNSUPPORTED, "the driver lacks the function node_status");
     }
     /// Begin with `{}`. Only `head` and `settled` of the result are read.
     virtual conductor_reorganisation reorganisation(const conductor_call&, const conductor_block& /*newest*/) {
-        throw Failure(CONDUCTOR_UNSUPPORTED, "this driver cannot recognise a reorganisation");
+        throw Failure(CONDUCTOR_UNSUPPORTED, "the driver lacks the function reorganisation");
     }
 };
 

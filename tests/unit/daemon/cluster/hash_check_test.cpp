@@ -45,7 +45,7 @@ payload::Envelope valid_block(std::uint64_t number) {
 bool eventually_checked(const daemon::HashCheck& check, std::uint64_t payloads) {
     for (int i = 0; i < 1000; ++i) {
         const auto stats = check.stats();
-        if (stats.checked + stats.skipped == payloads) return true;
+        if (stats.right + stats.wrong + stats.not_checked == payloads) return true;
         std::this_thread::sleep_for(10ms);
     }
     return false;
@@ -77,6 +77,23 @@ TEST_CASE("a payload with a wrong hash is committed and then counted", "[daemon]
     CHECK(check.stats().wrong == 1);
 }
 
+TEST_CASE("a payload with unknown keys is not checked, and ends the report of a wrong hash",
+          "[daemon][commit]") {
+    RecordingCommitter committer;
+    daemon::HashCheck check{committer};
+    auto odd = raft_node::test::sibling_of(valid_block(2));
+    check.check_stored(odd);
+    check.check_stored(odd);
+    REQUIRE(eventually_checked(check, 1));
+    CHECK(check.stats().error.starts_with("block 2: payload has bad block hash"));
+
+    odd.unknown_keys = Bytes::copy_of(R"({"executionPayload":{"a":1}})");
+    check.commit(odd, [](const auto&) {});
+    REQUIRE(eventually_checked(check, 2));
+    CHECK(check.stats().not_checked == 1);
+    CHECK(check.stats().error.empty());
+}
+
 TEST_CASE("commits pass when the hash check cannot keep up", "[daemon][commit]") {
     RecordingCommitter committer;
     daemon::HashCheck check{committer};
@@ -95,7 +112,7 @@ TEST_CASE("no payload is hashed while a commit is in progress", "[daemon][commit
     committer.hold = false;
     check.commit(valid_block(2), [](const auto&) {});
     std::this_thread::sleep_for(100ms);
-    CHECK(check.stats().checked == 0);
+    CHECK(check.stats().right == 0);
     committer.held({});
     CHECK(eventually_checked(check, 2));
 }

@@ -322,9 +322,10 @@ TEST_CASE("raft.join=new releases a held vote and skips the query", "[daemon][vo
 TEST_CASE("an empty node with the bootstrap flag creates a cluster unless a conductor is in one",
           "[daemon][vote]") {
     MemoryDisk disk;
-    SECTION("at once without peers.rpc") {
+    SECTION("without peers.rpc, after it has listened") {
         StartedNode node{disk, settings_of(true), {}};
-        CHECK(node.bootstraps == 1);
+        CHECK(node.bootstraps == 0);
+        REQUIRE(node.until([&] { return node.bootstraps == 1; }));
         CHECK(node.node->vote_hold() == VoteHold::none);
     }
     SECTION("with a warning if a conductor is silent") {

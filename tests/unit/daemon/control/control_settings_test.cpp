@@ -62,10 +62,16 @@ TEST_CASE("each option of the control loop reaches its setting", "[daemon][setti
     CHECK(scheduler.wall_tolerance == 12s);
 }
 
-TEST_CASE("a turn lasts 5 s or 2.5 block times, and no longer than the unsafe interval", "[daemon][settings]") {
-    const auto turn = [](const opstack::ChainFacts& chain) {
-        return policy_settings(settings(), 1, chain).turn;
+TEST_CASE(
+    "a turn lasts 10 s, or 5 s with a block timeout, or 2.5 block times, and no longer than the unsafe "
+    "interval",
+    "[daemon][settings]") {
+    auto configured = settings();
+    const auto turn = [&](const opstack::ChainFacts& chain) {
+        return policy_settings(configured, 1, chain).turn;
     };
+    CHECK(turn({}) == 10s);
+    configured.values.set("control.block-timeout", "1s");
     CHECK(turn({{"block_time_s", "0.2"}}) == 5s);
     CHECK(turn({{"block_time_s", "3"}}) == 7500ms);
     CHECK(turn({{"block_time_s", "12"}}) == 12s);
@@ -150,4 +156,23 @@ TEST_CASE("the error for a listen address that does not resolve names the server
     CHECK(listen_error(rpc_server_options(configured.rpc)).starts_with("cannot resolve rpc address xxx"));
     CHECK(listen_error(metrics_server_options(configured.metrics))
               .starts_with("cannot resolve metrics address xxx"));
+}
+
+TEST_CASE("a stop timeout holds for a dead node too, and a long one spares the node's commits", "[daemon]") {
+    config::Settings configured;
+    const auto rules = [&] {
+        const auto policy = policy_settings(configured, 1, {});
+        return std::pair{policy.overdue_stop_wait / 1ms, policy.refusal_harms};
+    };
+    CHECK(rules() == std::pair{100L, false});
+    SECTION("the option") {
+        configured.values.set("control.stop-soft-timeout", "1s");
+        CHECK(rules() == std::pair{1000L, false});
+        configured.values.set("control.stop-soft-timeout", "20s");
+        CHECK(rules() == std::pair{20'000L, true});
+    }
+    SECTION("the driver") {
+        configured.plugins.driver.emplace().plugin = "io.conductord.kona";
+        CHECK(rules() == std::pair{10'000L, true});
+    }
 }

@@ -3,7 +3,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "core/plugin/network_lookup.hpp"
+#include "core/plugin/profiles/network_lookup.hpp"
 
 using namespace conductor;
 

@@ -11,7 +11,7 @@
 #include "core/lib/base/json_write.hpp"
 #include "core/lib/runtime/logging.hpp"
 #include "core/opstack/bindings/node_endpoints.hpp"
-#include "core/plugin/blocking_http.hpp"
+#include "core/plugin/services/blocking_http.hpp"
 #include "tests/unit/http/tls_server.hpp"
 #include "tests/unit/plugin/host_fixture.hpp"
 

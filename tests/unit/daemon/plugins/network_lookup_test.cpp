@@ -1,5 +1,5 @@
-// Network profiles (core/plugin/network_lookup.hpp) with the real bundled providers.
-#include "core/plugin/network_lookup.hpp"
+// Network profiles (core/plugin/profiles/network_lookup.hpp) with the real bundled providers.
+#include "core/plugin/profiles/network_lookup.hpp"
 
 #include <catch2/catch.hpp>
 
@@ -123,7 +123,7 @@ TEST_CASE("a file overrides the policy of a packaged profile key by key, but not
     own.write("ours.toml", "[facts]\nchain_id = 43\n");
     const auto rejected = read_network("ours", providers);
     REQUIRE_FALSE(rejected.has_value());
-    CHECK(rejected.error().text.ends_with("facts cannot be overridden"));
+    CHECK(rejected.error().text.find("facts cannot be overridden") != std::string::npos);
 }
 
 TEST_CASE("a file may not contradict a shipped fact", "[daemon]") {
@@ -131,10 +131,10 @@ TEST_CASE("a file may not contradict a shipped fact", "[daemon]") {
     files.write("op-mainnet.toml", "[facts]\nchain_id = 11\n");
     const auto rejected = look_up(files, "op-mainnet");
     REQUIRE_FALSE(rejected.has_value());
-    CHECK(
-        rejected.error().text ==
-        "profile of op-mainnet: io.conductord.profile-files says that chain_id is 11, io.conductord.superchain "
-        "that it is 10; facts cannot be overridden");
+    CHECK(rejected.error().text ==
+          "profile of op-mainnet: " + (files.path() / "op-mainnet.toml").string() +
+              " says that chain_id is 11, io.conductord.superchain that it is 10; facts cannot be overridden, "
+              "so correct that file or give its network another name");
 }
 
 TEST_CASE("an unknown network name gets a suggestion, also from files", "[daemon]") {

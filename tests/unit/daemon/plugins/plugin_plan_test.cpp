@@ -5,6 +5,7 @@
 #include <fstream>
 
 #include "core/daemon/plugins/reloader.hpp"
+#include "tests/support/trusted_copy.hpp"
 #include "tests/unit/config/support.hpp"
 
 using namespace conductor;
@@ -17,8 +18,8 @@ namespace {
 constexpr const char* sample_id = "org.example.sample";
 
 std::string file_with(const std::string& tables) {
-    return "[plugins]\ntrust = \"user\"\ndirectories = [\"" + std::string{CONDUCTOR_SAMPLE_PLUGINS} + "\"]\n" +
-           tables;
+    const auto& libraries = conductor::test::trusted_copy(CONDUCTOR_SAMPLE_PLUGINS);
+    return "[plugins]\ntrust = \"user\"\ndirectories = [\"" + libraries.string() + "\"]\n" + tables;
 }
 std::string sample_check(const std::string& options, const std::string& more = {}) {
     return "[[health]]\nname = \"extra\"\nplugin = \"org.example.sample\"\n" + more + "options = { " + options +

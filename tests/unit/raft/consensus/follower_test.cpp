@@ -417,6 +417,15 @@ TEST_CASE("a leader's snapshot covers committed entries that cannot be read",
     }
 }
 
+TEST_CASE("a change of members behind a leader's snapshot stays in force", "[consensus][follower][snapshot]") {
+    Node node{'a', stored("abc", {1, 1, 1})};
+    node.receive('b', append(1, at(1, 4), {configuration_entry(1, 5, "abcd")}, 4));
+    node.step(Unreadable{LogIndex{2}});
+    const auto out = node.receive('b', snapshot(1, at(1, 3)));
+    REQUIRE(out.write);
+    CHECK(node.raft.latest_configuration() == members("abcd"));
+}
+
 TEST_CASE("a local snapshot covers an applied entry that cannot be read",
           "[consensus][follower][corrupt][snapshot]") {
     Node node{'a', stored("abc", {1, 1, 1})};

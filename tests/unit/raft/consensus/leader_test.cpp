@@ -423,6 +423,22 @@ TEST_CASE("if only heartbeats arrive, the leader reconnects once, then steps dow
     CHECK(sent<VoteRequest>(node.wake()).empty());  // the hold-off
 }
 
+TEST_CASE("with fast blocks, a commit that is stuck deposes the leader no sooner than a silent quorum",
+          "[consensus][leader][C-93]") {
+    auto settings = settings_of('a');
+    settings.heartbeat_timeout = settings.election_timeout = 3s;
+    settings.lease_timeout = GENERATE(500ms, 2000ms, 3000ms);
+    Node node{settings, stored("abc")};
+    settle(node, win(node), "bc");
+    node.raft.set_proposal_interval(200ms);
+    node.step(command(1));
+    node.persist();
+    const auto start = node.now;
+    while (node.raft.role() == Role::leader) answer_heartbeats(node, node.wake(), "bc");
+    CHECK(node.now - start > settings.lease_timeout);
+    CHECK(node.now - start < 2 * settings.lease_timeout);
+}
+
 TEST_CASE("a leader steps down if its members keep refusing entries", "[consensus][leader][C-93]") {
     Node node{'a', stored("abc")};
     settle(node, win(node), "bc");

@@ -3,3 +3,7 @@ conductor_test(raft_node
     memory_store.cpp old_voter_test.cpp operations_test.cpp outbox_test.cpp node_loop_test.cpp
     recorded_test.cpp waiters_test.cpp ../wire/recordings.cpp
   LINK conductor_chain_log conductor_member conductor_test_blocks ZLIB::ZLIB)
+
+# Its cases mostly wait, so `./dev test` runs them beside the clusters, while the other unit tests are compiled.
+set_property(TEST raft_node APPEND PROPERTY LABELS waits)
+add_dependencies(cluster_tests test_raft_node)

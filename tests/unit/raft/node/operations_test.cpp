@@ -89,6 +89,19 @@ TEST_CASE("the available ancestors end where the parent hash does not match", "[
     CHECK(confirmed(node).postable_from == BlockNumber{11});
 }
 
+TEST_CASE("a node's head is not stored if another block has taken its number since the comparison",
+          "[raft_node][requests]") {
+    MemoryDisk disk;
+    Node node{disk};
+    node.bootstrap();
+    commit_chain(node, 10, 11);
+    std::string error;
+    node.raft_node->commit_compared(sibling_of(block(11)),
+                                    [&](const auto& stored) { error = stored ? "none" : stored.error().text; });
+    REQUIRE(node.until([&] { return !error.empty(); }));
+    CHECK(error == control::conflict_error);
+}
+
 TEST_CASE("a confirmed head includes all earlier commits", "[raft_node][requests]") {
     MemoryDisk disk;
     Node node{disk};

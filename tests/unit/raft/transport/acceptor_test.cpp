@@ -261,6 +261,19 @@ TEST_CASE("an unknown peer has one time limit per message, a member one per read
     CHECK(steady.read(answer_size).size() == answer_size);
 }
 
+TEST_CASE("a member's request above the limit ends its connection, and no other", "[transport]") {
+    transport::AcceptorOptions options;
+    options.max_message_bytes = 1 << 20;
+    Member member{options, Member::accept, leader_only};
+    ClientSocket large{member.port()};
+    static_cast<void>(large.send_fails(append_at(7, 4 << 20).span()));
+    CHECK(large.closed_by_peer());
+
+    ClientSocket small{member.port()};
+    small.send(append_at(7, 1 << 19));
+    CHECK(last_log_in(small.read(answer_size)) == 6);
+}
+
 TEST_CASE("a connection may be idle between messages", "[transport][C-7]") {
     transport::AcceptorOptions short_limits;
     short_limits.member_time_limit = 20ms;

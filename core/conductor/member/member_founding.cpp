@@ -1,0 +1,66 @@
+// A member founds a cluster, and notices if an earlier one still lists it
+// (docs/design/identity.md#an-emptied-founder).
+#include "core/conductor/member/member.hpp"
+#include "core/conductor/member/saved_state.hpp"
+#include "core/lib/raft/consensus/describe.hpp"
+
+namespace conductor::member {
+
+namespace {
+
+constexpr Duration caller_query_pause = std::chrono::milliseconds{500};
+constexpr Duration genesis_wait = std::chrono::seconds{10};
+constexpr std::size_t longest_caller_name = 256;
+
+}  // namespace
+
+void Member::bootstrap(const control::OperatorDone& done) {
+    rejoin_.allow_bootstrap([this, done](const std::string& refusal) {
+        if (!refusal.empty()) return done(refusal);
+        // The pause comes first, so that the new member does not stop a running sequencer before its election.
+        orders_.pause_for({.reason = founding_pause},
+                          [this, done](const std::string&) { create_cluster(done); });
+    });
+}
+
+void Member::create_cluster(const control::OperatorDone& done) {
+    using control::Level;
+    const auto address = readiness_.advertised();
+    write_log({Level::info, "Bootstrapping raft consensus cluster with self", "", {{"addr", address}}});
+    ports_.raft.bootstrap(address, [this, done](std::optional<consensus::RejectReason> refusal) {
+        const auto error = refusal ? consensus::client_text(*refusal, {}) : std::string{};
+        if (!refusal) {
+            loop_.founded();
+            orders_.pause_for({.reason = founding_pause}, [](const std::string&) {});
+            write_log({Level::warn, "Raft cluster bootstrapped, pausing conductor.", "", {}});
+        } else if (refusal == consensus::RejectReason::already_bootstrapped) {
+            write_log({Level::warn, "Raft cluster already exists, skipping bootstrap", "", {}});
+        } else {
+            write_log({Level::error, "bootstrap refused", "", {{"err", error}}});
+        }
+        done(error);
+    });
+}
+
+void Member::leader_called(const consensus::Sender& leader) {
+    if (leader.cluster == identity().cluster) return;  // this is an old copy, which asks `peers.rpc`
+    if (leader.id == self_ || !sole_voter_.may_be_displaced() || std::exchange(asks_caller_, true)) return;
+    const auto answered = [this, leader](const std::optional<peer_status::Status>& caller) {
+        after(caller_query_pause, [this] { asks_caller_ = false; });
+        // After a start, another chain's leader often calls before the node has told its first block. That
+        // leader calls again. The wait is bounded, because the node may never tell.
+        if (caller && caller->genesis && !watch_.genesis() && loop_.policy().goes_by_ancestry() &&
+            node().watched(now()) < genesis_wait)
+            return;
+        const bool unattended = settings_.membership.bootstrap && loop_.paused();
+        if (!sole_voter_.may_be_displaced() || !displaces(caller, watch_.genesis(), unattended)) return;
+        const auto name = (leader.id.text() + " at " + leader.address).substr(0, longest_caller_name);
+        // A restarted sole voter would acknowledge blocks before the next call comes.
+        ports_.saved.store(saved_name::displaced, name);
+        sole_voter_.displace(name);
+        readiness_.object(sole_voter_.objection());
+    };
+    after({}, [this, leader, answered] { ports_.peers.ask_stranger(leader, answered); });
+}
+
+}  // namespace conductor::member

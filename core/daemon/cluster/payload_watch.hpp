@@ -1,0 +1,46 @@
+// What this member knows of payloads that it cannot decode or verify, for `conductor_status` and the metrics
+// (docs/upgrade.md#before-a-hard-fork). Core thread, except for refused().
+#pragma once
+
+#include <array>
+#include <mutex>
+#include <optional>
+#include <string>
+
+#include "core/conductor/chain_log/chain_log.hpp"
+#include "core/conductor/metrics/metrics.hpp"
+#include "core/conductor/report/report.hpp"
+#include "core/conductor/rpc/commit_handler.hpp"
+#include "core/daemon/cluster/hash_check.hpp"
+#include "core/lib/runtime/log_allowance.hpp"
+
+namespace conductor::daemon {
+
+class PayloadWatch {
+public:
+    /// `hashes` is null if they are not checked. Both outlive this object.
+    PayloadWatch(metrics::Metrics& metrics, HashCheck* hashes);
+
+    /// Any thread.
+    void refused(rpc::PayloadFault fault, const std::string& why);
+    /// Call it once a second.
+    void look(const chain_log::ChainLog& log);
+    void fill(const chain_log::ChainLog& log, cluster_view::Report& report) const;
+
+private:
+    struct Refusal {
+        std::string why;
+        bool recent{false};  ///< it has happened since the last look
+    };
+    void count(const char* result, std::uint64_t times);
+
+    metrics::Metrics& metrics_;
+    HashCheck* hashes_;
+    HashCheck::Stats counted_;
+    BlockHash head_;  ///< at the last look
+    LogAllowance lines_;
+    mutable std::mutex mutex_;
+    std::array<Refusal, 2> refusals_;  ///< by rpc::PayloadFault
+};
+
+}  // namespace conductor::daemon

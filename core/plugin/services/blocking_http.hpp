@@ -1,0 +1,42 @@
+// A blocking HTTP(S) client for plugin threads, built on the asynchronous http::Client. One I/O thread serves
+// all requests. A request that is cancelled or times out returns immediately, even if that thread is stuck.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/lib/base/clock.hpp"
+#include "core/plugin/services/ports.hpp"
+
+namespace conductor::plugin {
+
+class BlockingHttp final : public PluginHttp {
+public:
+    static constexpr std::size_t max_under_way = 64;
+
+    /// Fails with an error that names the endpoint if its URL, headers or CA file are invalid.
+    [[nodiscard]] static Result<std::shared_ptr<BlockingHttp>, ErrorText> make(const HttpEndpoints& endpoints);
+    BlockingHttp();
+    ~BlockingHttp() override;
+
+    /// Adds or replaces these endpoints, but only checks those of `kept`. Fails like make(), and then changes
+    /// nothing.
+    [[nodiscard]] Result<void, ErrorText> renew(const HttpEndpoints& endpoints,
+                                                const std::set<std::string>& kept = {});
+
+    [[nodiscard]] HttpEndpoints endpoints() const override;
+    [[nodiscard]] std::uint64_t renewals() const override;
+    Result<HttpReply, HttpError> post(const HttpCall& call) override;
+    Result<HttpReply, HttpError> get(const HttpCall& call) override;
+
+private:
+    struct Worker;
+    Result<HttpReply, HttpError> exchange(std::string_view method, const HttpCall& call);
+    std::unique_ptr<Worker> worker_;
+};
+
+}  // namespace conductor::plugin

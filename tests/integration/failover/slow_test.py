@@ -1,0 +1,61 @@
+"""A cluster at the bounds of docs/limits.md#slow-disks-and-long-links, with the default time limits.
+
+SLOW_FLUSH_MS, SLOW_ROUND_TRIP_MS and SLOW_TLS (off or prefer) set other figures.
+"""
+# At its bounds a handshake has 350 ms to spare, and the packets pass through a thread of the test.
+# ctest: RUN_SERIAL ON
+import os
+import time
+import unittest
+
+from rig.certificates import Authority
+from rig.distance import move_apart
+from rig.hosts import HostsTest, eventually
+
+FLUSH_MS = int(os.environ.get("SLOW_FLUSH_MS", "400"))
+ROUND_TRIP_MS = int(os.environ.get("SLOW_ROUND_TRIP_MS", "300"))
+TLS = os.environ.get("SLOW_TLS", "prefer")
+
+
+class SlowTest(HostsTest):
+    def start_hosts(self):
+        hosts = self.make_hosts(3, block_ms=2000 if FLUSH_MS > 150 else 1000, network=True, patient=False)
+        move_apart(hosts, ROUND_TRIP_MS / 1000)
+        authority = Authority(hosts.folder / "certificates")
+        disks = []
+        for host in hosts.all:
+            own = authority.member(host.id)
+            settings = host.folder / "security.toml"
+            settings.write_text(f'[tls]\nmode = "{TLS}"\nca = "{authority.cert}"\ncert = "{own.cert}"\nkey = "{own.key}"\n')
+            host.set(CONFIG=str(settings))
+            disks.append(host.preload("disk_faults", "CONDUCTOR_DISK_FAULTS"))
+            host.start()
+        # Only now: a member serves no handshake while it creates its store, so its peers would fall back for a moment.
+        for disk in disks:
+            disk.write_text(f"slow {FLUSH_MS}")
+        return hosts
+
+    def test_the_cluster_forms_hands_over_and_outlives_its_leader(self):
+        hosts = self.start_hosts()
+        hosts[1].ctl("bootstrap")
+        self.await_block_from(*hosts.all)
+        for host in hosts.all:
+            eventually(lambda host=host: all(peer["protocol"] for peer in host.call("conductor_peers")))
+
+        first = hosts.leader()
+        second = next(host for host in hosts.all if host is not first)
+        first.ctl(f"transfer --to {second.id}")
+        self.await_block_from(second)
+
+        second.kill()
+        killed = time.monotonic()
+        self.await_block_from(*(host for host in hosts.all if host is not second))
+        print(f"the next block came {time.monotonic() - killed:.1f} s after the leader was killed")
+        self.assert_one_chain()
+        for host in hosts.all:
+            self.assertNotIn("event=rpc_tls_fallback", host.log())
+            self.assertNotIn("event=raft_tls_failed", host.log())
+
+
+if __name__ == "__main__":
+    unittest.main()

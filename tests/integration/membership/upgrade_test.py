@@ -1,0 +1,117 @@
+"""A running cluster of a released version is upgraded member by member, and can go back.
+
+CONDUCTOR_OLD_BIN names the folder of the programs of commit 9762cf5, fe538b8f, 34510548, b2022fdd or 6bb2f929; `./dev check full upgrade` builds them.
+"""
+# ctest: STAGE upgrade
+import os
+import subprocess
+import sys
+import unittest
+from pathlib import Path
+
+from rig.hard_fork import pass_fork
+from rig.hosts import PRODUCT, HostsTest, eventually
+
+OLD = os.environ.get("CONDUCTOR_OLD_BIN")
+BLOCK_MS = 2000
+
+
+class Upgrade(HostsTest):
+    def old_cluster(self):
+        hosts = self.make_hosts(block_ms=BLOCK_MS, patient=False)
+        for host in hosts.all:
+            host.program = Path(OLD).resolve() / "conductord"
+        hosts.bootstrap()
+        (self.old_version,) = self.versions()
+        self.assertIn(self.old_version, ("v0.1.0", "v0.2.0", "v0.3.0", "v0.4.0", "v0.5.0"))
+        self.await_block_from(*hosts.all)
+        self.expect_steady(elections=None, gap_s=2 * BLOCK_MS / 1000)
+        return hosts
+
+    def versions(self) -> set[str]:
+        return {host.call("conductor_status")["version"] for host in self.hosts.all}
+
+    def restart(self, host, folder: Path) -> None:
+        host.stop()
+        host.program = folder / "conductord"
+        host.start()
+
+    def await_service(self, host) -> None:
+        eventually(lambda: host.ctl("status", None).returncode == 0)
+        count = len(self.hosts.published())
+        eventually(lambda: len(self.hosts.published()) > count)
+
+    def assert_no_empty_slot(self) -> None:
+        self.steady.end()
+        blocks = sorted((block for host in self.hosts.all for block in host.sim("produced", 0)), key=lambda block: block["number"])
+        self.assertEqual([block["number"] for block in blocks], list(range(1, len(blocks) + 1)))
+
+    def restart_all(self, folder: Path) -> None:
+        """The leader goes first."""
+        left = list(self.hosts.all)
+        while left:
+            leader = self.hosts.leader()
+            host = leader if leader in left else left[0]
+            left.remove(host)
+            self.restart(host, folder)
+            self.await_service(host)
+
+    def assert_upgraded(self) -> None:
+        hosts = self.hosts
+        self.assertNotIn(self.old_version, self.versions())
+
+        def cluster_ids():
+            return {host.call("conductor_status")["clusterId"] for host in hosts.all}
+        eventually(lambda: all(cluster_ids()))
+        (cluster_id,) = cluster_ids()
+        self.assert_no_empty_slot()
+
+        for host in hosts.all:
+            host.kill()
+        for host in hosts.all:
+            host.start()
+        self.assert_one_growing_chain()
+        self.assertEqual(cluster_ids(), {cluster_id})
+
+    def test_with_drain_and_undrain_and_one_member_rolled_back(self):
+        hosts = self.old_cluster()
+        for number, folder in ((1, PRODUCT), (2, PRODUCT), (1, Path(OLD).resolve()), (3, PRODUCT), (1, PRODUCT)):
+            hosts[number].ctl("drain")
+            self.restart(hosts[number], folder)
+            hosts[number].ctl("undrain")
+            self.await_service(hosts[number])
+        self.assert_upgraded()
+
+    def test_with_plain_restarts_and_the_leader_first(self):
+        self.old_cluster()
+        self.restart_all(PRODUCT)
+        self.assert_upgraded()
+
+    def test_all_members_go_back(self):
+        self.old_cluster()
+        self.restart_all(PRODUCT)
+        self.restart_all(Path(OLD).resolve())
+        self.assertEqual(self.versions(), {self.old_version})
+        self.assert_no_empty_slot()
+
+    def test_an_older_member_is_named_after_a_hard_fork_and_opens_its_entries(self):
+        if "v0.5." not in subprocess.check_output([Path(OLD) / "conductord", "--version"], text=True):
+            self.skipTest("a rollback after a hard fork is promised only to version 0.5")
+        hosts = self.make_hosts().bootstrap()
+        leader, older, _ = hosts.roles()
+        pass_fork(hosts)
+        self.restart(older, Path(OLD).resolve())
+        self.assertEqual(self.problem(leader, "new_fields_missing")["member"], older.id)
+        self.assert_one_growing_chain()
+
+        leader.call("conductor_transferLeaderToServer", older.id, older.raft)
+        self.assertIn(f"The leader {older.id} runs conductord v0.", self.problem(leader, "wrong_hash")["fix"])
+        self.restart(older, PRODUCT)
+        self.await_service(older)
+        self.assert_one_growing_chain()
+
+
+if __name__ == "__main__":
+    if not OLD:
+        sys.exit("set CONDUCTOR_OLD_BIN, or run ./dev check full upgrade")
+    unittest.main()

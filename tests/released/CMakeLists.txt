@@ -1,2 +1,0 @@
-add_test(NAME released COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/released_test.py)
-set_tests_properties(released PROPERTIES TIMEOUT 900 LABELS integration ENVIRONMENT CONDUCTOR_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY})

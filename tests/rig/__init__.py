@@ -1,0 +1,1 @@
+"""The rig of all tests in Python that run real processes (tests/README.md)."""

@@ -1,0 +1,92 @@
+"""Faults that are planted in a real cluster fail a case, and only a measured stall makes the rig repeat it."""
+# ctest: LABELS cluster
+import contextlib
+import io
+import os
+import shutil
+import signal
+import subprocess
+import unittest
+
+from rig.harness import BIN, rpc
+from rig.hosts import HostsTest
+
+STALL_S = 1.2
+
+
+def stall_this_process():
+    subprocess.run(["sh", "-c", f"kill -{signal.SIGSTOP:d} {os.getpid()}; sleep {STALL_S}; kill -{signal.SIGCONT:d} {os.getpid()}"], check=True)
+
+
+def elect(case):
+    leader, *others = case.hosts.roles()
+    leader.ctl("transfer")
+    case.await_block_from(*others)
+
+
+def lose_a_block(case):
+    """The leader's node goes back by two blocks, and publishes others in their place."""
+    leader = case.hosts.leader()
+    case.await_block_from(leader)
+    leader.ctl("pause --all")
+    leader.ctl("sequencer stop")
+    leader.sim("sync", False)
+    leader.sim("fork", 2, 0)
+    rpc(leader.node_url, "admin_overrideLeader")
+    rpc(leader.node_url, "admin_startSequencer", leader.sim("status")["head"]["hash"])
+    case.await_block_from(leader)
+
+
+class Steadiness(unittest.TestCase):
+    def outcome(self, plant, **limits):
+        """Runs a case that calls plant(case, attempt). Returns its failure or "", what the rig has printed, and the number of attempts."""
+        attempts = []
+
+        class Planted(HostsTest):
+            def runTest(self):
+                self.make_hosts().bootstrap()
+                self.assert_one_growing_chain()
+                self.expect_steady(**limits)
+                attempts.append(self)
+                plant(self, len(attempts))
+
+        result, printed = unittest.TestResult(), io.StringIO()
+        self.addCleanup(shutil.rmtree, BIN.parent / "logs/Planted.runTest", ignore_errors=True)
+        with contextlib.redirect_stdout(printed):
+            Planted().run(result)
+        self.assertFalse(result.errors, "".join(text for _, text in result.errors))
+        return "".join(text for _, text in result.failures), printed.getvalue(), len(attempts)
+
+    def test_a_needless_election_fails_and_leaves_the_logs(self):
+        failure, printed, attempts = self.outcome(lambda case, _: elect(case))
+        self.assertRegex(failure, r"there were \d elections, and the test allows 0")
+        self.assertEqual(printed.count(" stalled for "), attempts - 1)  # this machine may really stall
+        self.assertIn("event=leader_gained", (BIN.parent / "logs/Planted.runTest/seq-1.log").read_text())
+
+    def test_a_gap_fails(self):
+        def pause(case, _):
+            case.hosts.leader().sim("pause", 1500)
+        self.assertRegex(self.outcome(pause, elections=None, gap_s=1)[0], r"no block came for [\d.]+ s")
+
+    def test_an_election_beside_a_stall_is_repeated_and_reported(self):
+        def plant(case, attempt):
+            if attempt == 1:
+                stall_this_process()
+                elect(case)
+        failure, printed, attempts = self.outcome(plant)
+        self.assertEqual(failure, "")
+        self.assertGreater(attempts, 1)
+        self.assertRegex(printed, r"repeated: runTest: there were \d elections.*, but the (machine|disk) stalled for [\d.]+ s")
+
+    def test_no_stall_excuses_a_lost_block(self):
+        def plant(case, _):
+            stall_this_process()
+            elect(case)
+            lose_a_block(case)
+        failure, _, attempts = self.outcome(plant)
+        self.assertIn("violation", failure)
+        self.assertEqual(attempts, 1)
+
+
+if __name__ == "__main__":
+    unittest.main()

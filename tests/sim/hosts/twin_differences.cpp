@@ -1,0 +1,59 @@
+#include "twin_differences.hpp"
+
+#include <algorithm>
+
+namespace conductor::sim::hosts {
+
+using namespace std::chrono_literals;
+
+namespace {
+
+// A smaller difference is not worth another rule in the control loop.
+constexpr Duration small_difference = 10s;
+// A leader waits so long on purpose, because a refused commit would fork the chain or cost the node.
+constexpr Duration stop_timeout = 10s;
+
+bool has(const Script& script, Backdrop::Kind kind) {
+    return std::ranges::count(script.backgrounds, kind, &Backdrop::kind) > 0;
+}
+
+bool has(const Script& script, Blow::Kind kind) {
+    return std::ranges::count(script.faults, kind, &Blow::kind) > 0;
+}
+
+bool blocks_the_stop(const Backdrop& port) {
+    return port.is_of_port() && port.kind != Backdrop::Kind::slow_port && !port.of_engine;
+}
+
+bool is_bad_port(const Backdrop& port) {
+    return port.is_of_port() && (port.kind != Backdrop::Kind::slow_port || port.delay > 1s);
+}
+
+}  // namespace
+
+std::string listed_difference(const Script& script, const Figures& own, const Figures& twin) {
+    using enum Backdrop::Kind;
+    using enum Blow::Kind;
+    const bool unstoppable = std::ranges::any_of(script.backgrounds, blocks_the_stop);
+    if (script.node == NodeKind::kona && (unstoppable || has(script, conductor_frozen)))
+        return "listed: kona-node cannot be stopped";
+    if (own.replaced > twin.replaced) return {};
+    if (own.rival_left && (unstoppable || has(script, conductor_restarted)))
+        return "listed: a rival is refused";
+
+    const bool waits_for_stop = script.node != NodeKind::op_node;
+    const bool stalls = has(script, node_stalls) || has(script, engine_stalls);
+    const bool freezes = has(script, node_frozen) || has(script, engine_frozen) || has(script, pauses);
+    const bool unanswered = unstoppable || (waits_for_stop && has(script, transfer) && (stalls || freezes));
+    const auto bound = small_difference + (unanswered && waits_for_stop ? stop_timeout : 0s);
+    if (own.gap >= twin.gap + bound || own.lag >= twin.lag + bound) return {};
+    if (unanswered) return "listed: an unanswered stop";
+    if (std::ranges::any_of(script.backgrounds, is_bad_port)) return "listed: a slow or failing port";
+    if (has(script, flapping_gate) && !has(script, node_killed)) return "listed: the pace";
+    if (!waits_for_stop && stalls) return "listed: a wrong guess";
+    const bool coincide = script.faults.size() == 2 && script.faults.front().at == script.faults.back().at;
+    if (coincide && has(script, slow_block)) return "listed: a slow block after a failover";
+    return {};
+}
+
+}  // namespace conductor::sim::hosts

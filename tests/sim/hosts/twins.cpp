@@ -1,0 +1,82 @@
+#include "twins.hpp"
+
+#include <algorithm>
+#include <iostream>
+
+#include "scene.hpp"
+#include "twin_differences.hpp"
+
+namespace conductor::sim::hosts {
+
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr std::uint64_t most_runs_of_the_twin = 8;
+// The defaults can have bad luck too. One of nine equal runs is the worst, which would fail some of 20,000
+// seeds.
+constexpr std::uint64_t most_runs_of_the_defaults = 3;
+
+/// Empty if `own` is no worse.
+std::string shortfall(const Figures& own, const Figures& twin, Duration tolerance) {
+    const auto against = [](Duration one, Duration other) {
+        return std::to_string(one / 1ms) + " ms against " + std::to_string(other / 1ms);
+    };
+    if (own.replaced > twin.replaced)
+        return "replaced: " + std::to_string(own.replaced) + " against " + std::to_string(twin.replaced);
+    // If both chains stop for good, the one that gets to its last block sooner has the longer gap. The lag
+    // decides then.
+    if (!(own.stopped && twin.stopped) && own.gap > twin.gap + tolerance)
+        return "gap: " + against(own.gap, twin.gap);
+    return own.lag > twin.lag + tolerance ? "lag: " + against(own.lag, twin.lag) : "";
+}
+
+}  // namespace
+
+TwinVerdict play_twins(std::uint64_t seed, const std::set<unsigned>& skipped, bool trace) {
+    auto script = draw_script(seed, skipped);
+    const auto tolerance = std::max<Duration>(2 * script.slot_time, 1s);
+    TwinVerdict verdict{.ending = "no worse", .events = script.events};
+    const auto play = [&](Setup setup, std::uint64_t run, const Decided& decided) {
+        World world{~seed * most_runs_of_the_twin + run, setup};
+        if (trace && run == 0) world.trace.write_to(std::cout);
+        world.say(setup == Setup::compat_go ? "WITH compat=go" : "WITH THE DEFAULTS");
+        const auto figures = play_script(world, script, decided);
+        if (setup == Setup::compat_go) return figures;
+        require_one_chain(world);
+        verdict.hash = world.trace.hash();
+        return figures;
+    };
+    try {
+        const auto own = play(Setup::drop_in, 0, {});
+        Figures worst;
+        for (std::uint64_t run = 0; run < most_runs_of_the_twin; ++run) {
+            // If the twins have different leaders, the same fault is either that of the same role or of the
+            // same host.
+            for (std::size_t i = 0; i < script.faults.size(); ++i)
+                script.faults[i].host = run % 4 == 2 ? std::optional{own.struck.at(i)} : std::nullopt;
+            const auto twin = play(Setup::compat_go, run, [&](const Figures& so_far) {
+                return shortfall(own, so_far, tolerance).empty();
+            });
+            worst = {std::max(worst.replaced, twin.replaced), std::max(worst.gap, twin.gap),
+                     std::max(worst.lag, twin.lag), worst.stopped || twin.stopped};
+            if (shortfall(own, worst, tolerance).empty()) return verdict;
+        }
+        for (std::uint64_t run = 0; run < most_runs_of_the_defaults; ++run) {
+            const auto again = run == 0 ? own : play(Setup::drop_in, run, {});
+            verdict.ending = shortfall(again, worst, tolerance).empty()
+                                 ? "no worse"
+                                 : listed_difference(script, again, worst);
+            if (verdict.ending.empty()) continue;
+            if (run > 0) verdict.ending = "worse, but not with other luck";
+            return verdict;
+        }
+        verdict.violation = shortfall(own, worst, tolerance);
+    } catch (const Violation& violation) {
+        verdict.violation = violation.what();
+    }
+    verdict.violation += " (" + to_text(script) + ")";
+    return verdict;
+}
+
+}  // namespace conductor::sim::hosts

@@ -1,0 +1,21 @@
+// The judge of "never worse than op-conductor" (tests/sim/README.md#twins). It plays one script with the
+// defaults and with `compat=go`, and compares what the chain's users see.
+#pragma once
+
+#include <cstdint>
+#include <set>
+#include <string>
+
+namespace conductor::sim::hosts {
+
+struct TwinVerdict {
+    std::string violation{};  ///< empty: it has passed
+    std::string ending{};
+    unsigned events{0};
+    std::uint64_t hash{0};  ///< of the run with the defaults
+};
+
+/// `skipped` is as for draw_script(). `trace` prints the first run of each twin.
+[[nodiscard]] TwinVerdict play_twins(std::uint64_t seed, const std::set<unsigned>& skipped, bool trace);
+
+}  // namespace conductor::sim::hosts

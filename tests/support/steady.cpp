@@ -1,0 +1,141 @@
+#include "tests/support/steady.hpp"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <atomic>
+#include <cerrno>
+#include <ctime>
+#include <stdexcept>
+#include <system_error>
+#include <thread>
+
+#include "tests/support/daemon_process.hpp"
+
+namespace conductor::test {
+namespace {
+
+using namespace std::chrono_literals;
+
+struct Stalls {
+    std::chrono::milliseconds machine{0};
+    std::chrono::milliseconds disk{0};
+};
+
+/// Measures the longest stalls from its construction until finish().
+class StallMeter {
+public:
+    StallMeter() : file_{::open((work_.path() / "probe").c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600)} {
+        if (file_ < 0) throw std::system_error{errno, std::generic_category(), "cannot create the disk probe"};
+        sleeper_ = std::thread{[this, since = Clock::now()] { watch_machine(since); }};
+        computer_ = std::thread{[this] { watch_cores(); }};
+        flusher_ = std::thread{[this] { watch_disk(); }};
+    }
+    ~StallMeter() {
+        join();
+        ::close(file_);
+    }
+    StallMeter(const StallMeter&) = delete;
+    StallMeter& operator=(const StallMeter&) = delete;
+
+    /// Waits for a stall that is still in progress, so that it counts.
+    Stalls finish() {
+        join();
+        return {std::max(longest_.machine, wait_for_cores_), longest_.disk};
+    }
+
+private:
+    using Clock = std::chrono::steady_clock;
+
+    static void raise_to(std::chrono::milliseconds& longest, Clock::duration took) {
+        longest = std::max(longest, std::chrono::duration_cast<std::chrono::milliseconds>(took));
+    }
+
+    void watch_machine(Clock::time_point since) {
+        constexpr auto nap = 5ms;
+        do {
+            std::this_thread::sleep_for(nap);
+            const auto now = Clock::now();
+            raise_to(longest_.machine, now - since - nap);
+            since = now;
+        } while (!ending_.load());
+    }
+
+    static std::chrono::nanoseconds thread_time() {
+        timespec used{};
+        ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
+        return std::chrono::seconds{used.tv_sec} + std::chrono::nanoseconds{used.tv_nsec};
+    }
+
+    // The scheduler favours a thread that mostly sleeps, so that one does not notice a shortage of cores.
+    void watch_cores() {
+        constexpr auto work = 30ms;  // about what a large block takes
+        for (auto next = Clock::now() + 1s; !ending_.load(); std::this_thread::sleep_for(50ms)) {
+            const auto since = Clock::now();
+            if (since < next) continue;
+            for (const auto until = thread_time() + work; thread_time() < until;) {
+            }
+            raise_to(wait_for_cores_, Clock::now() - since - work);
+            next = Clock::now() + 1s;
+        }
+    }
+
+    void watch_disk() {
+        while (!ending_.load()) {
+            const auto since = Clock::now();
+            if (::pwrite(file_, "x", 1, 0) == 1 && ::fsync(file_) == 0)
+                raise_to(longest_.disk, Clock::now() - since);
+            std::this_thread::sleep_for(50ms);
+        }
+    }
+
+    void join() {
+        ending_.store(true);
+        for (auto* thread : {&sleeper_, &computer_, &flusher_})
+            if (thread->joinable()) thread->join();
+    }
+
+    TempDir work_{"stall-meter"};
+    int file_;
+    Stalls longest_;  ///< each thread writes one member
+    std::chrono::milliseconds wait_for_cores_{0};
+    std::atomic<bool> ending_{false};
+    std::thread sleeper_, computer_, flusher_;
+};
+
+std::string describe(const Steady& steady, const Stalls& stalls, std::chrono::milliseconds needed) {
+    auto text = "the machine stalled for " + std::to_string(stalls.machine.count()) + " ms and the disk for " +
+                std::to_string(stalls.disk.count()) + " ms; " + std::to_string(needed.count()) +
+                " ms can explain the election or gap at";
+    for (const auto& disruption : steady.disruptions()) text.append(" ").append(disruption);
+    return text;
+}
+
+}  // namespace
+
+void Steady::expect(bool holds, const std::string& detail, std::source_location where) {
+    if (holds) return;
+    const auto place =
+        std::filesystem::path{where.file_name()}.filename().string() + ":" + std::to_string(where.line()) + ":";
+    if (std::ranges::any_of(disruptions_, [&](const auto& known) { return known.starts_with(place); })) return;
+    disruptions_.push_back(detail.empty() ? place : place + " " + detail.substr(0, detail.find('\n')));
+}
+
+void run_steady(std::chrono::milliseconds stall, const std::function<void(Steady&)>& attempt,
+                std::ostream& out) {
+    constexpr int most_repeats = 2;
+    for (int repeats = 0;; ++repeats) {
+        Steady steady;
+        StallMeter meter;
+        attempt(steady);
+        const auto stalls = meter.finish();
+        if (steady.disruptions().empty()) return;
+        const auto text = describe(steady, stalls, stall);
+        if (std::max(stalls.machine, stalls.disk) < stall) throw std::runtime_error{"no long stall: " + text};
+        if (repeats == most_repeats) throw std::runtime_error{"every attempt has failed: " + text};
+        out << "repeated: " << text << std::endl;
+    }
+}
+
+}  // namespace conductor::test

@@ -1,0 +1,80 @@
+#include "tests/support/steady.hpp"
+
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <catch2/catch.hpp>
+#include <csignal>
+#include <sstream>
+#include <stdexcept>
+#include <thread>
+
+using namespace conductor::test;
+using namespace std::chrono_literals;
+
+TEST_CASE("an election without a long stall fails at once, and names its place", "[steady]") {
+    std::ostringstream out;
+    int attempts = 0;
+    const auto elects = [&](Steady& steady) {
+        ++attempts;
+        steady.expect(false, "term 3");
+    };
+    CHECK_THROWS_WITH(run_steady(1h, elects, out),
+                      Catch::Contains("steady_test.cpp:") && Catch::Contains("term 3"));
+    CHECK(attempts == 1);
+    CHECK(out.str().empty());
+}
+
+TEST_CASE("an election during a stall is repeated, and the stall is reported", "[steady]") {
+    // A child takes the stall, because a shell would treat a stopped test as a suspended job.
+    const auto child = ::fork();
+    REQUIRE(child >= 0);
+    if (child == 0) {
+        std::ostringstream out;
+        int attempts = 0;
+        const auto stalls_once = [&](Steady& steady) {
+            if (++attempts == 1) (void)::raise(SIGSTOP);
+            steady.expect(attempts > 1);
+        };
+        try {
+            run_steady(200ms, stalls_once, out);
+        } catch (const std::exception&) {
+            ::_exit(2);
+        }
+        ::_exit(attempts == 2 && out.str().starts_with("repeated: the machine stalled for ") ? 0 : 1);
+    }
+    int status = 0;
+    REQUIRE(::waitpid(child, &status, WUNTRACED) == child);
+    REQUIRE(WIFSTOPPED(status));
+    std::this_thread::sleep_for(300ms);
+    ::kill(child, SIGCONT);
+    REQUIRE(::waitpid(child, &status, 0) == child);
+    CHECK(status == 0);
+}
+
+// With a threshold of zero, every attempt counts as stalled.
+TEST_CASE("a stall repeats a case at most twice, and only for an election or a gap", "[steady]") {
+    std::ostringstream out;
+    int attempts = 0;
+    SECTION("every attempt has an election") {
+        const auto elects = [&](Steady& steady) {
+            ++attempts;
+            steady.expect(false);
+        };
+        CHECK_THROWS_WITH(run_steady(0ms, elects, out), Catch::StartsWith("every attempt has failed"));
+        CHECK(attempts == 3);
+    }
+    SECTION("another assertion fails after an election") {
+        const auto loses_block = [&](Steady& steady) {
+            ++attempts;
+            steady.expect(false);
+            throw std::runtime_error{"a block is lost"};
+        };
+        CHECK_THROWS_WITH(run_steady(0ms, loses_block, out), "a block is lost");
+        CHECK(attempts == 1);
+    }
+    SECTION("nothing fails") {
+        run_steady(0ms, [&](Steady& steady) { steady.expect(++attempts > 0); }, out);
+        CHECK(attempts == 1);
+    }
+}
