@@ -1,6 +1,6 @@
 # conductor_fuzz(NAME SOURCES a.cpp … LINK targets …): the program fuzz_NAME around one LLVMFuzzerTestOneInput, and
 # a ctest that replays tests/data/fuzz/NAME. With CONDUCTOR_FUZZ (`./dev build fuzz`) it is a libFuzzer program:
-#   build/fuzz/bin/fuzz_NAME -max_total_time=300 SCRATCH_FOLDER tests/data/fuzz/NAME
+#   tests/fuzz/run --seconds 300 NAME
 # After fixing a finding, add its input to the corpus under a descriptive name.
 if(NOT CONDUCTOR_FUZZ)
   add_library(conductor_fuzz_replay OBJECT replay_main.cpp)
@@ -37,13 +37,22 @@ conductor_fuzz(config_file_and_flags SOURCES config_file_and_flags.cpp LINK cond
 conductor_fuzz(configuration SOURCES configuration.cpp LINK conductor_fuzz_bounds conductor_wire)
 conductor_fuzz(first_bytes SOURCES first_bytes.cpp LINK conductor_tls)
 conductor_fuzz(credentials SOURCES credentials.cpp LINK conductor_http)
+conductor_fuzz(flashblocks SOURCES flashblocks.cpp LINK conductor_relay)
 conductor_fuzz(hex_kernel SOURCES hex_kernel.cpp LINK conductor_payload)
 conductor_fuzz(http_request SOURCES http_request.cpp LINK conductor_rpc)
 conductor_fuzz(json_commit SOURCES json_commit.cpp LINK conductor_payload)
+conductor_fuzz(json_pointer SOURCES json_pointer.cpp LINK conductor_plugin)
 conductor_fuzz(json_scan SOURCES json_scan.cpp LINK conductor_base)
 conductor_fuzz(jsonrpc_frame SOURCES jsonrpc_frame.cpp LINK conductor_rpc)
 conductor_fuzz(log_entry SOURCES log_entry.cpp LINK conductor_fuzz_bounds conductor_wire)
+conductor_fuzz(member_reports SOURCES member_reports.cpp LINK conductor_cluster_view conductor_peer_poller)
+if(CONDUCTOR_FUZZ)
+  target_sources(fuzz_member_reports PRIVATE report_mutator.cpp)
+endif()
+conductor_fuzz(node_answers SOURCES node_answers.cpp LINK conductor_admin_driver conductor_base)
+conductor_fuzz(plugin_note SOURCES plugin_note.cpp LINK conductor_plugin)
 conductor_fuzz(rpc_frame SOURCES rpc_frame.cpp LINK conductor_fuzz_bounds conductor_wire)
+conductor_fuzz(saved_files SOURCES saved_files.cpp LINK conductor_member conductor_fuzz_crash_files)
 conductor_fuzz(segment_recovery SOURCES segment_recovery.cpp LINK conductor_fuzz_crash_files)
 conductor_fuzz(ssz_envelope SOURCES ssz_envelope.cpp LINK conductor_payload)
 conductor_fuzz(url SOURCES url.cpp LINK conductor_config conductor_http)
