@@ -1,26 +1,32 @@
-# Prometheus alerts for one cluster. The thresholds suit block times up to 2 s and the default limits.
-# A failed scrape removes all series of its target. Rules that must fire when all conductors are down therefore use absent().
+# Prometheus alerts. The members of one cluster share one job, and no other cluster is in that job.
+# The thresholds suit block times up to 2 s and the default limits.
+# A failed scrape removes all series of its target. Rules that must fire when all conductors are down therefore
+# start from the jobs that have had a conductor in the last 7 days.
 groups:
   - name: conductord
     rules:
       - alert: NoActiveSequencer
-        expr: absent(op_conductor_active == 1)
+        expr: >-
+          (count by (job) (last_over_time(op_conductor_up[7d])) unless on (job) op_conductor_active == 1)
+          or absent(last_over_time(op_conductor_up[7d]))
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: No sequencer of the cluster produces blocks
+          summary: 'No sequencer of the cluster {{ $labels.job }} produces blocks'
       - alert: TwoActiveSequencers
-        expr: sum(op_conductor_active) > 1
+        expr: sum by (job) (op_conductor_active) > 1
         for: 10s
         labels: {severity: critical}
         annotations:
-          summary: Two conductors report an active sequencer
+          summary: 'Two conductors of {{ $labels.job }} report an active sequencer'
       - alert: NoLeader
-        expr: absent(op_conductor_leader == 1)
+        expr: >-
+          (count by (job) (last_over_time(op_conductor_up[7d])) unless on (job) op_conductor_leader == 1)
+          or absent(last_over_time(op_conductor_up[7d]))
         for: 15s
         labels: {severity: critical}
         annotations:
-          summary: The cluster has no leader
+          summary: 'The cluster {{ $labels.job }} has no leader'
       - alert: ConductorDown
         # The operator chooses the job's name, so a conductor is any target that has served op_conductor_up.
         expr: >-
@@ -48,7 +54,7 @@ groups:
         for: 30s
         labels: {severity: warning}
         annotations:
-          summary: 'The plugin {{ $labels.plugin }} on {{ $labels.instance }} crashes, hangs or cannot deliver its events'
+          summary: 'The plugin {{ $labels.plugin }} on {{ $labels.instance }} is missing, crashes, hangs or cannot deliver its events'
       - alert: ObserverLosesEvents
         expr: increase(op_conductor_observer_events_total{result="lost"}[15m]) > 0
         labels: {severity: warning}
@@ -72,11 +78,11 @@ groups:
         annotations:
           summary: 'Leadership is overridden at {{ $labels.instance }}'
       - alert: UnsafeHeadOld
-        expr: min(op_conductor_unsafe_head_age_seconds) > 20
+        expr: min by (job) (op_conductor_unsafe_head_age_seconds) > 20
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: The newest unsafe block is older than 20 s everywhere
+          summary: 'The newest unsafe block is older than 20 s on every member of {{ $labels.job }}'
       - alert: PeerUnknown
         expr: op_conductor_peer_rpc_known == 0
         for: 5m
@@ -84,18 +90,18 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} gets no status from {{ $labels.peer }}'
       - alert: LeadershipCircles
-        expr: sum(increase(op_conductor_leader_transfers_count[10m])) > 5
+        expr: sum by (job) (increase(op_conductor_leader_transfers_count[10m])) > 5
         labels: {severity: warning}
         annotations:
-          summary: Leadership was transferred more than 5 times in 10 minutes
+          summary: 'Leadership of {{ $labels.job }} was transferred more than 5 times in 10 minutes'
       - alert: CommitsSlow
         expr: >-
-          histogram_quantile(0.99, sum by (le) (rate(op_conductor_commit_duration_seconds_bucket[5m])))
-          > clamp_max(0.5 / sum(rate(op_conductor_commit_duration_seconds_bucket{le="+Inf"}[5m])), 0.25)
+          histogram_quantile(0.99, sum by (job, le) (rate(op_conductor_commit_duration_seconds_bucket[5m])))
+          > clamp_max(0.5 / sum by (job) (rate(op_conductor_commit_duration_seconds_bucket{le="+Inf"}[5m])), 0.25)
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: One commit in a hundred takes more than 250 ms or half a block time
+          summary: 'One commit in a hundred of {{ $labels.job }} takes more than 250 ms or half a block time'
       - alert: MemberUnreachable
         expr: op_conductor_raft_last_contact_seconds > 15 and on (job, instance) op_conductor_leader == 1
         for: 15s
@@ -115,11 +121,11 @@ groups:
         annotations:
           summary: 'The leader {{ $labels.instance }} is paused and produces no blocks; run conductorctl resume --all'
       - alert: NoStandby
-        expr: count(op_conductor_leader == 0) unless count(op_conductor_leader == 0 and op_conductor_paused == 0 and op_conductor_healthy == 1 unless op_conductor_witness == 1)
+        expr: count by (job) (op_conductor_leader == 0) unless count by (job) (op_conductor_leader == 0 and op_conductor_paused == 0 and op_conductor_healthy == 1 unless op_conductor_witness == 1)
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: 'Every follower is paused, unhealthy or a witness, so none can take over'
+          summary: 'Every follower of {{ $labels.job }} is paused, unhealthy or a witness, so none can take over'
       - alert: WitnessLeads
         expr: op_conductor_leader == 1 and op_conductor_witness == 1
         for: 15s
@@ -130,13 +136,23 @@ groups:
         expr: op_conductor_unstored_publishing == 1
         labels: {severity: critical}
         annotations:
-          summary: 'The node of {{ $labels.instance }} publishes blocks without storing them; restart op-node'
+          summary: 'The node of {{ $labels.instance }} publishes blocks without storing them; restart the node'
       - alert: ReplicatedHeadLost
         expr: op_conductor_stranded == 1
         for: 10s
         labels: {severity: critical}
         annotations:
           summary: 'No node has the replicated head, and the leader {{ $labels.instance }} cannot go on; run conductorctl status'
+      - alert: PayloadLayoutUnknown
+        expr: increase(op_conductor_payload_checks_total{result="unknown_layout"}[15m]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} cannot decode a block; after a hard fork, make the nodes commit in JSON, or upgrade conductord'
+      - alert: BlockHashWrong
+        expr: increase(op_conductor_payload_checks_total{result="wrong_hash"}[15m]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} has found a block with a wrong hash, which may stop a failover; run conductorctl status'
       - alert: ChainReorganised
         # The counter has the cause, and the gauge gives the alert its value.
         expr: >-
@@ -186,8 +202,8 @@ groups:
         annotations:
           summary: 'A change on {{ $labels.instance }} waits for a restart; run conductorctl status'
       - alert: LockModesDiffer
-        expr: count by (option) (count by (option, mode) (op_conductor_lock_mode)) > 1
+        expr: count by (job, option) (count by (job, option, mode) (op_conductor_lock_mode)) > 1
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: 'The members differ in {{ $labels.option }}; run conductorctl doctor'
+          summary: 'The members of {{ $labels.job }} differ in {{ $labels.option }}; run conductorctl doctor'
