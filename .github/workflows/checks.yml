@@ -14,7 +14,7 @@ jobs:
     outputs:
       commands: ${{ steps.list.outputs.commands }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
       - id: list
         run: echo "commands=$(.ci/jobs "$GITHUB_EVENT_NAME")" >> "$GITHUB_OUTPUT"
   check:
@@ -30,7 +30,7 @@ jobs:
       options: --privileged --init  # tests make network namespaces
     steps:
       - run: apt-get update && apt-get install -y git ca-certificates && git config --global safe.directory '*'
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
         with:
           fetch-depth: 0
       - run: ${{ matrix.command }}
