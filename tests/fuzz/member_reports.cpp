@@ -78,7 +78,8 @@ void check_views(const Cluster& cluster) {
     const auto problems = diagnose(cluster);
     CONDUCTOR_CHECK(std::ranges::is_partitioned(problems, &Problem::critical));
     for (const auto& problem : problems) {
-        CONDUCTOR_CHECK(!problem.code.empty() && !problem.text.empty() && !problem.fix.empty());
+        CONDUCTOR_CHECK(kind_of(problem.code).allows(problem.critical) && !problem.text.empty() &&
+                        !problem.fix.empty());
         check_printable(problem.text);
         check_printable(problem.fix);
     }

@@ -18,6 +18,9 @@ cluster_view::CheckState state_of(const control::CheckReport& check, Instant now
     cluster_view::CheckState out{
         check.instance, check.role == control::CheckRole::gate, std::string{to_text(check.status)},
         check.detail.empty() ? check.reason : check.detail, check.broken_since.has_value()};
+    out.cause = check.instance + "/" + check.reason;
+    if (check.fault == control::FaultClass::stale) out.cause = cluster_view::CheckState::old_head;
+    if (check.fault == control::FaultClass::node_down) out.cause = cluster_view::CheckState::node_down;
     if (out.broken) out.reason = check.error.empty() ? "no result" : "no result: " + check.error;
     if (const auto since = out.broken ? check.broken_since : check.since)
         out.since_ms = now_unix_ms - std::chrono::floor<std::chrono::milliseconds>(now - *since).count();

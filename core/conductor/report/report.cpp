@@ -69,7 +69,8 @@ json::Array checks_json(const std::vector<CheckState>& checks) {
                     .add("verdict", check.verdict)
                     .add("reason", check.reason)
                     .add("broken", check.broken)
-                    .add("sinceMs", check.since_ms));
+                    .add("sinceMs", check.since_ms)
+                    .add("cause", check.cause));
     return out;
 }
 
@@ -78,7 +79,8 @@ std::vector<CheckState> read_checks(const json::View& checks) {
     for (const auto& check : checks.elements())
         out.push_back({string_at(check, "name"), check["gate"].boolean().value_or(true),
                        string_at(check, "verdict"), string_at(check, "reason"),
-                       check["broken"].boolean().value_or(false), check["sinceMs"].i64()});
+                       check["broken"].boolean().value_or(false), check["sinceMs"].i64(),
+                       check["cause"].string().value_or(string_at(check, "name"))});
     return out;
 }
 

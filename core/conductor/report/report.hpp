@@ -76,6 +76,11 @@ struct CheckState {
     std::string reason{};                    ///< with the error, if the check itself is broken
     bool broken{false};                      ///< its last run had no result
     std::optional<std::int64_t> since_ms{};  ///< unix time of its first error, or else of its verdict
+    /// Why it fails, without the details that change: one of the two constants, or its name and its reason's
+    /// code.
+    std::string cause{};
+    static constexpr const char* old_head = "old head";
+    static constexpr const char* node_down = "node down";
     friend bool operator==(const CheckState&, const CheckState&) = default;
 };
 

@@ -1,37 +1,12 @@
 #include "core/tools/cluster_view/causes.hpp"
 
 #include <algorithm>
-#include <set>
 
 #include "core/lib/base/text.hpp"
 
 namespace conductor::cluster_view {
 
 namespace {
-
-using Codes = std::set<std::string_view>;
-
-/// What a node shows if anything is wrong with it or with the chain.
-bool is_symptom(const Problem& problem) {
-    static const Codes codes{"unhealthy", "node_silent", "behind", "gossip_missing"};
-    return codes.contains(problem.code);
-}
-
-bool is_of_pair(const Problem& problem) {
-    return problem.code == "peer_unreachable" || problem.code == "peer_unknown";
-}
-
-bool is_of_links(const Problem& problem) {
-    static const Codes codes{"unreachable", "no_address", "locked",    "leader_unreachable",
-                             "cut_off",     "not_ready",  "log_behind"};
-    return codes.contains(problem.code) || is_of_pair(problem);
-}
-
-/// What can keep a member from producing, apart from its links.
-bool is_obstacle(const Problem& problem) {
-    static const Codes codes{"node_stuck", "forked", "offers_rival", "overridden", "paused"};
-    return codes.contains(problem.code);
-}
 
 bool has_only_crashed_gates(const Report& report) {
     return std::ranges::none_of(report.checks, [&](const CheckState& check) {
@@ -44,41 +19,53 @@ bool has_only_crashed_gates(const Report& report) {
 /// The instances of a library share a process, and have its error.
 bool have_crashed_together(const Report& report, const Problem& one, const Problem& other) {
     const auto error_of = [&](const Problem& problem) {
-        return std::ranges::find(report.plugin_faults, problem.instance, &PluginFault::instance)->error;
+        return std::ranges::find(report.plugin_faults, problem.particulars.subject, &PluginFault::instance)
+            ->error;
     };
     return error_of(one) == error_of(other);
 }
 
-// A critical problem is no effect, so that it is always told.
-bool explains(const Cluster& cluster, const Problem& cause, const Problem& effect) {
-    if (effect.critical) return false;
-    const bool same_member = cause.member == effect.member;
-    if (cause.code == "certificate_expired" || cause.code == "wrong_address") return is_of_links(effect);
-    if (cause.critical) {
-        const bool named = same_member || std::ranges::count(cause.advice.members, effect.member) > 0;
-        return is_symptom(effect) || (named && (is_of_links(effect) || is_obstacle(effect)));
-    }
-    if (is_of_pair(cause)) return is_of_pair(effect);
-    if (!same_member) return false;
-    if (cause.code == "plugin_crashed") {
-        const auto& report = *cluster.find(cause.member)->report;
-        if (effect.code == "plugin_crashed") return have_crashed_together(report, cause, effect);
-        return effect.code == "unhealthy" && has_only_crashed_gates(report);
-    }
-    if (is_of_links(cause)) return is_of_links(effect) || is_symptom(effect);
-    return is_symptom(effect) && (is_symptom(cause) || is_obstacle(cause));
+bool mentions(const Problem& problem, const std::string& id) {
+    return !id.empty() && (problem.member == id || std::ranges::count(problem.advice.members, id) > 0);
 }
 
-// One plugin has one bug. Other problems are alike if their texts differ only in members and numbers.
-std::string likeness_of(const Cluster& cluster, const Problem& problem) {
-    if (problem.member.empty() || problem.critical || is_of_pair(problem)) return {};
-    auto out = text::concat(problem.code, "/", problem.instance, "/", problem.effect_of, "/",
-                            name_of(problem.advice.action));
-    if (!problem.instance.empty()) return out;
-    for (const auto& word : text::split(problem.text, ' '))
-        if (std::ranges::none_of(word, text::is_digit) && cluster.find(text::trim(word, ".,:")) == nullptr)
-            out.append(" ").append(word);
-    return out;
+bool explains(const Cluster& cluster, const Problem& cause, const Problem& problem) {
+    if (problem.critical) return false;
+    const auto effect = kind_of(problem.code).effect;
+    const auto& subject = problem.particulars.subject;
+    const bool own = cause.member == problem.member;
+    const bool named = mentions(cause, problem.member);
+    if (cause.critical &&
+        (effect == Effect::lag || (named && (effect == Effect::link || effect == Effect::obstacle))))
+        return true;
+    switch (kind_of(cause.code).explains) {
+        case Explains::nothing:
+            break;
+        case Explains::own_lag:
+            return own && effect == Effect::lag;
+        case Explains::own_links:
+            return own && (effect == Effect::link || effect == Effect::lag);
+        case Explains::own_plugins: {
+            const auto& report = *cluster.find(cause.member)->report;
+            return own && ((effect == Effect::crash && have_crashed_together(report, cause, problem)) ||
+                           (effect == Effect::gates && has_only_crashed_gates(report)));
+        }
+        case Explains::way_back:
+            return effect == Effect::link && cause.particulars.subject == problem.member &&
+                   cause.member == subject;
+        case Explains::links:
+            // The one who asks may be a named member, and all others then look locked.
+            return effect == Effect::link &&
+                   (named || mentions(cause, subject) || problem.code == Code::locked);
+    }
+    return false;
+}
+
+std::string likeness_of(const Problem& problem) {
+    if (problem.member.empty() || problem.critical) return {};
+    return text::concat(name_of(problem.code), "/", problem.particulars.subject, "/",
+                        problem.effect_of ? name_of(*problem.effect_of) : "", "/",
+                        name_of(problem.advice.action), "/", text::join(problem.particulars.causes, "/"));
 }
 
 }  // namespace
@@ -89,7 +76,7 @@ std::vector<Problem> by_cause(const Cluster& cluster, std::vector<Problem> probl
             return explains(cluster, earlier, *problem);
         });
         if (cause != problem) problem->effect_of = cause->code;
-        problem->likeness = likeness_of(cluster, *problem);
+        problem->likeness = likeness_of(*problem);
     }
     std::vector<Problem> out;
     for (const auto& problem : problems)

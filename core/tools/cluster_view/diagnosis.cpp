@@ -20,6 +20,10 @@ std::string names_of(const Members& members) {
     return text::join(ids_of(members));
 }
 
+Particulars caused_by(const std::vector<std::string>& ids) {
+    return {.causes = {ids.begin(), ids.end()}};
+}
+
 Diagnosis::Diagnosis(const Cluster& examined)
     : cluster{examined},
       leader{examined.leader()},
@@ -59,24 +63,24 @@ bool Diagnosis::all_paused() const {
            });
 }
 
-bool Diagnosis::has(std::string_view code, std::string_view member) const {
+bool Diagnosis::has(Code code, std::string_view member) const {
     return std::ranges::any_of(
         problems, [&](const Problem& problem) { return problem.code == code && problem.member == member; });
 }
 
-void Diagnosis::add(Severity severity, std::string code, const Member* member, const std::string& text,
-                    Advice advice, std::string instance) {
+void Diagnosis::add(Severity severity, Code code, const Member* member, const std::string& text, Advice advice,
+                    Particulars particulars) {
     const bool stopped = severity == Severity::stopped;
     advice.node = cluster.node_name();
     Problem problem{.critical = severity != Severity::warning,
-                    .code = std::move(code),
+                    .code = code,
                     .member = member != nullptr ? member->id : "",
                     .text = printable(stopped ? "The chain has stopped. " + text : text),
                     .fix = to_text(advice),
                     .needs_doctor = advice.doctor,
                     .advice = std::move(advice),
                     .stopped = stopped,
-                    .instance = std::move(instance)};
+                    .particulars = std::move(particulars)};
     const auto place =
         problem.critical ? std::ranges::find(problems, false, &Problem::critical) : problems.end();
     problems.insert(place, std::move(problem));

@@ -2,24 +2,34 @@
 // thread.
 #pragma once
 
+#include <set>
+
 #include "core/tools/cluster_view/advice.hpp"
+#include "core/tools/cluster_view/catalogue.hpp"
 #include "core/tools/cluster_view/cluster.hpp"
 #include "core/tools/cluster_view/fitness.hpp"
 
 namespace conductor::cluster_view {
 
+/// What tells problems with one code apart.
+struct Particulars {
+    std::string subject{};  ///< the plugin instance that it is about, or the other end of a link
+    /// Facts of the reports, such as the failing gates. They must not change while the fault stays the same.
+    std::set<std::string> causes{};
+};
+
 struct Problem {
     bool critical{false};  ///< the chain has stopped or may fork
-    std::string code{};    ///< stable, for programs; docs/monitoring.md lists the codes
+    Code code{};
     std::string member{};  ///< empty: the whole cluster
     std::string text{};
     std::string fix{};
     bool needs_doctor{false};  ///< the reports do not show the cause, so `fix` only refers to `doctor`
     Advice advice{};           ///< `fix` as data
     bool stopped{false};       ///< the chain has stopped
-    std::string instance{};    ///< of the plugin that it is about
-    std::string effect_of{};   ///< the code of an earlier problem that explains it
-    std::string likeness{};    ///< equal in the problems that one cause has given several members
+    Particulars particulars{};
+    std::optional<Code> effect_of{};  ///< an earlier problem that explains it
+    std::string likeness{};           ///< equal in the problems that one cause has given several members
 };
 
 /// Critical problems first, and causes before their effects: the advice of the first problem is the next step.

@@ -203,12 +203,13 @@ void check_sequencers(Diagnosis& d) {
         if (report.leader) continue;
         const auto stop = run_command({"sequencer", "stop", member->id});
         if (member != keeper) {
-            d.add(Severity::critical, "two_sequencers", member,
+            d.add(Severity::critical, Code::two_sequencers, member,
                   "Several sequencers are active (" + names_of(d.sequencing) + "), and " + member->id +
                       " does not lead. The chain may fork.",
                   report.overridden && d.leader != nullptr ? advice_for_override(d, *member) : stop);
         } else if (d.leader != nullptr && !report.overridden) {
-            d.add(stands_still(report) ? Severity::stopped : Severity::critical, "follower_sequences", member,
+            d.add(stands_still(report) ? Severity::stopped : Severity::critical, Code::follower_sequences,
+                  member,
                   "The sequencer of " + member->id + " is active, but " + d.leader->id +
                       " leads. Its blocks are not stored.",
                   stop);
@@ -224,11 +225,11 @@ void check_production(Diagnosis& d, const Member& producer) {
         return report.paused && !report.overridden ? advice_for_paused_leader(d) : otherwise;
     };
     if (report.publishes_unstored)
-        d.add(Severity::critical, "unstored_blocks", &producer,
+        d.add(Severity::critical, Code::unstored_blocks, &producer,
               "The node of " + id + " publishes blocks without storing them, because it is still overridden.",
               report.overridden ? advice_for_override(d, producer) : Advice{Action::restart_node, {id}});
     if (!report.overridden && (report.offers_rival || d.cluster.forked(producer)))
-        d.add(Severity::critical, report.offers_rival ? "offers_rival" : "forked", &producer,
+        d.add(Severity::critical, report.offers_rival ? Code::offers_rival : Code::forked, &producer,
               "The sequencer of the leader " + id + " builds on another branch than the replicated chain.",
               cure(advice_for_branch(producer)));
     if (!stands_still(report)) return;
@@ -243,7 +244,7 @@ void check_production(Diagnosis& d, const Member& producer) {
                   std::string{"Its node gets blocks that it does not commit. If it derives them from L1, the "
                               "sequencing window has expired: "} +
                       window_remedy + ". Otherwise restart " + producer.node_name() + " on " + id + "."};
-    d.add(Severity::stopped, "chain_stalled", &producer,
+    d.add(Severity::stopped, Code::chain_stalled, &producer,
           "The sequencer of " + id + " is active, but builds no block" +
               (age ? "; the newest one came " + span_text(*age) + " ago." : "."),
           cure(advice));
@@ -261,7 +262,7 @@ bool check_lost_head(Diagnosis& d) {
         {HeadLoss::refused, "is at " + at + ", and does not take the next stored block"},
         {HeadLoss::behind, "is at " + at + ", and is not being repaired from the log"},
         {HeadLoss::unseen, "refuses to build on it, although its execution client still has it"}};
-    d.add(Severity::stopped, "head_lost", d.leader,
+    d.add(Severity::stopped, Code::head_lost, d.leader,
           "No node has the replicated head, block " + std::to_string(report.stored_head->number) +
               ". The node of the leader " + d.leader->id + " " + doings.at(lost->loss) + ".",
           lost->settled ? advice_for_lost_head(d.cluster, lost->loss) : Advice{Action::wait});
@@ -280,7 +281,7 @@ void report_other_sequencer(Diagnosis& d) {
     if (!advice.members.empty())
         advice.remark = "Look at the node of " + text::join(advice.members, " and ") +
                         " first, which may be overridden. " + advice.remark;
-    d.add(Severity::critical, "other_sequencer", nullptr,
+    d.add(Severity::critical, Code::other_sequencer, nullptr,
           "The leader " + d.leader->id +
               " does not start, because its stopped node gets blocks that the log lacks. Another sequencer "
               "produces "
@@ -296,7 +297,7 @@ bool check_overrides_in_the_way(Diagnosis& d) {
         held.insert(held.end(), report.start_obstacle->members.begin(), report.start_obstacle->members.end());
     for (const auto& member : d.cluster.members) {
         if (member.report && member.report->overridden && (&member != d.leader || report.paused)) {
-            d.add(node_is_silent(member) ? Severity::critical : Severity::stopped, "no_sequencer", d.leader,
+            d.add(node_is_silent(member) ? Severity::critical : Severity::stopped, Code::no_sequencer, d.leader,
                   member.id + " is overridden, so no leader starts, and its own sequencer " +
                       (node_is_silent(member)
                            ? "does not respond. Unless it still produces blocks, the chain has stopped."
@@ -311,7 +312,7 @@ bool check_overrides_in_the_way(Diagnosis& d) {
             advice.remark =
                 "Only if its sequencer is certainly down, because otherwise the chain forks: "
                 "conductorctl waive-peer-check";
-        d.add(Severity::critical, "override_held", &member,
+        d.add(Severity::critical, Code::override_held, &member,
               "The leader " + d.leader->id + " does not start, because " + member.id +
                   " was overridden and does not respond. " +
                   (lives ? "Its node still produces blocks, which are not stored."
@@ -327,11 +328,11 @@ void check_idle_leader(Diagnosis& d) {
     const auto& id = d.leader->id;
     if (check_overrides_in_the_way(d)) return;
     if (report.witness)
-        return d.add(Severity::stopped, "no_sequencer", d.leader,
+        return d.add(Severity::stopped, Code::no_sequencer, d.leader,
                      "The witness " + id + " leads, and no member with a node has taken over.",
                      move_on(d, any_member)
                          .value_or(Advice{.remark = "Bring back a voter that has a node:", .doctor = true}));
-    const auto* code = d.all_paused() ? "all_paused" : "leader_paused";
+    const auto code = d.all_paused() ? Code::all_paused : Code::leader_paused;
     const auto* about = d.all_paused() ? nullptr : d.leader;
     const auto paused =
         d.all_paused() ? std::string{"All members are paused"} : "The leader " + id + " is paused";
@@ -350,7 +351,7 @@ void check_idle_leader(Diagnosis& d) {
                      advice_for_paused_leader(d));
     if (report.start_obstacle && report.start_obstacle->reason == StartReason::other_sequencer)
         return report_other_sequencer(d);
-    d.add(Severity::stopped, "no_sequencer", d.leader,
+    d.add(Severity::stopped, Code::no_sequencer, d.leader,
           "The leader " + id + " does not produce blocks" +
               (report.start_error.empty() ? "." : ": " + report.start_error),
           advice_for_start(d));
@@ -412,7 +413,7 @@ void check_chain(Diagnosis& d) {
     const bool commits = node_is_silent(*d.leader) && stores_blocks(*d.leader->report);
     if (d.sequencing.empty() && !cannot_tell && !commits) return check_idle_leader(d);
     if (d.all_paused())
-        d.add(Severity::warning, "all_paused", nullptr,
+        d.add(Severity::warning, Code::all_paused, nullptr,
               "All members are paused. If the sequencer fails, no member takes over.",
               d.leader->report->sequencing == true && !d.leader->report->overridden
                   ? advice_for_paused_leader(d)

@@ -25,33 +25,33 @@ void report_fault(Diagnosis& d, const Member& member, const PluginFault& fault) 
     const auto what = fault.instance + " (" + fault.plugin + ") fails on " + id + ": " + fault.error;
     if (fault.crashed)
         d.add(
-            Severity::warning, "plugin_crashed", &member, "The plugin " + what,
+            Severity::warning, Code::plugin_crashed, &member, "The plugin " + what,
             {Action::configure,
              {id},
              {},
              "On " + id +
                  ", copy a corrected library or program over the old one or remove the instance, and reload."},
-            fault.instance);
+            {fault.instance});
     else
-        d.add(Severity::warning, "observer_failing", &member, "The observer " + what,
+        d.add(Severity::warning, Code::observer_failing, &member, "The observer " + what,
               {Action::configure,
                {id},
                {},
                "On " + id + ", correct its receiver or its options, and reload. To send a test event there: " +
                    command_for("plugin try", fault.instance)},
-              fault.instance);
+              {fault.instance});
 }
 
 void report_missing(Diagnosis& d, const Member& member, const MissingPlugin& plugin) {
     const auto* effect = plugin.needed ? " would fail at its next start: "
                          : plugin.runs ? " would lack a plugin after its next start: "
                                        : " runs without a plugin: ";
-    d.add(Severity::warning, "plugin_missing", &member, member.id + effect + plugin.error,
+    d.add(Severity::warning, Code::plugin_missing, &member, member.id + effect + plugin.error,
           {Action::configure,
            {member.id},
            {},
            "On " + member.id + ", install the library or remove the instance, and reload."},
-          plugin.instance);
+          {plugin.instance, {effect}});
 }
 
 }  // namespace
@@ -64,11 +64,12 @@ void check_certificates(Diagnosis& d) {
     const auto required = d.select([](const Report& report) { return report.tls_mode == "require"; });
     const bool parts = !required.empty() || std::ranges::any_of(expired, &Member::locked);
     const auto* about = expired.size() == 1 ? expired.front() : nullptr;
-    d.add(parts && d.leader == nullptr ? Severity::critical : Severity::warning, "certificate_expired", about,
+    d.add(parts && d.leader == nullptr ? Severity::critical : Severity::warning, Code::certificate_expired,
+          about,
           "The certificate of " + names_of(expired) + ", or that of its authority, has expired. " +
               (parts ? "Under tls.mode=require no member connects to such a member."
                      : "Such a member goes on without TLS, but it cannot restart."),
-          {Action::configure, ids_of(expired), {}, expiry_remedy});
+          {Action::configure, ids_of(expired), {}, expiry_remedy}, caused_by(ids_of(expired)));
 }
 
 void check_crashed_gates(Diagnosis& d) {
@@ -80,7 +81,7 @@ void check_crashed_gates(Diagnosis& d) {
 void check_plugins(Diagnosis& d) {
     for (const auto* member : d.responding) {
         if (const auto& limit = member->report->exhausted; !limit.empty())
-            d.add(Severity::warning, "limit_exhausted", member,
+            d.add(Severity::warning, Code::limit_exhausted, member,
                   "The conductor of " + member->id + " has reached its limit of " + limit +
                       ". It goes on, but refuses reloads, and checks may have no result.",
                   {Action::configure,
@@ -88,7 +89,8 @@ void check_plugins(Diagnosis& d) {
                    {},
                    "On " + member->id +
                        ", find what uses them up (systemctl status conductord), or raise TasksMax or "
-                       "LimitNOFILE."});
+                       "LimitNOFILE."},
+                  {.causes = {limit}});
         for (const auto& plugin : member->report->missing_plugins) report_missing(d, *member, plugin);
         const auto& faults = member->report->plugin_faults;
         for (const auto& fault : faults)
@@ -97,10 +99,11 @@ void check_plugins(Diagnosis& d) {
             const bool explained =
                 check.broken && std::ranges::count(faults, check.name, &PluginFault::instance) != 0;
             if (!check.gate && check.verdict == "unhealthy" && !explained)
-                d.add(Severity::warning, "advice_failing", member,
+                d.add(Severity::warning, Code::advice_failing, member,
                       "The check " + check.name + " fails on " + member->id +
                           ", which moves no leadership: " + check.reason,
-                      {Action::inspect, {member->id}, {}, command_for("health", member->id)}, check.name);
+                      {Action::inspect, {member->id}, {}, command_for("health", member->id)},
+                      {check.name, {check.cause}});
         }
     }
 }
@@ -110,17 +113,19 @@ void check_changes(Diagnosis& d) {
         const auto& report = *member->report;
         if (!report.reload_refused.empty())
             d.add(
-                Severity::warning, "reload_refused", member,
+                Severity::warning, Code::reload_refused, member,
                 member->id + " has refused a change, and may fail at its next start: " + report.reload_refused,
-                {Action::configure, {member->id}, {}, "Correct that on " + member->id + ", and reload."});
+                {Action::configure, {member->id}, {}, "Correct that on " + member->id + ", and reload."},
+                {.causes = {report.reload_refused}});
         if (!report.restart_pending.empty())
-            d.add(Severity::warning, "restart_pending", member,
+            d.add(Severity::warning, Code::restart_pending, member,
                   "A change on " + member->id + " waits for a restart: " + text::join(report.restart_pending) +
                       ".",
                   {Action::configure,
                    {member->id},
                    {},
-                   "Restart its conductor while it is drained: " + command_for("drain", member->id)});
+                   "Restart its conductor while it is drained: " + command_for("drain", member->id)},
+                  {.causes = {report.restart_pending.begin(), report.restart_pending.end()}});
     }
 }
 

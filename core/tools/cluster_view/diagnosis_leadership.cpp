@@ -16,7 +16,7 @@ void report_two_leaders(Diagnosis& d, const Members& leaders) {
         if (member->listed && member->report->servers.size() == 1 && d.cluster.voters() > 1)
             alone.push_back(member);
     const bool one_remains = alone.size() + 1 == leaders.size();
-    d.add(Severity::critical, "two_leaders", nullptr,
+    d.add(Severity::critical, Code::two_leaders, nullptr,
           "Several members report that they lead: " + names_of(leaders) +
               ". If this lasts, they belong to different clusters, and the chain may fork.",
           one_remains ? Advice{Action::empty_member, ids_of(alone)}
@@ -40,7 +40,7 @@ void report_no_cluster(Diagnosis& d) {
     } else if (!d.fed_from_outside().empty()) {
         advice.command.emplace_back("--standby");  // another sequencer runs the chain
     }
-    d.add(Severity::critical, "no_cluster", nullptr,
+    d.add(Severity::critical, Code::no_cluster, nullptr,
           std::string{"No responding conductor belongs to a cluster."} +
               (silent.empty() ? "" : " The others may still be producing blocks."),
           advice);
@@ -56,9 +56,9 @@ bool report_hidden_leader(Diagnosis& d) {
                                                         {},
                                                         "Or give its address: conductorctl status --rpc URL"};
         if (std::ranges::all_of(d.responding, [](const Member* other) { return stands_still(*other->report); }))
-            d.add(Severity::stopped, "chain_stalled", followed, "No responding member gets new blocks.",
+            d.add(Severity::stopped, Code::chain_stalled, followed, "No responding member gets new blocks.",
                   advice);
-        d.add(Severity::warning, "leader_unreachable", followed,
+        d.add(Severity::warning, Code::leader_unreachable, followed,
               member->id + " follows " + followed->id + ", which cannot be asked from here.", advice);
         return true;
     }
@@ -71,7 +71,7 @@ bool report_locked_out(Diagnosis& d) {
     for (const auto& member : d.cluster.members)
         if (member.locked() && (member.voter || d.cluster.voters() == 0)) locked.push_back(&member);
     if (locked.empty()) return false;
-    d.add(Severity::critical, "locked_out", nullptr,
+    d.add(Severity::critical, Code::locked_out, nullptr,
           "It is unknown whether the cluster has a leader, because these members run but cannot be asked: " +
               names_of(locked) + ".",
           advice_for_silence(*locked.front()));
@@ -82,7 +82,7 @@ bool report_displaced_founder(Diagnosis& d) {
     const auto displaced = d.select([](const Report& report) { return report.displaced; });
     if (displaced.empty() || d.cluster.voters() != 1) return false;
     const auto* member = displaced.front();
-    d.add(Severity::critical, "founder_displaced", member,
+    d.add(Severity::critical, Code::founder_displaced, member,
           member->id +
               " has founded a cluster on an empty data directory, but an earlier cluster still calls it. It "
               "acknowledges no block. The other members may still be producing.",
@@ -102,7 +102,7 @@ bool report_waiting_sole_voter(Diagnosis& d) {
         advice.remark += " If they are gone for good, remove them from peers.rpc and restart " + member->id +
                          ". Only if their sequencers are certainly down, because otherwise the chain forks: "
                          "conductorctl waive-peer-check";
-    d.add(Severity::critical, "sole_voter_waits", member,
+    d.add(Severity::critical, Code::sole_voter_waits, member,
           member->id + " is the only voter in its own data, and does not lead until it has heard from " +
               text::join(awaited) +
               ". If its data is an old copy, the others may still be producing blocks. Otherwise the chain has "
@@ -177,7 +177,7 @@ void report_no_majority(Diagnosis& d) {
                       : " the others are gone for good: conductorctl recover";
     }
     d.add(may_run || !producing.empty() ? Severity::critical : Severity::stopped,
-          by_hold ? "vote_held" : "no_quorum", nullptr, text, advice);
+          by_hold ? Code::vote_held : Code::no_quorum, nullptr, text, advice);
 }
 
 }  // namespace
@@ -189,14 +189,14 @@ void check_leadership(Diagnosis& d) {
     if (const auto misnamed = std::ranges::find(d.cluster.members, NoReport::other_id, &Member::cause);
         d.responding.empty() && misnamed != d.cluster.members.end())
         return d.add(
-            Severity::critical, "no_response", nullptr,
+            Severity::critical, Code::no_response, nullptr,
             "No conductor responds under its name. " + misnamed->id + " has the id " + misnamed->found_id + ".",
             advice_for_silence(*misnamed));
     if (d.responding.empty()) {
         Members all;
         for (const auto& member : d.cluster.members) all.push_back(&member);
         return d.add(
-            Severity::critical, "no_response", nullptr,
+            Severity::critical, Code::no_response, nullptr,
             "No conductor responds. Unless only this host is cut off, the chain has stopped.",
             {Action::start_conductor, ids_of(all), {}, "Or ask another member: conductorctl status --rpc URL"});
     }
@@ -211,7 +211,7 @@ void check_leadership(Diagnosis& d) {
     if (const auto moved = d.select([](const Report& report) { return report.address_moved; });
         moved.size() >= d.cluster.quorum())
         return d.add(
-            severity, "majority_moved", nullptr,
+            severity, Code::majority_moved, nullptr,
             "The cluster has no leader, because these members have new Raft addresses: " + names_of(moved) +
                 ".",
             {Action::configure,
@@ -220,7 +220,7 @@ void check_leadership(Diagnosis& d) {
              "Restore the old addresses. Or stop all conductors, keep the one with the newest log, and "
              "add the others again: conductorctl recover --address NEW_ADDRESS"});
     if (d.cluster.electors() < d.cluster.quorum()) return report_no_majority(d);
-    d.add(severity, "no_leader", nullptr,
+    d.add(severity, Code::no_leader, nullptr,
           "The cluster has no leader, although a majority of its voters responds.",
           {Action::inspect,
            ids_of(d.responding),

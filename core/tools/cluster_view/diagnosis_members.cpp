@@ -50,34 +50,38 @@ bool disagrees(const Diagnosis& d, const Member& member) {
 void check_silent(Diagnosis& d, const Member& member) {
     auto advice = advice_for_silence(member);
     if (member.rpc.empty())
-        return d.add(Severity::warning, "no_address", &member,
+        return d.add(Severity::warning, Code::no_address, &member,
                      "The RPC address of " + member.id + " is unknown" +
                          (member.cause == NoReport::secret_path ? ": " + member.error : "") + ".",
                      advice);
-    if (member.locked()) return d.add(Severity::warning, "locked", &member, silence_of(member), advice);
+    if (member.locked())
+        return d.add(Severity::warning, Code::locked, &member, silence_of(member), advice,
+                     {.causes = {member.unlock}});
     if (!member.listed && d.cluster.voters() > 0) {
         advice = {Action::configure,
                   {member.id},
                   {},
                   "It is not a member. Remove its address from the cluster file, peers.rpc or --rpc."};
-    } else if (d.leader != nullptr && !d.has("override_held", member.id) && !d.has("other_sequencer", "")) {
+    } else if (d.leader != nullptr && !d.has(Code::override_held, member.id) &&
+               !d.has(Code::other_sequencer, "")) {
         advice.remark += std::string{advice.remark.empty() ? "" : " "} +
                          "If it is gone for good: " + command_for("member replace", member.id) +
                          " NEW_ID RAFT_ADDRESS";
     }
-    d.add(Severity::warning, "unreachable", &member, silence_of(member), advice);
+    d.add(Severity::warning, Code::unreachable, &member, silence_of(member), advice);
 }
 
 void check_membership(Diagnosis& d, const Member& member, const Report& report) {
     const auto& id = member.id;
     const auto add_it = command_for("member add", id) + " " +
                         (report.address.empty() ? "RAFT_ADDRESS" : shell_word(report.address));
-    const auto warn = [&](const char* code, const std::string& text, const Advice& advice) {
-        d.add(Severity::warning, code, &member, text, advice);
+    const auto warn = [&](Code code, const std::string& text, const Advice& advice) {
+        d.add(Severity::warning, code, &member, text, advice,
+              {.causes = {code == Code::not_ready ? report.not_ready : ""}});
     };
-    if (d.has("founder_displaced", id)) return;
+    if (d.has(Code::founder_displaced, id)) return;
     if (!report.refused_leader.empty() && !report.displaced)
-        warn("foreign_leader",
+        warn(Code::foreign_leader,
              id + " has refused the leader of another cluster: " + report.refused_leader + ".",
              {Action::decide,
               {id},
@@ -88,29 +92,29 @@ void check_membership(Diagnosis& d, const Member& member, const Report& report) 
     if (!member.listed) {
         // An operator may have removed it on purpose.
         if (d.cluster.voters() > 0 && !report.leader)
-            warn("not_a_member", id + " is not a member of the cluster.",
+            warn(Code::not_a_member, id + " is not a member of the cluster.",
                  {Action::decide, {id}, {}, "Stop it, or add it: " + add_it});
     } else if (disagrees(d, member)) {
-        warn("other_configuration",
+        warn(Code::other_configuration,
              id + " lists other members or addresses than the leader " + d.leader->id + ".",
              {Action::empty_member, {id}, {}, "Do this only if it lasts: a change of members takes a moment."});
     } else if (!report.not_ready.empty() && report.servers.size() == 1 && report.servers.front().id == id &&
                d.cluster.voters() > 1) {
         // It runs on a copy of its data from the time when it was the only voter.
-        warn("not_ready", id + " is not ready: " + report.not_ready, {Action::empty_member, {id}});
+        warn(Code::not_ready, id + " is not ready: " + report.not_ready, {Action::empty_member, {id}});
     } else if (report.vote_held) {
-        if (!d.has("vote_held", ""))
-            warn("not_ready", id + " is not ready: its vote is held until a leader has given it the log.",
+        if (!d.has(Code::vote_held, ""))
+            warn(Code::not_ready, id + " is not ready: its vote is held until a leader has given it the log.",
                  {.remark = "If this lasts beside a leader:", .doctor = true});
     } else if (report.address_moved) {
-        warn("not_ready", id + " is not ready: " + report.not_ready,
+        warn(Code::not_ready, id + " is not ready: " + report.not_ready,
              d.leader != nullptr && !report.address.empty()
                  ? run_command({"member", "add", id, report.address})
                  : Advice{Action::configure, {id}, {}, "Give it the listed address again."});
-    } else if (!report.not_ready.empty() && !d.has("sole_voter_waits", id)) {
-        warn("not_ready", id + " is not ready: " + report.not_ready, {.doctor = true});
+    } else if (!report.not_ready.empty() && !d.has(Code::sole_voter_waits, id)) {
+        warn(Code::not_ready, id + " is not ready: " + report.not_ready, {.doctor = true});
     } else if (d.leader != nullptr && &member != d.leader && report.leader_id.empty() && !report.overridden) {
-        warn("cut_off", id + " has no contact with the leader " + d.leader->id + ".",
+        warn(Code::cut_off, id + " has no contact with the leader " + d.leader->id + ".",
              {Action::check_network, {id}, {}, "To find the broken link:", true});
     }
 }
@@ -121,23 +125,35 @@ bool node_hangs(const Member& member) {
     return node_is_silent(member) || (!member.report->head && member.report->head_age_ms >= several_queries_ms);
 }
 
+// An old head comes and goes with the other faults, so it is no cause of its own.
+Particulars failing_gates(const Member& member) {
+    Particulars out;
+    for (const auto& check : member.report->checks)
+        if (check.gate && member.report->health != "stalled" &&
+            (check.verdict == "unhealthy" || check.verdict == "degraded"))
+            out.causes.insert(check.cause);
+    out.causes.erase(CheckState::old_head);
+    if (node_hangs(member)) out.causes.insert(CheckState::node_down);
+    return out;
+}
+
 void check_node(Diagnosis& d, const Member& member, const Report& report) {
     const auto& id = member.id;
     if (check_node_obstacle(d, member, Severity::warning)) return;
-    if (d.has("forked", id) || d.has("offers_rival", id)) return;
+    if (d.has(Code::forked, id) || d.has(Code::offers_rival, id)) return;
     // The nodes are not at fault, and each of them looks forked, behind or unhealthy.
-    if (d.leader != nullptr && d.has("head_lost", d.leader->id) && !node_is_silent(member)) return;
+    if (d.leader != nullptr && d.has(Code::head_lost, d.leader->id) && !node_is_silent(member)) return;
     const auto* producer = d.cluster.override_producer();
     if (report.left && d.cluster.forked(member))
         return d.add(
-            Severity::warning, "forked", &member,
+            Severity::warning, Code::forked, &member,
             "The node of " + id +
                 " has left the replicated chain, because by its view of L1 those blocks were dropped. It "
                 "cannot take over.",
             advice_for_branch(member));
     if (d.cluster.forked(member))
         return d.add(
-            Severity::warning, "forked", &member,
+            Severity::warning, Code::forked, &member,
             "The node of " + id + " is forked: " +
                 (report.head ? "its block " + std::to_string(report.head->number) : "its head") +
                 " is on another branch than " +
@@ -146,23 +162,25 @@ void check_node(Diagnosis& d, const Member& member, const Report& report) {
                 ". It cannot take over.",
             {Action::resync_node, {id}});
     if (report.offers_rival)
-        return d.add(Severity::warning, "offers_rival", &member,
+        return d.add(Severity::warning, Code::offers_rival, &member,
                      "The node of " + id + " keeps offering a rival of a stored block. It gets no leadership.",
                      {Action::resync_node, {id}});
     // While the chain stands still, every member is stalled. That is a consequence, not a cause.
     const bool consequence = report.health == "stalled" && !d.problems.empty() && d.problems.front().critical;
+    const auto gates = failing_gates(member);
+    // op-conductor names no cause, and is unhealthy on every stopped chain.
     if (!report.health.empty() && report.health != "healthy" && !consequence)
-        d.add(Severity::warning, "unhealthy", &member,
+        d.add(Severity::warning, gates.causes.empty() ? Code::stalled : Code::unhealthy, &member,
               "The sequencer of " + id + " is " + report.health +
                   (report.health_reason.empty() ? "." : ": " + report.health_reason),
-              advice_for_health(member));
+              advice_for_health(member), gates);
     // The health check waits longer for a node that hangs.
-    else if (report.not_ready.empty() && !d.has("no_sequencer", id) && !d.has("leader_paused", id) &&
+    else if (report.not_ready.empty() && !d.has(Code::no_sequencer, id) && !d.has(Code::leader_paused, id) &&
              node_hangs(member))
-        d.add(Severity::warning, "node_silent", &member, "The node of " + id + " does not respond.",
-              {Action::restart_node, {id}, {}, "If that does not help, check its execution client."});
+        d.add(Severity::warning, Code::node_silent, &member, "The node of " + id + " does not respond.",
+              {Action::restart_node, {id}, {}, "If that does not help, check its execution client."}, gates);
     if (const auto lag = d.cluster.lag(member).value_or(0); is_behind(d.cluster, member))
-        d.add(Severity::warning, "behind", &member,
+        d.add(Severity::warning, Code::behind, &member,
               "The node of " + id + " is " + std::to_string(lag) + " blocks behind.",
               {Action::inspect,
                {id},
@@ -173,20 +191,23 @@ void check_node(Diagnosis& d, const Member& member, const Report& report) {
 
 void check_pause(Diagnosis& d, const Member& member, const Report& report) {
     if (!report.paused || report.overridden) return;
+    const auto reason = report.pause.value_or(Pause{}).reason;
     if (is_drained(member))
-        return d.add(Severity::warning, "paused", &member,
+        return d.add(Severity::warning, Code::paused, &member,
                      member.id + " was drained" + pause_details(report) + " and will not take over.",
-                     advice_for_pause(member));
-    if (!member.voter || report.witness || d.has("all_paused", "") || d.has("leader_paused", member.id)) return;
+                     advice_for_pause(member), {.causes = {reason, "drained"}});
+    if (!member.voter || report.witness || d.has(Code::all_paused, "") || d.has(Code::leader_paused, member.id))
+        return;
     const bool leads = &member == d.leader;
     const auto details = pause_details(report);
     // With compat=go, and before version 0.3, resuming an unhealthy leader stops its sequencer.
-    d.add(Severity::warning, "paused", &member,
+    d.add(Severity::warning, Code::paused, &member,
           member.id +
               (leads ? " is paused. If its sequencer fails, it does not hand over."
                      : " is paused and will not take over.") +
               (details.empty() ? "" : " It was paused" + details + "."),
-          leads && report.health == "unhealthy" ? advice_for_health(member) : advice_for_pause(member));
+          leads && report.health == "unhealthy" ? advice_for_health(member) : advice_for_pause(member),
+          {.causes = {reason, leads ? "leader" : "follower"}});
 }
 
 }  // namespace
@@ -194,13 +215,13 @@ void check_pause(Diagnosis& d, const Member& member, const Report& report) {
 bool check_node_obstacle(Diagnosis& d, const Member& member, Severity severity) {
     const auto& obstacle = member.report->node_obstacle;
     if (obstacle.empty()) return false;
-    if (d.has("node_stuck", member.id)) return true;
+    if (d.has(Code::node_stuck, member.id)) return true;
     const auto end_of_cause = obstacle.rfind("; ");
     const auto remedy =
         end_of_cause == std::string::npos ? "read the log of the node" : obstacle.substr(end_of_cause + 2);
-    d.add(severity, "node_stuck", &member,
+    d.add(severity, Code::node_stuck, &member,
           "The node of " + member.id + " cannot go on: " + obstacle.substr(0, end_of_cause) + ".",
-          {Action::configure, {member.id}, {}, "On " + member.id + ", " + remedy + "."});
+          {Action::configure, {member.id}, {}, "On " + member.id + ", " + remedy + "."}, {.causes = {remedy}});
     return true;
 }
 
@@ -217,14 +238,15 @@ void check_addresses(Diagnosis& d) {
                             ". Its own is " + member->address + ".");
     }
     if (ids.empty()) return;
-    d.add(d.leader == nullptr ? Severity::critical : Severity::warning, "wrong_address",
+    d.add(d.leader == nullptr ? Severity::critical : Severity::warning, Code::wrong_address,
           d.cluster.find(ids.front()), text::join(sentences, " "),
           {Action::configure,
            ids,
            {},
            "Give " + text::join(ids) +
                " the listed address again, in consensus.advertised and consensus.addr, and restart the "
-               "conductor."});
+               "conductor."},
+          caused_by(ids));
 }
 
 void check_strangers(Diagnosis& d) {
@@ -238,7 +260,7 @@ void check_strangers(Diagnosis& d) {
         const bool left_behind = !member.listed && knows_us &&
                                  recovery_term(report.cluster_id) < recovery_term(d.cluster.cluster_id);
         const bool active = report.leader || report.sequencing == true;
-        d.add(active ? Severity::critical : Severity::warning, "stranger", &member,
+        d.add(active ? Severity::critical : Severity::warning, Code::stranger, &member,
               member.id + " at " + member.rpc + " belongs to another cluster" +
                   (active ? ", which it leads or sequences for. If that has the same chain, the chain may fork."
                           : "."),
@@ -250,7 +272,7 @@ void check_strangers(Diagnosis& d) {
 void check_members(Diagnosis& d) {
     // An override comes first: it holds back every leader, and ending it changes the other findings.
     for (const auto* member : d.select([](const Report& report) { return report.overridden; }))
-        d.add(Severity::warning, "overridden", member,
+        d.add(Severity::warning, Code::overridden, member,
               "Leadership is overridden on " + member->id + ". Its blocks are not replicated." +
                   expiry_details(*member->report),
               advice_for_override(d, *member));

@@ -13,6 +13,9 @@ using Members = std::vector<const Member*>;
 /// `a, b`.
 [[nodiscard]] std::string names_of(const Members& members);
 
+/// For a problem of the cluster that changes if it reaches another member.
+[[nodiscard]] Particulars caused_by(const std::vector<std::string>& ids);
+
 enum class Severity : std::uint8_t { warning, critical, stopped };
 
 class Diagnosis {
@@ -25,11 +28,11 @@ public:
     /// The members whose nodes get blocks from a sequencer that no report shows.
     [[nodiscard]] Members fed_from_outside() const;
     [[nodiscard]] bool all_paused() const;
-    [[nodiscard]] bool has(std::string_view code, std::string_view member) const;
+    [[nodiscard]] bool has(Code code, std::string_view member) const;
 
     /// Keeps the order of the calls, except that critical problems come before warnings.
-    void add(Severity severity, std::string code, const Member* member, const std::string& text, Advice advice,
-             std::string instance = {});
+    void add(Severity severity, Code code, const Member* member, const std::string& text, Advice advice,
+             Particulars particulars = {});
 
     const Cluster& cluster;
     const Member* const leader;  ///< null unless exactly one member leads

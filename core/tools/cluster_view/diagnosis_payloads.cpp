@@ -21,7 +21,7 @@ std::string program_of(const Member& member) {
 void check_layouts(Diagnosis& d) {
     const auto refusing = d.select([](const Report& report) { return !report.unknown_layout.empty(); });
     if (refusing.empty()) return;
-    d.add(leader_refuses_payloads(d) ? Severity::stopped : Severity::critical, "unknown_layout", nullptr,
+    d.add(leader_refuses_payloads(d) ? Severity::stopped : Severity::critical, Code::unknown_layout, nullptr,
           "The conductor of " + names_of(refusing) + " cannot decode a block, and has stored none since: " +
               refusing.front()->report->unknown_layout + ".",
           {Action::configure,
@@ -48,7 +48,7 @@ void check_hashes(Diagnosis& d) {
                   "The leader " + d.leader->id + " runs " + program_of(*d.leader) +
                       ", which drops the new fields of a hard fork. Upgrade it. Until then: " +
                       command_for("transfer --to", finding.front()->id)};
-    d.add(Severity::critical, "wrong_hash", nullptr,
+    d.add(Severity::critical, Code::wrong_hash, nullptr,
           "A block does not have the hash that its fields give, so a failover that needs it may stop the "
           "chain. " +
               finding.front()->id + " has checked " + finding.front()->report->wrong_hash + ".",
@@ -74,15 +74,16 @@ void check_unknown_keys(Diagnosis& d) {
     for (const auto* member : d.responding) {
         if (!member->listed || member->is_witness() || member->report->keeps_unknown_keys == true) continue;
         if (drops_unknown_keys(*member))
-            d.add(Severity::warning, "new_fields_missing", member,
+            d.add(Severity::warning, Code::new_fields_missing, member,
                   member->id + fields + ", because it runs " + program_of(*member) +
                       ". As leader it would store blocks without them.",
                   {Action::configure,
                    {member->id},
                    {},
-                   "On " + member->id + ", install conductord 0.6 or later."});
+                   "On " + member->id + ", install conductord 0.6 or later."},
+                  {.causes = {program_of(*member)}});
         else
-            d.add(Severity::warning, "new_fields_missing", member,
+            d.add(Severity::warning, Code::new_fields_missing, member,
                   member->id + fields +
                       ", because a snapshot has brought its newest block. The next block ends this.",
                   {Action::wait});

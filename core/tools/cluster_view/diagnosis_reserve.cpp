@@ -26,7 +26,7 @@ void check_number_of_voters(Diagnosis& d) {
     });
     const auto command = nonvoter != d.cluster.members.end() ? command_for("member promote", nonvoter->id)
                                                              : "conductorctl member add ID RAFT_ADDRESS";
-    d.add(Severity::warning, "no_reserve", nullptr,
+    d.add(Severity::warning, Code::no_reserve, nullptr,
           std::string{"The loss of one member would stop the chain, because "} +
               (voters < 3 ? "the cluster has fewer than three voters." : "fewer than two voters have a node."),
           {Action::decide, {}, {}, "Give the cluster another voter: " + command});
@@ -36,20 +36,21 @@ void check_number_of_voters(Diagnosis& d) {
 void check_links(Diagnosis& d, const Member& member) {
     const auto& report = *member.report;
     for (const auto& other : d.cluster.members) {
-        if (!is_settled_voter(other) || d.has("cut_off", other.id) || d.has("cut_off", member.id)) continue;
+        if (!is_settled_voter(other) || d.has(Code::cut_off, other.id) || d.has(Code::cut_off, member.id))
+            continue;
         if (std::ranges::count(report.unreachable_peers, other.id) != 0)
-            d.add(Severity::warning, "peer_unreachable", &member,
+            d.add(Severity::warning, Code::peer_unreachable, &member,
                   member.id + " cannot reach the Raft port of " + other.id + " at " + other.address +
                       ". If the leader is lost, the chain may stop.",
-                  {Action::check_network, {member.id}, {}, "To find the broken link:", true});
+                  {Action::check_network, {member.id}, {}, "To find the broken link:", true}, {other.id});
         else if (std::ranges::count(report.unknown_peers, other.id) != 0)
-            d.add(Severity::warning, "peer_unknown", &member,
+            d.add(Severity::warning, Code::peer_unknown, &member,
                   member.id + " gets no status from " + other.id + ", so it cannot choose a fit successor.",
-                  {Action::check_network, {member.id}, {}, "Check peers.rpc too:", true});
+                  {Action::check_network, {member.id}, {}, "Check peers.rpc too:", true}, {other.id});
     }
     const auto lag = d.cluster.raft_contact(member).lag.value_or(0);
-    if (lag > d.cluster.tolerated_lag() && !d.has("cut_off", member.id))
-        d.add(Severity::warning, "log_behind", &member,
+    if (lag > d.cluster.tolerated_lag() && !d.has(Code::cut_off, member.id))
+        d.add(Severity::warning, Code::log_behind, &member,
               "The log of " + member.id + " lacks " + std::to_string(lag) +
                   " entries. If another voter is lost, commits wait for it.",
               {Action::inspect, {member.id}, {}, "Check its disk and its network:", true});
@@ -59,7 +60,7 @@ void check_links(Diagnosis& d, const Member& member) {
 void check_gossip(Diagnosis& d, const Member& member) {
     const auto missing_ms = member.report->gossip_missing_ms.value_or(0);
     if (missing_ms < noticed_after_ms) return;
-    d.add(Severity::warning, "gossip_missing", &member,
+    d.add(Severity::warning, Code::gossip_missing, &member,
           "The node of " + member.id + " has had no block by gossip for " + std::to_string(missing_ms / 1000) +
               " s. Its conductor posts the blocks from the log.",
           {Action::inspect,
@@ -73,7 +74,7 @@ void check_builder(Diagnosis& d) {
     const auto& leader = *d.leader;
     if (leader.report->sequencing != true || !leader.conductord) return;
     if (leader.report->relay_connected == false)
-        d.add(Severity::warning, "relay_without_builder", &leader,
+        d.add(Severity::warning, Code::relay_without_builder, &leader,
               "The relay of the leader " + leader.id +
                   " has no connection to its builder, and forwards no flashblocks.",
               {Action::configure,
@@ -88,7 +89,7 @@ void check_builder(Diagnosis& d) {
         if (other->report->has_builder && other->report->health == "healthy" &&
             !why_not_leader(d.cluster, *other))
             return d.add(
-                Severity::warning, "no_builder", &leader,
+                Severity::warning, Code::no_builder, &leader,
                 "The leader " + leader.id + " has no builder, but " + other->id + " has a healthy one.",
                 run_command({"transfer", "--to", other->id}));
 }

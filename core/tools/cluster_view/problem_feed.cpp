@@ -5,6 +5,7 @@
 #include <tuple>
 #include <utility>
 
+#include "core/lib/base/text.hpp"
 #include "core/tools/cluster_view/causes.hpp"
 
 namespace conductor::cluster_view {
@@ -20,13 +21,11 @@ constexpr Duration relapse_memory = std::chrono::minutes{15};
 constexpr Duration usual_maintenance = std::chrono::minutes{10};
 constexpr std::size_t most_ends = 128;
 
-// While the chain stands, the members take turns, and the diagnosis names another one each time. A node that
-// hangs is silent first, and unhealthy later. And a plugin's bug reaches one member after the other.
 std::string key_of(const Problem& problem) {
-    const auto& code = problem.code;
-    if (code == "no_sequencer" || code == "chain_stalled" || code == "no_leader") return "stopped";
-    return (code == "node_silent" ? "unhealthy" : code) + '/' + problem.instance + '/' +
-           (problem.instance.empty() ? problem.member : "");
+    const auto same = kind_of(problem.code).same;
+    if (same == Same::halt) return "stopped";
+    return text::concat(name_of(same == Same::health ? Code::unhealthy : problem.code), "/",
+                        problem.particulars.subject, "/", problem.member);
 }
 
 /// Without a leader, or without the member's report, the diagnosis cannot show that a problem is gone.
@@ -166,7 +165,7 @@ void ProblemFeed::note_sightings(Instant now, const Cluster& cluster, const std:
     std::set<std::string> keys;
     for (const auto& problem : problems) {
         const auto key = key_of(problem);
-        const bool silent = !problem.effect_of.empty() || is_in_maintenance(now, problem);
+        const bool silent = problem.effect_of || is_in_maintenance(now, problem);
         if ((silent && !is_open(key)) || !keys.insert(key).second) continue;
         auto& seen = sightings_[key];
         seen.last = now;
@@ -199,7 +198,7 @@ void ProblemFeed::add_beginnings(Instant now, Duration wait, const std::vector<P
                                  std::vector<Post>& posts) {
     const auto is_untold = [&](const Problem* problem) {
         const auto key = key_of(*problem);
-        return problem->effect_of.empty() && !is_in_maintenance(now, *problem) && !is_open(key) &&
+        return !problem->effect_of && !is_in_maintenance(now, *problem) && !is_open(key) &&
                now >= sightings_.at(key).next_post;
     };
     for (const auto& problem : problems) {
@@ -208,8 +207,8 @@ void ProblemFeed::add_beginnings(Instant now, Duration wait, const std::vector<P
         auto alike = alike_of(problem, problems);
         std::erase_if(alike, std::not_fn(is_untold));
         const auto one = merged(alike);
-        auto& post = posts.emplace_back(
-            Post{true, {key_of(one), one.code, one.member, one.text, one.fix, one.critical}});
+        auto& post = posts.emplace_back(Post{
+            true, {key_of(one), std::string{name_of(one.code)}, one.member, one.text, one.fix, one.critical}});
         for (const auto* each : alike) post.members.emplace(key_of(*each), each->member);
         for (const auto& [key, member] : post.members) sightings_.at(key).next_post = Instant::max();
     }

@@ -114,6 +114,11 @@ class Status(HostsTest):
         file.write_text(text.replace("seq-", "sequencer-"))
         self.assert_prints(tool.ctl("status", 4), "sequencer-1 has the id seq-1", "raft.server.id")
 
+    def test_a_cluster_file_that_lacks_a_member_is_a_problem(self):
+        hosts = self.make_hosts().bootstrap()
+        shown = json.loads(hosts[1].ctl(f"status -o json --cluster {hosts.cluster_file((1, 2))}", None).stdout)
+        self.assertIn(("cluster_file_outdated", "seq-3", "warning"), [(one["code"], one["member"], one["severity"]) for one in shown["problems"]])
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -189,12 +189,17 @@ void check_cause(const Blow& blow, const Host& struck, const Sight& sight) {
         return require(std::ranges::count(causes, "-") > 0, "cause: no problem is shown");
     const auto& first = sight.problems.front();
     // If the leader's gossip is lost, only the other nodes show it.
-    const bool of_host =
-        !blow.ailment->of_all && !first.member.empty() && !(first.code == "gossip_missing" && blow.host == 0);
-    require(std::ranges::count(causes, first.code) > 0 && (!of_host || first.member == struck.id),
+    const bool of_host = !blow.ailment->of_all && !first.member.empty() &&
+                         !(first.code == cluster_view::Code::gossip_missing && blow.host == 0);
+    require(std::ranges::count(causes, name_of(first.code)) > 0 && (!of_host || first.member == struck.id),
             "cause: the first problem is " + describe(first));
+    // A dead node is a cause of its own, also if the same blow has stopped the chain.
+    const auto node_is_down = [&](const std::string& id) {
+        return std::ranges::any_of(struck.peers,
+                                   [&](const Host* host) { return host->id == id && !host->node.up(); });
+    };
     for (const auto& other : sight.problems)
-        require(&other == &first || !other.effect_of.empty() ||
+        require(&other == &first || other.effect_of || (first.critical && node_is_down(other.member)) ||
                     (!other.likeness.empty() && other.likeness == first.likeness),
                 "cause: " + describe(other) + " stands beside " + describe(first));
 }
@@ -295,7 +300,7 @@ std::string follow_advice(Host& at, bool needs_reset) {
         require(sight.has_value(), "advice: after it no conductor responds");
         if (needs_reset && resets > 0) require(ran, "advice: no blocks after the reset");
         if (needs_reset && resets == 0)
-            require(!sight->problems.empty() && sight->problems.front().code == "head_lost",
+            require(!sight->problems.empty() && sight->problems.front().code == cluster_view::Code::head_lost,
                     "advice: it does not begin with the lost head");
         if (sight->problems.empty() && ran) return "the chain runs";
         if (sight->problems.empty() || sight->problems.front().advice.action == cluster_view::Action::wait) {
@@ -304,7 +309,7 @@ std::string follow_advice(Host& at, bool needs_reset) {
             continue;
         }
         const auto& problem = sight->problems.front();
-        if (problem.code == "head_lost") {
+        if (problem.code == cluster_view::Code::head_lost) {
             require(!ran, "advice: it gives up blocks of a running chain: " + describe(problem));
             require(++resets <= 2, "advice: it asks for one reset after the other");
             reset_as_advised(at, *sight);
@@ -312,7 +317,7 @@ std::string follow_advice(Host& at, bool needs_reset) {
             continue;
         }
         if (problem.advice.needs_person())
-            return ran ? "the chain runs" : "a person is needed: " + problem.code;
+            return ran ? "the chain runs" : "a person is needed: " + std::string{name_of(problem.code)};
         const auto typed = text::join(problem.advice.command, " ");
         require(std::ranges::count(followed, typed) < 2,
                 "advice: it goes round in a circle: " + describe(problem));

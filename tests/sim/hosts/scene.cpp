@@ -174,7 +174,7 @@ bool act_on(const cluster_view::Advice& advice, const Sight& sight, const Hosts&
 }
 
 std::string describe(const cluster_view::Problem& problem) {
-    return problem.code + " (" + problem.text + " -> " + problem.fix + ")";
+    return std::string{name_of(problem.code)} + " (" + problem.text + " -> " + problem.fix + ")";
 }
 
 void require(bool holds, const std::string& otherwise) {
@@ -235,7 +235,7 @@ void mend(const Hosts& hosts) {
         }
         const auto& problem = sight->problems.front();
         last = describe(problem);
-        if (problem.advice.action == Action::decide && problem.code != "no_reserve") return;
+        if (problem.advice.action == Action::decide && problem.code != cluster_view::Code::no_reserve) return;
         if (!act_on(problem.advice, *sight, hosts) && runs) return;
         world.actors.sleep(2s);
         if (!problem.advice.command.empty()) command(at, problem.advice.command);

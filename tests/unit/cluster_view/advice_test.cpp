@@ -78,7 +78,7 @@ TEST_CASE_METHOD(Three, "a held vote does not count towards an election", "[clus
     reports.erase("a");
     b.leader_id = c.leader_id = "";
     c.vote_held = true;
-    CHECK(first().code == "vote_held");
+    CHECK(first().code == Code::vote_held);
     CHECK(first().stopped);
     CHECK(first().advice.members == Words{"a"});
     CHECK_THAT(first().fix,
@@ -91,7 +91,7 @@ TEST_CASE_METHOD(Three, "a sequencer that builds nothing is a stopped chain, one
     CHECK_FALSE(first().critical);
     a.head_age_ms = a.stored_head_age_ms = 13'000;
     a.health = GENERATE("stalled", "healthy");  // healthy: its clock has gone back
-    CHECK(first().code == "chain_stalled");
+    CHECK(first().code == Code::chain_stalled);
     CHECK(first().advice.action == Action::restart_node);
     CHECK_THAT(status_page(cluster(), "a", 0), Catch::Contains("<title>The chain has stopped"));
     a.paused = true;
@@ -130,7 +130,7 @@ TEST_CASE_METHOD(Three, "an override is ended before anything else", "[cluster_v
                Catch::Contains("expires at 1970-01-01 00:10:00 UTC, in 10 min"));
     reports.erase("c");
     a.held_overrides = {"c"};
-    CHECK(first().code == "override_held");
+    CHECK(first().code == Code::override_held);
     CHECK(first().advice.action == Action::start_conductor);
     a.head = Block{104, "0x68"};
     CHECK_THAT(first().fix, !Catch::Contains("waive"));
@@ -185,7 +185,7 @@ TEST_CASE_METHOD(Three, "a forked node is named, makes nobody lag, and gets no l
         b.branch = Branch::unknown;
     }
     CHECK(diagnose(cluster()).size() == 1);
-    CHECK(first().code == "forked");
+    CHECK(first().code == Code::forked);
     CHECK(first().advice == Advice{Action::resync_node, {"b"}});
     const auto seen = cluster();
     CHECK(best_successor(seen, "a")->id == "c");
@@ -215,7 +215,7 @@ TEST_CASE_METHOD(Three, "lost gossip shows although the log keeps the node at th
     b.gossip_missing_ms = 6000;
     b.continues = "ready";
     b.head = Block{a.head->number - 8, "0x5c"};
-    CHECK(first().code == "gossip_missing");
+    CHECK(first().code == Code::gossip_missing);
 }
 
 TEST_CASE_METHOD(Three, "no transfer is advised to a member that has just failed to start", "[cluster_view]") {
@@ -233,7 +233,7 @@ TEST_CASE_METHOD(Three, "a leader that waits for another sequencer is not told t
     SECTION("blocks arrive") {
         reports.erase("c");
         a.start_obstacle = StartObstacle{StartReason::other_sequencer};
-        CHECK(first().code == "other_sequencer");
+        CHECK(first().code == Code::other_sequencer);
         CHECK_FALSE(first().stopped);
         CHECK(first().advice.members == Words{"c"});
         for (const auto& problem : diagnose(cluster()))
@@ -284,13 +284,13 @@ TEST_CASE_METHOD(Three, "a survey believes the leader, and no stranger", "[clust
     c.membership_version = 99;
     c.servers[0].address = "elsewhere:1";
     SECTION("another configuration") {
-        CHECK(first().code == "other_configuration");
+        CHECK(first().code == Code::other_configuration);
     }
     SECTION("another cluster, also if it is asked first") {
         asked = GENERATE(Words{"a"}, Words{"c"});
         c.cluster_id = "theirs";
         c.leader_id.clear();
-        CHECK(first().code == "stranger");
+        CHECK(first().code == Code::stranger);
         CHECK(cluster().responding_voters() == 2);
     }
     CHECK(first().member == "c");

@@ -28,7 +28,7 @@ Cluster healthy_cluster() {
 Texts codes(const Cluster& cluster) {
     Texts out;
     for (const auto& problem : diagnose(cluster))
-        out.push_back((problem.critical ? "!" : "") + problem.code +
+        out.push_back((problem.critical ? "!" : "") + std::string{name_of(problem.code)} +
                       (problem.member.empty() ? "" : " " + problem.member));
     return out;
 }
@@ -168,10 +168,10 @@ TEST_CASE("a plugin that crashes on all members is one problem, before the healt
     REQUIRE(shown.size() == 2);
     CHECK(shown[0].text.ends_with("fails on a: segmentation fault. b, c have the same problem."));
     CHECK(shown[0].fix.starts_with("On a, b, c, copy"));
-    CHECK(shown[1].effect_of == "plugin_crashed");
+    CHECK(shown[1].effect_of == Code::plugin_crashed);
 
     cluster.members[1].report->checks.push_back({.name = "other", .verdict = "unhealthy"});
-    CHECK(diagnose(cluster).back().effect_of.empty());
+    CHECK(diagnose(cluster).back().effect_of == std::nullopt);
 }
 
 TEST_CASE("a report survives JSON, and other JSON is no report", "[cluster_view]") {

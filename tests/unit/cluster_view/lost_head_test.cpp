@@ -41,7 +41,7 @@ struct Standstill {
     [[nodiscard]] Problem first() const { return diagnose(cluster).at(0); }
 
     void check_decision(const std::string& command) const {
-        CHECK(first().code == "head_lost");
+        CHECK(first().code == Code::head_lost);
         CHECK_THAT(first().text, Catch::StartsWith("The chain has stopped. No node has the replicated head"));
         CHECK(first().advice.action == Action::decide);
         CHECK(first().advice.command.empty());
@@ -78,7 +78,7 @@ TEST_CASE_METHOD(Standstill, "if all nodes have left the replicated head, the re
     SECTION("an older member shows the head of its engine, and has failed to start on it") {
         move(1, {100, "0x64"}, Branch::on_chain);
         of(1).follows_reorganisations = false;
-        CHECK(first().code != "head_lost");
+        CHECK(first().code != Code::head_lost);
         of(1).events = {{1, 1, "elected", "b"}};
     }
     check_decision("reset-head 0x60");
@@ -88,14 +88,14 @@ TEST_CASE_METHOD(Standstill, "reset-head is not advised while a stuck node may h
                  "[lost_head]") {
     move_all({96, "0x60"}, Branch::forked, true);
     of(1).node_obstacle = "it has lost their state; execute them again";
-    CHECK(first().code == "node_stuck");
+    CHECK(first().code == Code::node_stuck);
     for (const auto& problem : diagnose(cluster)) CHECK_THAT(problem.fix, !Catch::Contains("reset-head"));
 }
 
 TEST_CASE_METHOD(Standstill, "a cluster gets the time to follow a reorganisation by itself", "[lost_head]") {
     move_all({96, "0x60"}, Branch::forked, true);
     leader().stored_head_age_ms = 1000;
-    CHECK(first().code == "head_lost");
+    CHECK(first().code == Code::head_lost);
     CHECK(first().advice.action == Action::wait);
 }
 
@@ -168,7 +168,7 @@ TEST_CASE_METHOD(Standstill, "blocks above the log count as produced only under 
     leader().sequencing = true;
     leader().head = Block{120, "0x78"};
     leader().head_age_ms = 800;
-    CHECK(first().code == "chain_stalled");
+    CHECK(first().code == Code::chain_stalled);
     CHECK_THAT(first().fix, Catch::Contains("recover mode"));
     leader().overridden = true;
     CHECK(production_text(cluster, chain_state(cluster, diagnose(cluster))) ==
@@ -181,7 +181,7 @@ TEST_CASE_METHOD(Standstill, "one node that has left is sent to its L1 endpoint"
         leader().stored_head_age_ms = 500;
         move(1, {96, "0x60"}, Branch::forked, true);
         of(2).health = leader().health = "healthy";
-        CHECK(first().code == "forked");
+        CHECK(first().code == Code::forked);
         CHECK_THAT(first().fix, Catch::StartsWith("Check the L1 endpoint of op-node on b"));
     }
     SECTION("the leader") {

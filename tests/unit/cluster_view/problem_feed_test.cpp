@@ -53,7 +53,7 @@ struct Feeds {
     Instant now{std::chrono::hours{1}};
 };
 
-const Problem sick_b{.code = "unhealthy", .member = "b"};
+const Problem sick_b{.code = Code::unhealthy, .member = "b"};
 
 }  // namespace
 
@@ -61,7 +61,7 @@ TEST_CASE("one member tells a problem that lasts, and its end", "[cluster_view][
     Feeds all;
     CHECK(all.run(2, {sick_b}).empty());
     CHECK(all.run(9, {}).empty());
-    CHECK(all.run(9, {sick_b, {.code = "behind", .member = "b"}}) == "a+unhealthy ");
+    CHECK(all.run(9, {sick_b, {.code = Code::behind, .member = "b"}}) == "a+unhealthy ");
     CHECK(all.run(9, {}) == "a-unhealthy ");
 }
 
@@ -99,8 +99,8 @@ TEST_CASE("a problem that flaps for an hour gives few posts", "[cluster_view][fe
 
 TEST_CASE("a stopped chain is one problem, whoever leads", "[cluster_view][feed]") {
     Feeds all;
-    CHECK(all.run(9, {{true, "no_sequencer", "a"}}) == "a+no_sequencer ");
-    CHECK(all.run(9, {{true, "chain_stalled", "b"}}).empty());
+    CHECK(all.run(9, {{true, Code::no_sequencer, "a"}}) == "a+no_sequencer ");
+    CHECK(all.run(9, {{true, Code::chain_stalled, "b"}}).empty());
 }
 
 TEST_CASE("the next member posts what those before it cannot deliver", "[cluster_view][feed]") {
@@ -132,7 +132,8 @@ TEST_CASE("the end of a problem is told after all members have restarted", "[clu
 
 TEST_CASE("members that fall ill together give one post, and a later one its own", "[cluster_view][feed]") {
     Feeds all;
-    const Problem sick_a{.code = "unhealthy", .member = "a"}, sick_c{.code = "unhealthy", .member = "c"};
+    const Problem sick_a{.code = Code::unhealthy, .member = "a"},
+        sick_c{.code = Code::unhealthy, .member = "c"};
     CHECK(all.run(1, {sick_a}).empty());
     CHECK(all.run(9, {sick_a, sick_b}) == "a+unhealthy ");
     CHECK(all.run(9, {sick_a, sick_b, sick_c}) == "a+unhealthy ");
@@ -143,9 +144,9 @@ TEST_CASE("members that fall ill together give one post, and a later one its own
 TEST_CASE("a drained member may be down for ten minutes", "[cluster_view][feed]") {
     Feeds all;
     all.drained = "b";
-    CHECK(all.run(9, {{.code = "paused", .member = "b"}, sick_b}).empty());
+    CHECK(all.run(9, {{.code = Code::paused, .member = "b"}, sick_b}).empty());
     all.silent = {"b"};
-    const Problem gone{.code = "unreachable", .member = "b"};
+    const Problem gone{.code = Code::unreachable, .member = "b"};
     CHECK(all.run(280, {gone}).empty());
     CHECK(all.run(20, {gone}) == "a+unreachable ");
 }

@@ -147,7 +147,8 @@ void Change::print_json(const std::string& result, const CommandError* error) co
 std::string Change::leader() const {
     if (const auto* found = cluster().leader()) return found->id;
     const auto problems = diagnose(cluster());
-    const auto hidden = std::ranges::find(problems, "leader_unreachable", &cluster_view::Problem::code);
+    const auto hidden =
+        std::ranges::find(problems, cluster_view::Code::leader_unreachable, &cluster_view::Problem::code);
     const auto& problem = hidden != problems.end() ? *hidden : problems.at(0);
     throw CommandError{problem.text, problem.fix, cluster().leaders().empty() ? exit_no_leader : exit_failed};
 }

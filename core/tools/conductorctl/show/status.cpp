@@ -64,7 +64,7 @@ json::Object problem_json(const Problem& problem, const std::vector<Problem>& al
     const auto& advice = problem.advice;
     return json::Object{}
         .add("severity", severity_of(problem))
-        .add("code", problem.code)
+        .add("code", name_of(problem.code))
         .add("member", unless_empty(problem.member))
         .add("text", problem.text)
         .add("fix", problem.fix)
@@ -73,12 +73,13 @@ json::Object problem_json(const Problem& problem, const std::vector<Problem>& al
                            .add("members", advice.members)
                            .add("command", advice.command))
         .add("members", members)
-        .add("effectOf", unless_empty(problem.effect_of));
+        .add("effectOf", unless_empty(std::string{problem.effect_of ? name_of(*problem.effect_of) : ""}));
 }
 
 int status_code(const Session& session) {
     const auto problems = problems_of(session);
-    const bool out_of_sight = std::ranges::count(problems, "leader_unreachable", &Problem::code) > 0;
+    const bool out_of_sight =
+        std::ranges::count(problems, cluster_view::Code::leader_unreachable, &Problem::code) > 0;
     if (session.cluster().leaders().empty() && !out_of_sight && session.cluster().first_locked() == nullptr)
         return exit_no_leader;
     return problems.empty() ? exit_ok : exit_degraded;
@@ -169,7 +170,7 @@ std::vector<Problem> problems_of(const Session& session) {
             const cluster_view::Advice advice{.action = cluster_view::Action::decide,
                                               .remark = "Update the file. If the file is right: " + command};
             problems.push_back(
-                {.code = "cluster_file_outdated",
+                {.code = cluster_view::Code::cluster_file_outdated,
                  .member = member.id,
                  .text = cluster_view::printable(member.id + difference + " in " + file.path + "."),
                  .fix = to_text(advice),

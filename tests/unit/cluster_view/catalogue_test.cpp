@@ -1,0 +1,247 @@
+// The catalogue against the diagnosis and against the manual, and what follows from its columns.
+#include <catch2/catch.hpp>
+
+#include <fstream>
+#include <functional>
+
+#include "core/lib/base/text.hpp"
+#include "core/tools/cluster_view/causes.hpp"
+#include "tests/support/checkout.hpp"
+
+using namespace conductor::cluster_view;
+
+namespace {
+
+/// A sound cluster, in which `a` leads.
+struct Trio {
+    Trio() {
+        for (const std::string id : {"a", "b", "c"}) {
+            const Report report{.id = id,
+                                .leader = id == "a",
+                                .leader_id = "a",
+                                .term = 2,
+                                .address = id + ":1",
+                                .health = "healthy",
+                                .sequencing = id == "a",
+                                .head = Block{100, "0x01"},
+                                .stored_head = Block{100, "0x01"}};
+            cluster.members.push_back({id, "http://" + id, id + ":1", true, true, true, report});
+        }
+    }
+    Member& member(char id) { return cluster.members.at(static_cast<std::size_t>(id - 'a')); }
+    Report& operator[](char id) { return member(id).report.value(); }
+
+    Trio& idle() {
+        (*this)['a'].sequencing = false;
+        return *this;
+    }
+    Trio& stalled() {
+        (*this)['a'].stored_head_age_ms = 60'000;
+        return *this;
+    }
+    Trio& leaderless() {
+        idle()['a'].leader = false;
+        for (const char id : {'a', 'b', 'c'}) (*this)[id].leader_id.clear();
+        return *this;
+    }
+    Trio& sole_voter() {
+        cluster.members.resize(1);
+        return *this;
+    }
+    Trio& silent(std::string_view ids, NoReport cause = NoReport::other) {
+        for (const char id : ids) {
+            member(id).report.reset();
+            member(id).cause = cause;
+        }
+        return *this;
+    }
+    Trio& paused(std::string_view ids) {
+        for (const char id : ids) (*this)[id].paused = true;
+        return *this;
+    }
+    Trio& fails(char id, const std::string& cause, const std::string& words = "no") {
+        (*this)[id].health = "unhealthy";
+        (*this)[id].health_reason = words;
+        (*this)[id].checks.push_back({.name = "gate", .verdict = "unhealthy", .cause = cause});
+        return *this;
+    }
+    Trio& fed_from_outside() {
+        idle()['b'].head = Block{103, "0x03"};
+        (*this)['b'].head_age_ms = 0;
+        return *this;
+    }
+    Trio& forked() {
+        for (const char id : {'a', 'b', 'c'}) {
+            (*this)[id].head = Block{100, "0x02"};
+            (*this)[id].branch = Branch::forked;
+        }
+        return *this;
+    }
+    Trio& expired(const char* mode) {
+        (*this)['b'].certificate_left_ms = -1;
+        (*this)['b'].tls_mode = mode;
+        return *this;
+    }
+
+    Cluster cluster;
+};
+
+/// By the name of the problem that they raise; `!` stands for a critical one.
+std::multimap<std::string, void (*)(Trio&)> faults_by_problem() {
+    return {
+        {"!no_response", [](Trio& t) { t.silent("abc"); }},
+        {"!no_cluster", [](Trio& t) { t.leaderless().sole_voter().member('a').voter = false; }},
+        {"!no_quorum", [](Trio& t) { t.leaderless().silent("bc"); }},
+        {"!locked_out", [](Trio& t) { t.leaderless().silent("bc", NoReport::locked); }},
+        {"!vote_held", [](Trio& t) { t.leaderless().silent("c")['b'].vote_held = true; }},
+        {"!founder_displaced", [](Trio& t) { t.leaderless().sole_voter()['a'].displaced = true; }},
+        {"!sole_voter_waits", [](Trio& t) { t.leaderless().sole_voter()['a'].awaited_peers = {"b"}; }},
+        {"!majority_moved", [](Trio& t) { t.leaderless()['a'].address_moved = t['b'].address_moved = true; }},
+        {"!two_leaders", [](Trio& t) { t['b'].leader = true; }},
+        {"!no_leader", [](Trio& t) { t.leaderless(); }},
+        {"!no_sequencer", [](Trio& t) { t.idle(); }},
+        {"!chain_stalled", [](Trio& t) { t.stalled(); }},
+        {"!two_sequencers", [](Trio& t) { t['b'].sequencing = true; }},
+        {"!follower_sequences", [](Trio& t) { t.idle()['b'].sequencing = true; }},
+        {"!unknown_layout", [](Trio& t) { t['b'].unknown_layout = "too long"; }},
+        {"!wrong_hash", [](Trio& t) { t['b'].wrong_hash = "block 7"; }},
+        {"!head_lost", [](Trio& t) { t.idle().stalled().forked()['a'].stranded = true; }},
+        {"!other_sequencer",
+         [](Trio& t) { t.idle()['a'].start_obstacle = StartObstacle{StartReason::other_sequencer}; }},
+        {"!override_held", [](Trio& t) { t.idle().silent("b")['a'].held_overrides = {"b"}; }},
+        {"!unstored_blocks", [](Trio& t) { t['a'].publishes_unstored = true; }},
+        {"!leader_paused", [](Trio& t) { t.idle().paused("a"); }},
+        {"leader_paused", [](Trio& t) { t.fed_from_outside().paused("a"); }},
+        {"!all_paused", [](Trio& t) { t.idle().paused("abc"); }},
+        {"all_paused", [](Trio& t) { t.paused("abc"); }},
+        {"!stranger", [](Trio& t) { t.silent("b").member('b').foreign = Report{.leader = true}; }},
+        {"stranger", [](Trio& t) { t.silent("b").member('b').foreign = Report{}; }},
+        {"!certificate_expired", [](Trio& t) { t.leaderless().expired("require"); }},
+        {"certificate_expired", [](Trio& t) { t.expired("prefer"); }},
+        {"!wrong_address", [](Trio& t) { t.leaderless()['b'].address = "c:1"; }},
+        {"wrong_address", [](Trio& t) { t['b'].address = "c:1"; }},
+        {"unreachable", [](Trio& t) { t.silent("b"); }},
+        {"no_address", [](Trio& t) { t.silent("b").member('b').rpc.clear(); }},
+        {"locked", [](Trio& t) { t.silent("b", NoReport::locked); }},
+        {"leader_unreachable", [](Trio& t) { t.silent("a"); }},
+        {"not_ready", [](Trio& t) { t['b'].not_ready = "stopped"; }},
+        {"cut_off", [](Trio& t) { t['b'].leader_id.clear(); }},
+        {"log_behind", [](Trio& t) { t['a'].contacts = {{"b", 1, 99}}; }},
+        {"peer_unreachable", [](Trio& t) { t['b'].unreachable_peers = {"c"}; }},
+        {"peer_unknown", [](Trio& t) { t['b'].unknown_peers = {"c"}; }},
+        {"!forked", [](Trio& t) { t['a'].head = Block{100, "0x02"}; }},
+        {"forked", [](Trio& t) { t['b'].head = Block{100, "0x02"}; }},
+        {"!offers_rival", [](Trio& t) { t['a'].offers_rival = true; }},
+        {"offers_rival", [](Trio& t) { t['b'].offers_rival = true; }},
+        {"!node_stuck", [](Trio& t) { t.stalled()['a'].node_obstacle = "no state; restart it"; }},
+        {"node_stuck", [](Trio& t) { t['b'].node_obstacle = "no state; restart it"; }},
+        {"paused", [](Trio& t) { t.paused("b"); }},
+        {"overridden", [](Trio& t) { t['b'].overridden = true; }},
+        {"unhealthy", [](Trio& t) { t.fails('b', "peers"); }},
+        {"unhealthy", [](Trio& t) { t['b'].health = "stalled"; }},
+        {"node_silent", [](Trio& t) { t['b'].sequencing.reset(); }},
+        {"behind", [](Trio& t) { t['b'].head = Block{50, "0x05"}; }},
+        {"gossip_missing", [](Trio& t) { t['b'].gossip_missing_ms = 9000; }},
+        {"plugin_crashed", [](Trio& t) { t['b'].plugin_faults = {{"mine", "org.example", true}}; }},
+        {"plugin_missing", [](Trio& t) { t['b'].missing_plugins = {{"mine", "no file"}}; }},
+        {"observer_failing", [](Trio& t) { t['b'].plugin_faults = {{"mine", "org.example", false}}; }},
+        {"advice_failing", [](Trio& t) { t['b'].checks = {{"mine", false, "unhealthy"}}; }},
+        {"foreign_leader", [](Trio& t) { t['b'].refused_leader = "x"; }},
+        {"other_configuration",
+         [](Trio& t) {
+             t.cluster.version = t['b'].membership_version = 1;
+             t['b'].servers = {{"x", "x:1"}};
+         }},
+        {"not_a_member", [](Trio& t) { t.member('c').listed = t.member('c').voter = false; }},
+        {"limit_exhausted", [](Trio& t) { t['b'].exhausted = "tasks"; }},
+        {"reload_refused", [](Trio& t) { t['b'].reload_refused = "line 1"; }},
+        {"restart_pending", [](Trio& t) { t['b'].restart_pending = {"rpc.port"}; }},
+        {"new_fields_missing", [](Trio& t) { t['a'].unknown_keys = {"slot"}; }},
+        {"no_reserve", [](Trio& t) { t.sole_voter(); }},
+        {"relay_without_builder", [](Trio& t) { t['a'].relay_connected = false; }},
+        {"no_builder",
+         [](Trio& t) {
+             t['a'].settings["control.block-timeout"] = "0s";
+             t['b'].has_builder = true;
+         }},
+    };
+}
+
+std::string label_of(Code code, bool critical) {
+    return conductor::text::concat(critical ? "!" : "", name_of(code));
+}
+
+}  // namespace
+
+TEST_CASE("the diagnosis raises each problem of the catalogue with each of its severities, and no other",
+          "[cluster_view][catalogue]") {
+    REQUIRE(diagnose(Trio{}.cluster).empty());
+    std::set<std::pair<Code, bool>> raised;
+    for (const auto& [wanted, fault] : faults_by_problem()) {
+        Trio trio;
+        fault(trio);
+        std::vector<std::string> labels;
+        for (const auto& problem : diagnose(trio.cluster)) {
+            raised.emplace(problem.code, problem.critical);
+            labels.push_back(label_of(problem.code, problem.critical));
+        }
+        CHECK_THAT(labels, Catch::VectorContains(wanted));
+    }
+    for (const auto& kind : catalogue) {
+        CHECK(&kind_of(kind.code) == &kind);
+        // It needs a file, so tests/integration/conductorctl/status_test.py raises it.
+        if (kind.code == Code::cluster_file_outdated) continue;
+        for (const bool critical : {false, true}) {
+            INFO(label_of(kind.code, critical));
+            CHECK(raised.contains({kind.code, critical}) == kind.allows(critical));
+        }
+    }
+}
+
+TEST_CASE("the manual lists the codes and the severities of the catalogue", "[cluster_view][catalogue]") {
+    using conductor::text::split, conductor::text::trim;
+    std::set<std::string> listed, known;
+    std::ifstream page{conductor::checkout::sources() + "/docs/monitoring.md"};
+    std::string line;
+    while (std::getline(page, line) && !line.starts_with("| Code |")) {
+    }
+    std::getline(page, line);
+    while (std::getline(page, line) && line.starts_with('|')) {
+        const auto cells = split(line, '|');
+        for (const auto code : split(cells.at(1), ',')) {
+            if (trim(cells.at(2)) != "yes") listed.emplace(trim(code, " `"));
+            if (trim(cells.at(2)) != "no") listed.insert(conductor::text::concat("!", trim(code, " `")));
+        }
+    }
+    for (const auto& kind : catalogue)
+        for (const bool critical : {false, true})
+            if (kind.allows(critical)) known.insert(label_of(kind.code, critical));
+    CHECK(listed == known);
+}
+
+TEST_CASE("problems are merged by their causes, whatever their words", "[cluster_view][catalogue]") {
+    CHECK(folded(diagnose(Trio{}.fails('b', "peers", "one peer").fails('c', "peers", "no peers").cluster))
+              .size() == 1);
+    CHECK(
+        folded(diagnose(Trio{}.fails('b', "l1", "l1 is down").fails('c', "l2", "l2 is down").cluster)).size() ==
+        2);
+}
+
+TEST_CASE("a second fault is no effect of the first", "[cluster_view][catalogue]") {
+    Trio trio;
+    SECTION("a paused member's node dies") {
+        trio.paused("b").fails('b', CheckState::node_down);
+    }
+    SECTION("a gate fails while the chain stands") {
+        trio.stalled().fails('b', "disk");
+    }
+    SECTION("a member dies beside another one's expired certificate") {
+        trio.expired("prefer").silent("c");
+    }
+    SECTION("a second link breaks") {
+        trio['b'].unknown_peers = {"a", "c"};
+    }
+    const auto problems = diagnose(trio.cluster);
+    REQUIRE(problems.size() == 2);
+    CHECK_FALSE(problems[1].effect_of);
+}
