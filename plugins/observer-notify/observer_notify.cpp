@@ -19,8 +19,10 @@ constexpr auto events_option = conductor::live(conductor::list_of(conductor::opt
     "reorganisation|waived|stopped|plugin_crashed|problem_began|problem_ended",
     "the kinds of events to tell; default: all")));
 
-bool selects(const std::vector<std::string>& kinds, const conductor_event& event) {
-    return kinds.empty() || view(event.kind) == "test" || std::ranges::count(kinds, view(event.kind)) != 0;
+// Plain success would keep the other members from posting a problem that their observers select.
+void require_selected(const std::vector<std::string>& kinds, const conductor_event& event) {
+    if (!kinds.empty() && view(event.kind) != "test" && std::ranges::count(kinds, view(event.kind)) == 0)
+        throw Failure(CONDUCTOR_ALREADY, "");
 }
 
 }  // namespace
@@ -37,7 +39,7 @@ public:
         : host_{host}, endpoint_{host.string("endpoint")}, kinds_{host.strings("events")} {}
 
     void observe(const conductor_call& call, const conductor_event& event) override {
-        if (!selects(kinds_, event)) return;
+        require_selected(kinds_, event);
         const auto page = host_.post(call, endpoint_, "", view(event.json));
         if (!page.ok()) throw Failure(page.status, page.why);
         const auto status = page.http_status;
@@ -63,7 +65,7 @@ public:
 
     // A program may have done a part of its work, so it runs again only if it asks for that.
     void observe(const conductor_call& call, const conductor_event& event) override {
-        if (!selects(kinds_, event)) return;
+        require_selected(kinds_, event);
         const auto [code, output] = run(call, event);
         if (code != 0)
             throw Failure(code == EX_TEMPFAIL ? CONDUCTOR_REMOTE_ERROR : CONDUCTOR_REFUSED,

@@ -290,7 +290,8 @@ typedef struct conductor_event {
 typedef struct conductor_observer {
     uint32_t size, reserved;
     /* Gets the events in order, and may block until the deadline. After UNREACHABLE, REMOTE_ERROR or TIMED_OUT
-     * it gets the same event again; after another error the event is lost. [worker] */
+     * it gets the same event again; after another error the event is lost. It returns ALREADY for an event
+     * that it passes over, so that another member posts a problem in its place. [worker] */
     conductor_status (*observe)(void* self, const conductor_call*, const conductor_event*);
 } conductor_observer;
 #ifdef __cplusplus

@@ -67,10 +67,10 @@ void check_feed(const Cluster& cluster, const std::vector<Problem>& problems) {
     const std::vector<Problem> none;
     Instant now{};
     // The problems last long enough to be told, stay away long enough to end, and return.
-    for (int look = 0; look < 10; ++look, now += std::chrono::seconds{20})
-        for (const auto& post : feed.look(now, now_ms, cluster, look == 4 || look == 5 ? none : problems)) {
-            CONDUCTOR_CHECK(!post.members.empty());
-            feed.settled(now, now_ms, post, true);
+    for (int look = 0; look < 16; ++look, now += std::chrono::seconds{5})
+        for (const auto& post : feed.look(now, now_ms, cluster, look >= 6 && look < 10 ? none : problems)) {
+            CONDUCTOR_CHECK(!post.parts.empty());
+            feed.settled(now, now_ms, post, Delivery::done);
         }
 }
 

@@ -61,7 +61,9 @@ class Isolation(PluginHostsTest):
         for host in hosts.all:
             self.reload(host, tables, "reloaded=mine")
             self.assertEqual('version of health "mine" differs' in host.ctl("doctor", None).stdout, host is not hosts[3])
-        self.assertEqual((eventually(lambda: told("problem_ended")), told("problem_began")), (once, once))
+        # A member that is corrected seconds before the others gets its own post.
+        eventually(lambda: sorted(member for _, members in told("problem_ended") for member in members) == ["seq-1", "seq-2", "seq-3"])
+        self.assertEqual(told("problem_began"), once)
         self.assertEqual([(host.call("conductor_paused"), len(children(host))) for host in hosts.all], [(False, 1)] * 3)
 
     def test_each_bug_ends_only_the_process_of_the_plugin(self):

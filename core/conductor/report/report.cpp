@@ -194,7 +194,10 @@ std::string observers_json(const std::vector<ObserverState>& observers) {
                          .add("fix", told.fix)
                          .add("critical", told.critical)
                          .add("toldMs", told.told_ms)
-                         .add("seen", told.seen));
+                         .add("seen", told.seen)
+                         .add("causes", told.causes)
+                         .add("likeness", told.likeness)
+                         .add("filtered", told.filtered));
         json::Object ended;
         for (const auto& [key, at] : observer.ended) ended.add(key, at);
         out.add(json::Object{}
@@ -214,7 +217,8 @@ std::vector<ObserverState> read_observers(std::string_view text) {
             out.back().open.push_back(
                 {string_at(told, "key"), string_at(told, "code"), string_at(told, "member"),
                  string_at(told, "text"), string_at(told, "fix"), told["critical"].boolean() == true,
-                 told["toldMs"].i64().value_or(1), told["seen"].boolean().value_or(true)});
+                 told["toldMs"].i64().value_or(1), told["seen"].boolean().value_or(true),
+                 strings_at(told, "causes"), string_at(told, "likeness"), told["filtered"].boolean() == true});
         for (const auto& [key, at] : observer["ended"].members()) out.back().ended[key] = at.i64().value_or(0);
     }
     return out;

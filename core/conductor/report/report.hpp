@@ -110,8 +110,11 @@ struct ToldProblem {
     std::string text{};
     std::string fix{};
     bool critical{false};
-    std::int64_t told_ms{1};  ///< unix time, or just after the last end of this key if that is later
-    bool seen{true};          ///< by this member's latest diagnosis
+    std::int64_t told_ms{1};            ///< unix time, or just after the last end of this key if that is later
+    bool seen{true};                    ///< as it was told, by this member's latest diagnosis
+    std::vector<std::string> causes{};  ///< digests, in ascending order
+    std::string likeness{};             ///< a digest, equal in the problems of one post; empty from version 0.5
+    bool filtered{false};  ///< an observer has passed over its beginning or its end, so a reader may lack that
     friend bool operator==(const ToldProblem&, const ToldProblem&) = default;
 };
 

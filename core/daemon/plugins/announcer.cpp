@@ -145,7 +145,8 @@ void Announcer::tell_problems(const cluster_view::Cluster& cluster) {
 
 void Announcer::post(const std::string& observer, const cluster_view::Post& post, std::uint64_t term) {
     const auto& problem = post.problem;
-    const auto sentence = problem.text + (problem.text.ends_with('.') ? "" : ".");
+    const auto sentence = problem.text + (problem.text.ends_with('.') ? "" : ".") +
+                          (post.replaces ? " This replaces the last post about it." : "");
     const plugin::ObservedEvent event{
         .unix_ms = unix_ms(),
         .term = term,
@@ -154,12 +155,18 @@ void Announcer::post(const std::string& observer, const cluster_view::Post& post
         .reason = problem.text,
         .line = post.began ? (problem.critical ? "CRITICAL: " : "Warning: ") + sentence + " Fix: " + problem.fix
                            : "This problem has ended: " + sentence};
-    const auto more =
-        json::Object{}.add("code", problem.code).add("critical", problem.critical).add("fix", problem.fix);
+    std::vector<std::string> members;
+    for (const auto& part : post.parts)
+        if (!part.member.empty()) members.push_back(part.member);
+    const auto more = json::Object{}
+                          .add("code", problem.code)
+                          .add("critical", problem.critical)
+                          .add("fix", problem.fix)
+                          .add("members", members);
     const auto feed = feeds_.at(observer);
     const Receipt receipt{[feed, post] { return feed->is_outdated(post); },
-                          [this, feed, post](bool delivered) {
-                              feed->settled(now(), unix_ms(), post, delivered);
+                          [this, feed, post](cluster_view::Delivery delivery) {
+                              feed->settled(now(), unix_ms(), post, delivery);
                               save();
                           }};
     deps_.plugins.tell(

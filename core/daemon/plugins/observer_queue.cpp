@@ -8,6 +8,8 @@
 
 namespace conductor::daemon {
 
+using cluster_view::Delivery;
+
 ObserverQueue::ObserverQueue(boost::asio::io_context& core, plugin::Instance& instance,
                              metrics::Metrics& metrics, const ObserverLimits& limits)
     : instance_{instance}, metrics_{metrics}, limits_{limits}, retry_timer_{core} {}
@@ -54,13 +56,13 @@ void ObserverQueue::drop_outdated() {
         // The observer still counts as failing.
         if (std::exchange(next_retry_, {}) != Duration::zero())
             last_loss_ = {waiting_.front().event.kind, error_, now()};
-        settle(0, false);
+        settle(0, Delivery::failed);
     }
 }
 
-void ObserverQueue::settle(std::size_t position, bool delivered) {
+void ObserverQueue::settle(std::size_t position, Delivery delivery) {
     const auto done = waiting_.begin() + static_cast<std::ptrdiff_t>(position);
-    if (done->receipt.settled) done->receipt.settled(delivered);
+    if (done->receipt.settled) done->receipt.settled(delivery);
     waiting_.erase(done);
 }
 
@@ -86,7 +88,7 @@ void ObserverQueue::sent(const Result<conductor_status, plugin::CallError>& outc
         if (last_loss_ &&
             (last_loss_->kind == waiting_.front().event.kind || instance_.server_free_at() >= sent_at_))
             last_loss_.reset();
-        settle(0, true);
+        settle(0, *outcome == CONDUCTOR_ALREADY ? Delivery::filtered : Delivery::done);
     } else if (!may_pass(outcome.error()) || now() - waiting_.front().since >= limits_.retried_for) {
         last_loss_ = {waiting_.front().event.kind, error_, now()};
         lose(0, error_);
@@ -111,7 +113,7 @@ void ObserverQueue::lose(std::size_t position, const std::string& why) {
                                                {"text", waiting_[position].event.line},
                                                {"err", why},
                                                {"event", "observer_lost"}});
-    settle(position, false);
+    settle(position, Delivery::failed);
     ++lost_;
     count("lost");
 }

@@ -12,6 +12,7 @@
 #include "core/conductor/metrics/metrics.hpp"
 #include "core/conductor/report/report.hpp"
 #include "core/plugin/kinds/observer.hpp"
+#include "core/tools/cluster_view/problem_feed.hpp"
 
 namespace conductor::daemon {
 
@@ -26,7 +27,7 @@ struct ObserverLimits {
 /// For an event whose sender wants to know its fate. Both functions are optional.
 struct Receipt {
     std::function<bool()> outdated{};  ///< it is asked before each attempt; such an event is dropped
-    std::function<void(bool delivered)> settled{};
+    std::function<void(cluster_view::Delivery)> settled{};
 };
 
 class ObserverQueue {
@@ -68,7 +69,7 @@ private:
 
     void drop_outdated();
     void send();
-    void settle(std::size_t position, bool delivered);
+    void settle(std::size_t position, cluster_view::Delivery delivery);
     void send_after(Duration pause);
     void sent(const Result<conductor_status, plugin::CallError>& outcome);
     void count(const char* result, std::size_t events = 1);

@@ -110,7 +110,7 @@ private:
     void serve(const Request& request, const ObservedEvent& event) {
         const auto instance = instances_.at(request.instance);
         observe(*instance, event, time_left(request), [instance, call = request.call](const auto& outcome) {
-            answer(instance, returned_of(call, outcome));
+            answer(instance, outcome ? Returned{call, *outcome} : returned_of(call, outcome));
         });
     }
     void serve(const Request& request, const Stop&) {

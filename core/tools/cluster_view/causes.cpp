@@ -76,6 +76,9 @@ std::vector<Problem> by_cause(const Cluster& cluster, std::vector<Problem> probl
             return explains(cluster, earlier, *problem);
         });
         if (cause != problem) problem->effect_of = cause->code;
+        // It gets no post of its own, so the critical problem is told again if it comes or goes.
+        if (cause != problem && cause->critical && kind_of(problem->code).effect != Effect::lag)
+            cause->particulars.causes.insert(text::concat(name_of(problem->code), "/", problem->member));
         problem->likeness = likeness_of(*problem);
     }
     std::vector<Problem> out;
@@ -93,6 +96,12 @@ std::vector<const Problem*> alike_of(const Problem& problem, const std::vector<P
     return out;
 }
 
+std::string shared_with(std::string text, const std::vector<std::string>& others) {
+    if (others.empty()) return text;
+    return text + (text.ends_with('.') ? " " : ". ") + printable(text::join(others)) +
+           (others.size() == 1 ? " has" : " have") + " the same problem.";
+}
+
 Problem merged(const std::vector<const Problem*>& alike) {
     auto out = *alike.front();
     std::vector<std::string> others;
@@ -100,8 +109,7 @@ Problem merged(const std::vector<const Problem*>& alike) {
         if (problem != alike.front()) others.push_back(problem->member);
     if (others.empty()) return out;
     const auto names = printable(text::join(others));
-    out.text += (out.text.ends_with('.') ? " " : ". ") + names + (others.size() == 1 ? " has" : " have") +
-                " the same problem.";
+    out.text = shared_with(out.text, others);
     if (!out.advice.command.empty()) return out;
     out.advice.members.insert(out.advice.members.end(), others.begin(), others.end());
     if (const auto place = "On " + out.member; out.advice.remark.starts_with(place))

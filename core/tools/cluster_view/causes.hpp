@@ -13,6 +13,8 @@ namespace conductor::cluster_view {
 [[nodiscard]] std::vector<const Problem*> alike_of(const Problem& problem, const std::vector<Problem>& all);
 /// The first of these problems, with a text and a fix that name the members of all.
 [[nodiscard]] Problem merged(const std::vector<const Problem*>& alike);
+/// `text`, and a sentence that the `others` have the same problem.
+[[nodiscard]] std::string shared_with(std::string text, const std::vector<std::string>& others);
 /// For a person: the problems that are alike appear once, unless each needs its own command.
 [[nodiscard]] std::vector<Problem> folded(const std::vector<Problem>& problems);
 

@@ -36,7 +36,10 @@ void report_no_cluster(Diagnosis& d) {
         advice = advice_for_silent(silent);  // they may hold the cluster
     } else if (d.cluster.members.size() == 1) {
         advice = {.action = Action::configure,
-                  .remark = "Set peers.rpc on every member, or name all members: conductorctl bootstrap FILE"};
+                  .remark = "If the chain has a cluster, run on one of its members: " +
+                            command_for("member add", d.cluster.members.front().id) +
+                            " RAFT_ADDRESS; otherwise found one. "
+                            "Set peers.rpc on every member, or name all members: conductorctl bootstrap FILE"};
     } else if (!d.fed_from_outside().empty()) {
         advice.command.emplace_back("--standby");  // another sequencer runs the chain
     }

@@ -77,7 +77,7 @@ void check_membership(Diagnosis& d, const Member& member, const Report& report) 
                         (report.address.empty() ? "RAFT_ADDRESS" : shell_word(report.address));
     const auto warn = [&](Code code, const std::string& text, const Advice& advice) {
         d.add(Severity::warning, code, &member, text, advice,
-              {.causes = {code == Code::not_ready ? report.not_ready : ""}});
+              code == Code::not_ready ? Particulars{.causes = {report.not_ready}} : Particulars{});
     };
     if (d.has(Code::founder_displaced, id)) return;
     if (!report.refused_leader.empty() && !report.displaced)

@@ -1,51 +1,48 @@
 #include "core/tools/cluster_view/problem_feed.hpp"
 
 #include <algorithm>
-#include <set>
 #include <tuple>
 #include <utility>
 
-#include "core/lib/base/text.hpp"
 #include "core/tools/cluster_view/causes.hpp"
+#include "core/tools/cluster_view/told_problem.hpp"
 
 namespace conductor::cluster_view {
 namespace {
 
-constexpr int sightings_to_begin = 3;  // a failover or a restart is over by then
+// The 15 s are 6 s for the sightings, and 8 s for the turns of two members that cannot deliver.
+constexpr int sightings_to_tell = 3;  // a failover or a restart is over by then
 // Two looks: the member before this one may look a whole interval later, and its post needs time too.
 constexpr Duration turn = std::chrono::milliseconds{3500};
 constexpr std::ptrdiff_t most_turns = 2;
-constexpr Duration pause_after_loss = std::chrono::minutes{1};
+constexpr Duration pause_after_lost_warning = std::chrono::minutes{1};
 constexpr Duration longest_calm = std::chrono::minutes{5};
 constexpr Duration relapse_memory = std::chrono::minutes{15};
 constexpr Duration usual_maintenance = std::chrono::minutes{10};
 constexpr std::size_t most_ends = 128;
+constexpr std::size_t most_causes = 32;
 
-std::string key_of(const Problem& problem) {
-    const auto same = kind_of(problem.code).same;
-    if (same == Same::halt) return "stopped";
-    return text::concat(name_of(same == Same::health ? Code::unhealthy : problem.code), "/",
-                        problem.particulars.subject, "/", problem.member);
+bool is_outside(const Cluster& cluster, const std::string& id) {
+    const auto* member = cluster.find(id);
+    return member == nullptr || !member->listed;
 }
 
-/// Without a leader, or without the member's report, the diagnosis cannot show that a problem is gone.
-bool can_be_judged(const Cluster& cluster, const ToldProblem& told) {
-    const auto* member = cluster.find(told.member);
-    return cluster.leader() != nullptr && (told.critical || member == nullptr || member->report);
-}
-
-/// Every report and the saved state carry these texts.
-void shorten(std::string& text) {
-    std::size_t end = 1000;
-    if (text.size() <= end) return;
-    while (end > 0 && (text[end] & 0xc0) == 0x80) --end;  // not inside a character
-    text.replace(end, std::string::npos, "…");
+// A conductor that waits to be added, or was removed, may not see the cluster that keeps the chain running.
+void keep_own_warnings(const std::string& self, std::vector<Problem>& problems) {
+    if (std::ranges::count(problems, Code::no_cluster, &Problem::code) > 0)
+        problems.push_back({.code = Code::not_a_member,
+                            .member = self,
+                            .text = printable(self) + " belongs to no cluster.",
+                            .fix = "If the chain has a cluster, run on one of its members: " +
+                                   command_for("member add", self) +
+                                   " RAFT_ADDRESS; for a new cluster: conductorctl bootstrap"});
+    std::erase_if(problems, [&](const Problem& problem) { return problem.critical || problem.member != self; });
 }
 
 }  // namespace
 
 std::vector<Post> ProblemFeed::look(Instant now, std::int64_t unix_ms, const Cluster& cluster,
-                                    const std::vector<Problem>& problems) {
+                                    std::vector<Problem> problems) {
     for (const auto& member : cluster.members) {
         if (const auto* theirs = state_of(member); theirs != nullptr && member.id != self_) learn(now, *theirs);
         if (is_drained(member))
@@ -54,70 +51,103 @@ std::vector<Post> ProblemFeed::look(Instant now, std::int64_t unix_ms, const Clu
             drained_.erase(member.id);
     }
     std::erase_if(drained_, [&](const auto& entry) { return cluster.find(entry.first) == nullptr; });
-    note_sightings(now, cluster, problems);
-    age_sightings(now);
+    if (is_outside(cluster, self_)) keep_own_warnings(self_, problems);
+    const auto untold = note_sightings(now, cluster, problems);
 
     std::vector<Post> posts;
     const auto wait = wait_for_turn(cluster);
-    add_beginnings(now, wait, problems, posts);
     add_ends(now, wait, posts);
+    add_beginnings(now, wait, untold, posts);
     for (auto& post : posts) {
         post.problem.told_ms = unix_ms;
-        for (const auto& [key, member] : post.members)
-            if (state_.ended.contains(key))
-                post.problem.told_ms = std::max(post.problem.told_ms, state_.ended[key]);
+        for (const auto& part : post.parts)
+            post.problem.told_ms = std::max(post.problem.told_ms, last_step_of(part.key));
     }
     return posts;
 }
 
 // ---- what has been delivered
 
-bool ProblemFeed::is_open(const std::string& key) const {
-    return std::ranges::count(state_.open, key, &ToldProblem::key) != 0;
+const ToldProblem* ProblemFeed::told_of(const std::string& key) const {
+    const auto found = std::ranges::find(state_.open, key, &ToldProblem::key);
+    return found == state_.open.end() ? nullptr : &*found;
+}
+
+// The members' clocks differ, so each step of a key gets a later time than this one.
+std::int64_t ProblemFeed::last_step_of(const std::string& key) const {
+    const auto* told = told_of(key);
+    const auto ended = state_.ended.contains(key) ? state_.ended.at(key) : 0;
+    return std::min(std::max(ended, told != nullptr ? told->told_ms : 0), INT64_MAX - 1);
 }
 
 bool ProblemFeed::is_outdated(const Post& post) const {
-    return std::ranges::all_of(post.members, [&](const auto& entry) {
-        const auto end = state_.ended.find(entry.first);
-        const bool has_ended_since = end != state_.ended.end() && end->second > post.problem.told_ms;
-        return has_ended_since || is_open(entry.first) == post.began;
+    return std::ranges::all_of(post.parts, [&](const ToldProblem& part) {
+        const auto* told = told_of(part.key);
+        if (told != nullptr && told->filtered) return false;
+        if (last_step_of(part.key) > post.problem.told_ms) return true;
+        return post.began ? told != nullptr && says_the_same(*told, part) : told == nullptr;
     });
 }
 
-void ProblemFeed::settled(Instant now, std::int64_t unix_ms, const Post& post, bool delivered) {
-    const bool lost = !delivered && !is_outdated(post);
-    for (const auto& [key, member] : post.members) {
-        sightings_[key].next_post = lost ? now + pause_after_loss : now;
-        if (!delivered) continue;
-        // The members' clocks differ, so each step of a key gets a later time than the one before.
-        auto at = unix_ms;
-        if (const auto end = state_.ended.find(key); end != state_.ended.end())
-            at = std::max(at, std::min(end->second, INT64_MAX - 1) + 1);
-        for (const auto& told : state_.open)
-            if (told.key == key) at = std::max(at, told.told_ms);
-        auto told = post.problem;
-        std::tie(told.key, told.member, told.told_ms) = std::tuple{key, member, at};
-        shorten(told.text);
-        shorten(told.fix);
-        post.began ? open(now, told) : close(key, at);
+void ProblemFeed::settled(Instant now, std::int64_t unix_ms, const Post& post, Delivery delivery) {
+    const bool missed = delivery != Delivery::done && !is_outdated(post);
+    for (auto part : post.parts) {
+        auto& seen = sightings_[part.key];
+        --seen.under_way;
+        if (missed) seen.next_post = now + most_turns * turn;
+        if (missed && delivery == Delivery::failed) seen.next_warning = now + pause_after_lost_warning;
+        if (missed && delivery == Delivery::filtered) note_filtered(now, post.began, part);
+        if (delivery != Delivery::done) continue;
+        part.told_ms = std::max(unix_ms, last_step_of(part.key) + 1);
+        post.began ? open(now, part) : close(part.key, std::max(post.problem.told_ms, last_step_of(part.key)));
     }
 }
 
+// Another member may select the post, so it stays due. It is recorded all the same, because all members may
+// select only beginnings or only ends, and the next step must then be posted.
+void ProblemFeed::note_filtered(Instant now, bool began, ToldProblem told) {
+    const auto* known = told_of(told.key);
+    if (!began && now - sightings_.at(told.key).last >= 2 * longest_calm)
+        return close(told.key, last_step_of(told.key));
+    if (began ? known != nullptr : known == nullptr || known->filtered) return;
+    told.filtered = true;
+    told.told_ms = last_step_of(told.key) + 1;  // so that any delivery is newer
+    open(now, told);
+}
+
 void ProblemFeed::open(Instant now, const ToldProblem& told) {
-    if (const auto end = state_.ended.find(told.key); end != state_.ended.end() && end->second >= told.told_ms)
+    if (state_.ended.contains(told.key) && state_.ended.at(told.key) >= told.told_ms) return;
+    auto& seen = sightings_[told.key];
+    const auto* known = told_of(told.key);
+    if (known == nullptr || told.seen) seen.last = now;
+    const auto order = [](const ToldProblem& one) { return std::pair{one.told_ms, !one.filtered}; };
+    if (known != nullptr && order(told) <= order(*known)) {
+        if (told.seen && says_the_same(told, *known)) seen.last_as_told = now;
         return;
-    const auto own = std::ranges::find(state_.open, told.key, &ToldProblem::key);
-    if (own == state_.open.end() || told.seen) sightings_[told.key].last = now;
-    if (own == state_.open.end())
-        state_.open.push_back(told);
-    else if (own->told_ms < told.told_ms)
-        *own = told;
+    }
+    if (!told.filtered) {
+        const auto returns = [&](const std::string& cause) {
+            return seen.told_causes.contains(cause) && std::ranges::count(known->causes, cause) == 0;
+        };
+        if (known != nullptr && known->critical == told.critical && std::ranges::any_of(told.causes, returns))
+            seen.calm = std::min(4 * seen.calm, longest_calm);
+        if (seen.told_causes.size() < most_causes)
+            seen.told_causes.insert(told.causes.begin(), told.causes.end());
+        seen.untold = 0;
+        seen.last_as_told = now;
+    }
+    std::erase_if(state_.open, [&](const ToldProblem& one) { return one.key == told.key; });
+    state_.open.push_back(shortened(told));
 }
 
 void ProblemFeed::close(const std::string& key, std::int64_t unix_ms) {
     auto& end = state_.ended[key];
     end = std::max(end, unix_ms);
-    std::erase_if(state_.open, [&](const ToldProblem& told) { return told.key == key && told.told_ms <= end; });
+    if (const auto* told = told_of(key); told != nullptr && told->told_ms <= end) {
+        auto& calm = sightings_[key].calm;
+        if (!told->critical) calm = std::min(4 * calm, longest_calm);
+        std::erase_if(state_.open, [&](const ToldProblem& one) { return one.key == key; });
+    }
     if (state_.ended.size() > most_ends)
         state_.ended.erase(
             std::ranges::min_element(state_.ended, {}, [](const auto& entry) { return entry.second; }));
@@ -147,10 +177,26 @@ Duration ProblemFeed::wait_for_turn(const Cluster& cluster) const {
     };
     const auto before = std::ranges::count_if(cluster.members, [&](const Member& member) {
         const auto* theirs = state_of(member);
-        return theirs != nullptr && std::tuple{fails(&member), theirs->since_ms, member.id} <
-                                        std::tuple{fails(cluster.find(self_)), state_.since_ms, self_};
+        return theirs != nullptr && member.listed &&
+               std::tuple{fails(&member), theirs->since_ms, member.id} <
+                   std::tuple{fails(cluster.find(self_)), state_.since_ms, self_};
     });
     return std::min(before, most_turns) * turn;
+}
+
+// Without a leader, or without the member's report, the diagnosis cannot show that a problem is gone.
+bool ProblemFeed::can_judge(const Cluster& cluster, const ToldProblem& told) const {
+    const auto* member = cluster.find(told.member);
+    if (is_outside(cluster, self_))
+        return !told.critical && told.member == self_ && member != nullptr && member->report;
+    return cluster.leader() != nullptr && (told.critical || member == nullptr || member->report);
+}
+
+bool ProblemFeed::may_post(Instant now, const std::string& key, bool critical) const {
+    const auto& seen = sightings_.at(key);
+    const auto* told = told_of(key);
+    const bool urgent = critical || (told != nullptr && told->critical);
+    return seen.under_way == 0 && now >= seen.next_post && (urgent || now >= seen.next_warning);
 }
 
 // ---- what is due
@@ -161,74 +207,115 @@ bool ProblemFeed::is_in_maintenance(Instant now, const Problem& problem) const {
     return !problem.critical && drained != drained_.end() && now - drained->second < usual_maintenance;
 }
 
-void ProblemFeed::note_sightings(Instant now, const Cluster& cluster, const std::vector<Problem>& problems) {
-    std::set<std::string> keys;
+std::vector<Problem> ProblemFeed::note_sightings(Instant now, const Cluster& cluster,
+                                                 const std::vector<Problem>& problems) {
+    std::vector<Problem> untold;
+    std::set<std::string> keys, unchanged;
     for (const auto& problem : problems) {
-        const auto key = key_of(problem);
-        const bool silent = problem.effect_of || is_in_maintenance(now, problem);
-        if ((silent && !is_open(key)) || !keys.insert(key).second) continue;
-        auto& seen = sightings_[key];
+        const auto state = as_told(problem);
+        const auto* told = told_of(state.key);
+        const bool quiet = is_in_maintenance(now, problem);
+        if (told == nullptr ? quiet || problem.effect_of : quiet && told->critical) continue;
+        if (!keys.insert(state.key).second) continue;
+        auto& seen = sightings_[state.key];
         seen.last = now;
-        seen.count = std::min(seen.count + 1, sightings_to_begin);
-        if (seen.count == sightings_to_begin && !seen.due) seen.due = now;
+        if (told != nullptr && (quiet || says_the_same(*told, state))) {
+            unchanged.insert(state.key);
+            if (quiet || !told->filtered) continue;
+        }
+        if (now - std::exchange(seen.last_untold, now) >= first_calm + interval) seen.untold = 0;
+        if (seen.untold < sightings_to_tell && ++seen.untold == sightings_to_tell) seen.due = now;
+        untold.push_back(problem);
     }
     for (auto& told : state_.open) {
+        // Version 0.5 has other keys for plugins and links, and an upgrade must not end those problems.
+        const auto is_renamed = [&](const Problem& problem) {
+            return told.likeness.empty() && !problem.particulars.subject.empty() &&
+                   name_of(problem.code) == told.code;
+        };
+        told.seen = unchanged.contains(told.key) || std::ranges::any_of(problems, is_renamed);
         auto& seen = sightings_[told.key];
-        // After a restart this member has not seen the problem yet.
-        if (seen.count == 0 || !can_be_judged(cluster, told)) seen.last = now;
-        seen.count = sightings_to_begin;
-        seen.due.reset();
-        told.seen = keys.contains(told.key);
-    }
-}
-
-void ProblemFeed::age_sightings(Instant now) {
-    for (auto& [key, seen] : sightings_) {
-        if (seen.count == 0 || now - seen.last < seen.calm || is_open(key)) continue;
-        seen.due.reset();
-        if (std::exchange(seen.count, 0) == sightings_to_begin)
-            seen.calm = std::min(4 * seen.calm, longest_calm);
+        if (told.seen) seen.last_as_told = now;
+        const bool has_restarted = seen.last == Instant{};
+        if (told.seen || has_restarted || !can_judge(cluster, told)) seen.last = now;
     }
     std::erase_if(sightings_, [&](const auto& entry) {
-        return now - entry.second.last >= relapse_memory && !is_open(entry.first);
+        const auto& [key, seen] = entry;
+        return now - seen.last >= relapse_memory && seen.under_way == 0 && told_of(key) == nullptr;
     });
+    return untold;
 }
 
-void ProblemFeed::add_beginnings(Instant now, Duration wait, const std::vector<Problem>& problems,
+// What is worse or new is told at once. Any other change waits as an end does, and until no member sees the
+// old state. Otherwise a flapping cause, or two members with different views, would post without end.
+bool ProblemFeed::is_damped(Instant now, Duration wait, const ToldProblem& state) const {
+    const auto* told = told_of(state.key);
+    if (told == nullptr || told->filtered) return false;
+    const auto& seen = sightings_.at(state.key);
+    if (told->critical != state.critical) return told->critical && now - seen.last_as_told < first_calm + wait;
+    const bool grows = std::ranges::includes(state.causes, told->causes);
+    const bool is_new =
+        seen.told_causes.size() < most_causes && !std::ranges::includes(seen.told_causes, state.causes);
+    return !grows && !is_new && now - seen.last_as_told < seen.calm + wait;
+}
+
+void ProblemFeed::add_beginnings(Instant now, Duration wait, const std::vector<Problem>& untold,
                                  std::vector<Post>& posts) {
-    const auto is_untold = [&](const Problem* problem) {
-        const auto key = key_of(*problem);
-        return !problem->effect_of && !is_in_maintenance(now, *problem) && !is_open(key) &&
-               now >= sightings_.at(key).next_post;
+    const auto must_wait = [&](const Problem* problem) {
+        const auto state = as_told(*problem);
+        return !may_post(now, state.key, state.critical) || is_damped(now, wait, state);
     };
-    for (const auto& problem : problems) {
-        if (!is_untold(&problem)) continue;
-        if (const auto due = sightings_.at(key_of(problem)).due; !due || now < *due + wait) continue;
-        auto alike = alike_of(problem, problems);
-        std::erase_if(alike, std::not_fn(is_untold));
-        const auto one = merged(alike);
-        auto& post = posts.emplace_back(Post{
-            true, {key_of(one), std::string{name_of(one.code)}, one.member, one.text, one.fix, one.critical}});
-        for (const auto* each : alike) post.members.emplace(key_of(*each), each->member);
-        for (const auto& [key, member] : post.members) sightings_.at(key).next_post = Instant::max();
+    for (const auto& problem : untold) {
+        const auto& seen = sightings_.at(as_told(problem).key);
+        if (seen.untold < sightings_to_tell || now < seen.due + wait || must_wait(&problem)) continue;
+        auto alike = alike_of(problem, untold);
+        std::erase_if(alike, must_wait);
+        Post post{true, as_told(merged(alike))};
+        for (const auto* each : alike) {
+            auto& part = post.parts.emplace_back(as_told(*each));
+            part.fix = post.problem.fix;
+            const auto* told = told_of(part.key);
+            if (told == nullptr) continue;
+            if (told->critical && !part.critical) {
+                send({false, *told, {*told}}, posts);  // a pager waits for that end
+            } else if (!told->filtered) {
+                // Programs pair a beginning with its end by these two.
+                std::tie(part.code, part.member) = std::tie(told->code, told->member);
+                post.replaces = true;
+            }
+        }
+        std::tie(post.problem.code, post.problem.member) =
+            std::tie(post.parts.front().code, post.parts.front().member);
+        send(std::move(post), posts);
     }
 }
 
-// The problems of one post have one text, and end together.
 void ProblemFeed::add_ends(Instant now, Duration wait, std::vector<Post>& posts) {
-    const auto is_over = [&](const auto& entry) {
-        const auto& seen = sightings_.at(entry.first);
-        return now - seen.last >= seen.calm + wait && now >= seen.next_post;
-    };
     for (const auto& told : state_.open) {
-        Post post{false, told};
-        for (const auto& other : state_.open)
-            if (other.text == told.text && other.code == told.code)
-                post.members.emplace(other.key, other.member);
-        if (!std::ranges::all_of(post.members, is_over)) continue;
-        for (const auto& [key, member] : post.members) sightings_.at(key).next_post = Instant::max();
-        posts.push_back(std::move(post));
+        const auto& seen = sightings_.at(told.key);
+        if (now - seen.last < (told.critical ? first_calm : seen.calm) + wait ||
+            !may_post(now, told.key, false))
+            continue;
+        // Members that have recovered together share one post.
+        Post post;
+        std::vector<std::string> others;
+        for (const auto& other : state_.open) {
+            const auto& theirs = sightings_.at(other.key);
+            const bool joins = !told.likeness.empty() && other.likeness == told.likeness && theirs.last < now &&
+                               theirs.calm <= seen.calm && may_post(now, other.key, false);
+            if (&other != &told && !joins) continue;
+            if (!post.parts.empty()) others.push_back(other.member);
+            post.parts.push_back(other);
+        }
+        post.problem = post.parts.front();
+        post.problem.text = shared_with(post.problem.text, others);
+        send(std::move(post), posts);
     }
+}
+
+void ProblemFeed::send(Post post, std::vector<Post>& posts) {
+    for (const auto& part : post.parts) ++sightings_.at(part.key).under_way;
+    posts.push_back(std::move(post));
 }
 
 }  // namespace conductor::cluster_view

@@ -1,6 +1,7 @@
-// Turns repeated diagnoses into the beginnings and ends of problems, for one observer
-// (docs/design/plugin-contract.md#observers). Each member that has an observer of this name runs a feed. The
-// feeds share what has been delivered, and each posts what is still untold when its turn comes. Pure.
+// Turns repeated diagnoses into posts for one observer (docs/design/plugin-contract.md#observers), by one rule:
+// once a state has lasted 15 s, a reader of the posts knows what `status` knows. Each member that has an
+// observer of this name runs a feed. The feeds share what has been delivered, and each posts the difference to
+// its own diagnosis when its turn comes. Pure.
 #pragma once
 
 #include "core/lib/base/clock.hpp"
@@ -10,8 +11,15 @@ namespace conductor::cluster_view {
 
 struct Post {
     bool began{false};
-    ToldProblem problem{};                         ///< `told_ms` is the time of this post
-    std::map<std::string, std::string> members{};  ///< by the key of each problem that it stands for
+    ToldProblem problem{};             ///< `told_ms` is the time of this post
+    std::vector<ToldProblem> parts{};  ///< the problems that it stands for, one for each member
+    bool replaces{false};              ///< an earlier beginning, because the problem has changed
+};
+
+enum class Delivery : std::uint8_t {
+    done,
+    filtered,  ///< the observer does not select such events
+    failed,
 };
 
 class ProblemFeed {
@@ -21,37 +29,54 @@ public:
     /// `state` has the observer's name, and what an earlier process has left.
     ProblemFeed(std::string self, ObserverState state) : self_{std::move(self)}, state_{std::move(state)} {}
 
-    /// Call it every `interval`. `problems` are those of diagnose(). Each post must be settled().
+    /// Call it every `interval`. `problems` are those of diagnose(). Each post must be settled(), in this
+    /// order.
     [[nodiscard]] std::vector<Post> look(Instant now, std::int64_t unix_ms, const Cluster& cluster,
-                                         const std::vector<Problem>& problems);
-    /// Another member has delivered the same meanwhile.
+                                         std::vector<Problem> problems);
+    /// Another member has delivered the same or something newer meanwhile.
     [[nodiscard]] bool is_outdated(const Post& post) const;
-    void settled(Instant now, std::int64_t unix_ms, const Post& post, bool delivered);
+    void settled(Instant now, std::int64_t unix_ms, const Post& post, Delivery delivery);
     /// For this member's report, and to be saved.
     [[nodiscard]] const ObserverState& state() const { return state_; }
 
 private:
+    static constexpr Duration first_calm = std::chrono::seconds{5};
+
     /// Outlasts its problem, so that a relapse is recognised.
     struct Sightings {
         Instant last{};
-        int count{0};                            ///< 0: the problem has ended
-        Duration calm{std::chrono::seconds{5}};  ///< the problem ends if it is absent for so long
-        std::optional<Instant> due{};            ///< since when its beginning should be told
-        Instant next_post{};                     ///< the maximum while a post is on its way
+        Instant last_as_told{};
+        Instant last_untold{};
+        int untold{0};                        ///< sightings of a state that the reader does not know
+        Instant due{};                        ///< when these became enough
+        Duration calm{first_calm};            ///< a warning is over, or has shrunk, after so long
+        std::set<std::string> told_causes{};  ///< of all its posts
+        int under_way{0};                     ///< posts
+        Instant next_post{};
+        Instant next_warning{};
     };
 
-    [[nodiscard]] const ObserverState* state_of(const Member& member) const;
-    [[nodiscard]] Duration wait_for_turn(const Cluster& cluster) const;
-    [[nodiscard]] bool is_open(const std::string& key) const;
+    [[nodiscard]] const ToldProblem* told_of(const std::string& key) const;
+    [[nodiscard]] std::int64_t last_step_of(const std::string& key) const;
     void learn(Instant now, const ObserverState& other);
     void open(Instant now, const ToldProblem& told);
     void close(const std::string& key, std::int64_t unix_ms);
+    void note_filtered(Instant now, bool began, ToldProblem told);
+
+    [[nodiscard]] const ObserverState* state_of(const Member& member) const;
+    [[nodiscard]] Duration wait_for_turn(const Cluster& cluster) const;
+    [[nodiscard]] bool can_judge(const Cluster& cluster, const ToldProblem& told) const;
+    [[nodiscard]] bool may_post(Instant now, const std::string& key, bool critical) const;
+
     [[nodiscard]] bool is_in_maintenance(Instant now, const Problem& problem) const;
-    void note_sightings(Instant now, const Cluster& cluster, const std::vector<Problem>& problems);
-    void age_sightings(Instant now);
-    void add_beginnings(Instant now, Duration wait, const std::vector<Problem>& problems,
+    /// Returns the problems whose state the reader does not know.
+    std::vector<Problem> note_sightings(Instant now, const Cluster& cluster,
+                                        const std::vector<Problem>& problems);
+    [[nodiscard]] bool is_damped(Instant now, Duration wait, const ToldProblem& state) const;
+    void add_beginnings(Instant now, Duration wait, const std::vector<Problem>& untold,
                         std::vector<Post>& posts);
     void add_ends(Instant now, Duration wait, std::vector<Post>& posts);
+    void send(Post post, std::vector<Post>& posts);
 
     std::string self_;
     ObserverState state_;

@@ -8,7 +8,7 @@ planted_library(sim_hosts_planted LINK conductor_ctl conductor_daemon)
 
 set(world actors.cpp chain.cpp conductor.cpp conductor_rpc.cpp driver.cpp liveness_judge.cpp node.cpp peer_calls.cpp raft_loop.cpp
   world.cpp ../cluster/block.cpp)
-set(stories advice_proof.cpp background_stories.cpp founder_stories.cpp main.cpp override_stories.cpp progress_stories.cpp reorganisation_stories.cpp scene.cpp slow_stories.cpp stories.cpp
+set(stories advice_proof.cpp background_stories.cpp chat.cpp founder_stories.cpp main.cpp override_stories.cpp progress_stories.cpp reorganisation_stories.cpp scene.cpp slow_stories.cpp stories.cpp
   succession_stories.cpp)
 set(twins twin_differences.cpp twin_script.cpp twin_run.cpp twins.cpp)
 set(with_asio operator.cpp settings.cpp)
@@ -28,7 +28,8 @@ target_link_options(sim_hosts PRIVATE LINKER:--allow-multiple-definition)
 # The stage `hosts` of .ci/full runs all cases of the advice, and many more seeds.
 add_test(NAME sim_hosts COMMAND sim_hosts --seeds 400)
 add_test(NAME sim_hosts_twins COMMAND sim_hosts --twins --seeds 300)
-set_tests_properties(sim_hosts_twins PROPERTIES TIMEOUT 900 LABELS sim)
+add_test(NAME sim_hosts_chat COMMAND sim_hosts --chat --seeds 100)
+set_tests_properties(sim_hosts_twins sim_hosts_chat PROPERTIES TIMEOUT 900 LABELS sim)
 # Ports that fail host by host, a heavy block after a handover, and successors whose engines fail or are slow.
 foreach(seed IN ITEMS 425 603 795 2592 3441 4813 6009)
   add_test(NAME sim_hosts_twins_${seed} COMMAND sim_hosts --twins --seed ${seed})

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <array>
 
+#include "chat.hpp"
 #include "core/lib/base/text.hpp"
-#include "core/tools/cluster_view/problem_feed.hpp"
 #include "reorganisation_stories.hpp"
 #include "scene.hpp"
 
@@ -204,31 +204,8 @@ void check_cause(const Blow& blow, const Host& struck, const Sight& sight) {
                 "cause: " + describe(other) + " stands beside " + describe(first));
 }
 
-/// A chat that one member's observer posts to.
-class Chat {
-public:
-    explicit Chat(Host& at) : at_{at}, feed_{at.id, {"chat"}} {}
-
-    void watch(Duration time) {
-        auto& world = at_.world;
-        for (const auto end = world.schedule.now() + time; world.schedule.now() < end;) {
-            world.actors.sleep(cluster_view::ProblemFeed::interval);
-            const auto sight = status(at_);
-            if (!sight) continue;
-            for (const auto& post :
-                 feed_.look(world.schedule.now(), world.unix_ms(), sight->cluster, sight->problems))
-                feed_.settled(world.schedule.now(), world.unix_ms(), post, true);
-        }
-    }
-    [[nodiscard]] const std::vector<cluster_view::ToldProblem>& open() const { return feed_.state().open; }
-
-private:
-    Host& at_;
-    cluster_view::ProblemFeed feed_;
-};
-
 // The operator undoes the fault, and does what `status` still asks for.
-void repair(const Hosts& hosts, Chat& chat) {
+void repair(const Hosts& hosts) {
     for (auto* host : hosts) {
         if (std::exchange(host->node.distrusted, nullptr) != nullptr) host->node.restart();
         if (!host->awake()) host->kill();
@@ -236,11 +213,29 @@ void repair(const Hosts& hosts, Chat& chat) {
     }
     mend(hosts);
     for (auto* host : hosts) command(*hosts.front(), {"member", "promote", host->id});
-    chat.watch(20s);
+    hosts.front()->world.actors.sleep(20s);
+}
+
+void require_no_problem(const Hosts& hosts) {
     for (auto* host : hosts)
         if (const auto problems = status(*host).value_or(Sight{}).problems; !problems.empty())
             throw Violation{"repair: " + host->id + " still says " + describe(problems.front())};
-    require(chat.open().empty(), "repair: the chat has not been told the end of a problem");
+}
+
+// Any sequence of these leaves one chain.
+constexpr auto everyday_ailments = std::to_array<std::string_view>(
+    {"conductor killed", "host off", "conductor hangs", "cut off", "node down", "node stalled",
+     "node unhealthy", "no gossip", "long branch", "paused", "drained", "demoted", "all paused",
+     "all nodes stalled", "L1 reorganised"});
+
+void repair_one(Host& host) {
+    host.say("is repaired");
+    host.frozen_until = {};
+    host.start();
+    if (host.world.one_in(2)) host.node.restart();
+    if (host.world.one_in(2)) host.world.heal();
+    host.world.actors.sleep(2s);
+    try_command(host, host.world.one_in(2) ? Words{"undrain", host.id} : Words{"sequencer", "start", host.id});
 }
 
 /// Whether a reset from `stored` to the block with that hash loses a block that L1 has not dropped.
@@ -355,9 +350,8 @@ std::string prove_advice(World& world, std::size_t number) {
         ailment->strike(*hosts[host]);
         world.actors.sleep(world.one_in(2) ? 100ms : 4s);
     }
-    Chat chat{*hosts.back()};
     // Longer than `healthcheck.unsafe-interval`: the cluster has done what it can.
-    single ? chat.watch(20s) : world.actors.sleep(20s);
+    world.actors.sleep(20s);
     if (single) check_cause(struck.front(), *hosts[struck.front().host], status(*hosts.back()).value());
 
     Host* at = nullptr;
@@ -372,8 +366,37 @@ std::string prove_advice(World& world, std::size_t number) {
     if (at == nullptr) return "no conductor responds";
 
     const auto ending = follow_advice(*at, single && struck.front().ailment->needs_reset);
-    if (single) repair(hosts, chat);
+    if (!single) return ending;
+    repair(hosts);
+    require_no_problem(hosts);
     return ending;
+}
+
+std::string prove_chat(World& world) {
+    const auto hosts = found_cluster(world, NodeKind::op_node);
+    Hosts filtering;
+    for (auto count = world.below(3); count > 0; --count) filtering.push_back(&any_of(hosts));
+    Chat chat{hosts, filtering};
+    chat.watch_during([&] {
+        world.actors.sleep(4s);
+        try_command(*hosts.front(), {"transfer"});
+        world.actors.sleep(16s);
+        require(chat.posts() == 0, "chat: a sound cluster has posted a problem");
+        for (int step = 0; step < 6; ++step) {
+            auto& host = any_of(hosts);
+            const auto& ailment = *std::ranges::find(
+                ailments, everyday_ailments.at(world.below(everyday_ailments.size())), &Ailment::name);
+            if (!world.one_in(3)) {
+                host.say(std::string{ailment.name});
+                ailment.strike(host);
+            } else {
+                repair_one(host);
+            }
+            world.actors.sleep(world.one_in(3) ? world.random.between(100ms, 12s) : 24s);
+        }
+        repair(hosts);
+    });
+    return "the reader has kept up";
 }
 
 }  // namespace conductor::sim::hosts

@@ -19,4 +19,7 @@ namespace conductor::sim::hosts {
 /// Returns how the case has ended, for the summary. Throws a Violation.
 std::string prove_advice(World& world, std::size_t number);
 
+/// Plays a random sequence of faults, commands and repairs before the judge of chat.hpp. Throws a Violation.
+std::string prove_chat(World& world);
+
 }  // namespace conductor::sim::hosts

@@ -190,3 +190,14 @@ plant(late_standbys_turn_the_log_back conductor/control/ancestry.cpp
   [[    if (way_back && left < nodes)]] [[    if (!PLANTED && way_back && left < nodes)]])
 plant(abandoned_block_is_acknowledged conductor/control/ancestry.cpp
   [[        return chain.gave_up(]] [[        return !PLANTED && chain.gave_up(]])
+
+# These once kept the chat silent.
+plant(chat_ignores_severity tools/cluster_view/told_problem.cpp
+  [[const ToldProblem& other) {]] [[const ToldProblem& other) { if (PLANTED && one.critical != other.critical) return true;]])
+plant(chat_ignores_causes tools/cluster_view/told_problem.cpp
+  [[one.causes == other.causes]] [[(PLANTED || one.causes == other.causes)]])
+plant(chat_trusts_a_filter tools/cluster_view/problem_feed.cpp
+  [[    const bool missed =]] [[    if (PLANTED && delivery == Delivery::filtered) delivery = Delivery::done;
+    const bool missed =]])
+plant(chat_takes_a_dead_node_for_an_effect tools/cluster_view/causes.cpp
+  [[effect = kind_of(problem.code).effect;]] [[effect = PLANTED && problem.code == Code::unhealthy ? Effect::lag : kind_of(problem.code).effect;]])

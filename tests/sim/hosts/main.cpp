@@ -25,6 +25,7 @@ constexpr const char* usage =
     "       sim_hosts --advice --case NAME [--seeds N]\n"
     "       sim_hosts --twins [--seeds N] [--first S] [--every K] [--shrink]\n"
     "       sim_hosts --twins --seed S [--skip N,...] [--trace]\n"
+    "       sim_hosts --chat [--seeds N] [--first S] [--seed S --trace]\n"
     "       sim_hosts --planted [--seeds N]\n";
 
 struct Options {
@@ -36,7 +37,7 @@ struct Options {
     std::optional<std::size_t> advice_case;  ///< otherwise the seed is the number of the case
     std::string fault;
     std::set<unsigned> skipped;
-    bool trace{false}, shrink{false}, twice{false}, advice{false}, planted{false}, twins{false};
+    bool trace{false}, shrink{false}, twice{false}, advice{false}, planted{false}, twins{false}, chat{false};
 };
 
 struct Run {
@@ -57,7 +58,7 @@ const Story& story_for(const Options& options, std::uint64_t seed) {
 }
 
 Setup setup_for(const Options& options, std::uint64_t seed) {
-    if (options.setup || options.advice) return options.setup.value_or(Setup::packaged);
+    if (options.setup || options.advice || options.chat) return options.setup.value_or(Setup::packaged);
     const auto count = static_cast<std::uint64_t>(story_for(options, seed).last_setup) + 1;
     return static_cast<Setup>(consensus::Random{~seed}.next() % count);
 }
@@ -84,7 +85,9 @@ Run run_seed(const Options& options, std::uint64_t seed) {
     Twists twists{world, options.skipped};
     Run run;
     try {
-        if (options.advice) {
+        if (options.chat) {
+            run.ending = prove_chat(world);
+        } else if (options.advice) {
             run.ending = prove_advice(world, options.advice_case.value_or(seed));
         } else {
             story_for(options, seed).tell(world, twists);
@@ -133,6 +136,7 @@ void shrink(Options options, std::uint64_t seed, const Run& whole) {
 
 std::string subject_of(const Options& options, std::uint64_t seed) {
     if (options.twins) return "twins";
+    if (options.chat) return "chat";
     return (options.advice ? advice_case_name(options.advice_case.value_or(seed))
                            : std::string{story_for(options, seed).name}) +
            ", " + setup_name(setup_for(options, seed));
@@ -171,6 +175,7 @@ int hunt(const Options& given) {
         auto options = given;
         if (options.story.empty()) options.story = story_of_fault(planted_names[i]);
         options.twins = options.story == "twins";
+        options.chat = options.story == "chat";
         std::string found;
         const bool placed = std::ranges::count(planted_misplaced, planted_names[i]) == 0;
         for (auto seed = options.first;
@@ -228,7 +233,8 @@ int run_program(const std::vector<std::string>& words) {
     Options options;
     const std::map<std::string, bool*> flags{{"--trace", &options.trace}, {"--shrink", &options.shrink},
                                              {"--twice", &options.twice}, {"--advice", &options.advice},
-                                             {"--twins", &options.twins}, {"--planted", &options.planted}};
+                                             {"--twins", &options.twins}, {"--planted", &options.planted},
+                                             {"--chat", &options.chat}};
     for (std::size_t i = 0; i < words.size(); ++i) {
         if (const auto flag = flags.find(words[i]); flag != flags.end()) {
             *flag->second = true;

@@ -232,12 +232,13 @@ Outcome command(Host& at, const Words& words, std::optional<std::uint64_t> chang
     return outcome;
 }
 
-std::optional<Sight> status(Host& at) {
+std::optional<Sight> status(Host& at, Words options) {
     std::ostringstream output;
     Terminal terminal{at, {}};
     ctl::Context context{output, output};
     context.surroundings = &terminal;
-    (void)read_command_line({"status"}, context);
+    options.insert(options.begin(), "status");
+    (void)read_command_line(options, context);
     ctl::Session session{context};
     const auto& members = session.refresh().members;
     if (std::ranges::none_of(members, [](const auto& member) { return member.report.has_value(); })) return {};

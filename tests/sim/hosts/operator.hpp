@@ -28,7 +28,7 @@ struct Sight {
     std::vector<cluster_view::Problem> problems;
 };
 /// Empty if no conductor responds.
-[[nodiscard]] std::optional<Sight> status(Host& at);
+[[nodiscard]] std::optional<Sight> status(Host& at, Words options = {});
 
 /// The writes of `conductorctl recover`. The command itself opens real files, so it cannot run here.
 void recover(Host& survivor);

@@ -62,6 +62,10 @@ namespace conductor::sim::hosts {
         {"silent_port_is_a_dead_node", "twins"},
         {"stall_refuses_a_commit", "twins"},
         {"pace_keeps_a_killed_node", "twins"},
+        {"chat_ignores_severity", "chat"},
+        {"chat_ignores_causes", "chat"},
+        {"chat_trusts_a_filter", "chat"},
+        {"chat_takes_a_dead_node_for_an_effect", "chat"},
         {"priority_is_ignored", "preferred_member"},
         {"stall_causes_an_election", "conductors_stall"}};
     return stories.at(fault);

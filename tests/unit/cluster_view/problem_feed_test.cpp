@@ -23,8 +23,16 @@ struct Feeds {
                 const auto unix_ms = now.time_since_epoch() / std::chrono::milliseconds{1} + skew_ms[id];
                 for (const auto& post : feed.look(now, unix_ms, cluster(), by_cause(cluster(), problems))) {
                     if (hanging.contains(id)) continue;
-                    feed.settled(now, unix_ms, post, !refused.contains(id));
-                    if (!refused.contains(id)) posts += id + (post.began ? "+" : "-") + post.problem.code + " ";
+                    if (filters[id].find(post.began ? '+' : '-') != std::string::npos) {
+                        feed.settled(now, unix_ms, post, Delivery::filtered);
+                    } else if (refused.contains(id) || feed.is_outdated(post)) {
+                        feed.settled(now, unix_ms, post, Delivery::failed);
+                    } else {
+                        feed.settled(now, unix_ms, post, Delivery::done);
+                        posts += id + (post.began ? "+" : "-") + (post.problem.critical ? "!" : "") +
+                                 post.problem.code + " ";
+                        last = post;
+                    }
                 }
             }
         }
@@ -33,7 +41,7 @@ struct Feeds {
     [[nodiscard]] Cluster cluster() const {
         Cluster out;
         for (const auto& [id, feed] : feeds) {
-            auto& member = out.members.emplace_back(Member{.id = id, .listed = true, .voter = true});
+            auto& member = out.members.emplace_back(Member{.id = id, .listed = id != outside, .voter = true});
             if (!silent.contains(id))
                 member.report = read_report(to_json({.id = id,
                                                      .leader = id == "c",
@@ -49,11 +57,17 @@ struct Feeds {
     std::set<std::string> silent;
     std::set<std::string> hanging, refused;  ///< their posts
     std::map<std::string, std::int64_t> skew_ms;
-    std::string drained;
+    std::map<std::string, std::string> filters;  ///< `+` drops beginnings, and `-` ends
+    std::string drained, outside;
+    Post last;
     Instant now{std::chrono::hours{1}};
 };
 
 const Problem sick_b{.code = Code::unhealthy, .member = "b"};
+
+Problem sick_of(std::set<std::string> causes) {
+    return {.code = Code::unhealthy, .member = "b", .particulars = {.causes = std::move(causes)}};
+}
 
 }  // namespace
 
@@ -99,7 +113,7 @@ TEST_CASE("a problem that flaps for an hour gives few posts", "[cluster_view][fe
 
 TEST_CASE("a stopped chain is one problem, whoever leads", "[cluster_view][feed]") {
     Feeds all;
-    CHECK(all.run(9, {{true, Code::no_sequencer, "a"}}) == "a+no_sequencer ");
+    CHECK(all.run(9, {{true, Code::no_sequencer, "a"}}) == "a+!no_sequencer ");
     CHECK(all.run(9, {{true, Code::chain_stalled, "b"}}).empty());
 }
 
@@ -137,8 +151,11 @@ TEST_CASE("members that fall ill together give one post, and a later one its own
     CHECK(all.run(1, {sick_a}).empty());
     CHECK(all.run(9, {sick_a, sick_b}) == "a+unhealthy ");
     CHECK(all.run(9, {sick_a, sick_b, sick_c}) == "a+unhealthy ");
-    CHECK(all.run(9, {sick_b, sick_c}).empty());
-    CHECK(all.run(9, {}) == "a-unhealthy a-unhealthy ");
+    CHECK(all.run(7, {sick_b, sick_c}) == "a-unhealthy ");
+    CHECK(all.last.problem.member == "a");
+    CHECK(all.last.parts.size() == 1);
+    CHECK(all.run(7, {}) == "a-unhealthy ");
+    CHECK(all.last.parts.size() == 2);
 }
 
 TEST_CASE("a drained member may be down for ten minutes", "[cluster_view][feed]") {
@@ -149,4 +166,90 @@ TEST_CASE("a drained member may be down for ten minutes", "[cluster_view][feed]"
     const Problem gone{.code = Code::unreachable, .member = "b"};
     CHECK(all.run(280, {gone}).empty());
     CHECK(all.run(20, {gone}) == "a+unreachable ");
+}
+
+TEST_CASE("a warning that turns critical and back is told within 15 s, however often", "[cluster_view][feed]") {
+    Feeds all;
+    const std::string poster = GENERATE("a", "c");
+    if (poster == "c") all.filters = {{"a", "+-"}, {"b", "+-"}};
+    CHECK(all.run(7, {{false, Code::all_paused}}) == poster + "+all_paused ");
+    const auto relief = poster + "-!all_paused " + poster + "+all_paused ";
+    for (int round = 0; round < 4; ++round) {
+        CHECK(all.run(7, {{true, Code::all_paused}}) == poster + "+!all_paused ");
+        CHECK(all.run(7, {{false, Code::all_paused}}) == relief);
+    }
+    CHECK(all.run(7, {}) == poster + "-all_paused ");
+}
+
+TEST_CASE("a second cause is told, and so is its end", "[cluster_view][feed]") {
+    Feeds all;
+    CHECK(all.run(7, {sick_of({"peers"})}) == "a+unhealthy ");
+    CHECK(all.run(7, {sick_of({"peers", "disk"})}) == "a+unhealthy ");
+    CHECK(all.last.replaces);
+    CHECK(all.run(7, {sick_of({"disk"})}) == "a+unhealthy ");
+    CHECK(all.run(7, {}) == "a-unhealthy ");
+}
+
+TEST_CASE("causes that alternate for an hour give few posts", "[cluster_view][feed]") {
+    Feeds all;
+    const auto other = GENERATE(sick_of({"disk"}), sick_of({"disk", "peers"}));
+    std::string posts;
+    for (int i = 0; i < 180; ++i) {
+        posts += all.run(5, {sick_of({"peers"})});
+        posts += all.run(5, {other});
+    }
+    CHECK(std::ranges::count(posts, '+') <= 4);
+    CHECK(all.run(7, {sick_of({"builder"})}) == "a+unhealthy ");
+}
+
+TEST_CASE("neither maintenance nor a lost warning delays a critical problem", "[cluster_view][feed]") {
+    Feeds all;
+    SECTION("maintenance") {
+        all.drained = "b";
+    }
+    SECTION("a lost warning") {
+        all.refused = {"a", "b", "c"};
+    }
+    CHECK(all.run(9, {{false, Code::node_stuck, "b"}}).empty());
+    all.refused = {};
+    CHECK(all.run(7, {{true, Code::node_stuck, "b"}}) == "a+!node_stuck ");
+    CHECK(all.run(7, {{false, Code::node_stuck, "b"}}).starts_with("a-!node_stuck "));
+}
+
+TEST_CASE("members that all select only beginnings, or only ends, post each of them", "[cluster_view][feed]") {
+    Feeds all;
+    const std::string dropped = GENERATE("+", "-");
+    all.filters = {{"a", dropped}, {"b", dropped}, {"c", dropped}};
+    for (const int pause : {20, 20, 600}) {
+        CHECK(std::ranges::count(all.run(20, {sick_b}), '+') == (dropped == "-" ? 1 : 0));
+        CHECK(std::ranges::count(all.run(pause, {}), '-') == (dropped == "+" ? 1 : 0));
+    }
+    CHECK(all.feeds.at("a").state().open.empty());
+}
+
+TEST_CASE("a problem is told once a filter lets it pass", "[cluster_view][feed]") {
+    Feeds all;
+    all.filters = {{"a", "+-"}, {"b", "+-"}, {"c", "+-"}};
+    CHECK(all.run(99, {sick_b}).empty());
+    all.filters.erase("b");
+    CHECK(all.run(7, {sick_b}) == "b+unhealthy ");
+}
+
+TEST_CASE("a conductor outside the cluster speaks only of itself", "[cluster_view][feed]") {
+    Feeds all;
+    CHECK(all.run(7, {sick_b}) == "a+unhealthy ");
+    all.outside = "a";
+    all.hanging = {"b", "c"};
+    CHECK(all.run(20, {{true, Code::no_cluster}, {false, Code::unreachable, "c"}}) == "a+not_a_member ");
+    CHECK(all.last.problem.member == "a");
+}
+
+TEST_CASE("an upgrade from version 0.5 does not end the problem of a plugin", "[cluster_view][feed]") {
+    Feeds all;
+    const auto saved = read_observers(
+        R"([{"name":"chat","open":[{"key":"advice_failing/mine/","code":"advice_failing","member":"b"}]}])");
+    all.feeds.at("a") = {"a", saved.at(0)};
+    CHECK(all.run(20, {{.code = Code::advice_failing, .member = "b", .particulars = {"mine"}}}) ==
+          "a+advice_failing ");
+    CHECK(all.run(7, {}) == "a-advice_failing a-advice_failing ");
 }

@@ -24,7 +24,7 @@ public:
     static constexpr conductor_observer table{sizeof(conductor_observer), 0, &detail::observe<T>};
 
     /// Returns before the deadline. To get the event again, throw a Failure with UNREACHABLE, REMOTE_ERROR or
-    /// TIMED_OUT. [worker]
+    /// TIMED_OUT. To pass over a problem that another member may post, throw one with ALREADY. [worker]
     virtual void observe(const conductor_call& call, const conductor_event& event) = 0;
 };
 

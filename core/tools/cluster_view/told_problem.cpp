@@ -1,0 +1,51 @@
+#include "core/tools/cluster_view/told_problem.hpp"
+
+#include <algorithm>
+#include <boost/crc.hpp>
+
+#include "core/lib/base/text.hpp"
+
+namespace conductor::cluster_view {
+namespace {
+
+std::string short_digest(std::string_view text) {
+    boost::crc_32_type sum;
+    sum.process_bytes(text.data(), text.size());
+    return std::to_string(sum.checksum());
+}
+
+std::string key_of(const Problem& problem) {
+    const auto same = kind_of(problem.code).same;
+    if (same == Same::halt) return "stopped";
+    return text::concat(name_of(same == Same::health ? Code::unhealthy : problem.code), "/",
+                        problem.particulars.subject, "/", problem.member);
+}
+
+}  // namespace
+
+ToldProblem as_told(const Problem& problem) {
+    ToldProblem out{key_of(problem), std::string{name_of(problem.code)},
+                    problem.member,  problem.text,
+                    problem.fix,     problem.critical};
+    for (const auto& cause : problem.particulars.causes) out.causes.push_back(short_digest(cause));
+    if (problem.stopped) out.causes.push_back(short_digest(out.code));  // that and why the chain stands
+    std::ranges::sort(out.causes);
+    out.likeness = short_digest(problem.likeness.empty() ? out.key : problem.likeness);
+    return out;
+}
+
+bool says_the_same(const ToldProblem& one, const ToldProblem& other) {
+    return one.critical == other.critical && one.causes == other.causes;
+}
+
+ToldProblem shortened(ToldProblem told) {
+    for (auto* words : {&told.text, &told.fix}) {
+        std::size_t end = 1000;
+        if (words->size() <= end) continue;
+        while (end > 0 && ((*words)[end] & 0xc0) == 0x80) --end;  // not inside a character
+        words->replace(end, std::string::npos, "…");
+    }
+    return told;
+}
+
+}  // namespace conductor::cluster_view

@@ -1,0 +1,151 @@
+#include "chat.hpp"
+
+#include <algorithm>
+
+#include "core/lib/base/text.hpp"
+
+namespace conductor::sim::hosts {
+
+using namespace std::chrono_literals;
+using cluster_view::Delivery;
+using cluster_view::ProblemFeed;
+
+namespace {
+
+std::string topic_of(std::string_view code, const std::string& member) {
+    if (code == "no_leader" || code == "no_sequencer" || code == "chain_stalled") return "the halt";
+    return text::concat(code == "node_silent" ? "unhealthy" : code, " ", member);
+}
+
+}  // namespace
+
+void Chat::watch_during(const std::function<void()>& story) {
+    bool over = false;
+    std::vector<std::function<void()>> works{[&] {
+        try {
+            story();
+        } catch (...) {
+            over = true;
+            throw;
+        }
+        over = true;
+    }};
+    for (auto* host : hosts_) works.emplace_back([&, host] { watch(*host, over); });
+    hosts_.front()->world.actors.together(works);
+}
+
+// A host that is cut off from all others does not reach the chat either.
+bool Chat::is_connected(const Host& host) const {
+    return std::ranges::any_of(
+        hosts_, [&](const Host* other) { return other != &host && host.world.reaches(host, other); });
+}
+
+// As the daemon's Announcer and ObserverQueue.
+void Chat::watch(Host& host, const bool& over) {
+    auto& world = host.world;
+    const bool filters = std::ranges::count(filtering_, &host) > 0;
+    std::weak_ptr<Conductor> process;
+    std::optional<ProblemFeed> feed;
+    std::vector<cluster_view::Post> queue;
+    std::map<std::string, Instant> gaps;
+    for (auto next = world.schedule.now() + world.random.between(1ms, 2s); !over;) {
+        world.actors.sleep(std::max<Duration>(next - world.schedule.now(), 100ms));
+        next = world.schedule.now() + ProblemFeed::interval;
+        auto sight = host.conductor && host.awake() ? status(host, {"--timeout", "1s"}) : std::nullopt;
+        auto earlier = std::exchange(gaps, {});
+        if (!sight || !host.conductor || !host.awake()) continue;
+        if (std::exchange(process, host.conductor).lock() != host.conductor) {
+            auto& saved = states_[host.id];
+            feed.emplace(host.id,
+                         cluster_view::ObserverState{"chat", world.unix_ms(), saved.open, saved.ended});
+            queue.clear();
+            earlier.clear();
+        }
+        for (auto& member : sight->cluster.members) {
+            if (!member.report) continue;
+            if (states_.contains(member.id)) member.report->observers = {states_.at(member.id)};
+            is_drained(member) ? void(drained_.insert(member.id)) : void(drained_.erase(member.id));
+        }
+        const auto now = world.schedule.now();
+        for (auto& post : feed->look(now, world.unix_ms(), sight->cluster, sight->problems))
+            queue.push_back(std::move(post));
+        if (filters || is_connected(host))
+            for (const auto& post : std::exchange(queue, {})) {
+                const auto delivery = feed->is_outdated(post) ? Delivery::failed
+                                      : filters               ? Delivery::filtered
+                                                              : Delivery::done;
+                if (delivery == Delivery::done) read(host, post);
+                feed->settled(now, world.unix_ms(), post, delivery);
+            }
+        states_[host.id] = feed->state();
+
+        const auto* own = sight->cluster.find(host.id);
+        if (filters || !is_connected(host) || own == nullptr || !own->listed) continue;
+        auto present = untold(*sight);
+        present.merge(outdated(*sight));
+        for (const auto& gap : present) {
+            const auto since = gaps[gap] = earlier.contains(gap) ? earlier.at(gap) : now;
+            // The state may have begun just after the look before, and the next post comes a look later.
+            require(now - since + 2 * ProblemFeed::interval <= 15s,
+                    text::concat("chat: by the status of ", host.id, ", the reader ", gap));
+        }
+    }
+}
+
+void Chat::read(const Host& sender, const cluster_view::Post& post) {
+    sender.say(
+        text::concat("posts ", post.began ? "" : "the end of ", post.problem.code, ": ", post.problem.text));
+    ++posts_;
+    for (const auto& part : post.parts) {
+        const auto topic = topic_of(post.problem.code, part.member);
+        if (post.began) {
+            believed_[topic] = post.problem;
+            believed_[topic].member = part.member;
+            ++beginnings_[topic];
+        } else {
+            believed_.erase(topic);
+            ended_.insert(topic);
+        }
+    }
+}
+
+Chat::Gaps Chat::untold(const Sight& sight) const {
+    Gaps gaps;
+    for (const auto& problem : sight.problems) {
+        const auto topic = topic_of(name_of(problem.code), problem.member);
+        const auto host = std::ranges::find(hosts_, problem.member, &Host::id);
+        // Whatever the diagnosis believes, these faults are no effect of another one.
+        const bool of_node = topic.starts_with("unhealthy") && (!(*host)->node.up() || (*host)->node.unhealthy);
+        if ((problem.effect_of && !of_node) || (!problem.critical && drained_.contains(problem.member)))
+            continue;
+        const auto known = believed_.find(topic);
+        if (known == believed_.end() || known->second.critical != problem.critical)
+            gaps.insert(text::concat("lacks the ", problem.critical ? "critical problem " : "warning ", topic));
+        else if (problem.stopped && !known->second.text.starts_with("The chain has stopped") &&
+                 beginnings_.at(topic) == 1)
+            gaps.insert("does not know that the chain has stopped by " + topic);
+        else if (of_node && known->second.fix.starts_with("Restart") != problem.fix.starts_with("Restart") &&
+                 beginnings_.at(topic) == 1)
+            gaps.insert("has the fix for another cause of " + topic);
+    }
+    return gaps;
+}
+
+Chat::Gaps Chat::outdated(const Sight& sight) const {
+    Gaps gaps;
+    if (sight.cluster.leader() == nullptr) return gaps;
+    for (const auto& entry : believed_) {
+        const auto& [topic, told] = entry;
+        const auto* member = sight.cluster.find(told.member);
+        const bool relapsed = ended_.contains(topic) || beginnings_.at(topic) > 2;
+        if (!told.critical && (relapsed || (member != nullptr && !member->report))) continue;
+        const auto lasts = [&](const cluster_view::Problem& problem) {
+            return topic_of(name_of(problem.code), problem.member) == entry.first &&
+                   (problem.critical || !entry.second.critical);
+        };
+        if (std::ranges::none_of(sight.problems, lasts)) gaps.insert("still believes in " + topic);
+    }
+    return gaps;
+}
+
+}  // namespace conductor::sim::hosts
