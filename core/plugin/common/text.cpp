@@ -4,6 +4,7 @@
 #include <functional>
 #include <vector>
 
+#include "core/lib/base/control_characters.hpp"
 #include "core/lib/base/go_text.hpp"
 #include "core/plugin/common/secrets.hpp"
 
@@ -14,11 +15,6 @@ constexpr std::string_view replacement = "\xef\xbf\xbd";
 
 bool is_continuation_byte(std::string_view text, std::size_t at) {
     return at < text.size() && (static_cast<unsigned char>(text[at]) & 0xc0U) == 0x80U;
-}
-
-// C0, DEL and C1. Terminals interpret C1 codes too.
-bool is_control(std::uint32_t code) {
-    return code < 0x20 || (code >= 0x7f && code < 0xa0);
 }
 
 }  // namespace
@@ -62,7 +58,7 @@ std::string sanitize_text(std::string_view text, std::span<const std::string> se
         const auto rune = first_rune(text.substr(at));
         if (!rune.valid) {
             out += replacement;
-        } else if (is_control(rune.value)) {
+        } else if (controls_display(rune.value)) {
             out += ' ';
         } else {
             out += text.substr(at, rune.size);

@@ -5,6 +5,8 @@
 #include <cctype>
 #include <ctime>
 
+#include "core/lib/base/control_characters.hpp"
+#include "core/lib/base/go_text.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/tools/cluster_view/progress.hpp"
 
@@ -226,11 +228,10 @@ std::string shell_word(const std::string& word) {
 
 std::string printable(std::string_view text) {
     std::string out;
-    for (const char c : text) {
-        const auto byte = static_cast<unsigned char>(c);
-        const bool c1_control = byte >= 0x80 && byte < 0xa0 && out.ends_with('\xc2');  // U+0080 to U+009F
-        if (c1_control) out.pop_back();
-        out += c1_control || byte < 0x20 || byte == 0x7f ? ' ' : c;
+    while (!text.empty()) {
+        const auto rune = first_rune(text);
+        out += rune.valid && controls_display(rune.value) ? " " : text.substr(0, rune.size);
+        text.remove_prefix(rune.size);
     }
     return out;
 }

@@ -62,7 +62,7 @@ setTimeout(refresh, 2000);
 // The only way by which a text gets into the page. `tag` and `style` are constants of this program.
 std::string element(std::string_view tag, std::string_view text, std::string_view style = {}) {
     auto out = "<" + std::string{tag} + (style.empty() ? "" : " class=\"" + std::string{style} + "\"") + ">";
-    for (const char c : text) {
+    for (const char c : printable(text)) {
         const bool special = std::string_view{"<>&\"'"}.find(c) != std::string_view::npos;
         out += special ? "&#" + std::to_string(static_cast<int>(c)) + ";" : std::string{c};
     }

@@ -1,6 +1,7 @@
 """A reader of the chat knows what `status` knows. The simulator checks the 15 s, because a busy machine could not keep them."""
 import unittest
 
+from rig.harness import fetch
 from rig.hosts import eventually
 from rig.plugin_hosts import CHAT, PluginHostsTest
 from rig.servers import Server
@@ -60,6 +61,16 @@ class Reader(PluginHostsTest):
         self.assertIn("member add seq-4", posts[0]["fix"])
         hosts[1].ctl(f"member add seq-4 {hosts[4].raft}")
         eventually(lambda: not self.known("not_a_member", "seq-4"))
+
+    def test_no_mark_of_direction_reaches_a_reader(self):
+        host, chat = self.alone(), Server(self)
+        self.reload(host, '[[health]]\nname = "odd"\nplugin = "io.conductord.exec"\nrole = "advice"\n'
+                    'options = { command = ["/bin/sh", "-c", "echo left\\u202eright; exit 2"] }\n' + CHAT.replace("https://chat.example.org", chat.url))
+        host.call("conductor_pause", {"reason": "left\u2067right"})
+        post = eventually(lambda: [post["text"] for post in chat.accepted() if post.get("code") == "advice_failing"])[0]
+        for shown in (post, fetch(host.url, "/status"), *(host.ctl(command, None).stdout for command in ("status", "health", "log"))):
+            self.assertNotRegex(shown, "[\u202e\u2067]")
+        self.assertIn("left right", post)
 
 
 if __name__ == "__main__":
