@@ -309,6 +309,7 @@ std::string to_json(const Report& report) {
         .add("unknownLayout", report.unknown_layout)
         .add("wrongHash", report.wrong_hash)
         .add("missingPlugins", missing_json(report.missing_plugins))
+        .add("wrongChain", report.wrong_chain)
         .text();
 }
 
@@ -392,6 +393,7 @@ std::optional<Report> read_report(std::string_view text) {
     report.keeps_unknown_keys = in["keepsUnknownKeys"].boolean();
     report.unknown_layout = string_at(in, "unknownLayout");
     report.wrong_hash = string_at(in, "wrongHash");
+    report.wrong_chain = string_at(in, "wrongChain");
     report.tls_mode = string_at(in, "tlsMode");
     report.certificate_left_ms = in["certificateLeftMs"].i64();
     report.certificate_hosts = strings_at(in, "certificateHosts");

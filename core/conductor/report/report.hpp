@@ -173,6 +173,7 @@ struct Report {
     std::optional<Block> head{};         ///< newest block of its node
     std::optional<Block> stored_head{};  ///< the replicated head, as far as it has applied the log
     std::string node_obstacle{};         ///< why its node needs an operator, as `CAUSE; REMEDY`
+    std::string wrong_chain{};  ///< the fact by which its node is on another chain than the configured one
     Branch branch{Branch::unknown};
     bool offers_rival{false};  ///< its node keeps committing a rival of a stored block
     /// Its node has left the replicated head, because the chain's protocol has dropped that block. `branch` is

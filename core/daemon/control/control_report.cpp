@@ -79,6 +79,7 @@ void ControlRuntime::report(std::function<void(cluster_view::Report)> done) {
         member_.report([this, done](cluster_view::Report state) {
             state.settings = cluster_wide_options(settings_);
             add_plugins(state.settings, deps_.plugins);
+            state.wrong_chain = chain_.wrong_chain();
             state.unreachable_peers = links_.unreachable();
             state.loopback_peers = peers_.book().on_loopback(raft_.membership().servers);
             done(std::move(state));

@@ -1,7 +1,6 @@
 #include "core/daemon/node/chain_check.hpp"
 
 #include <ranges>
-#include <set>
 #include <utility>
 #include <vector>
 
@@ -16,9 +15,7 @@ namespace asio = boost::asio;
 
 namespace {
 
-// The check ends after 5 minutes. The health checks report a node that stays unreachable.
-constexpr int attempts = 20;
-constexpr auto retry_interval = std::chrono::seconds{15};
+constexpr auto chain_interval = std::chrono::seconds{15};
 
 }  // namespace
 
@@ -44,28 +41,40 @@ void ChainCheck::begin() {
     if (!facts_.empty() || settings_.network.unknown) tasks_.spawn(node_.executor(), run());
 }
 
+// Only a new answer is logged. The health checks report a node that stays unreachable.
 asio::awaitable<void> ChainCheck::run() {
-    std::set<std::string> pending;
-    pending.insert("node");
-    if (!facts_.empty()) pending.insert("execution");
-    for (int i = 0; i < attempts; ++i) {
+    for (;;) {
         const auto report = co_await node_.chain(settings_.node.timeout);
-        Responses responses;
+        Responses changed;
         const auto take = [&](const std::string& name, const opstack::ChainPart& part) {
-            if (part.unreachable || pending.erase(name) == 0) return;
-            if (!part.error.empty()) return log_rejection(name, part.error);
-            responses[name] = part.facts;
+            if (part.unreachable) return;
+            const auto [known, first] = latest_.try_emplace(name);
+            if (first && !part.error.empty()) log_rejection(name, part.error);
+            if (part.error.empty() && (first || known->second != part.facts))
+                changed[name] = known->second = part.facts;
         };
         take("node", report.node);
-        if (report.execution) {
-            take("execution", *report.execution);
-        } else if (!report.node.unreachable) {
-            pending.erase("execution");
-        }
-        compare(responses);
-        if (pending.empty()) break;
-        co_await pause_for(retry_interval);
+        if (report.execution && !facts_.empty()) take("execution", *report.execution);
+        compare(changed);
+        if (report.not_offered || (facts_.empty() && !latest_.empty())) break;
+        co_await pause_for(chain_interval);
     }
+}
+
+const std::string& ChainCheck::source() const {
+    const auto& network = settings_.network;
+    return network.profile.empty() || network.unknown ? network.rollup_config_path : network.profile;
+}
+
+// Fork times and the block time change with upgrades, so they do not tell another chain.
+std::string ChainCheck::wrong_chain() const {
+    for (const auto* fact : {"chain_id", "l1_chain_id", "genesis_l2_hash"})
+        for (const auto& [part, reported] : latest_ | std::views::reverse)
+            for (const auto& found : opstack::mismatches(facts_, reported))
+                if (found.fact == fact)
+                    return text::concat(source(), " has the ", fact, " ", found.configured, ", and the ",
+                                        part == "node" ? "node " : "engine ", found.node);
+    return {};
 }
 
 void ChainCheck::log_rejection(const std::string& part, const std::string& error) const {
@@ -82,16 +91,13 @@ void ChainCheck::log_rejection(const std::string& part, const std::string& error
 // all.
 void ChainCheck::compare(const Responses& responses) const {
     if (facts_.empty()) return;
-    const auto& network = settings_.network;
-    const auto& source =
-        network.profile.empty() || network.unknown ? network.rollup_config_path : network.profile;
     std::map<std::string, opstack::Mismatch> differences;
     std::vector<std::string> parts;
     for (const auto& [part, reported] : responses) {
         const auto found = opstack::mismatches(facts_, reported);
         for (const auto& mismatch : found) differences.emplace(mismatch.fact, mismatch);
         if (found.empty())
-            logging::info("node matches the configured network", {{"network", source}, {"part", part}});
+            logging::info("node matches the configured network", {{"network", source()}, {"part", part}});
         else
             parts.push_back(part);
     }
@@ -99,7 +105,7 @@ void ChainCheck::compare(const Responses& responses) const {
     const auto& shown =
         differences.contains("chain_id") ? differences.at("chain_id") : differences.begin()->second;
     logging::warn("node does not match the configured network",
-                  {{"network", source},
+                  {{"network", source()},
                    {"fact", shown.fact},
                    {"configured", shown.configured},
                    {"node", shown.node},

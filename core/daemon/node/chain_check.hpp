@@ -1,5 +1,5 @@
 // Compares the chain id and rollup config of the nodes with the configured network. A difference is logged as a
-// warning and never stops the daemon. Core thread.
+// warning and never stops the daemon. `status` shows it if it means another chain. Core thread.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
@@ -21,13 +21,19 @@ public:
     /// `facts` comes from facts_for().
     ChainCheck(opstack::NodeCalls& node, const config::Settings& settings, opstack::ChainFacts facts);
 
-    /// Asks the driver until each part of the node has responded, at most 20 times. Does nothing if no network
+    /// Asks the driver again and again, because a node may restart with other settings. Does nothing if no
+    /// network
     /// is configured.
     void begin();
     /// Must complete before this object is destroyed.
     boost::asio::awaitable<void> stop() { return tasks_.stop(); }
 
+    /// Such as `op-sepolia has the chain_id 11155420, and the node 901`; empty if the chain is right or
+    /// unknown.
+    [[nodiscard]] std::string wrong_chain() const;
+
 private:
+    [[nodiscard]] const std::string& source() const;
     using Responses = std::map<std::string, opstack::ChainFacts>;  ///< by part: `node` or `execution`
     boost::asio::awaitable<void> run();
     void log_rejection(const std::string& part, const std::string& error) const;
@@ -36,6 +42,7 @@ private:
     opstack::NodeCalls& node_;
     const config::Settings& settings_;
     opstack::ChainFacts facts_;
+    Responses latest_;
     TaskGroup tasks_;
 };
 

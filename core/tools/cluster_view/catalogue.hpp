@@ -52,6 +52,7 @@ enum class Code : std::uint8_t {
     node_stuck,
     paused,
     overridden,
+    wrong_chain,
     unhealthy,
     node_silent,
     stalled,  ///< `unhealthy`, but only by the age of the head
@@ -163,6 +164,7 @@ inline constexpr auto catalogue = std::to_array<ProblemKind>({
     {Code::node_stuck, "node_stuck", Severities::both, Same::member, Effect::obstacle, Explains::own_lag},
     {Code::paused, "paused", Severities::warning, Same::member, Effect::obstacle, Explains::own_lag},
     {Code::overridden, "overridden", Severities::warning, Same::member, Effect::obstacle, Explains::own_lag},
+    {Code::wrong_chain, "wrong_chain", Severities::warning, Same::member, Effect::none, Explains::own_lag},
     {Code::unhealthy, "unhealthy", Severities::warning, Same::health, Effect::gates, Explains::own_lag},
     {Code::node_silent, "node_silent", Severities::warning, Same::health, Effect::none, Explains::own_lag},
     {Code::stalled, "unhealthy", Severities::warning, Same::health, Effect::lag, Explains::own_lag},

@@ -189,6 +189,19 @@ void check_node(Diagnosis& d, const Member& member, const Report& report) {
                    " and of its execution client: " + command_for("health", id)});
 }
 
+void check_network_of(Diagnosis& d, const Member& member) {
+    const auto& difference = member.report->wrong_chain;
+    if (difference.empty()) return;
+    d.add(Severity::warning, Code::wrong_chain, &member,
+          "The node of " + member.id + " is on another chain than the configured one: " + difference + ".",
+          {Action::configure,
+           {member.id},
+           {},
+           "On " + member.id +
+               ", correct network or rollup.config, or point node.rpc and execution.rpc at this chain's node."},
+          {.causes = {difference}});
+}
+
 void check_pause(Diagnosis& d, const Member& member, const Report& report) {
     if (!report.paused || report.overridden) return;
     const auto reason = report.pause.value_or(Pause{}).reason;
@@ -284,6 +297,7 @@ void check_members(Diagnosis& d) {
             continue;
         }
         check_membership(d, member, *member.report);
+        check_network_of(d, member);
         if (!member.listed) continue;
         check_node(d, member, *member.report);
         check_pause(d, member, *member.report);

@@ -139,6 +139,7 @@ std::multimap<std::string, void (*)(Trio&)> faults_by_problem() {
         {"overridden", [](Trio& t) { t['b'].overridden = true; }},
         {"unhealthy", [](Trio& t) { t.fails('b', "peers"); }},
         {"unhealthy", [](Trio& t) { t['b'].health = "stalled"; }},
+        {"wrong_chain", [](Trio& t) { t['b'].wrong_chain = "chain_id"; }},
         {"node_silent", [](Trio& t) { t['b'].sequencing.reset(); }},
         {"behind", [](Trio& t) { t['b'].head = Block{50, "0x05"}; }},
         {"gossip_missing", [](Trio& t) { t['b'].gossip_missing_ms = 9000; }},

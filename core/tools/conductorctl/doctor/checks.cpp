@@ -112,6 +112,7 @@ private:
 
     void check_cluster() {
         for (const auto& problem : folded(cluster_view::diagnose(cluster_))) {
+            if (problem.code == cluster_view::Code::wrong_chain) continue;  // check_network() has the details
             begin("cluster", problem.member);
             add(problem.critical ? Grade::error : Grade::warning, problem.text,
                 problem.needs_doctor
