@@ -43,6 +43,7 @@ enum class Milestone : std::uint8_t {
     start_given_up,  ///< a transfer follows
     outranked,       ///< a transfer without a fault follows
     transfer_begun,
+    target_chosen,  ///< `cause` says why
     leadership_lost,
     sequencer_stopped,
     sequencer_started,
@@ -59,7 +60,8 @@ struct Line {
     std::vector<LogField> fields{};
     Milestone milestone{Milestone::none};
     std::string
-        cause{};  ///< why leadership or blocks are given up, or the caller that has changed the override
+        cause{};        ///< why leadership or blocks are given up, or the caller that has changed the override
+    ServerId target{};  ///< of `target_chosen`; empty if Raft chooses
 };
 
 enum class Counter : std::uint8_t {

@@ -81,8 +81,18 @@ std::vector<ServerId> targets_in_order(const ServerId& self, const HandOverReque
     return targets;
 }
 
+std::string reason_for_first(const HandOverRequest& request, const Ranked& ranked, const ServerId& first) {
+    if (request.successors.empty() || std::ranges::count(request.successors.front(), first) == 0)
+        return "the transfer strategy puts it first";
+    if (request.successors.front().size() == 1) return request.merit;
+    return place_in(ranked, first) < ranked.targets.size()
+               ? "the transfer strategy puts it first among equally fit members"
+               : "its id comes next among equally fit members";
+}
+
 void HandOverRun::order_targets(const Ranked& ranked) {
     targets_ = targets_in_order(self_, request_, ranked);
+    if (!targets_.empty()) choice_ = reason_for_first(request_, ranked, targets_.front());
     if (!ranked.round_robin) return;
     const auto& addresses = ranked.round_robin->addresses;
     round_robin_ = RoundRobin{{}, ranked.round_robin->voters};
@@ -93,14 +103,18 @@ void HandOverRun::order_targets(const Ranked& ranked) {
 
 void HandOverRun::try_next(HandOverStep& step) {
     if (target_index_ < targets_.size()) {
-        step.lines.push_back(attempt_line());
+        auto& line = step.lines.emplace_back(attempt_line());
+        line.milestone = Milestone::target_chosen;
+        line.cause = choice_;
+        line.target = targets_[target_index_];
         step.raft = TransferLeadership{targets_[target_index_]};
         return;
     }
     const auto* all_failed =
         round_robin_ ? "round-robin transfer failed for all voters, falling back to default leader transfer"
                      : "all strategy targets failed, falling back to default leader transfer";
-    if (!targets_.empty()) step.lines.push_back({Level::warn, all_failed, "", {}});
+    if (!targets_.empty())
+        step.lines.push_back({Level::warn, all_failed, "", {}, Milestone::target_chosen, choice_});
     fallback_ = true;
     step.raft = TransferLeadership{};
 }
@@ -122,6 +136,7 @@ Line HandOverRun::attempt_line() const {
 void HandOverRun::target_failed(HandOverStep& step, const std::string& why) {
     const auto& target = targets_[target_index_];
     step.failed.push_back(target);
+    choice_ = "the transfer to " + target.text() + " has failed";
     Line line{Level::warn,
               "failed to transfer leadership to target, trying next",
               "",

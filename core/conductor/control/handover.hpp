@@ -27,12 +27,17 @@ struct HandOverRequest {
     bool after_commit{false};
     bool strategy_binds{false};  ///< a successor that it leaves out comes after all that it names
     std::vector<ServerId>
-        had_turns{};  ///< these have led in vain, so it does not help that the strategy names them
+        had_turns{};      ///< these have led in vain, so it does not help that the strategy names them
+    std::string merit{};  ///< see merit_of_best()
 };
 
 /// The members to try, the first one first.
 [[nodiscard]] std::vector<ServerId> targets_in_order(const ServerId& self, const HandOverRequest& request,
                                                      const Ranked& ranked);
+
+/// Why `first` is the first of targets_in_order(). For the history.
+[[nodiscard]] std::string reason_for_first(const HandOverRequest& request, const Ranked& ranked,
+                                           const ServerId& first);
 
 /// The policy's next steps for this attempt. Every member may be empty.
 struct HandOverStep {
@@ -86,6 +91,7 @@ private:
     bool fallback_{false};
     std::size_t target_index_{0};
     std::optional<RoundRobin> round_robin_;
+    std::string choice_;  ///< why the next target is tried
     std::string stop_error_;
     std::string transfer_error_;
 };

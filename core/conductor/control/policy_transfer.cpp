@@ -287,6 +287,7 @@ void Policy::explain_hand_over() {
 void Policy::begin_hand_over(Plan plan, HandOverRequest request, Duration stop_wait) {
     plan_ = plan;
     request.failed = failed_targets();
+    request.merit = merit_of_best(s_.peers, request.successors);
     request.strategy_binds = settings_.strategy_binds;
     run_.emplace(settings_.self, std::move(request), stop_wait);
     carry_out(run_->begin(now_));

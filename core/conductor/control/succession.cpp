@@ -133,6 +133,38 @@ bool outranks(const LeaderFacts& facts, const Candidate& member) {
     return rank.continuation == Continuation::ready && rank > facts.own;
 }
 
+// The criteria have the order of Candidate::order().
+const char* shortcoming(const Candidate& member, const Candidate& chosen) {
+    switch (member.bar) {
+        case Bar::witness:
+            return "is a witness";
+        case Bar::nonvoter:
+            return "is no voter";
+        case Bar::overridden:
+            return "is overridden";
+        case Bar::paused:
+            return "is paused";
+        case Bar::unready:
+            return "is not ready";
+        case Bar::out_of_reach:
+            return "does not answer";
+        case Bar::none:
+            break;
+    }
+    const auto& rank = member.rank;
+    if (member.order() >= chosen.order())
+        return member.row->status.gave_up_in > chosen.row->status.gave_up_in
+                   ? "has had its turn"
+                   : "has not shown that it can take over now";
+    if (rank.continuation == Continuation::unknown) return "does not report the state of its node";
+    if (rank.continuation != chosen.rank.continuation)
+        return rank.continuation == Continuation::behind ? "is behind" : "cannot continue the chain";
+    if (rank.passes != chosen.rank.passes) return "fails a health check";
+    if (rank.trusted != chosen.rank.trusted) return "has had its turn";
+    if (rank.complete != chosen.rank.complete) return "is degraded";
+    return member.rested != chosen.rested ? "has lately failed as leader" : "has a lower priority";
+}
+
 }  // namespace
 
 void mark_contacts(peer_status::View& peers, const std::vector<Contact>& contacts) {
@@ -147,6 +179,15 @@ Successors best_members(const peer_status::View& peers, Continuation least) {
     return grouped(peers, [&](const Candidate& member) {
         return member.rank.continuation >= least ? std::optional{member.order()} : std::nullopt;
     });
+}
+
+std::string merit_of_best(const peer_status::View& peers, const Successors& successors) {
+    if (successors.empty()) return {};
+    const auto all = candidates(peers);
+    const auto best = std::ranges::find(all, successors.front().front(), &Candidate::id);
+    if (best == all.end() || all.size() == 1) return "it is the only other member";
+    const auto& next = all[best == all.begin() ? 1 : 0];
+    return next.id().text() + " " + shortcoming(next, *best);
 }
 
 Successors followers_of_l1(const peer_status::View& peers, const Head& replicated, OwnNode own) {

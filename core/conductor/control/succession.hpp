@@ -67,6 +67,9 @@ struct LeaderFacts {
 /// offer.
 [[nodiscard]] Successors best_members(const peer_status::View& peers, peer_status::Continuation least);
 
+/// Why the best of the `successors` comes before all other members, such as `seq-3 is paused`. For the history.
+[[nodiscard]] std::string merit_of_best(const peer_status::View& peers, const Successors& successors);
+
 /// The members that, as leader, would make the log follow L1.
 [[nodiscard]] Successors followers_of_l1(const peer_status::View& peers, const Head& replicated, OwnNode own);
 

@@ -68,10 +68,22 @@ void LeadershipHistory::leader_changed(const ServerId& leader, Duration silence)
     add("new_leader", {}, leader);
 }
 
-void LeadershipHistory::operator_transfer(const ServerId& target, std::string by) {
-    auto& event = add("transfer", "requested by an operator" + (target.empty() ? "" : ", to " + target.text()));
+void LeadershipHistory::operator_transfer(const ServerId& target, std::string choice, std::string by) {
+    auto& event = add("transfer", "requested by an operator" + (choice.empty() ? ", to " + target.text() : ""));
+    event.target = target.text();
+    event.choice = std::move(choice);
     event.planned = true;
     event.by = std::move(by);
+}
+
+// The strategy answers only after the transfer has begun, and the sequencer may have stopped meanwhile.
+void LeadershipHistory::note_target(const ServerId& target, const std::string& choice) {
+    const auto transfer = std::find_if(events_.rbegin(), events_.rend(),
+                                       [](const auto& event) { return event.kind == "transfer"; });
+    if (transfer == events_.rend()) return;
+    transfer->target = target.text();
+    transfer->choice = choice;
+    unsaved_ = true;
 }
 
 void LeadershipHistory::members_changed(std::set<std::string> ids, bool leads) {
@@ -148,6 +160,8 @@ void LeadershipHistory::observe(const control::Line& line, const control::Situat
                                                  : std::exchange(start_error_, {}))
                 .planned = std::exchange(outranked_, false) || situation.stopping;
             return;
+        case target_chosen:
+            return note_target(line.target, line.cause);
         case leadership_lost:
             outranked_ = false;
             if (health.healthy) last_fault_.clear();

@@ -33,8 +33,8 @@ public:
     /// An empty `leader` means that no leader is known. The loss is dated back by `silence`, to the beginning
     /// of the outage.
     void leader_changed(const ServerId& leader, Duration silence = {});
-    /// `target` is empty if the operator has named none.
-    void operator_transfer(const ServerId& target, std::string by = {});
+    /// `choice` says why this member has chosen the `target`; it is empty if the operator has named it.
+    void operator_transfer(const ServerId& target, std::string choice, std::string by);
     void plugin_crashed(std::string what) { add("plugin_crashed", std::move(what)); }
     /// Records the milestone of a log line of the control loop, if it has one.
     void observe(const control::Line& line, const control::Situation& situation);
@@ -57,6 +57,7 @@ public:
     [[nodiscard]] const std::vector<cluster_view::Event>& events() const { return events_; }
 
 private:
+    void note_target(const ServerId& target, const std::string& choice);
     cluster_view::Event& add(std::string kind, std::string reason, const ServerId& member = {});
 
     std::function<cluster_view::Event()> stamp_;

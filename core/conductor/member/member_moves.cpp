@@ -21,13 +21,18 @@ void Member::choose_successor(const OperatorMoves::Chosen& done) {
     // There is only one try, so the successor must have answered just now.
     control::mark_contacts(view, contacts_within(settings_.peers.lease_timeout));
     const auto successors = control::best_members(view, peer_status::Continuation::behind);
-    if (successors.empty() || policy.rules.go_table) return done({});
-    const control::HandOverRequest request{.successors = successors, .strategy_binds = policy.strategy_binds};
+    if (policy.rules.go_table) return done({}, "it has compat=go");
+    if (successors.empty()) return done({}, "no member is known to be fit");
+    const control::HandOverRequest request{.successors = successors,
+                                           .strategy_binds = policy.strategy_binds,
+                                           .merit = control::merit_of_best(view, successors)};
     ports_.raft.raft_calls().make(
         {{}, control::RankTargets{control::Cause::operator_asked, {}}, policy.rank_limit},
         [this, request, done](const control::Answer& answer) {
             const auto* ranked = std::get_if<control::Ranked>(&answer);
-            done(targets_in_order(self_, request, ranked != nullptr ? *ranked : control::Ranked{}).front());
+            const auto order = ranked != nullptr ? *ranked : control::Ranked{};
+            const auto first = targets_in_order(self_, request, order).front();
+            done(first, reason_for_first(request, order, first));
         });
 }
 

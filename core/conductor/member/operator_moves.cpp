@@ -25,17 +25,18 @@ void OperatorMoves::transfer(const std::optional<ServerId>& target, const std::s
     if (const auto refusal = transfer_refusal(target); !refusal.empty()) return done(refusal);
     // An empty id would let Raft choose. An unset variable in a script must not do that.
     if (target && target->empty()) return done("cannot find replication state for \"\"");
-    const auto chosen = [this, target, by, done](const ServerId& successor) {
-        deps_.prepare_transfer([this, target, by, done, successor] {
+    const auto chosen = [this, target, by, done](const ServerId& successor, const std::string& why) {
+        deps_.prepare_transfer([this, target, by, done, successor, why] {
             if (stopped_) return done(shut_down_error);
             begin({target, deps_.raft.raft().last().index, deps_.clock.now() + transfer_limit_, done},
-                  successor, by);
+                  successor, why, by);
         });
     };
-    target ? chosen(*target) : deps_.choose(chosen);
+    target ? chosen(*target, {}) : deps_.choose(chosen);
 }
 
-void OperatorMoves::begin(const Transfer& transfer, const ServerId& target, const std::string& by) {
+void OperatorMoves::begin(const Transfer& transfer, const ServerId& target, const std::string& why,
+                          const std::string& by) {
     const auto ended = std::make_shared<bool>(false);
     deps_.raft.transfer(target, [this, transfer, ended](const RaftPort::TransferResult& result) {
         using enum consensus::RejectReason;
@@ -45,7 +46,7 @@ void OperatorMoves::begin(const Transfer& transfer, const ServerId& target, cons
         if (!began) return transfer.done(result.error);
         await_successor(transfer, result.error.empty() ? "leadership transfer failed" : result.error);
     });
-    if (!*ended) deps_.transfer_began(transfer.named.value_or(ServerId{}), by);
+    if (!*ended) deps_.transfer_began(target, why, by);
 }
 
 // Raft reports success when this member steps down, but any member may win the election. After a timeout the

@@ -8,7 +8,7 @@ namespace conductor::member {
 
 class OperatorMoves {
 public:
-    using Chosen = std::function<void(const ServerId&)>;
+    using Chosen = std::function<void(const ServerId& successor, const std::string& why)>;
     struct Dependencies {
         Clock& clock;
         RaftPort& raft;
@@ -17,7 +17,8 @@ public:
         std::function<void(std::function<void()>)> prepare_transfer;
         /// Names the best successor; an empty id lets Raft choose.
         std::function<void(Chosen)> choose;
-        std::function<void(const ServerId& target, const std::string& by)> transfer_began;
+        std::function<void(const ServerId& target, const std::string& why, const std::string& by)>
+            transfer_began;
         /// Reads the payload of the node's head, which must have this hash.
         std::function<void(BlockHash, NodeQueries::PayloadDone)> read_head;
         std::function<bool()> stranded;  ///< no node has the replicated head
@@ -43,7 +44,7 @@ private:
         Instant until;
         control::OperatorDone done;
     };
-    void begin(const Transfer& transfer, const ServerId& target, const std::string& by);
+    void begin(const Transfer& transfer, const ServerId& target, const std::string& why, const std::string& by);
     void await_successor(const Transfer& transfer, const std::string& error);
     [[nodiscard]] bool leads() const;
     [[nodiscard]] std::string reset_refusal() const;

@@ -166,6 +166,8 @@ std::string events_json(const std::vector<Event>& events) {
         if (event.planned) entry.add("planned", true);
         if (event.last_block_ms != 0) entry.add("lastBlockMs", event.last_block_ms);
         if (event.first_block_ms != 0) entry.add("firstBlockMs", event.first_block_ms);
+        if (!event.target.empty()) entry.add("target", event.target);
+        if (!event.choice.empty()) entry.add("choice", event.choice);
         out.add(entry);
     }
     return out.text();
@@ -177,7 +179,8 @@ std::vector<Event> read_events(std::string_view text) {
         events.push_back({event["unixMs"].i64().value_or(0), event["term"].u64().value_or(0),
                           string_at(event, "kind"), string_at(event, "member"), string_at(event, "reason"),
                           string_at(event, "by"), event["planned"].boolean().value_or(false),
-                          event["lastBlockMs"].i64().value_or(0), event["firstBlockMs"].i64().value_or(0)});
+                          event["lastBlockMs"].i64().value_or(0), event["firstBlockMs"].i64().value_or(0),
+                          string_at(event, "target"), string_at(event, "choice")});
     return events;
 }
 

@@ -41,6 +41,10 @@ struct Event {
     // Only of `elected`: when this member stored the last block before, and its own first one. 0: unknown.
     std::int64_t last_block_ms{0};
     std::int64_t first_block_ms{0};
+    // Only of `transfer`: the member that was tried last, and why. `choice` is empty if the caller has named
+    // it.
+    std::string target{};
+    std::string choice{};
     friend bool operator==(const Event&, const Event&) = default;
 };
 

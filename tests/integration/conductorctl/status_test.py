@@ -125,6 +125,22 @@ class Status(HostsTest):
         self.assertNotEqual(hosts[1].ctl("status", None).returncode, 0)
         self.assert_one_growing_chain()
 
+    def test_the_log_names_the_target_of_a_handover_and_why_it_was_chosen(self):
+        hosts = self.make_hosts().bootstrap()
+        hosts.await_readiness()
+        leader, paused, fit = hosts.roles()
+        self.expect_steady(elections=2)
+        paused.call("conductor_pause")
+        eventually(lambda: all(any(peer["paused"] for peer in host.call("conductor_peers")) for host in (leader, fit)))
+        leader.call("conductor_transferLeader")
+        self.await_block_from(fit)
+        fit.sim("peerCount", 0)
+        self.await_block_from(leader)
+        transfers = [event for event in self.assert_shape("log", leader.ctl("log -o json"))["events"] if event["kind"] == "transfer"]
+        self.assertEqual([(event["target"], event["choice"]) for event in transfers[-2:]],
+                         [(host.id, f"{paused.id} is paused") for host in (fit, leader)])
+        self.assert_prints(leader.ctl("log"), f"; it chose {leader.id}, because {paused.id} is paused")
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -21,7 +21,9 @@ json::Object event_json(const cluster_view::Event& event) {
         .add("kind", event.kind)
         .add("member", event.member)
         .add("reason", unless_empty(event.reason))
-        .add("by", unless_empty(event.by));
+        .add("by", unless_empty(event.by))
+        .add("target", unless_empty(event.target))
+        .add("choice", unless_empty(event.choice));
 }
 
 // Several members see an election or a lost leader, each at its own time. Which of them tells it can change.

@@ -44,7 +44,7 @@ struct MemberPart {
                 raft,
                 [this] { return view; },
                 [](const auto& then) { then(); },
-                [](const auto& chosen) { chosen({}); },
+                [](const auto& chosen) { chosen({}, {}); },
                 [](const auto&...) {},
                 [this](BlockHash hash, const auto& done) {
                     fetched.push_back(hash);
