@@ -15,6 +15,7 @@
 #include "core/opstack/bindings/node_call_facts.hpp"
 #include "core/opstack/bindings/node_endpoints.hpp"
 #include "core/opstack/bindings/proxy_log.hpp"
+#include "core/tools/cluster_view/disclosure.hpp"
 
 namespace conductor::daemon {
 
@@ -54,6 +55,16 @@ boost::asio::any_io_executor with_low_priority(boost::asio::any_io_executor thre
 
 std::string as_it_is(const std::string& json) {
     return json;
+}
+
+/// Runs a method without parameters, and lets `cut` take out of its answer what the caller may not read.
+boost::asio::awaitable<rpc::Answer> disclosed(rpc::Params params, auth::Reader reader,
+                                              boost::asio::awaitable<rpc::Answer> asking,
+                                              std::string (*cut)(const auth::Reader&, std::string_view)) {
+    if (const auto none = rpc::decode_params<>(params); !none) co_return none.error();
+    const auto answer = co_await std::move(asking);
+    if (!answer) co_return answer;
+    co_return cut(reader, *answer);
 }
 
 rpc::Answer bootstrap_response(const std::string& error) {
@@ -107,7 +118,8 @@ Daemon::Started Daemon::start_rpc() {
     options.auth = locks_.auth();
     options.tls = locks_.tls();
     options.callers = locks_.callers();
-    if (settings_.values.flag("rpc.status-page")) options.status_page = [this] { return page_->html(); };
+    if (settings_.values.flag("rpc.status-page"))
+        options.status_page = [this](auth::Reader reader) { return page_->html(std::move(reader)); };
     routes_.emplace(rpc::Routes::Parts{methods_, commits_, member.readiness(), loop, rpc_observer_},
                     std::move(options));
     logging::info("starting JSON-RPC server");
@@ -157,9 +169,12 @@ void Daemon::report(std::function<void(cluster_view::Report)> done) {
 void Daemon::add_conductorctl_methods() {
     opstack::add_node_admin_method(methods_, node_admin());
     const auto readers = rpc::Access::read(auth::Role::monitor | auth::Role::member);
-    methods_.add<>("conductor_status", readers, [this] {
-        return rpc::answer_from_callback(std::bind_front(&Daemon::report, this), &cluster_view::to_json);
-    });
+    methods_.add_with_caller(
+        "conductor_status", readers, [this](const rpc::Params& params, const rpc::Caller& caller) {
+            auto asking =
+                rpc::answer_from_callback(std::bind_front(&Daemon::report, this), &cluster_view::to_json);
+            return disclosed(params, caller.pass.reader(), std::move(asking), &cluster_view::report_for);
+        });
     const auto gather = [this](const ReportExchange::Done& done) {
         control_->peers([this, done](const peer_status::View& view) {
             std::vector<ServerId> others;
@@ -168,8 +183,11 @@ void Daemon::add_conductorctl_methods() {
             reports_.gather(std::move(others), done);
         });
     };
-    methods_.add<>("conductor_clusterStatus", readers,
-                   [gather] { return rpc::answer_from_callback(gather, &as_it_is); });
+    methods_.add_with_caller(
+        "conductor_clusterStatus", readers, [gather](const rpc::Params& params, const rpc::Caller& caller) {
+            return disclosed(params, caller.pass.reader(), rpc::answer_from_callback(gather, &as_it_is),
+                             &cluster_view::reports_for);
+        });
     const auto config = [this](const auto& done) {
         boost::asio::post(core_, [this, done] { done(reloader_->options_in_effect()); });
     };

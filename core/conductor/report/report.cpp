@@ -313,6 +313,7 @@ std::string to_json(const Report& report) {
         .add("wrongHash", report.wrong_hash)
         .add("missingPlugins", missing_json(report.missing_plugins))
         .add("wrongChain", report.wrong_chain)
+        .add("readers", report.readers)
         .text();
 }
 
@@ -397,6 +398,7 @@ std::optional<Report> read_report(std::string_view text) {
     report.unknown_layout = string_at(in, "unknownLayout");
     report.wrong_hash = string_at(in, "wrongHash");
     report.wrong_chain = string_at(in, "wrongChain");
+    if (in["readers"].raw().starts_with('[')) report.readers = strings_at(in, "readers");
     report.tls_mode = string_at(in, "tlsMode");
     report.certificate_left_ms = in["certificateLeftMs"].i64();
     report.certificate_hosts = strings_at(in, "certificateHosts");

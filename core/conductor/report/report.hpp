@@ -218,6 +218,8 @@ struct Report {
     std::vector<std::string> unknown_peers{};      ///< members from which it gets no status
     std::vector<std::string> loopback_peers{};     ///< members whose RPC port only their own host can reach
 
+    /// The marks of the credentials that may read this report; nothing if everyone may.
+    std::optional<std::vector<std::string>> readers{};
     std::string tls_mode{};
     /// Until its certificate or that of its authority expires; negative afterwards. Empty without TLS.
     std::optional<std::int64_t> certificate_left_ms{};

@@ -225,7 +225,7 @@ http::Admission Routes::admit_binary(const http::RequestHead& head) {
 
 asio::awaitable<http::HttpResponse> Routes::answer(http::HttpRequest& request) {
     if (request.head.path == binary_path) co_return co_await answer_binary(request);
-    if (has_path(request.head, "/status")) co_return co_await answer_status(request.answer_by);
+    if (has_path(request.head, "/status")) co_return co_await answer_status(request);
 
     auto answer = co_await answer_rpc(request);
     if (!answer) co_return http::overloaded();
@@ -246,9 +246,9 @@ asio::awaitable<http::HttpResponse> Routes::answer(http::HttpRequest& request) {
     co_return response;
 }
 
-asio::awaitable<http::HttpResponse> Routes::answer_status(Instant deadline) const {
-    auto rendering = options_.status_page();
-    auto page = co_await within(deadline - now(), std::move(rendering));
+asio::awaitable<http::HttpResponse> Routes::answer_status(const http::HttpRequest& request) const {
+    auto rendering = options_.status_page(gate_.pass(request.head).reader());
+    auto page = co_await within(request.answer_by - now(), std::move(rendering));
     if (!page) co_return http::text_response(503, "request timed out");
     http::HttpResponse response;
     response.fields.emplace_back("Cache-Control", "no-store");

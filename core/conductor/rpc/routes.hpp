@@ -23,7 +23,7 @@ struct RouteOptions {
     BatchLimits batches{.params_bytes = std::size_t{1} << 20U};
     std::string server_id;  ///< a call that names another addressee is refused
     /// Renders the HTML for `GET /status`, on a network thread. If it is not set, the path does not exist.
-    std::function<boost::asio::awaitable<std::string>()> status_page;
+    std::function<boost::asio::awaitable<std::string>(auth::Reader)> status_page;
     /// The reason for `/readyz?caught-up`; empty if it passes. Any thread.
     std::function<std::string()> not_caught_up;
     auth::LivePolicy auth;
@@ -60,7 +60,7 @@ private:
     boost::asio::awaitable<RpcResponse> answer_fast_commit(std::string id, payload::Envelope envelope,
                                                            http::HttpRequest& request, Instant started);
     boost::asio::awaitable<http::HttpResponse> answer_binary(http::HttpRequest& request);
-    boost::asio::awaitable<http::HttpResponse> answer_status(Instant deadline) const;
+    boost::asio::awaitable<http::HttpResponse> answer_status(const http::HttpRequest& request) const;
     [[nodiscard]] bool leads() const;
 
     Parts parts_;

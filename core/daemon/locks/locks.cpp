@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "core/lib/auth/reader.hpp"
 #include "core/lib/base/expiry.hpp"
 #include "core/lib/runtime/clock.hpp"
 #include "core/lib/runtime/logging.hpp"
@@ -74,6 +75,7 @@ std::vector<std::string> Locks::apply(LockFiles files, bool renewal) {
 }
 
 void Locks::fill(cluster_view::Report& report) const {
+    report.readers = auth::accepted_readers(files_.auth);
     report.tls_mode = files_.values.text("tls.mode");
     const auto& trust = files_.tls.trust;
     if (!trust) return;

@@ -78,10 +78,11 @@ std::optional<HttpResponse> Gate::refuse_plain(const ClientInfo& client) const {
 
 Pass Gate::pass(const RequestHead& head) const {
     Pass pass;
+    pass.gate_ = state_.get();
+    pass.head_ = &head;
     if (!state_->options.auth) return pass;
     const auto policy = state_->options.auth->get();
     if (policy->mode == auth::Mode::off) return pass;
-    pass.gate_ = state_.get();
     pass.mode_ = policy->mode;
     pass.identity_ = auth::identify(policy->credentials, proof_of(head));
     if (pass.identity_.roles.has(auth::Role::node)) note_node(head);
@@ -92,6 +93,15 @@ Pass Gate::pass(const RequestHead& head) const {
 void Gate::note_node(const RequestHead& head) const {
     state_->options.callers->note_node(
         auth::node_call(proof_of(head), !head.client.tls && !head.client.loopback));
+}
+
+auth::Reader Pass::reader() const {
+    if (head_ == nullptr) return {};
+    const auto proof = proof_of(*head_);
+    const auto& policy = gate_->options.auth;
+    return {auth::marks_of(proof),
+            policy && auth::identify(policy->get()->credentials, proof).roles.has(auth::Role::member),
+            !head_->client.tls && !head_->client.loopback};
 }
 
 std::string Pass::refusal(std::string_view what, auth::Roles needed) const {

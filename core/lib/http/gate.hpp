@@ -9,7 +9,7 @@
 #include <string_view>
 
 #include "core/lib/auth/caller_book.hpp"
-#include "core/lib/auth/identity.hpp"
+#include "core/lib/auth/reader.hpp"
 #include "core/lib/http/message.hpp"
 #include "core/lib/tls/policy.hpp"
 
@@ -68,10 +68,13 @@ public:
     [[nodiscard]] std::string refusal(std::string_view what, auth::Roles needed) const;
     /// The same as a response: 401 without a valid credential, else 403.
     [[nodiscard]] std::optional<HttpResponse> refuse(std::string_view what, auth::Roles needed) const;
+    /// The caller as another member would judge it, whatever the mode of this one.
+    [[nodiscard]] auth::Reader reader() const;
 
 private:
     friend class Gate;
     Gate::State* gate_{nullptr};
+    const RequestHead* head_{nullptr};
     auth::Mode mode_{auth::Mode::off};
     auth::Identity identity_;
     std::string_view address_;

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <mutex>
 
+#include "core/lib/auth/reader.hpp"
 #include "core/tools/cluster_view/survey.hpp"
 
 namespace conductor::cluster_view {
@@ -16,20 +17,25 @@ public:
                       std::shared_ptr<const Live<http::OwnCredentials>> credentials = {})
         : contacts_{std::move(contacts)}, credentials_{std::move(credentials)} {}
 
-    boost::asio::awaitable<std::string> html();
+    boost::asio::awaitable<std::string> html(auth::Reader reader);
 
 private:
     using Time = std::chrono::steady_clock::time_point;
 
-    /// The page if it is fresh; an empty text if another request is making it; nothing if the caller must.
-    [[nodiscard]] std::optional<std::string> reuse_or_claim();
-    void keep(const std::string& page);
+    /// The page if the survey is fresh; an empty text if another request is making it; nothing if the caller
+    /// must.
+    [[nodiscard]] std::optional<std::string> reuse_or_claim(const auth::Reader& reader);
+    std::string keep(Cluster cluster, const auth::Reader& reader);
+    /// The caller holds the mutex.
+    const std::string& page_for(const auth::Reader& reader);
 
     const std::vector<Contact> contacts_;
     const std::shared_ptr<const Live<http::OwnCredentials>> credentials_;
     std::mutex mutex_;
-    std::string page_;
-    Time valid_until_;  ///< of the page, or of the claim to make it, since that request may be cancelled
+    std::optional<Cluster> cluster_;
+    std::int64_t surveyed_ms_{0};
+    std::map<std::vector<std::string>, std::string> pages_;  ///< by the members that refuse their readers
+    Time valid_until_;  ///< of the survey, or of the claim to make it, since that request may be cancelled
 };
 
 }  // namespace conductor::cluster_view

@@ -427,7 +427,7 @@ TEST_CASE("GET /status serves the status page if there is one", "[rpc][paths]") 
     RpcFixture without;
     CHECK(round_trip(without, get("/status")).status == 404);
     auto options = op_conductor_options();
-    options.routes.status_page = []() -> boost::asio::awaitable<std::string> { co_return "<p>ok"; };
+    options.routes.status_page = [](auth::Reader) -> boost::asio::awaitable<std::string> { co_return "<p>ok"; };
     RpcFixture fixture{options};
     const auto answer = round_trip(fixture, get("/status"));
     CHECK(answer.body == "<p>ok");
