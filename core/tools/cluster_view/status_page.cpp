@@ -30,7 +30,7 @@ code { display: block; margin-top: .25rem; padding: .4rem .6rem; background: #88
 ol li { border-left: 2px solid #8886; padding: .3rem 0 .3rem 1rem }
 ol span { display: inline-block; min-width: 7rem }
 menu span:nth-child(2) { display: inline-block; min-width: 9rem }
-#stale:not([hidden]) + main { opacity: .45 }
+.stale h1 + p ~ * { opacity: .45; filter: grayscale(1) }
 @media (max-width: 64rem) {
   tr:first-child { display: none }
   table, tbody { display: block }
@@ -40,24 +40,10 @@ menu span:nth-child(2) { display: inline-block; min-width: 9rem }
 }
 </style>)";
 
-// Replaces the content every 2 s, but not while the reader has selected a command to copy.
-constexpr std::string_view page_script = R"(<script>
-async function refresh() {
-  const stale = document.getElementById('stale');
-  try {
-    const response = await fetch(location.origin + location.pathname, {signal: AbortSignal.timeout(8000)});
-    const page = new DOMParser().parseFromString(await response.text(), 'text/html');
-    const content = page.querySelector('main').childNodes;
-    if (getSelection().isCollapsed) document.querySelector('main').replaceChildren(...content);
-    document.title = page.title;
-    stale.hidden = true;
-  } catch {
-    stale.hidden = false;
-  }
-  setTimeout(refresh, 2000);
-}
-setTimeout(refresh, 2000);
-</script>)";
+// The build makes this literal from status_page.js.
+constexpr std::string_view page_script =
+#include <status_page_script.inc>
+    ;
 
 // The only way by which a text gets into the page. `tag` and `style` are constants of this program.
 std::string element(std::string_view tag, std::string_view text, std::string_view style = {}) {
@@ -147,8 +133,7 @@ std::string status_page(const Cluster& cluster, std::string_view self, std::int6
     const auto network = cluster.network();
     return std::string{page_head} +
            element("title", title + " - " + (network.empty() ? "conductord" : network)) + "</head><body>" +
-           R"(<p id="stale" class="critical" role="alert" hidden>This conductor does not respond. )"
-           "The state below is out of date.</p><main>" +
+           R"(<main data-time=")" + utc_text(unix_ms).substr(0, 19) + R"( UTC">)" +
            element("h1", production_text(cluster, state), state == ChainState::running ? "ok" : "critical") +
            element("p", title + ".", problems.empty() ? "ok" : severity_of(problems.front())) +
            (reorganisation.empty() ? "" : element("p", reorganisation, "warning")) +
@@ -156,8 +141,8 @@ std::string status_page(const Cluster& cluster, std::string_view self, std::int6
                    (network.empty() ? "As" : "Network " + network + ", as") + " seen by " + std::string{self} +
                        " at " + utc_text(unix_ms) + " UTC",
                    "dim") +
-           table_html(cluster) + problems_html(problems) + timeline_html(last_failover(cluster)) +
-           checks_html(cluster) + "</main>" + std::string{page_script} + "</body></html>\n";
+           problems_html(problems) + table_html(cluster) + timeline_html(last_failover(cluster)) +
+           checks_html(cluster) + "</main><script>" + std::string{page_script} + "</script></body></html>\n";
 }
 
 }  // namespace conductor::cluster_view
