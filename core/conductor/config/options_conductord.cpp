@@ -157,7 +157,7 @@ constexpr Option conductord_table[]{
     Option("raft.transfer-timeout", Type::duration, "5s", "Timeout of a leadership transfer.",
            {.positive = true}),
     Option("reorg-recovery.enabled", Type::boolean, "false", "Follow chain events to recover from reorgs.",
-           {.no_effect = "reorg recovery is not part of this program"}),
+           {.no_effect = "reorgs are followed without this option"}),
     Option("rollup-boost.hold-partial", Type::boolean, "true",
            "If rollup-boost is only partially healthy, keep leadership unless a healthier voter is known.",
            {.go_default = "false"}),
