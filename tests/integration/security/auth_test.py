@@ -28,7 +28,7 @@ Reply = collections.namedtuple("Reply", "status text fields")
 
 def documented_roles():
     """Method -> roles, from the table in the manual."""
-    section = (ROOT / "docs/design/rpc.md").read_text().split("\n## Roles")[1].split("\n## ")[0]
+    section = (ROOT / "docs/rpc.md").read_text().split("\n## Roles")[1].split("\n## ")[0]
     table = {}
     for methods, roles in re.findall(r"^\| (`\w+_\w+`[^|]*) \| ([^|]*) \|$", section, re.M):
         for method in re.findall(r"`(\w+_\w+)`", methods):
