@@ -95,6 +95,19 @@ class Exhaustion(PluginHostsTest):
         self.limit(host, "nproc", 4000)
         eventually(lambda: self.check(host, "gate")["verdict"] == "unhealthy")
 
+    def test_the_start_outlasts_a_moment_without_free_tasks(self):
+        host = self.cluster(1, PEERS_RPC="")[1]
+        disk = host.preload("disk_faults", "CONDUCTOR_DISK_FAULTS")
+        disk.write_text("hold")
+        disk.chmod(0o644)
+        host.launch()
+        host.await_log("health monitor started")
+        self.limit(host, "nproc", 1)
+        disk.write_text("")
+        self.assert_stays(host.runs, 2)
+        self.limit(host, "nproc", 4000)
+        host.await_log("OpConductor started")
+
     @unittest.skipIf(os.getuid() != 0, "it needs a user that has no other tasks")
     def test_advice_is_ended_before_it_takes_the_last_task_from_a_gate(self):
         host = self.cluster(1, PEERS_RPC="")[1]

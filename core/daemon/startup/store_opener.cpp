@@ -7,6 +7,7 @@
 #include "core/lib/raft/storage/identity_file.hpp"
 #include "core/lib/raft/storage/volume.hpp"
 #include "core/lib/raft/storage/vote_file.hpp"
+#include "core/lib/resources/needed_thread.hpp"
 #include "core/lib/runtime/clock.hpp"
 #include "core/lib/runtime/logging.hpp"
 
@@ -20,12 +21,12 @@ StoreOpener::StoreOpener(boost::asio::io_context& core, storage::FileSystem& fil
     : files_{files},
       options_{std::move(options)},
       identity_{std::move(member)},
-      thread_{[this, &core, lock_wait, done = std::move(done)] {
+      thread_{start_needed_thread([this, &core, lock_wait, done = std::move(done)] {
           boost::asio::post(core, [opened = std::make_shared<Opened>(identify(open(lock_wait))), done] {
               done(std::move(*opened));
           });
           ended_.set_value();
-      }} {}
+      })} {}
 
 StoreOpener::~StoreOpener() {
     stopping_.store(true);

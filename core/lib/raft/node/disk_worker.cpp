@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <boost/asio/post.hpp>
 
+#include "core/lib/resources/needed_thread.hpp"
 #include "core/lib/runtime/clock.hpp"
 
 namespace conductor::raft_node {
@@ -32,7 +33,7 @@ struct DiskWorker::Shared {
 DiskWorker::DiskWorker(boost::asio::io_context& core, std::unique_ptr<storage::LogStore> store,
                        std::function<void(Duration)> stored)
     : shared_{std::make_shared<Shared>(core, std::move(store), std::move(stored))},
-      thread_{[shared = shared_] { work(shared); }} {}
+      thread_{start_needed_thread([shared = shared_] { work(shared); })} {}
 
 DiskWorker::~DiskWorker() {
     if (!thread_.joinable()) return;

@@ -5,6 +5,8 @@
 #include <cerrno>
 #include <utility>
 
+#include "core/lib/resources/needed_thread.hpp"
+
 namespace conductor::storage {
 
 namespace {
@@ -30,7 +32,7 @@ Housekeeper::Housekeeper(FileSystem& files, StoreOptions settings, std::unique_p
       spares_{spares.begin(), spares.end()},
       bytes_on_disk_{bytes_on_disk},
       next_ordinal_{next_ordinal} {
-    if (settings_.background_spares) thread_ = std::thread{[this] { run(); }};
+    if (settings_.background_spares) thread_ = start_needed_thread([this] { run(); });
 }
 
 Housekeeper::~Housekeeper() {
