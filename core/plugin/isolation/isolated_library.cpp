@@ -50,9 +50,11 @@ private:
         const auto recently = SteadyTime::clock::now() - std::chrono::seconds{1};
         const auto returned = forward(self, Judge{}, call);
         // A shell that cannot fork exits with 2, which means unhealthy. That says nothing about the sequencer,
-        // and would let advice that leaks processes move leadership.
+        // and would let advice that leaks processes move leadership. The daemon's own probe for free tasks may
+        // have
+        // held those of one script, hence the double number.
         if (returned.finding.status == control::CheckStatus::unhealthy &&
-            (tasks_ran_out_since(recently) || !has_free_tasks(tasks_of_a_script)))
+            (tasks_ran_out_since(recently) || !has_free_tasks(2 * tasks_of_a_script)))
             return status_of(
                 {0, CONDUCTOR_INTERNAL,
                  "it has failed while the limit of tasks was exhausted: " + returned.finding.detail},
