@@ -99,8 +99,10 @@ class Messages(HostsTest):
             host.start()
 
         def names_both(host):
-            return any(hosts[2].raft in first["text"] and hosts[3].raft in first["text"]
-                       for first in json.loads(host.ctl("status -o json", None).stdout)["problems"][:1])
+            """One of the two can win an election. Until its first block, the stopped chain rightly comes first."""
+            problems = [one for one in json.loads(host.ctl("status -o json", None).stdout)["problems"]
+                        if one["code"] not in ("no_sequencer", "chain_stalled")]
+            return any(hosts[2].raft in first["text"] and hosts[3].raft in first["text"] for first in problems[:1])
         eventually(lambda: all(map(names_both, hosts.all)))
         self.assert_stays(lambda: all(map(names_both, hosts.all)))
         self.assert_prints(hosts[1].ctl("doctor", None), hosts[2].raft, hosts[3].raft)
