@@ -18,7 +18,7 @@ VARYING = {"version", "unixMs", "term", "address", "servers", "membershipVersion
            "storedHead", "contains", "watchedMs", "settings", "events", "contacts", "successors", "overrideSinceMs", "blockTimeMs",
            "headAgeMs", "storedHeadAgeMs"}
 ADDED = {"relapseWaitMs", "loopbackPeers", "pluginFaults", "observers", "nodeObstacle", "nodeSeenMs", "exhausted", "genesis", "displaced",
-         "abandoned", "unknownKeys", "keepsUnknownKeys", "unknownLayout", "wrongHash", "missingPlugins"}
+         "abandoned", "unknownKeys", "keepsUnknownKeys", "unknownLayout", "wrongHash", "missingPlugins", "wrongChain", "readers"}
 
 
 def answers(host):
