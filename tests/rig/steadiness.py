@@ -15,6 +15,7 @@ import unittest
 from rig.case import Case
 
 REPEATS = 2
+NODE_TIMEOUT_S = 1  # the node then gives a commit up and waits another second, which empties a slot of 2 s
 PERIOD_S = 0.05
 WORK_S = 0.03  # about what the handshakes of a member take
 
@@ -140,8 +141,9 @@ class SteadyCase(Case):
             return None
         part, seconds = self.steady.meter.stop()
         self.assert_one_chain()  # no stall excuses a fork or a lost block
-        # A commit takes several steps, and each can meet such a stall. So a quarter of the lease is enough.
-        if seconds >= self.lease_s() / 4:
+        # A commit takes several steps, and each can meet such a stall. So a quarter of the shortest limit is enough.
+        limit = self.lease_s() if self.steady.gap_s is None else min(self.lease_s(), NODE_TIMEOUT_S)
+        if seconds >= limit / 4:
             with contextlib.suppress(OSError):  # a node that the case has ended cannot tell its blocks
                 if disturbance := self.steady.disturbance():
                     return f"{disturbance}, but the {part} stalled for {seconds:.2f} s"
