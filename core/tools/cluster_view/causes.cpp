@@ -96,7 +96,7 @@ std::vector<const Problem*> alike_of(const Problem& problem, const std::vector<P
     return out;
 }
 
-std::string shared_with(std::string text, const std::vector<std::string>& others) {
+std::string shared_with(const std::string& text, const std::vector<std::string>& others) {
     if (others.empty()) return text;
     return text + (text.ends_with('.') ? " " : ". ") + printable(text::join(others)) +
            (others.size() == 1 ? " has" : " have") + " the same problem.";

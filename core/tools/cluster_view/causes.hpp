@@ -14,7 +14,7 @@ namespace conductor::cluster_view {
 /// The first of these problems, with a text and a fix that name the members of all.
 [[nodiscard]] Problem merged(const std::vector<const Problem*>& alike);
 /// `text`, and a sentence that the `others` have the same problem.
-[[nodiscard]] std::string shared_with(std::string text, const std::vector<std::string>& others);
+[[nodiscard]] std::string shared_with(const std::string& text, const std::vector<std::string>& others);
 /// For a person: the problems that are alike appear once, unless each needs its own command.
 [[nodiscard]] std::vector<Problem> folded(const std::vector<Problem>& problems);
 

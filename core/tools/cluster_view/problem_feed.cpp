@@ -13,7 +13,7 @@ namespace {
 // The 15 s are 6 s for the sightings, and 8 s for the turns of two members that cannot deliver.
 constexpr int sightings_to_tell = 3;  // a failover or a restart is over by then
 // Two looks: the member before this one may look a whole interval later, and its post needs time too.
-constexpr Duration turn = std::chrono::milliseconds{3500};
+constexpr Duration turn = std::chrono::milliseconds{3250};
 constexpr std::ptrdiff_t most_turns = 2;
 constexpr Duration pause_after_lost_warning = std::chrono::minutes{1};
 constexpr Duration longest_calm = std::chrono::minutes{5};
@@ -119,10 +119,11 @@ void ProblemFeed::open(Instant now, const ToldProblem& told) {
     if (state_.ended.contains(told.key) && state_.ended.at(told.key) >= told.told_ms) return;
     auto& seen = sightings_[told.key];
     const auto* known = told_of(told.key);
-    if (known == nullptr || told.seen) seen.last = now;
+    const auto seen_at = now - interval;  // another member's look may be so old
+    if (known == nullptr || told.seen) seen.last = std::max(seen.last, seen_at);
     const auto order = [](const ToldProblem& one) { return std::pair{one.told_ms, !one.filtered}; };
     if (known != nullptr && order(told) <= order(*known)) {
-        if (told.seen && says_the_same(told, *known)) seen.last_as_told = now;
+        if (told.seen && says_the_same(told, *known)) seen.last_as_told = std::max(seen.last_as_told, seen_at);
         return;
     }
     if (!told.filtered) {

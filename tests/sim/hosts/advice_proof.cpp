@@ -230,6 +230,7 @@ constexpr auto everyday_ailments = std::to_array<std::string_view>(
 
 void repair_one(Host& host) {
     host.say("is repaired");
+    if (!host.awake()) host.kill();
     host.frozen_until = {};
     host.start();
     if (host.world.one_in(2)) host.node.restart();

@@ -12,9 +12,13 @@ using cluster_view::ProblemFeed;
 
 namespace {
 
-std::string topic_of(std::string_view code, const std::string& member) {
+std::string topic_of(std::string_view code, const std::string& member, std::string_view subject) {
     if (code == "no_leader" || code == "no_sequencer" || code == "chain_stalled") return "the halt";
-    return text::concat(code == "node_silent" ? "unhealthy" : code, " ", member);
+    return text::concat(code == "node_silent" ? "unhealthy" : code, " ", member, " ", subject);
+}
+
+std::string topic_of(const cluster_view::Problem& problem) {
+    return topic_of(name_of(problem.code), problem.member, problem.particulars.subject);
 }
 
 }  // namespace
@@ -78,11 +82,13 @@ void Chat::watch(Host& host, const bool& over) {
                 feed->settled(now, world.unix_ms(), post, delivery);
             }
         states_[host.id] = feed->state();
+        if (is_connected(host))
+            for (const auto& problem : sight->problems) shown_at_[topic_of(problem)] = now;
 
         const auto* own = sight->cluster.find(host.id);
         if (filters || !is_connected(host) || own == nullptr || !own->listed) continue;
         auto present = untold(*sight);
-        present.merge(outdated(*sight));
+        present.merge(outdated(*sight, now));
         for (const auto& gap : present) {
             const auto since = gaps[gap] = earlier.contains(gap) ? earlier.at(gap) : now;
             // The state may have begun just after the look before, and the next post comes a look later.
@@ -97,7 +103,8 @@ void Chat::read(const Host& sender, const cluster_view::Post& post) {
         text::concat("posts ", post.began ? "" : "the end of ", post.problem.code, ": ", post.problem.text));
     ++posts_;
     for (const auto& part : post.parts) {
-        const auto topic = topic_of(post.problem.code, part.member);
+        const auto key = text::split(part.key, '/');  // a person reads the subject in the text
+        const auto topic = topic_of(post.problem.code, part.member, key.size() > 1 ? key[1] : "");
         if (post.began) {
             believed_[topic] = post.problem;
             believed_[topic].member = part.member;
@@ -112,7 +119,7 @@ void Chat::read(const Host& sender, const cluster_view::Post& post) {
 Chat::Gaps Chat::untold(const Sight& sight) const {
     Gaps gaps;
     for (const auto& problem : sight.problems) {
-        const auto topic = topic_of(name_of(problem.code), problem.member);
+        const auto topic = topic_of(problem);
         const auto host = std::ranges::find(hosts_, problem.member, &Host::id);
         // Whatever the diagnosis believes, these faults are no effect of another one.
         const bool of_node = topic.starts_with("unhealthy") && (!(*host)->node.up() || (*host)->node.unhealthy);
@@ -131,17 +138,17 @@ Chat::Gaps Chat::untold(const Sight& sight) const {
     return gaps;
 }
 
-Chat::Gaps Chat::outdated(const Sight& sight) const {
+Chat::Gaps Chat::outdated(const Sight& sight, Instant now) const {
     Gaps gaps;
     if (sight.cluster.leader() == nullptr) return gaps;
     for (const auto& entry : believed_) {
         const auto& [topic, told] = entry;
         const auto* member = sight.cluster.find(told.member);
         const bool relapsed = ended_.contains(topic) || beginnings_.at(topic) > 2;
-        if (!told.critical && (relapsed || (member != nullptr && !member->report))) continue;
+        const bool flickers = shown_at_.contains(topic) && now - shown_at_.at(topic) < ProblemFeed::interval;
+        if (!told.critical && (relapsed || flickers || (member != nullptr && !member->report))) continue;
         const auto lasts = [&](const cluster_view::Problem& problem) {
-            return topic_of(name_of(problem.code), problem.member) == entry.first &&
-                   (problem.critical || !entry.second.critical);
+            return topic_of(problem) == entry.first && (problem.critical || !entry.second.critical);
         };
         if (std::ranges::none_of(sight.problems, lasts)) gaps.insert("still believes in " + topic);
     }

@@ -29,7 +29,7 @@ private:
     [[nodiscard]] bool is_connected(const Host& host) const;
     void read(const Host& sender, const cluster_view::Post& post);
     [[nodiscard]] Gaps untold(const Sight& sight) const;
-    [[nodiscard]] Gaps outdated(const Sight& sight) const;
+    [[nodiscard]] Gaps outdated(const Sight& sight, Instant now) const;
 
     const Hosts hosts_;
     const Hosts filtering_;
@@ -38,6 +38,7 @@ private:
     std::map<std::string, cluster_view::ToldProblem> believed_;  ///< by topic
     std::map<std::string, unsigned> beginnings_;                 ///< by topic
     std::set<std::string> ended_;                                ///< topics
+    std::map<std::string, Instant> shown_at_;  ///< by topic: when the status of any host last had it
     std::set<std::string> drained_;
     unsigned posts_{0};
 };
