@@ -330,7 +330,7 @@ struct Raft::State {  // NOLINT(clang-analyzer-optin.performance.Padding): one e
     bool transfer_unanswered(const Unanswered& lost);
     [[nodiscard]] ServerId transfer_target(const std::set<ServerId>& declined) const;
     void send_timeout_now();
-    void await_target();
+    void await_target(Duration limit);
     void timeout_now(const Received& received);
 
     // ---- snapshot.cpp ----

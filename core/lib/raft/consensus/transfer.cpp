@@ -71,12 +71,12 @@ void Raft::State::send_timeout_now() {
     auto& transfer = *leader_state->transfer;
     transfer.exchange = request(transfer.target, TimeoutNowRequest{});
     transfer.phase = Transfer::Phase::asked;
-    await_target();
+    await_target(settings.election_timeout);
 }
 
-void Raft::State::await_target() {
+void Raft::State::await_target(Duration limit) {
     auto& transfer = *leader_state->transfer;
-    transfer.until = std::min(now + settings.election_timeout, transfer.final_deadline);
+    transfer.until = std::min(now + limit, transfer.final_deadline);
     // A keep-alive behind TimeoutNow would hide the age of that request from a frozen target, and hold back the
     // no-op of abandon_transfer().
     if (auto* target = peer(transfer.target)) target->quiet_at = transfer.until;
@@ -112,8 +112,9 @@ bool Raft::State::transfer_answered(const Received& reply) {
     if (transfer.exchange != reply.exchange) return false;
     const auto* error = std::get_if<ErrorReply>(&reply.message);
     if (error == nullptr) {
-        // The target campaigns. Its term shows only after two flushes, so the wait begins anew.
-        await_target();
+        // The target campaigns. Its term shows only after two flushes, so the wait begins anew. They may
+        // have to wait for an earlier one, and its disk is probably as slow as this one.
+        await_target(settings.election_timeout + hard_flush);
         return true;
     }
 
@@ -172,6 +173,8 @@ void Raft::State::timeout_now(const Received& received) {
     }
     reply(received, TimeoutNowReply{}, Needs::term);
     start_campaign(Ballot::vote, true);  // no pre-vote: the leader itself asks to be deposed
+    // The leader allows as much for the flush of this vote. A new round would lack the mark of the transfer.
+    election_at += std::min(hard_flush, settings.election_timeout);
 }
 
 }  // namespace conductor::consensus

@@ -607,3 +607,31 @@ TEST_CASE("a paused node declines once, and only if another member is known to b
         CHECK(sent<TimeoutNowReply>(node.receive('c', TimeoutNowRequest{}, Exchange{2})).size() == 1);
     }
 }
+
+TEST_CASE("on slow disks a leader waits for a target whose vote follows an earlier flush",
+          "[consensus][transfer]") {
+    Node node{'a', stored("abc")};
+    node.answer('b', node.wake(), VoteReply{Ballot::pre_vote, Term{2}, true});
+    node.now += 800ms;
+    settle(node, node.answer('b', node.persist(), VoteReply{Ballot::vote, Term{2}, true}), "bc");
+    const auto asked =
+        timeout_now_requests(node.step(TransferLeadershipRequest{RequestId{1}, id_of('b')})).at(0);
+    node.receive('b', TimeoutNowReply{}, asked.exchange);
+    const auto began = node.now;
+    while (node.refusals.empty() && node.now < began + 9s) settle(node, node.wake(), "c");
+    CHECK(node.now > began + 1500ms);
+    CHECK(node.now <= began + 2s);
+}
+
+TEST_CASE("on slow disks a target keeps its candidacy while its vote waits for an earlier flush",
+          "[consensus][transfer]") {
+    Node node{'a', stored("abc")};
+    for (std::uint64_t term = 2; term < 40; term += 2) {
+        node.receive('b', heartbeat_of_term(term));
+        node.now += 800ms;
+        node.persist();
+        node.receive('b', TimeoutNowRequest{});
+        node.after(1500ms);
+        REQUIRE(sent<VoteRequest>(node.persist()).size() == 2);
+    }
+}
