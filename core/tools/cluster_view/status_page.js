@@ -60,10 +60,7 @@ function show() {
 }
 
 /** @returns {Promise<void>} */
-async function refresh() {
-  show();
-  if (asking) return;
-  asking = true;
+async function ask() {
   const askedAt = Date.now();
   const request = new AbortController();
   const timer = setTimeout(() => request.abort(), TIMEOUT_MS);
@@ -78,8 +75,17 @@ async function refresh() {
     failed = true;
   }
   clearTimeout(timer);
-  asking = false;
+}
+
+/** @returns {void} */
+function refresh() {
   show();
+  if (asking) return;
+  asking = true;
+  ask().then(() => {
+    asking = false;
+    show();
+  });
 }
 
 document.addEventListener('visibilitychange', refresh);
