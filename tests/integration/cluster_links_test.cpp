@@ -175,7 +175,8 @@ TEST_CASE("a leader that was frozen for ten seconds denies leadership from its f
         REQUIRE(successor >= 0);
         cluster.commit(20);
 
-        // These requests wait in its sockets until it continues.
+        // These requests wait in its sockets until it continues. All offer one block, because of two numbers
+        // the lower one could be refused as a rival.
         std::vector<std::string> answers(20);
         std::vector<std::thread> callers;
         for (std::size_t i = 0; i < answers.size(); ++i)
@@ -183,7 +184,7 @@ TEST_CASE("a leader that was frozen for ten seconds denies leadership from its f
                 const auto client = frozen.client(20s);
                 CommitAccount unacknowledged;
                 answers[i] = i % 2 == 0 ? rpc_call(*client, "conductor_leader")
-                                        : unacknowledged.commit(*client, small_block(3'000'000 + i));
+                                        : unacknowledged.commit(*client, small_block(3'000'000));
             });
         std::this_thread::sleep_for(10s);
         frozen.process().signal(SIGCONT);
