@@ -225,7 +225,8 @@ std::vector<Problem> ProblemFeed::note_sightings(Instant now, const Cluster& clu
             if (quiet || !told->filtered) continue;
         }
         if (now - std::exchange(seen.last_untold, now) >= first_calm + interval) seen.untold = 0;
-        if (seen.untold < sightings_to_tell && ++seen.untold == sightings_to_tell) seen.due = now;
+        if (seen.untold < sightings_to_tell) seen.due = now;
+        seen.untold = std::min(seen.untold + 1, sightings_to_tell);
         untold.push_back(problem);
     }
     for (auto& told : state_.open) {
