@@ -52,7 +52,8 @@ void Chat::watch(Host& host, const bool& over) {
     std::optional<ProblemFeed> feed;
     std::vector<cluster_view::Post> queue;
     std::map<std::string, Instant> gaps;
-    for (auto next = world.schedule.now() + world.random.between(1ms, 2s); !over;) {
+    auto next = world.schedule.now() + world.random.between(1ms, 2s);
+    while (!over) {
         world.actors.sleep(std::max<Duration>(next - world.schedule.now(), 100ms));
         next = world.schedule.now() + ProblemFeed::interval;
         auto sight = host.conductor && host.awake() ? status(host, {"--timeout", "1s"}) : std::nullopt;
