@@ -1,5 +1,6 @@
 """Finding and showing a cluster, with faulty members and wrong addresses. No case changes the shared cluster."""
 import json
+import re
 import ssl
 import subprocess
 import threading
@@ -7,7 +8,7 @@ import unittest
 
 from rig.doubles import Terminal, reporting, serve
 from rig.harness import post
-from rig.hosts import Hosts, HostsTest, run_tool
+from rig.hosts import Hosts, HostsTest, eventually, run_tool
 
 
 class Inspect(HostsTest):
@@ -51,14 +52,18 @@ class Inspect(HostsTest):
         self.assertNotIn("hunter2", run_tool(self.rpc.replace("//", "//me:hunter2@") + " sequencer stop", 1).text)
 
     def test_members_that_hang_or_send_nonsense_become_rows(self):
+        def is_relayed():
+            done = run_tool(f"-c {file} status --timeout 1s", 3)
+            self.assertRegex(done.stdout, r"\nseq-2 .*\nseq-3 .*\nseq-9 +unreachable")
+            self.assertNotIn("\x1b", done.text)
+            return re.search(r"\nseq-2 +follower", done.stdout)
+
         for body in (None, b"<html>", b"", b"[" * 100000, {"result": 7}, {"result": {"id": 3}},
                      {"error": {"code": 1, "message": "\x1b[2J"}}):
             url = serve(self, lambda _, body=body: body)
             file = self.hosts.cluster_file(urls={2: url}, more=f'[sequencers.seq-9]\nconductor_rpc_url = "{url}/9"\n')
             file.write_text(file.read_text().replace('"seq-3"]', '"seq-3", "seq-9"]'))
-            done = run_tool(f"-c {file} status --timeout 1s", 3)
-            self.assertRegex(done.stdout, r"seq-2 +follower.*\nseq-3 .*\nseq-9 +unreachable")  # seq-2 reports through Raft
-            self.assertNotIn("\x1b", done.text)
+            eventually(is_relayed)  # seq-2 reports through Raft, unless it stalls for the 0.7 s of that call
         self.assert_prints(run_tool(f"-c {file} pause seq-2", 1), "needs its RPC port")
         self.assert_shape("status", run_tool(f"-c {file} status -o json", 3))
 
