@@ -4,6 +4,8 @@ import signal
 import time
 import unittest
 
+from rig.doubles import serve
+from rig.harness import post, rpc
 from rig.hosts import HostsTest, eventually
 
 
@@ -124,6 +126,26 @@ class Status(HostsTest):
         self.assertIn("op-sepolia has the chain_id 11155420, and the node 901", self.problem(hosts[1], "wrong_chain")["text"])
         self.assertNotEqual(hosts[1].ctl("status", None).returncode, 0)
         self.assert_one_growing_chain()
+
+    def test_a_node_that_moves_to_another_chain_is_a_problem_until_it_returns(self):
+        hosts, changed = self.make_hosts(), {}
+        host, rollup = hosts[3], self.work / "rollup.json"
+
+        def node(request):
+            response = post(host.node_url, request)
+            if request["method"] == "optimism_rollupConfig":
+                response["result"] |= changed
+            return response
+        rollup.write_text(json.dumps(rpc(host.node_url, "optimism_rollupConfig")))
+        host.set(NODE_RPC=serve(self, node), ROLLUP_CONFIG=str(rollup))
+        hosts.bootstrap()
+        host.await_log("node matches the configured network")
+        changed["l1_chain_id"] = 5
+        found = self.problem(hosts[1], "wrong_chain")
+        self.assertEqual(found["member"], host.id)
+        self.assertIn("has the l1_chain_id 1337, and the node 5", found["text"])
+        changed.update(l1_chain_id=1337, jovian_time=2**32)  # an upgrade may move a fork
+        self.ok(hosts[1])
 
     def test_the_log_names_the_target_of_a_handover_and_why_it_was_chosen(self):
         hosts = self.make_hosts().bootstrap()
