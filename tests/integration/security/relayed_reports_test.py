@@ -9,11 +9,11 @@ EVERYONE = ["seq-1", "seq-2", "seq-3"]
 
 
 class RelayedReports(LockedTest):
-    def reports(self, token):
-        return json.loads(self.request(self.hosts[3], token=token, tls=False, method="conductor_clusterStatus")[1])["result"]
+    def reports(self, token, tls=False):
+        return json.loads(self.request(self.hosts[3], token=token, tls=tls, method="conductor_clusterStatus")[1])["result"]
 
-    def on_page(self, token):
-        checks = self.request(self.hosts[3], "/status", token, tls=False)[1].split('id="checks"')[-1]
+    def on_page(self, token, tls=False):
+        checks = self.request(self.hosts[3], "/status", token, tls=tls)[1].split('id="checks"')[-1]
         return [member for member in EVERYONE if member in checks]
 
     def test_the_member_that_is_not_locked_yet_gives_nothing_away(self):
@@ -33,6 +33,16 @@ class RelayedReports(LockedTest):
                 self.assertLessEqual({*self.on_page(token), *(report["id"] for report in self.reports(token))}, {"seq-3"})
         own = json.loads(self.request(hosts[1], token=TOKENS["monitor"], tls=False, method="conductor_status")[1])["result"]
         self.assertFalse(any(report["readers"] for report in (own, *self.reports(TOKENS["monitor"]))))
+
+    def test_the_report_of_a_member_that_requires_tls_does_not_leave_another_host_without_it(self):
+        hosts = self.prepare(3, network=True).bootstrap()  # a caller on loopback needs no TLS
+        self.switch(hosts.all, "prefer", "off")
+        eventually(lambda: self.on_page(None) == EVERYONE)
+        self.switch([hosts[2]], "require", "off")
+        eventually(lambda: self.on_page(None) == ["seq-1", "seq-3"])
+        eventually(lambda: self.on_page(None, tls=True) == EVERYONE)
+        eventually(lambda: sorted(report["id"] for report in self.reports(None, tls=True)) == EVERYONE)
+        self.assertNotIn("seq-2", [*self.on_page(None), *(report["id"] for report in self.reports(None))])
 
 
 if __name__ == "__main__":
