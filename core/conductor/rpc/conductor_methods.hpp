@@ -1,5 +1,5 @@
 // Registers op-conductor's read methods, the commit method, `health_status` and `rpc_modules`
-// (docs/design/rpc.md#methods). methods.hpp explains where a new method belongs.
+// (docs/rpc.md#methods). methods.hpp explains where a new method belongs.
 #pragma once
 
 #include <functional>

@@ -1,7 +1,7 @@
 // The table of JSON-RPC methods. A method takes typed positional parameters and returns JSON text or an error,
 // directly or as a coroutine. It runs on a network thread. The table must not change once the server listens.
 //
-// To add a method, call MethodTable::add, and list the method and its roles in docs/design/rpc.md. Call it in
+// To add a method, call MethodTable::add, and list the method and its roles in docs/rpc.md. Call it in
 // - conductor_methods.cpp if it reads state that any thread may read,
 // - status_methods.cpp if it reads state of the core thread,
 // - operator_methods.cpp if it changes state,
@@ -28,7 +28,7 @@ namespace conductor::rpc {
 /// The JSON text of `result`, or the error.
 using Answer = Result<std::string, RpcError>;
 
-/// Who may call a method: one of `roles`, or an operator (docs/design/rpc.md#roles). It has no default.
+/// Who may call a method: one of `roles`, or an operator (docs/rpc.md#roles). It has no default.
 class Access {
 public:
     /// The origin rule lets any web page call such a method (docs/design/rpc.md#requests-from-web-pages).

@@ -1,5 +1,5 @@
 // Registers the methods with which an operator changes the control loop, the membership or the leader
-// (docs/design/rpc.md#methods). Each waits for its outcome without blocking the network thread.
+// (docs/rpc.md#methods). Each waits for its outcome without blocking the network thread.
 #pragma once
 
 #include <functional>

@@ -1,5 +1,5 @@
 // Registers the status methods that op-conductor lacks: the state of this member, of the other members, of the
-// health checks and of the plugins (docs/design/rpc.md#methods).
+// health checks and of the plugins (docs/rpc.md#methods).
 #pragma once
 
 #include "core/conductor/control/status_provider.hpp"

@@ -1,4 +1,4 @@
-// The roles of `auth.file` (docs/design/rpc.md#roles). Pure.
+// The roles of `auth.file` (docs/rpc.md#roles). Pure.
 #pragma once
 
 #include <cstdint>

@@ -54,7 +54,7 @@ bool explains(const Cluster& cluster, const Problem& cause, const Problem& probl
             return effect == Effect::link && cause.particulars.subject == problem.member &&
                    cause.member == subject;
         case Explains::links:
-            // The one who asks may be a named member, and all others then look locked.
+            // If a named member runs the survey, all other members look locked to it.
             return effect == Effect::link &&
                    (named || mentions(cause, subject) || problem.code == Code::locked);
     }
