@@ -6,6 +6,7 @@ import "C"
 
 import (
 	"context"
+	"errors"
 	"runtime/cgo"
 	"time"
 )
@@ -107,7 +108,16 @@ func conductorGoObserve(handle C.uintptr_t, call *C.conductor_call, raw *C.condu
 		Line:    goString(raw.line),
 		JSON:    []byte(goString(raw.json)),
 	}
-	return self.host.run("Observe", call, func(ctx context.Context) error {
-		return self.plugin.(observer).Observe(ctx, event)
+	skipped := false
+	result := self.host.run("Observe", call, func(ctx context.Context) error {
+		err := self.plugin.(observer).Observe(ctx, event)
+		if skipped = errors.Is(err, ErrSkipped); skipped {
+			return nil
+		}
+		return err
 	})
+	if skipped {
+		return C.CONDUCTOR_ALREADY
+	}
+	return result
 }

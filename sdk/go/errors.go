@@ -25,6 +25,10 @@ var (
 	ErrNotFound    error = status(C.CONDUCTOR_NOT_FOUND)    // there is no such value
 )
 
+// ErrSkipped tells the daemon that an observer does not select this event. If the event is about a problem, another
+// member then posts it. From any other method than Observe it counts as ErrInternal.
+var ErrSkipped = errors.New("the event is not selected")
+
 type status int32
 
 var statusTexts = map[status]string{

@@ -75,7 +75,8 @@ func RegisterCheck[T any, P interface {
 //	func (*T) Observe(ctx context.Context, event conductor.Event) error
 //
 // If the error wraps [ErrUnreachable], [ErrRemote], [ErrTimedOut] or context.DeadlineExceeded, the observer gets
-// the same event again. After another error or a panic the event is lost.
+// the same event again. For an event that it does not select, it returns [ErrSkipped]. After another error or a
+// panic the event is lost.
 func RegisterObserver[T any, P interface {
 	*T
 	observer

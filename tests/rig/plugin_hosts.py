@@ -120,6 +120,13 @@ class PluginHostsTest(HostsTest):
     def lost(self, host, observer):
         return int(re.search(rf'observer_events_total{{observer="{observer}",result="lost"}} (\d+)', self.metrics(host))[1])
 
+    def assert_problem_stays_due(self, host, observer):
+        """For an observer that skips problems: the member's report lets the others post them."""
+        def told():
+            return next((state["open"] for state in host.call("conductor_status")["observers"] if state["name"] == observer), [])
+        host.call("conductor_pause")
+        self.assertTrue(all(problem.get("filtered") for problem in eventually(told)), told())
+
     def options(self, host):
         return [(row["option"], row["value"], row["source"], row["profile"], row["differs"], row["pending"], row["members"])
                 for row in self.assert_shape("config", host.ctl("config -o json"))["options"]]

@@ -214,6 +214,9 @@ class Go(PluginHostsTest):
         self.assertIn("seq-1 was paused", told["Line"])
         self.assertEqual(self.lost(host, "relay"), 1)
         self.assertRegex(host.log(), r"panic in Observe: the relay broke.*trace=.*main\.go:")
+        self.assert_prints(host.ctl("plugin try relay"), "it has skipped the test event")
+        self.assert_problem_stays_due(host, "relay")
+        self.assertEqual(self.lost(host, "relay"), 1)
 
 
 if __name__ == "__main__":

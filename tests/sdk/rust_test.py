@@ -224,6 +224,9 @@ class Rust(PluginHostsTest):
         chat.answer = 400
         host.call("conductor_pause")
         eventually(lambda: self.lost(host, "teller") == 2)
+        chat.answer = 200
+        self.assert_problem_stays_due(host, "teller")
+        self.assertEqual(self.lost(host, "teller"), 2)
         self.assertNotIn("plugin_crashed", host.log())
 
 

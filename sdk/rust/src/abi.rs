@@ -50,7 +50,8 @@ constants! {
     u16 { ABI_MAJOR = 0, ABI_MINOR = 3 }
     u32 { ABI_MAGIC = 0x314e_4443, SINGLE = 1 }
     i32 {
-        OK = 0, BAD_CONFIG = -1, UNSUPPORTED = -2, TIMED_OUT = -3, CANCELLED = -4, UNREACHABLE = -5,
+        OK = 0, ALREADY = 1,
+        BAD_CONFIG = -1, UNSUPPORTED = -2, TIMED_OUT = -3, CANCELLED = -4, UNREACHABLE = -5,
         REMOTE_ERROR = -6, INTERNAL = -7, TRUNCATED = -8, REFUSED = -9, NOT_FOUND = -10,
     }
     u32 { BOOL = 1, INT = 2, REAL = 3, STRING = 4, DURATION = 5, BYTES = 6, CHOICE = 7, ENDPOINT = 8 }

@@ -62,6 +62,7 @@ pub struct Error {
     status: Status,
     message: String,
     pub(crate) from_endpoint: bool,
+    skipped: bool,
     pub(crate) code: Option<i64>,
     pub(crate) http: Option<u16>,
 }
@@ -73,9 +74,24 @@ impl Error {
             status,
             message: message.to_string(),
             from_endpoint: false,
+            skipped: false,
             code: None,
             http: None,
         }
+    }
+
+    /// An observer returns this for an event that it does not select. If the event is about a
+    /// problem, another member then posts it. From any other function it counts as `Internal`.
+    pub fn skipped() -> Self {
+        Self {
+            skipped: true,
+            ..Self::new(Status::Internal, "the event is not selected")
+        }
+    }
+
+    /// Whether it comes from [`Error::skipped`].
+    pub fn is_skipped(&self) -> bool {
+        self.skipped
     }
 
     /// What the daemon is told.

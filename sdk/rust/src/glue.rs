@@ -463,7 +463,8 @@ unsafe extern "C" fn observe<T: Observer>(
     if !abi::is_complete(event) {
         return abi::INTERNAL;
     }
-    run_on(this, call, |plugin: &mut T, host, call| {
+    let mut success = abi::OK;
+    let status = run_on(this, call, |plugin: &mut T, host, call| {
         let raw = &*event;
         let event = Event {
             kind: raw.kind.copy(),
@@ -476,6 +477,14 @@ unsafe extern "C" fn observe<T: Observer>(
             line: raw.line.copy(),
             json: host.json(raw.json.copy()),
         };
-        plugin.observe(host, call, &event)
-    })
+        match plugin.observe(host, call, &event) {
+            Err(error) if error.is_skipped() => success = abi::ALREADY,
+            other => other?,
+        }
+        Ok(())
+    });
+    match status {
+        abi::OK => success,
+        failure => failure,
+    }
 }

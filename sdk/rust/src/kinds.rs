@@ -28,8 +28,9 @@ pub trait Observer: Sized + Send + 'static {
     }
 
     /// Gets the events in order. After an error with the [`Status`](crate::Status) `Unreachable`,
-    /// `RemoteError` or `TimedOut` it gets the same event again. After another error or a panic the
-    /// event is lost.
+    /// `RemoteError` or `TimedOut` it gets the same event again. For an event that it does not
+    /// select, it returns [`Error::skipped`](crate::Error::skipped). After another error or a panic
+    /// the event is lost.
     fn observe(&mut self, host: &Host, call: &Call, event: &Event) -> Result<()>;
 }
 

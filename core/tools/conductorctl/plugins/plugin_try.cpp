@@ -50,7 +50,9 @@ TrialRow send_test_event(const Trial& trial, plugin::Instance& instance) {
     const auto told = outcome_of<Result<conductor_status, plugin::CallError>>(
         [&](const auto& done) { plugin::observe(instance, event, limit, done); });
     if (!told) return {{}, {}, told.error().text};
-    return {"healthy", {}, "it has taken the test event"};
+    return {"healthy",
+            {},
+            *told == CONDUCTOR_ALREADY ? "it has skipped the test event" : "it has taken the test event"};
 }
 
 TrialRow judge_once(const Trial& trial, plugin::Instance& instance) {

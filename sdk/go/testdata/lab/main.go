@@ -124,7 +124,7 @@ type Relay struct {
 
 func (o *Relay) Observe(ctx context.Context, event conductor.Event) error {
 	if event.Kind != "paused" {
-		return nil
+		return conductor.ErrSkipped
 	}
 	if event.Reason == "panic" {
 		panic("the relay broke")

@@ -169,7 +169,7 @@ impl Observer for Teller {
                 call.post(&self.0, "", &body)?.error_for_status()?;
             }
             "resumed" => faulty_function(&event.kind),
-            _ => {}
+            _ => return Err(Error::skipped()),
         }
         Ok(())
     }
