@@ -24,6 +24,13 @@ Particulars caused_by(const std::vector<std::string>& ids) {
     return {.causes = {ids.begin(), ids.end()}};
 }
 
+Particulars missing_blocks(bool produced_here, bool fed_from_outside) {
+    Particulars out;
+    if (!produced_here) out.causes.insert("no producer");
+    if (!produced_here && !fed_from_outside) out.causes.insert("no blocks");
+    return out;
+}
+
 Diagnosis::Diagnosis(const Cluster& examined)
     : cluster{examined},
       leader{examined.leader()},

@@ -317,7 +317,7 @@ bool check_overrides_in_the_way(Diagnosis& d) {
                   " was overridden and does not respond. " +
                   (lives ? "Its node still produces blocks, which are not stored."
                          : "Unless its node still produces blocks, the chain has stopped."),
-              advice);
+              advice, missing_blocks(false, lives));
         return true;
     }
     return false;

@@ -180,7 +180,8 @@ void report_no_majority(Diagnosis& d) {
                       : " the others are gone for good: conductorctl recover";
     }
     d.add(may_run || !producing.empty() ? Severity::critical : Severity::stopped,
-          by_hold ? Code::vote_held : Code::no_quorum, nullptr, text, advice);
+          by_hold ? Code::vote_held : Code::no_quorum, nullptr, text, advice,
+          missing_blocks(!producing.empty(), !fed.empty()));
 }
 
 }  // namespace

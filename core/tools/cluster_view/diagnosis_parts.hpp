@@ -16,6 +16,10 @@ using Members = std::vector<const Member*>;
 /// For a problem of the cluster that changes if it reaches another member.
 [[nodiscard]] Particulars caused_by(const std::vector<std::string>& ids);
 
+/// For a problem that lasts whether blocks come or not. Each step towards a halt adds a cause, because no
+/// damping delays the post of a further cause.
+[[nodiscard]] Particulars missing_blocks(bool produced_here, bool fed_from_outside);
+
 enum class Severity : std::uint8_t { warning, critical, stopped };
 
 class Diagnosis {

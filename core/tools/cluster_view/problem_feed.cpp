@@ -27,6 +27,13 @@ bool is_outside(const Cluster& cluster, const std::string& id) {
     return member == nullptr || !member->listed;
 }
 
+// Links and lags are measured against the leader. A later version may tell of codes that this one lacks.
+bool shows_in_own_report(const ToldProblem& told) {
+    return !told.critical && std::ranges::any_of(catalogue, [&](const ProblemKind& kind) {
+        return kind.name == told.code && kind.effect != Effect::link && kind.effect != Effect::lag;
+    });
+}
+
 // A conductor that waits to be added, or was removed, may not see the cluster that keeps the chain running.
 void keep_own_warnings(const std::string& self, std::vector<Problem>& problems) {
     if (std::ranges::count(problems, Code::no_cluster, &Problem::code) > 0)
@@ -185,12 +192,16 @@ Duration ProblemFeed::wait_for_turn(const Cluster& cluster) const {
     return std::min(before, most_turns) * turn;
 }
 
-// Without a leader, or without the member's report, the diagnosis cannot show that a problem is gone.
+// A problem that the diagnosis lacks may only be hidden: its member is silent, or this member is on the smaller
+// side of a partition. An override that produces blocks stands in for the leader, because it can last for
+// hours.
 bool ProblemFeed::can_judge(const Cluster& cluster, const ToldProblem& told) const {
     const auto* member = cluster.find(told.member);
     if (is_outside(cluster, self_))
         return !told.critical && told.member == self_ && member != nullptr && member->report;
-    return cluster.leader() != nullptr && (told.critical || member == nullptr || member->report);
+    if (cluster.leader() != nullptr || cluster.override_producer() != nullptr)
+        return told.critical || member == nullptr || member->report;
+    return member != nullptr && member->report && shows_in_own_report(told);
 }
 
 bool ProblemFeed::may_post(Instant now, const std::string& key, bool critical) const {

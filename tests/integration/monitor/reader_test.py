@@ -33,6 +33,19 @@ class Reader(PluginHostsTest):
         leader.ctl(f"sequencer start {leader.id}")
         eventually(lambda: self.known("all_paused").get("critical") is False)
 
+    def test_the_sequencer_dies_under_an_override(self):
+        def is_known_to_produce():
+            return "produces blocks alone" in self.known("no_quorum").get("text", "")
+        *lost, survivor = self.cluster().roles()
+        for host in lost:
+            host.crash()
+        self.problem(survivor, "no_quorum")
+        survivor.ctl(f"override on {survivor.id} --yes")
+        eventually(is_known_to_produce)
+        survivor.restart_node()
+        eventually(lambda: not is_known_to_produce())
+        self.assertRegex(self.known("no_quorum")["text"], "CRITICAL.*the chain has stopped")
+
     def test_further_causes_on_a_paused_member(self):
         hosts = self.cluster()
         host = hosts.roles()[2]

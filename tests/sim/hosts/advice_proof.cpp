@@ -400,4 +400,27 @@ std::string prove_chat(World& world) {
     return "the reader has kept up";
 }
 
+std::string prove_chat_in_disaster(World& world) {
+    const auto hosts = found_cluster(world, NodeKind::op_node);
+    auto& survivor = any_of(hosts);
+    auto& node = survivor.node;
+    const std::vector<std::function<void()>> events{
+        [&] { node.restart(); }, [&] { node.kill(); }, [&] { node.stalled = !node.stalled; },
+        [&] { node.unhealthy = !node.unhealthy; },
+        [&] { try_command(survivor, {"override", "off", survivor.id, "--force"}); }};
+    Chat chat{hosts, {}};
+    chat.watch_during([&] {
+        for (auto* host : hosts)
+            if (host != &survivor) host->kill();
+        for (int step = 0; step < 10; ++step) {
+            world.actors.sleep(world.one_in(3) ? world.random.between(100ms, 12s) : 30s);
+            if (node.up() && !node.active() && !world.one_in(4))
+                try_command(survivor, {"override", "on", survivor.id});
+            else
+                events.at(world.below(events.size()))();
+        }
+    });
+    return "the reader has kept up without a majority";
+}
+
 }  // namespace conductor::sim::hosts

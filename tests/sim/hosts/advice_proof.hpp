@@ -21,5 +21,7 @@ std::string prove_advice(World& world, std::size_t number);
 
 /// Plays a random sequence of faults, commands and repairs before the judge of chat.hpp. Throws a Violation.
 std::string prove_chat(World& world);
+/// The same for the node and the override of a member that has lost both others.
+std::string prove_chat_in_disaster(World& world);
 
 }  // namespace conductor::sim::hosts

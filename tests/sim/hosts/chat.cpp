@@ -90,6 +90,7 @@ void Chat::watch(Host& host, const bool& over) {
         if (filters || !is_connected(host) || own == nullptr || !own->listed) continue;
         auto present = untold(*sight);
         present.merge(outdated(*sight, now));
+        present.merge(misread_override(*sight));
         for (const auto& gap : present) {
             const auto since = gaps[gap] = earlier.contains(gap) ? earlier.at(gap) : now;
             // The state may have begun just after the look before, and the next post comes a look later.
@@ -139,11 +140,27 @@ Chat::Gaps Chat::untold(const Sight& sight) const {
     return gaps;
 }
 
+Chat::Gaps Chat::misread_override(const Sight& sight) const {
+    const auto shown =
+        std::ranges::find(sight.problems, cluster_view::Code::no_quorum, &cluster_view::Problem::code);
+    if (shown == sight.problems.end() || !believed_.contains(topic_of(*shown))) return {};
+    const auto produces = [](const std::string& text) {
+        return text.find("produces blocks alone") != std::string::npos;
+    };
+    const auto topic = topic_of(*shown);
+    if (produces(believed_.at(topic).text) == produces(shown->text)) return {};
+    if (!produces(shown->text)) return {"believes that the override still produces blocks"};
+    return beginnings_.at(topic) > 2 ? Gaps{} : Gaps{"does not know that the override produces blocks"};
+}
+
 Chat::Gaps Chat::outdated(const Sight& sight, Instant now) const {
     Gaps gaps;
-    if (sight.cluster.leader() == nullptr) return gaps;
+    const bool shows_all = sight.cluster.leader() != nullptr ||
+                           chain_state(sight.cluster, sight.problems) == cluster_view::ChainState::running;
     for (const auto& entry : believed_) {
         const auto& [topic, told] = entry;
+        if (!shows_all && told.code != "unhealthy" && told.code != "paused" && told.code != "overridden")
+            continue;
         const auto* member = sight.cluster.find(told.member);
         const bool relapsed = ended_.contains(topic) || beginnings_.at(topic) > 2;
         const bool flickers = shown_at_.contains(topic) && now - shown_at_.at(topic) < ProblemFeed::interval;

@@ -29,6 +29,7 @@ private:
     [[nodiscard]] bool is_connected(const Host& host) const;
     void read(const Host& sender, const cluster_view::Post& post);
     [[nodiscard]] Gaps untold(const Sight& sight) const;
+    [[nodiscard]] Gaps misread_override(const Sight& sight) const;
     [[nodiscard]] Gaps outdated(const Sight& sight, Instant now) const;
 
     const Hosts hosts_;

@@ -86,7 +86,7 @@ Run run_seed(const Options& options, std::uint64_t seed) {
     Run run;
     try {
         if (options.chat) {
-            run.ending = prove_chat(world);
+            run.ending = seed % 5 == 0 ? prove_chat_in_disaster(world) : prove_chat(world);
         } else if (options.advice) {
             run.ending = prove_advice(world, options.advice_case.value_or(seed));
         } else {

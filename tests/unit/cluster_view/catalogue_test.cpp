@@ -6,6 +6,7 @@
 
 #include "core/lib/base/text.hpp"
 #include "core/tools/cluster_view/causes.hpp"
+#include "core/tools/cluster_view/told_problem.hpp"
 #include "tests/support/checkout.hpp"
 
 using namespace conductor::cluster_view;
@@ -245,4 +246,25 @@ TEST_CASE("a second fault is no effect of the first", "[cluster_view][catalogue]
     const auto problems = diagnose(trio.cluster);
     REQUIRE(problems.size() == 2);
     CHECK_FALSE(problems[1].effect_of);
+}
+
+TEST_CASE("a problem gains a cause when the blocks that it mentions cease", "[cluster_view][catalogue]") {
+    Trio before;
+    SECTION("an override without a majority") {
+        before.leaderless().silent("ac")['b'].overridden = true;
+        before['b'].sequencing = true;
+    }
+    SECTION("a majority out of reach") {
+        before.leaderless().fed_from_outside().silent("ac");
+    }
+    SECTION("the override of a silent member") {
+        before.fed_from_outside().silent("c")['a'].held_overrides = {"c"};
+    }
+    auto after = before;
+    after['b'].sequencing = false;
+    after['b'].head_age_ms = 60'000;
+    const auto told = as_told(diagnose(before.cluster).at(0)), due = as_told(diagnose(after.cluster).at(0));
+    CHECK(due.key == told.key);
+    CHECK(due.causes != told.causes);
+    CHECK(std::ranges::includes(due.causes, told.causes));
 }

@@ -94,7 +94,18 @@ TEST_CASE("a problem is not told again when its reporter dies, restarts or thaws
 TEST_CASE("silence ends no problem", "[cluster_view][feed]") {
     Feeds all;
     CHECK(all.run(9, {sick_b}) == "a+unhealthy ");
-    all.silent = {GENERATE("b", "c")};
+    all.silent = {"b"};
+    CHECK(all.run(99, {}).empty());
+}
+
+TEST_CASE("without a leader, only the warnings end that a member's own report refutes",
+          "[cluster_view][feed]") {
+    Feeds all;
+    const auto lasting = GENERATE(Problem{true, Code::chain_stalled, "a"}, Problem{false, Code::no_reserve},
+                                  Problem{false, Code::cut_off, "a"}, Problem{false, Code::behind, "a"});
+    CHECK(std::ranges::count(all.run(9, {lasting, sick_b}), '+') == 2);
+    all.silent = {"c"};
+    CHECK(all.run(7, {}) == "a-unhealthy ");
     CHECK(all.run(99, {}).empty());
 }
 
