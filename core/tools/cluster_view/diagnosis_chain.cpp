@@ -343,7 +343,8 @@ void check_idle_leader(Diagnosis& d) {
                       {},
                       {},
                       "A resume would fork the chain while that sequencer runs. To take over, stop it first. "
-                      "Afterwards: conductorctl resume --all"});
+                      "Afterwards: conductorctl resume --all"},
+                     {.causes = {"other sequencer"}});
     if (report.paused)
         return d.add(Severity::stopped, code, about,
                      paused + (node_is_silent(*d.leader) ? ", and the node of " + id + " does not respond."

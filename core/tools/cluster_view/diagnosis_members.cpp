@@ -288,7 +288,8 @@ void check_members(Diagnosis& d) {
         d.add(Severity::warning, Code::overridden, member,
               "Leadership is overridden on " + member->id + ". Its blocks are not replicated." +
                   expiry_details(*member->report),
-              advice_for_override(d, *member));
+              advice_for_override(d, *member),
+              member->report->override_ending ? Particulars{.causes = {"ending"}} : Particulars{});
     check_crashed_gates(d);
     for (const auto& member : d.cluster.members) {
         if (member.foreign) continue;

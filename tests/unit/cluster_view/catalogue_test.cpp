@@ -268,3 +268,18 @@ TEST_CASE("a problem gains a cause when the blocks that it mentions cease", "[cl
     CHECK(due.causes != told.causes);
     CHECK(std::ranges::includes(due.causes, told.causes));
 }
+
+TEST_CASE("a warning is told again if its fix no longer holds", "[cluster_view][catalogue]") {
+    Trio before, after;
+    SECTION("a sequencer outside replaces that of a paused cluster") {
+        before.paused("abc");
+        after.paused("abc").fed_from_outside();
+    }
+    SECTION("a node does not confirm the end of its override") {
+        before['a'].overridden = after['a'].overridden = after['a'].override_ending = true;
+    }
+    const auto told = as_told(diagnose(before.cluster).at(0)), due = as_told(diagnose(after.cluster).at(0));
+    REQUIRE(due.key == told.key);
+    REQUIRE(due.fix != told.fix);
+    CHECK_FALSE(says_the_same(told, due));
+}
