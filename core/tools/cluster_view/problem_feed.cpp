@@ -27,11 +27,10 @@ bool is_outside(const Cluster& cluster, const std::string& id) {
     return member == nullptr || !member->listed;
 }
 
-// Links and lags are measured against the leader. A later version may tell of codes that this one lacks.
-bool shows_in_own_report(const ToldProblem& told) {
-    return !told.critical && std::ranges::any_of(catalogue, [&](const ProblemKind& kind) {
-        return kind.name == told.code && kind.effect != Effect::link && kind.effect != Effect::lag;
-    });
+/// Null for a code of a later version.
+const ProblemKind* kind_told(const ToldProblem& told) {
+    const auto* found = std::ranges::find(catalogue, std::string_view{told.code}, &ProblemKind::name);
+    return found == catalogue.end() ? nullptr : found;
 }
 
 // A conductor that waits to be added, or was removed, may not see the cluster that keeps the chain running.
@@ -192,6 +191,15 @@ Duration ProblemFeed::wait_for_turn(const Cluster& cluster) const {
     return std::min(before, most_turns) * turn;
 }
 
+// The ends of a broken link see different problems, and only a third member learns what both still see.
+bool ProblemFeed::another_hears_more(const Cluster& cluster) const {
+    const auto* own = cluster.find(self_);
+    return own != nullptr && own->report && std::ranges::any_of(cluster.members, [&](const Member& other) {
+               return other.listed && other.report && state_of(other) != nullptr &&
+                      other.report->unknown_peers.size() < own->report->unknown_peers.size();
+           });
+}
+
 // A problem that the diagnosis lacks may only be hidden: its member is silent, or this member is on the smaller
 // side of a partition. An override that produces blocks stands in for the leader, because it can last for
 // hours.
@@ -199,9 +207,14 @@ bool ProblemFeed::can_judge(const Cluster& cluster, const ToldProblem& told) con
     const auto* member = cluster.find(told.member);
     if (is_outside(cluster, self_))
         return !told.critical && told.member == self_ && member != nullptr && member->report;
+    const auto* kind = kind_told(told);
+    const bool of_link = kind != nullptr && kind->effect == Effect::link;
+    if (of_link && another_hears_more(cluster)) return false;
     if (cluster.leader() != nullptr || cluster.override_producer() != nullptr)
         return told.critical || member == nullptr || member->report;
-    return member != nullptr && member->report && shows_in_own_report(told);
+    // Links and lags are measured against the leader. Other warnings show in their member's own report.
+    return !told.critical && kind != nullptr && !of_link && kind->effect != Effect::lag && member != nullptr &&
+           member->report;
 }
 
 bool ProblemFeed::may_post(Instant now, const std::string& key, bool critical) const {

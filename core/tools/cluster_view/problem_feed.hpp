@@ -65,6 +65,7 @@ private:
 
     [[nodiscard]] const ObserverState* state_of(const Member& member) const;
     [[nodiscard]] Duration wait_for_turn(const Cluster& cluster) const;
+    [[nodiscard]] bool another_hears_more(const Cluster& cluster) const;
     [[nodiscard]] bool can_judge(const Cluster& cluster, const ToldProblem& told) const;
     [[nodiscard]] bool may_post(Instant now, const std::string& key, bool critical) const;
 

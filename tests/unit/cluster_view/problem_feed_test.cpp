@@ -21,7 +21,10 @@ struct Feeds {
             for (auto& [id, feed] : feeds) {
                 if (silent.contains(id)) continue;
                 const auto unix_ms = now.time_since_epoch() / std::chrono::milliseconds{1} + skew_ms[id];
-                for (const auto& post : feed.look(now, unix_ms, cluster(), by_cause(cluster(), problems))) {
+                const auto view = cluster(id);
+                auto seen = by_cause(view, problems);
+                if (!only_seen_by.empty() && only_seen_by != id) seen.clear();
+                for (const auto& post : feed.look(now, unix_ms, view, seen)) {
                     if (hanging.contains(id)) continue;
                     if (filters[id].find(post.began ? '+' : '-') != std::string::npos) {
                         feed.settled(now, unix_ms, post, Delivery::filtered);
@@ -38,16 +41,17 @@ struct Feeds {
         }
         return posts;
     }
-    [[nodiscard]] Cluster cluster() const {
+    [[nodiscard]] Cluster cluster(const std::string& viewer) const {
         Cluster out;
         for (const auto& [id, feed] : feeds) {
             auto& member = out.members.emplace_back(Member{.id = id, .listed = id != outside, .voter = true});
-            if (!silent.contains(id))
-                member.report = read_report(to_json({.id = id,
-                                                     .leader = id == "c",
-                                                     .observers = {feed.state()},
-                                                     .paused = id == drained,
-                                                     .pause = Pause{.drained = true}}));
+            if (silent.contains(id) || (unheard.contains(viewer) && unheard.at(viewer) == id)) continue;
+            member.report = read_report(to_json({.id = id,
+                                                 .leader = id == "c",
+                                                 .observers = {feed.state()},
+                                                 .paused = id == drained,
+                                                 .pause = Pause{.drained = true}}));
+            if (unheard.contains(id)) member.report.value().unknown_peers = {unheard.at(id)};
         }
         return out;
     }
@@ -58,7 +62,8 @@ struct Feeds {
     std::set<std::string> hanging, refused;  ///< their posts
     std::map<std::string, std::int64_t> skew_ms;
     std::map<std::string, std::string> filters;  ///< `+` drops beginnings, and `-` ends
-    std::string drained, outside;
+    std::map<std::string, std::string> unheard;  ///< by each end of a broken link
+    std::string drained, outside, only_seen_by;
     Post last;
     Instant now{std::chrono::hours{1}};
 };
@@ -107,6 +112,15 @@ TEST_CASE("without a leader, only the warnings end that a member's own report re
     all.silent = {"c"};
     CHECK(all.run(7, {}) == "a-unhealthy ");
     CHECK(all.run(99, {}).empty());
+}
+
+TEST_CASE("a member does not end what the other end of its broken link still sees", "[cluster_view][feed]") {
+    Feeds all;
+    all.unheard = {{"a", "c"}, {"c", "a"}};
+    all.only_seen_by = "a";
+    CHECK(all.run(99, {{false, Code::leader_unreachable, "c"}}) == "a+leader_unreachable ");
+    if (GENERATE(true, false)) all.unheard = {};
+    CHECK(std::ranges::count(all.run(7, {}), '-') == 1);
 }
 
 TEST_CASE("a problem that flaps for an hour gives few posts", "[cluster_view][feed]") {
