@@ -46,11 +46,11 @@ struct Feeds {
         for (const auto& [id, feed] : feeds) {
             auto& member = out.members.emplace_back(Member{.id = id, .listed = id != outside, .voter = true});
             if (silent.contains(id) || (unheard.contains(viewer) && unheard.at(viewer) == id)) continue;
-            member.report = read_report(to_json({.id = id,
-                                                 .leader = id == "c",
-                                                 .observers = {feed.state()},
-                                                 .paused = id == drained,
-                                                 .pause = Pause{.drained = true}}));
+            member.report = Report{.id = id,
+                                   .leader = id == "c",
+                                   .observers = read_observers(observers_json({feed.state()})),
+                                   .paused = id == drained,
+                                   .pause = Pause{.drained = true}};
             if (unheard.contains(id)) member.report.value().unknown_peers = {unheard.at(id)};
         }
         return out;
