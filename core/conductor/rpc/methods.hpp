@@ -28,7 +28,7 @@ namespace conductor::rpc {
 /// The JSON text of `result`, or the error.
 using Answer = Result<std::string, RpcError>;
 
-/// Who may call a method: one of `roles`, or an operator (docs/rpc.md#roles). It has no default.
+/// A method's caller needs one of `roles`, or the role operator (docs/rpc.md#roles). There is no default.
 class Access {
 public:
     /// The origin rule lets any web page call such a method (docs/design/rpc.md#requests-from-web-pages).
