@@ -54,8 +54,14 @@ elseif(NOT CMAKE_BUILD_TYPE STREQUAL Debug)
   add_compile_options("-ffile-prefix-map=${PROJECT_SOURCE_DIR}/=")  # the programs do not depend on the place of the checkout
 endif()
 
+if(CMAKE_BUILD_TYPE STREQUAL Quick AND CMAKE_CXX_COMPILER_ID STREQUAL Clang)
+  set(precompiles_headers ON)
+  set(CMAKE_CXX_COMPILE_OPTIONS_PIE ${CMAKE_CXX_COMPILE_OPTIONS_PIC})  # so that programs and libraries can share a header
+endif()
+
+# The report of coverage and a precompiled header contain absolute paths, which the cache would carry to other checkouts.
 find_program(CCACHE ccache)
-if(CCACHE AND NOT CONDUCTOR_COVERAGE)  # the report needs absolute paths, which the cache would rewrite
+if(CCACHE AND NOT CONDUCTOR_COVERAGE AND NOT precompiles_headers)
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CCACHE})
   set(CMAKE_C_COMPILER_LAUNCHER ${CCACHE})
 endif()
@@ -81,4 +87,7 @@ if(CONDUCTOR_TESTS)
   find_package(Catch2 REQUIRED)  # 2.13 or 3
   enable_testing()
   add_subdirectory(tests)
+endif()
+if(precompiles_headers)
+  include(core/precompiled_headers.cmake)
 endif()

@@ -4,6 +4,4 @@ conductor_test(raft_node
     recorded_test.cpp waiters_test.cpp ../wire/recordings.cpp
   LINK conductor_chain_log conductor_member conductor_test_blocks ZLIB::ZLIB)
 
-# Its cases mostly wait, so `./dev test` runs them beside the clusters, while the other unit tests are compiled.
-set_property(TEST raft_node APPEND PROPERTY LABELS waits)
-add_dependencies(cluster_tests test_raft_node)
+set_tests_properties(raft_node PROPERTIES COST 60)  # seconds; ctest starts the longest tests first
