@@ -22,7 +22,9 @@ class Demo(Case):
         return self.work / "script"
 
     def test_the_demo_ends_with_one_chain(self):
-        self.assertRegex(self.play(ROOT / "tests/play/demo.txt", 0), ONE_CHAIN + "$")
+        shown = self.play(ROOT / "tests/play/demo.txt", 0)
+        self.assertRegex(shown, ONE_CHAIN + "$")
+        self.assertNotRegex(shown, "Before:|After:")
 
     def test_a_failed_command_ends_the_script(self):
         shown = self.play(self.script("kill seq-9", "echo not reached"), 1)

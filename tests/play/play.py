@@ -47,9 +47,11 @@ HELP = """\
   reload                      reloads all members
   blocks                      waits for new blocks, and names their producer
   await COMMAND               repeats a command of the shell until it succeeds, for up to a minute
+  brief on                    a successful change shows only its steps and its result, until "brief off"
   ledger                      judges whether all published blocks form one chain
 Ctrl-C ends the running command. At the prompt it ends the playground, as exit does. Only files that you edited are kept."""
 PROMPT = "play> "
+TABLES_AND_PLAN = re.compile(r"^Before:\n.*?^(?=\[1/)|^\nAfter:\n.*?^(?=Done:)", re.M | re.S)
 at_prompt, script_over = threading.Event(), threading.Event()
 
 
@@ -152,6 +154,7 @@ class Prompt(cmd.Cmd):
         self.victims = {host.id: Victim(host) for host in hosts.all}
         self.failed = False
         self.forked = False
+        self.brief = False
 
     def preloop(self) -> None:
         at_prompt.set()
@@ -177,7 +180,16 @@ class Prompt(cmd.Cmd):
         return done
 
     def default(self, line: str) -> None:
-        self.failed |= self.shell(line).returncode != 0
+        abridged = self.brief and "--yes" in line.split()  # otherwise the user must see the plan to confirm it
+        done = self.shell(line, subprocess.PIPE if abridged else None)
+        self.failed |= done.returncode != 0
+        if abridged:
+            print(done.stdout if done.returncode else TABLES_AND_PLAN.sub("", done.stdout), end="")
+
+    def do_brief(self, words: str) -> None:
+        if words not in ("on", "off"):
+            raise ValueError('write "brief on" or "brief off".')
+        self.brief = words == "on"
 
     def play(self, script: Path) -> bool:
         """Types each line that is no comment, and stops at the first one that fails. The ledger has the last word."""
