@@ -2,6 +2,7 @@
 name: checks
 on:
   push:
+    branches: [main]  # other branches are checked through their pull requests
   pull_request:
   schedule:
     - cron: "17 1 * * *"
@@ -28,9 +29,37 @@ jobs:
     container:
       image: debian:12
       options: --privileged --init  # tests make network namespaces
+    env:
+      CCACHE_DIR: /var/cache/ccache
+      CCACHE_MAXSIZE: 600M  # GitHub keeps 10 GB for all jobs together
     steps:
-      - run: apt-get update && apt-get install -y git ca-certificates && git config --global safe.directory '*'
+      - run: apt-get update && apt-get install -y git ca-certificates zstd && git config --global safe.directory '*'
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0
+      - id: cache
+        uses: actions/cache/restore@v4
+        with:
+          path: ${{ env.CCACHE_DIR }}
+          key: ccache/${{ matrix.command }}/${{ github.sha }}
+          restore-keys: |
+            ccache/${{ matrix.command }}/
+            ccache/.ci/run/
       - run: ${{ matrix.command }}
+      - if: ${{ !cancelled() && steps.cache.outputs.cache-hit != 'true' }}  # also after a failure, for the next try
+        uses: actions/cache/save@v4
+        with:
+          path: ${{ env.CCACHE_DIR }}
+          key: ${{ steps.cache.outputs.cache-primary-key }}
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: logs-${{ strategy.job-index }}-${{ github.run_attempt }}
+          retention-days: 14
+          path: |
+            build/*.log
+            build/*/logs
+            build/*/Testing/Temporary
+            build/tsan-reports
+            /var/tmp/my work.*/build/*/logs
+            /var/tmp/my work.*/build/*/Testing/Temporary
