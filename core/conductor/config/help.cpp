@@ -57,19 +57,18 @@ std::string wrapped(std::string_view paragraphs, const std::string& indent, std:
 
 std::string help_text(std::string_view version, const std::vector<std::string>& networks) {
     const std::string name{program};
-    std::string out =
-        "NAME:\n   " + name + " - keeps an OP Stack sequencer highly available\n\nUSAGE:\n   " + name +
-        " [global options] command [command options]\n\nVERSION:\n   " + std::string{version} +
-        "\n\nDESCRIPTION:\n   One " + name +
-        " runs next to each sequencer. The cluster lets exactly one of them produce blocks.\n\n"
-        "COMMANDS:\n   help, h  Shows a list of commands or help for one command\n\nGLOBAL OPTIONS:\n";
+    std::string out = "NAME:\n   " + name + " - keeps an OP Stack sequencer highly available\n\nUSAGE:\n   " +
+                      name + " [global options] command [command options]\n\nVERSION:\n   " +
+                      std::string{version} + "\n\nDESCRIPTION:\n   One " + name +
+                      " runs next to each sequencer. The cluster lets exactly one of them produce blocks.\n\n"
+                      "COMMANDS:\n   help, h  Show all options and exit.\n\nGLOBAL OPTIONS:\n";
     for (const auto& option : options()) {
         const auto names = "--" + std::string{option.name} + (option.type == Type::boolean ? "" : " value");
         entry(out, names, shown_default(option), variable_of(option), text_of(option, networks));
     }
     out += "\n   7. MISC\n\n";
-    entry(out, "--help, -h", "false", "", "show help");
-    entry(out, "--version, -v", "false", "", "print the version");
+    entry(out, "--help, -h", "false", "", "Show all options and exit.");
+    entry(out, "--version, -v", "false", "", "Show the version and exit.");
     out += '\n';
     return out;
 }

@@ -10,12 +10,14 @@ constexpr std::string_view one_store = "there is only one log store";
 // Name, type, default, help text, traits.
 constexpr Option conductord_table[]{
     Option("auth.file", Type::text, "",
-           "File with the credentials for the RPC port: NAME ROLE TOKEN on each line."),
-    Option("auth.mode", Type::choice, "off",
-           "Who may use the RPC port. off: everybody. warn: everybody, but log and count the calls that "
-           "enforce would refuse. enforce: only callers with the role that the method needs.",
-           {.choices = "off warn enforce"}),
-    Option("beta.extra-networks", Type::boolean, "false", "Deprecated: all networks are known.",
+           "File with the tokens for the RPC port: NAME ROLE TOKEN on each line. Required unless auth.mode is "
+           "off."),
+    Option(
+        "auth.mode", Type::choice, "off",
+        "Authentication on the RPC port. off: serve every caller. warn: serve every caller, but log and count "
+        "the calls that enforce would refuse. enforce: serve only callers with the role that the method needs.",
+        {.choices = "off warn enforce"}),
+    Option("beta.extra-networks", Type::boolean, "false", "Accepted for compatibility.",
            {.no_effect = "all networks are known"}),
     Option("check-config", Type::boolean, "false",
            "Check the configuration, print every problem and exit: with 0 if it is valid, else with 1.",
@@ -25,11 +27,13 @@ constexpr Option conductord_table[]{
            "before the commit, and reject a mismatch. off: never.",
            {.choices = "off async sync"}),
     Option("commit.on-sibling", Type::choice, "refuse",
-           "How to answer a payload that is neither a stored block nor a descendant of the replicated head. "
-           "refuse: return an error. go: ignore it and return success.",
+           "How to answer the commit of a conflicting block: one that is neither stored nor a descendant of "
+           "the replicated head. refuse: return an error. go: ignore the block and return success.",
            {.go_default = "go", .choices = "refuse go"}),
     Option("commit.strict", Type::boolean, "true",
-           "Reject payloads that op-conductor would accept and silently change.", {.go_default = "false"}),
+           "Reject a JSON payload that would not be stored as it was sent, such as one that lacks a required "
+           "field. false: fill missing fields with zeros, as op-conductor does.",
+           {.go_default = "false"}),
     Option("compat", Type::choice, "none",
            "go: use op-conductor's defaults and rules, except where conductord's protect stored data. Options "
            "that are set explicitly still apply.",
@@ -39,56 +43,60 @@ constexpr Option conductord_table[]{
            "be absent. Empty: read no file.",
            {.in_file = false}),
     Option("control.block-timeout", Type::duration, "0s",
-           "If the leader gets no block for this long, or no other node receives one, it hands over. This "
-           "repairs a "
-           "silent stall or lost gossip within seconds. But it discards a block that is merely slow, so it "
-           "suits only "
-           "chains whose blocks are never slow. 0: the health checks decide, as in op-conductor.",
+           "The leader transfers leadership if it gets no block for this long, or if no other node receives "
+           "one. That ends a stalled sequencer or a gossip outage within seconds, but also discards a block "
+           "that is merely slow. At least 200ms, or 0: only the health checks decide, as in op-conductor.",
            {.least = "0s"}),
     Option("control.catchup-timeout", Type::duration_or_auto, "auto",
-           "How long a leader repairs a node that is far behind before it tries a member of unknown state. "
-           "auto: 3 x healthcheck.unsafe-interval. 0: no limit.",
+           "How long a leader lets its lagging node catch up before it transfers leadership even to a member "
+           "whose state is unknown. auto: 3 x healthcheck.unsafe-interval. 0: no limit.",
            {.go_default = "0s", .least = "0s"}),
     Option("control.fencing", Type::boolean, "true", "Alias of control.warn-active-sequencer.",
            {.alias_of = "control.warn-active-sequencer"}),
     Option("control.interval", Type::seconds, "0", "Alias of healthcheck.interval, as conductor-rs names it.",
            {.has_variable = false, .alias_of = "healthcheck.interval", .in_file = false}),
     Option("control.recovery-grace", Type::duration_or_auto, "auto",
-           "How long a leader that was elected unhealthy produces before it tries a member of unknown state. "
-           "auto: 3 x healthcheck.unsafe-interval, at least 30s.",
+           "How long a leader that was elected while unhealthy may produce blocks to recover, before it "
+           "transfers leadership even to a member whose state is unknown. auto: 3 x "
+           "healthcheck.unsafe-interval, at least 30s. 0: no grace period.",
            {.least = "0s"}),
     Option("control.retry-max", Type::duration, "2s",
-           "Longest delay between retries of a failed action while no sequencer is active.",
+           "Upper limit of the backoff between retries of a failed action while no sequencer is active.",
            {.positive = true}),
-    Option("control.retry-min", Type::duration, "50ms", "Delay before the first retry of a failed action.",
+    Option("control.retry-min", Type::duration, "50ms",
+           "Initial backoff after a failed action while no sequencer is active. It doubles with each retry.",
            {.positive = true}),
     Option("control.startup-grace", Type::duration_or_auto, "auto",
            "How long after startup an active sequencer keeps running while no leader is known. auto: 2 x "
-           "raft.election-timeout + 1s.",
+           "raft.election-timeout + 1s. 0: no grace period.",
            {.go_default = "0s", .least = "0s"}),
     Option("control.stop-soft-timeout", Type::duration, "1s",
-           "How long a leadership transfer waits for the sequencer to stop. If it is not set, a dead node gets "
-           "100ms, and the kona driver waits 10s. Set more than 1s if a refused commit harms the node: it is "
-           "then stopped before an operator's transfer too, and silence alone causes no handover.",
+           "How long a leadership transfer waits for the sequencer to stop. 0: no wait. If not set, an "
+           "unresponsive node gets 100ms, and a node with the kona driver 10s. Set more than 1s if a refused "
+           "commit harms the node: it is then also stopped before an operator's transfer, and an unresponsive "
+           "node causes no failover until a health check fails.",
            {.least = "0s"}),
     Option("control.warn-active-sequencer", Type::boolean, "true",
            "When this member has led for 3s, log a warning if another sequencer is still active. That "
            "sequencer is not stopped."),
-    Option("execution.header-cache-size", Type::integer, "1000", "Number of block headers to cache.",
+    Option("execution.header-cache-size", Type::integer, "1000", "Accepted for compatibility.",
            {.no_effect = "this program caches no headers"}),
     Option("execution.rpc-timeout", Type::duration, "10s", "Timeout of a call to the execution client.",
            {.positive = true}),
-    Option("execution.ws-url", Type::text, "", "WebSocket URL of the execution client.",
+    Option("execution.ws-url", Type::text, "", "Accepted for compatibility.",
            {.no_effect = "chain events are not followed"}),
     Option("healthcheck.failures-to-unhealthy", Type::count, "1",
            "Consecutive failed checks after which the node is unhealthy.", {.least = "1"}),
     Option("healthcheck.successes-to-healthy", Type::count, "1",
            "Consecutive passed checks after which the node is healthy again.", {.least = "1"}),
     Option("healthcheck.timeout", Type::duration, "5s",
-           "Timeout of a health check. A check that times out has failed.", {.positive = true}),
+           "Time limit for one run of a health check. A check that exceeds it keeps its last result for three "
+           "of its intervals, and then counts as failed. The bundled checks end their requests just before the "
+           "limit, and report an unresponsive node as a failure.",
+           {.positive = true}),
     Option("log.compat", Type::boolean, "true",
-           "Keep the op-conductor log messages that alert rules match. Otherwise a healthy check is logged "
-           "only after a change, and a node that lacks a block at its start is no warning."),
+           "Keep the op-conductor log messages that alert rules match. false: log good health only after a "
+           "change, and do not warn if the node lacks a block when its sequencer starts."),
     Option("node.rpc-timeout", Type::duration, "10s", "Timeout of a call to op-node.", {.positive = true}),
     Option("paused.persist", Type::boolean, "false", "Keep the paused state across restarts."),
     Option("paused.yield-leadership", Type::boolean, "true",
@@ -100,7 +108,8 @@ constexpr Option conductord_table[]{
            "How long a round of status requests waits for the other conductors. A later response still counts.",
            {.positive = true}),
     Option("peers.rpc", Type::list, "",
-           "RPC URLs of the other conductors, as id=url pairs. The list may include this member."),
+           "RPC URLs of the other conductors, as id=url pairs. The list may include this member. For a member "
+           "that is not listed, its Raft host and this member's rpc.port are tried."),
     Option("plugins.allow", Type::list, "",
            "Ids of the plugins that may be loaded; a final * matches any suffix. Empty: bundled plugins and "
            "those named in the configuration.",
@@ -110,23 +119,28 @@ constexpr Option conductord_table[]{
     Option("plugins.drafts", Type::boolean, "false", "Load plugins whose interface is still a draft.",
            {.no_effect = "no kind of plugin is a draft", .has_variable = false}),
     Option("plugins.profiles", Type::list, "",
-           "Ids of the network profile plugins that are asked before the bundled ones, in this order."),
+           "Ids of the network profile plugins that are asked before the bundled ones, in this order. Empty: "
+           "only the bundled ones."),
     Option("plugins.trust", Type::choice, "root",
            "Required owner of plugin files. root: only root. user: also the user of this process, for "
            "development.",
            {.choices = "root user", .has_variable = false}),
     Option("priority", Type::count, "0",
-           "Among equally fit members the one with the highest priority leads. It gets leadership back after "
-           "it has been ready for 30s."),
+           "Preference for this member as leader; 0 is the lowest. Among equally healthy members the one with "
+           "the highest priority leads. It gets leadership back after it has been ready for 30s."),
     Option("proxy.methods", Type::list,
            "eth_getBlockByNumber,miner_setMaxDASize,optimism_syncStatus,optimism_outputAtBlock,optimism_"
            "rollupConfig,admin_sequencerActive",
-           "Methods that the proxy forwards."),
-    Option("raft.allow-cidr", Type::list, "", "Networks from which Raft connections are accepted. Empty: all."),
-    Option("raft.apply-timeout", Type::duration, "5s",
-           "How long a commit waits for the Raft log to accept its payload.", {.positive = true}),
-    Option("raft.backend", Type::text, "bbolt", "Store of the raft log: bbolt, mdb, pebble, badger or leveldb.",
-           {.no_effect = one_store}),
+           "JSON-RPC methods that rpc.enable-proxy forwards to the node."),
+    Option("raft.allow-cidr", Type::list, "",
+           "Networks in CIDR notation from which Raft connections are accepted. Empty: all."),
+    Option(
+        "raft.apply-timeout", Type::duration, "5s",
+        "How long a leader that is about to start its sequencer waits for Raft to confirm its leadership, or "
+        "to store a block that it fetched from its node. It does not limit the commits that the node sends.",
+        {.positive = true}),
+    Option("raft.backend", Type::text, "bbolt",
+           "Accepted for compatibility: bbolt, mdb, pebble, badger or leveldb.", {.no_effect = one_store}),
     Option("raft.election-timeout", Type::duration_or_auto, "auto",
            "How long a candidate waits for votes before it retries, randomized up to twice this value. auto: "
            "raft.heartbeat-timeout, at least 1s.",
@@ -139,36 +153,44 @@ constexpr Option conductord_table[]{
            "with the same raft.lease-timeout.",
            {.go_default = "false"}),
     Option("raft.implementation", Type::choice, "hashicorp",
-           "The Raft library of Base's op-conductor. conductord speaks the protocol of hashicorp, and refuses "
-           "etcd.",
+           "Raft protocol of the cluster, as Base's op-conductor names it. conductord speaks only hashicorp, "
+           "and refuses to start with etcd.",
            {.choices = "hashicorp etcd"}),
     Option("raft.join", Type::choice, "auto",
            "When a member with an empty data directory may vote. auto: if it may have been a voter, only after "
            "it has caught up. new: at once; only for an id that never had data.",
            {.choices = "auto new"}),
-    Option("raft.log-store-no-sync", Type::boolean, "false", "Do not flush the raft log.",
-           {.no_effect = "a block is acknowledged only after a quorum has flushed it"}),
+    Option("raft.log-store-no-sync", Type::boolean, "false", "Accepted for compatibility.",
+           {.no_effect = "a block is acknowledged only after fsync on a quorum"}),
     Option("raft.max-message-size", Type::size, "1GiB",
-           "Largest request or snapshot accepted from another member. An op-conductor leader sends up to 64 "
-           "payloads in one request."),
-    Option("raft.mdb.max-size", Type::size, "1GiB", "Size of an mdb store.", {.no_effect = one_store}),
-    Option("raft.storage.backend", Type::text, "boltdb", "Store of the raft log: boltdb or wal.",
+           "Largest request or snapshot accepted from another member. Must be above 256MiB. An op-conductor "
+           "leader sends up to 64 payloads in one request."),
+    Option("raft.mdb.max-size", Type::size, "1GiB", "Accepted for compatibility.", {.no_effect = one_store}),
+    Option("raft.storage.backend", Type::text, "boltdb", "Accepted for compatibility: boltdb or wal.",
            {.no_effect = one_store}),
-    Option("raft.transfer-timeout", Type::duration, "5s", "Timeout of a leadership transfer.",
-           {.positive = true}),
-    Option("reorg-recovery.enabled", Type::boolean, "false", "Follow chain events to recover from reorgs.",
+    Option(
+        "raft.transfer-timeout", Type::duration, "5s",
+        "How long the control loop waits for a leadership transfer to one target before it counts as failed.",
+        {.positive = true}),
+    Option("reorg-recovery.enabled", Type::boolean, "false",
+           "Accepted for compatibility, if execution.ws-url is set too.",
            {.no_effect = "reorgs are followed without this option"}),
     Option("rollup-boost.hold-partial", Type::boolean, "true",
            "If rollup-boost is only partially healthy, keep leadership unless a healthier voter is known.",
            {.go_default = "false"}),
     Option("rollupboost.ws-ca", Type::text, "",
-           "PEM file with the certificate authorities for a wss:// builder. Empty: those of the system."),
+           "PEM file with the CA certificates that verify a wss:// builder. Empty: the system's CAs."),
     Option("rollupboost.ws-max-message-size", Type::size, "10MiB",
-           "Larger messages from the builder are discarded.", {.least = "1KiB", .most = "256MiB"}),
+           "The relay discards messages from the builder that are larger than this.",
+           {.least = "1KiB", .most = "256MiB"}),
     Option("rpc.binary-body-limit-mb", Type::integer, "16",
-           "Size limit of the body of a binary commit (1 to 256).", {.unit = "MB"}),
+           "Refuse binary (SSZ) commits that are larger than this many MiB. At least 1; values above 256 count "
+           "as 256.",
+           {.unit = "MiB"}),
     Option("rpc.cors-origins", Type::list, "",
-           "Origins of web pages that may call state-changing methods. *: all.", {.go_default = "*"}),
+           "Origins of web pages that may call state-changing methods (CORS). *: all. Empty: web pages may "
+           "only read.",
+           {.go_default = "*"}),
     Option("rpc.status-page", Type::boolean, "true",
            "Serve the status of the cluster as a web page at /status."),
     Option("sequencer.start-mode", Type::choice, "auto",
@@ -183,23 +205,31 @@ constexpr Option conductord_table[]{
     Option("storage.lock-wait", Type::duration, "30s",
            "How long to wait if another process uses the data directory. 0: fail at once.", {.least = "0s"}),
     Option("storage.retain-bytes", Type::size, "1GiB",
-           "Largest size of the log that is kept after a snapshot. raft.trailing-logs limits it too."),
+           "How many bytes of entries stay in the Raft log when a snapshot compacts it; raft.trailing-logs "
+           "limits them too. A snapshot is also taken whenever the log has grown by a quarter of this size."),
     Option("storage.stall-timeout", Type::duration, "2s",
-           "If a disk write takes longer, the leader steps down until the disk responds.", {.positive = true}),
+           "If a disk write or fsync takes longer than this, the leader steps down until the disk responds.",
+           {.positive = true}),
     Option("tls.ca", Type::text, "",
-           "PEM file with the authorities that issue the certificates of members and clients."),
-    Option("tls.cert", Type::text, "", "PEM file with this member's certificate, which names raft.server.id."),
-    Option("tls.key", Type::text, "", "PEM file with the private key of tls.cert."),
+           "PEM file with the CA certificates that verify members and clients (mTLS). Required unless tls.mode "
+           "is off."),
+    Option("tls.cert", Type::text, "",
+           "PEM file with this member's certificate, which names raft.server.id. Required unless tls.mode is "
+           "off."),
+    Option("tls.key", Type::text, "",
+           "PEM file with the private key of tls.cert. Required unless tls.mode is off."),
     Option("tls.mode", Type::choice, "off",
-           "TLS on all ports. off: none. prefer: accept both, and use TLS towards every member that accepts "
-           "it. require: only RPC from loopback and the probes may stay plain.",
+           "TLS on all ports, with mTLS between members. off: plaintext only. prefer: accept both, and use TLS "
+           "towards every member that accepts it. require: refuse plaintext, except for RPC from loopback and "
+           "the health probes.",
            {.choices = "off prefer require"}),
     Option("unsafe-repair-depth", Type::count, "32",
-           "A leader whose node lacks more blocks than this hands over to a ready member, if there is one. If "
-           "it is not set, it grows up to tenfold with blocks that are faster than 2s.",
+           "A leader whose node lacks more blocks than this transfers leadership to a ready member, if there "
+           "is one. If not set, it grows up to tenfold on chains with a block time below 2s.",
            {.go_default = "1"}),
-    Option("websocket.addr", Type::text, "0.0.0.0", "Address on which the flashblocks relay listens."),
-    Option("websocket.client-queue", Type::count, "256", "Number of messages that may wait for one client.",
+    Option("websocket.addr", Type::text, "0.0.0.0", "Address that the flashblocks relay binds to."),
+    Option("websocket.client-queue", Type::count, "256",
+           "How many messages may be queued for one flashblocks client before websocket.slow-client applies.",
            {.least = "1", .most = "65536"}),
     Option("websocket.compression", Type::boolean, "true",
            "Use permessage-deflate for clients that ask for it."),
@@ -215,7 +245,8 @@ constexpr Option conductord_table[]{
     Option("websocket.ping-interval", Type::duration, "15s",
            "Interval between pings to each client and to the builder.", {.least = "10ms"}),
     Option("websocket.pong-timeout", Type::duration, "10s",
-           "A connection that stays silent for this long after a ping is closed.", {.least = "10ms"}),
+           "The relay closes a connection on which nothing arrives for this long after a ping.",
+           {.least = "10ms"}),
     Option("websocket.replay-block", Type::boolean, "false",
            "Send a new client the flashblocks of the current block."),
     Option("websocket.slow-client", Type::choice, "drop",
@@ -223,7 +254,8 @@ constexpr Option conductord_table[]{
            "newest message.",
            {.choices = "drop skip"}),
     Option("witness", Type::boolean, "false",
-           "This member has no node. It stores blocks and votes, and leads only until it can hand over."),
+           "Run without a node. The member stores blocks and votes; if it is elected, it transfers leadership "
+           "as soon as it can."),
 };
 
 }  // namespace

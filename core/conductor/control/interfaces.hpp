@@ -32,8 +32,7 @@ class Committer {
 public:
     virtual ~Committer() = default;
     /// Any thread. `done` runs exactly once on the core thread: with success after a quorum has the payload on
-    /// disk and this member has applied it, or with an error. `raft.apply-timeout` limits the wait until Raft
-    /// accepts the entry. After that, a loss of leadership ends the wait.
+    /// disk and this member has applied it, or with an error. A loss of leadership ends the wait.
     virtual void commit(payload::Envelope envelope, CommitDone done) = 0;
 };
 

@@ -12,6 +12,8 @@ using namespace conductor::config;
 
 namespace {
 
+constexpr std::size_t text_indent = 10;
+
 std::string file(const std::string& name) {
     std::ifstream in{conductor::checkout::test_data() + "/config/" + name};
     std::ostringstream text;
@@ -32,39 +34,46 @@ std::map<std::string, std::string> option_blocks(const std::string& help) {
     return out;
 }
 
-std::vector<std::string> recorded_networks(const std::string& help) {
-    std::string text;
-    std::istringstream words{option_blocks(help).at("--network")};
-    std::vector<std::string> out;
-    bool in_list = false;
-    for (std::string word; words >> word;) {
-        if (in_list) out.push_back(word.ends_with(',') ? word.substr(0, word.size() - 1) : word);
-        if (word == "networks:") in_list = true;
+// Replaces the text of each option by `...`, as in the recordings.
+std::string without_texts(const std::string& help) {
+    const auto mark = std::string(text_indent, ' ') + "...\n";
+    std::string out;
+    std::istringstream lines{help};
+    for (std::string line; std::getline(lines, line);) {
+        if (line.find_first_not_of(' ') != text_indent)
+            out += line + "\n";
+        else if (!out.ends_with(mark))
+            out += mark;
     }
     return out;
 }
 
-std::string without_last_line(const std::string& block) {
-    return block.substr(0, block.rfind('\n', block.size() - 2) + 1);
-}
-
 }  // namespace
 
-TEST_CASE("the help of each op-conductor option has the same lines as in op-conductor",
+TEST_CASE("the help shows each op-conductor option with its name, default and variable in the same columns",
           "[config][help][recordings]") {
     const auto recorded = file(GENERATE("upstream-help.txt", "okx-help.txt", "base-help.txt"));
-    const auto actual = option_blocks(help_text("v", recorded_networks(recorded)));
+    const auto actual = option_blocks(without_texts(help_text("v", {})));
     std::size_t compared = 0;
-    for (const auto& [name, block] : option_blocks(recorded)) {
+    for (auto [name, block] : option_blocks(recorded)) {
         CAPTURE(name);
         REQUIRE(actual.contains(name));
-        if (name == "--rpc.http-body-limit-mb") continue;  // another default, see docs/divergence.md
-        auto shown = actual.at(name);
-        if (shown.find("No effect: ") != std::string::npos) shown = without_last_line(shown);
-        CHECK(shown == block);
+        // Another default, see docs/divergence.md.
+        if (name == "--rpc.http-body-limit-mb") block.replace(block.find("5) "), 3, "32)");
+        CHECK(actual.at(name) == block);
         ++compared;
     }
     CHECK(compared > 60);
+}
+
+TEST_CASE("the help lists the networks, and wraps a text after 80 characters", "[config][help]") {
+    const auto network_help = [](const std::vector<std::string>& networks) {
+        return option_blocks(help_text("v", networks)).at("--network");
+    };
+    const auto new_line = "\n" + std::string(text_indent, ' ');
+    const std::string long_name(77, 'a');
+    CHECK(network_help({long_name, "b"}).ends_with("networks:" + new_line + long_name + ", b\n"));
+    CHECK(network_help({long_name, "bc"}).ends_with(new_line + long_name + "," + new_line + "bc\n"));
 }
 
 TEST_CASE("the help has op-conductor's sections in the same order", "[config][help][recordings]") {
@@ -73,15 +82,14 @@ TEST_CASE("the help has op-conductor's sections in the same order", "[config][he
     std::size_t at = 0;
     for (const std::string heading :
          {"NAME:\n   ", "\n\nUSAGE:\n   ", "\n\nVERSION:\n   ", "\n\nDESCRIPTION:\n   ",
-          "\n\nCOMMANDS:\n   help, h  Shows", "\n\nGLOBAL OPTIONS:\n   \n    --",
+          "\n\nCOMMANDS:\n   help, h  ", "\n\nGLOBAL OPTIONS:\n   \n    --",
           "\n\n   7. MISC\n\n   \n    --help, -h"}) {
         CAPTURE(heading);
         REQUIRE(recorded.find(heading) != std::string::npos);
         at = actual.find(heading, at);
         REQUIRE(at != std::string::npos);
     }
-    CHECK(actual.ends_with("          print the version\n\n"));
-    CHECK(recorded.ends_with("          print the version\n\n"));
+    CHECK(without_texts(actual).ends_with(recorded.substr(recorded.find("   7. MISC"))));
 }
 
 TEST_CASE("every option is in the help, with its variable and a text", "[config][help]") {
