@@ -21,8 +21,9 @@ public:
         conductor::option_minimum("min_inodes", "0")};
     static constexpr std::array<const char*, 5> reasons{"disk.low", "disk.inodes", "disk.warn",
                                                         "disk.unreadable", nullptr};
-    static constexpr std::array metrics{conductor::gauge("free_bytes", "Free space", "path"),
-                                        conductor::gauge("free_inodes", "Free inodes", "path")};
+    static constexpr std::array metrics{
+        conductor::gauge("free_bytes", "Free bytes on the volume of the path", "path"),
+        conductor::gauge("free_inodes", "Free inodes on the volume of the path", "path")};
 
     explicit Disk(conductor::Host host)
         : host_{host},

@@ -16,7 +16,7 @@ public:
         conductor::option_minimum("min", "1")};
     static constexpr std::array<const char*, 3> reasons{"el.down", "el.peers.few", nullptr};
     static constexpr std::array metrics{
-        conductor::gauge("connected_peers", "Connected peers of the execution layer")};
+        conductor::gauge("connected_peers", "P2P peers of the client that this check asks")};
 
     explicit ElPeers(conductor::Host host)
         : host_{host},

@@ -77,9 +77,10 @@ public:
                                    "how long the last result stays while the node reports an empty head")};
     static constexpr std::array<const char*, 6> reasons{"node.down",  "unsafe.old", "safe.old",
                                                         "head.empty", "l1.silent",  nullptr};
-    static constexpr std::array metrics{conductor::gauge("unsafe_head_number", "Number of the unsafe head"),
-                                        conductor::gauge("unsafe_head_age_seconds", "Age of the unsafe head"),
-                                        conductor::gauge("safe_head_age_seconds", "Age of the safe head")};
+    static constexpr std::array metrics{
+        conductor::gauge("unsafe_head_number", "Block number of op-node's unsafe head"),
+        conductor::gauge("unsafe_head_age_seconds", "Age in seconds of op-node's unsafe head"),
+        conductor::gauge("safe_head_age_seconds", "Age in seconds of op-node's safe head")};
 
     explicit OpNodeSync(conductor::Host host)
         : host_{host},
@@ -186,7 +187,8 @@ public:
                                             "op-node has enough connected peers"};
     static constexpr std::array options{conductor::consensus_node, conductor::option_minimum("min", "1")};
     static constexpr std::array<const char*, 3> reasons{"node.down", "peers.few", nullptr};
-    static constexpr std::array metrics{conductor::gauge("connected_peers", "Connected peers")};
+    static constexpr std::array metrics{
+        conductor::gauge("connected_peers", "P2P peers of the client that this check asks")};
 
     explicit OpNodePeers(conductor::Host host)
         : host_{host}, node_{host.string("node")}, min_{host.natural("min")} {}

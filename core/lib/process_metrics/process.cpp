@@ -90,24 +90,27 @@ std::vector<prometheus::MetricFamily> process_families() {
     const auto user = stat_field(stat, 14);
     const auto system = stat_field(stat, 15);
     if (user && system)
-        add("process_cpu_seconds_total", "Total user and system CPU time spent in seconds.",
+        add("process_cpu_seconds_total", "CPU seconds that this process has used, in user and kernel mode",
             MetricType::Counter, (*user + *system) * tick_s);
-    add("process_max_fds", "Maximum number of open file descriptors.", MetricType::Gauge,
+    add("process_max_fds", "Soft limit on this process's file descriptors (RLIMIT_NOFILE)", MetricType::Gauge,
         limit_of(RLIMIT_NOFILE));
-    add("process_network_receive_bytes_total", "Number of bytes received by the process over the network.",
-        MetricType::Counter, network_counter("InOctets"));
-    add("process_network_transmit_bytes_total", "Number of bytes sent by the process over the network.",
-        MetricType::Counter, network_counter("OutOctets"));
-    add("process_open_fds", "Number of open file descriptors.", MetricType::Gauge, open_descriptors());
+    add("process_network_receive_bytes_total",
+        "Incoming IPv4 bytes of the whole network namespace, including other processes", MetricType::Counter,
+        network_counter("InOctets"));
+    add("process_network_transmit_bytes_total",
+        "Outgoing IPv4 bytes of the whole network namespace, including other processes", MetricType::Counter,
+        network_counter("OutOctets"));
+    add("process_open_fds", "File descriptors that this process holds", MetricType::Gauge, open_descriptors());
     if (const auto pages = resident_pages())
-        add("process_resident_memory_bytes", "Resident memory size in bytes.", MetricType::Gauge,
-            *pages * static_cast<double>(sysconf(_SC_PAGESIZE)));
+        add("process_resident_memory_bytes", "Bytes of this process's memory that are in RAM (RSS)",
+            MetricType::Gauge, *pages * static_cast<double>(sysconf(_SC_PAGESIZE)));
     if (const auto ticks = stat_field(stat, 22))
-        add("process_start_time_seconds", "Start time of the process since unix epoch in seconds.",
-            MetricType::Gauge, boot_time_s() + *ticks * tick_s);
-    add("process_virtual_memory_bytes", "Virtual memory size in bytes.", MetricType::Gauge,
-        stat_field(stat, 23));
-    add("process_virtual_memory_max_bytes", "Maximum amount of virtual memory available in bytes.",
+        add("process_start_time_seconds", "Unix time at which this process started", MetricType::Gauge,
+            boot_time_s() + *ticks * tick_s);
+    add("process_virtual_memory_bytes", "Bytes of address space that this process has mapped",
+        MetricType::Gauge, stat_field(stat, 23));
+    add("process_virtual_memory_max_bytes",
+        "Soft limit in bytes on this process's address space (RLIMIT_AS); 2^64 if there is none",
         MetricType::Gauge, limit_of(RLIMIT_AS));
     return out;
 }

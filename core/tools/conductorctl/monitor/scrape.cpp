@@ -37,14 +37,15 @@ std::set<std::string> possible_leaders(const NodeSample& sample, const std::list
 }  // namespace
 
 std::string scrape(const std::list<NodePoller>& nodes) {
-    auto errors = family("errors_total", "Failed calls", MetricType::Counter);
+    auto errors =
+        family("errors_total", "Failed RPC calls to a conductor, by method and error", MetricType::Counter);
     auto latency = family("rpc_latency", "Duration of the last call in milliseconds");
-    auto up = family("node_up", "1 if the node responded to all calls of the last poll");
-    auto states = family("node_state", "1 if the node is in this state");
-    auto leader = family("node_leader", "1 for the leader that the node names");
-    auto members = family("cluster_membership_count", "Members in the node's Raft configuration");
-    auto voters = family("cluster_voters_count", "Voters in the node's Raft configuration");
-    auto leader_count = family("leader_count", "Nodes that report that they lead");
+    auto up = family("node_up", "1 if the conductor responded to all calls of the last poll");
+    auto states = family("node_state", "1 if the conductor reports this state");
+    auto leader = family("node_leader", "1 for the member that the conductor reports as leader");
+    auto members = family("cluster_membership_count", "Members in the conductor's Raft configuration");
+    auto voters = family("cluster_voters_count", "Voters in the conductor's Raft configuration");
+    auto leader_count = family("leader_count", "Conductors that report themselves as leader");
 
     std::size_t leaders = 0;
     for (const auto& node : nodes) {
