@@ -86,7 +86,7 @@ void Policy::on(const RoleChanged& event) {
         paced_until_ = std::clamp(paced_until_ + pace, now_ - (unpaced_elections - 2) * pace, now_ + pace);
     s_.hears_leader = event.leader_known || event.leads;
     s_.leader_known = s_.leader_known || s_.hears_leader;
-    // A new term means that leadership was lost and regained between two events.
+    // A new term means that this member stepped down and was elected again between two events.
     const bool new_term = event.leads && s_.leads && event.term != s_.term;
     const bool lost = s_.leads && (!event.leads || new_term);
     const bool gained = event.leads && (!s_.leads || new_term);
