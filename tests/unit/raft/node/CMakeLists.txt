@@ -4,4 +4,4 @@ conductor_test(raft_node
     recorded_test.cpp waiters_test.cpp ../wire/recordings.cpp
   LINK conductor_chain_log conductor_member conductor_test_blocks ZLIB::ZLIB)
 
-set_tests_properties(raft_node PROPERTIES COST 60)  # seconds; ctest starts the longest tests first
+set_tests_properties(raft_node PROPERTIES COST 90)  # seconds; ctest starts the longest tests first
