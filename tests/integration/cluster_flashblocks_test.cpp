@@ -63,7 +63,8 @@ private:
 TEST_CASE("a reader that follows a failover misses at most one flashblock of the new leader",
           "[cluster][flashblocks]") {
     // The builder publishes a flashblock every 200 ms, so a reader that stalls as long misses one more.
-    run_steady(std::chrono::milliseconds{200}, [](Steady& steady) {
+    static constexpr std::chrono::milliseconds interval{200};
+    run_steady(interval, [](Steady& steady) {
         auto setup = three_hosts("cluster-flashblocks", {{"OP_CONDUCTOR_WEBSOCKET_ADDR", "127.0.0.1"},
                                                          {"OP_CONDUCTOR_WEBSOCKET_LEADER_ONLY", "true"},
                                                          {"OP_CONDUCTOR_WEBSOCKET_REPLAY_BLOCK", "true"}});
@@ -85,6 +86,6 @@ TEST_CASE("a reader that follows a failover misses at most one flashblock of the
         sites.kill(old);
         const auto& received = reader.received(reader.read(8, old));
         const auto missed = *received.rbegin() - received.size();  // the sequence starts at 1
-        steady.expect(missed <= 1, "the reader missed " + std::to_string(missed) + " flashblocks");
+        steady.expect_within(static_cast<std::int64_t>(missed) * interval, interval);
     });
 }

@@ -1,8 +1,9 @@
 """The one way in which a test forbids an election or a gap between blocks.
 
 A machine that stands still looks to a cluster like a dead leader, so the election that follows is no bug. The rig repeats
-a case for that reason alone, and only if it has measured such a stall itself.
+a case for that reason alone, and only if it has measured a stall that is long enough to explain what happened.
 """
+import collections
 import contextlib
 import functools
 import hashlib
@@ -11,6 +12,7 @@ import os
 import threading
 import time
 import unittest
+from typing import NamedTuple
 
 from rig.case import Case
 
@@ -20,11 +22,57 @@ PERIOD_S = 0.05
 WORK_S = 0.03  # about what the handshakes of a member take
 
 
+class Stall(NamedTuple):
+    part: str
+    ended: float
+    seconds: float
+
+
+class Elections(NamedTuple):
+    won: int
+    allowed: int
+
+    def __str__(self):
+        return f"there were {self.won} elections, and the test allows {self.allowed}"
+
+    def cause(self, stalls, lease_s):
+        """One stall must end the lease. Half of it can, since it runs from the last heartbeat and a probe misses a stall's start."""
+        return max((stall for stall in stalls if stall.seconds >= lease_s / 2), key=lambda stall: stall.seconds, default=None)
+
+
+class Gap(NamedTuple):
+    began: float
+    ended: float
+    limit_s: float
+
+    def __str__(self):
+        return f"no block came for {self.ended - self.began:.2f} s, and the test allows less than {self.limit_s} s"
+
+    def cause(self, stalls, lease_s):
+        """The stalls within the gap must be able to end a lease or a commit, and must cover all that exceeds the limit."""
+        timeout = min(lease_s, NODE_TIMEOUT_S)
+        lost = collections.Counter()  # for each part, because one stall can show in all of them
+        for stall in stalls:
+            within = min(stall.ended, self.ended) - max(stall.ended - stall.seconds, self.began)
+            if within >= timeout / 4:  # a commit takes several steps, and each can meet a stall
+                lost[stall.part] += within
+        needed = max(timeout / 2, self.ended - self.began - self.limit_s)
+        return next((Stall(part, self.ended, seconds) for part, seconds in lost.most_common(1) if seconds >= needed), None)
+
+
+def explain(disturbances, stalls, lease_s):
+    """Names the cause of each disturbance. Empty if one of them has none."""
+    causes = [(found, found.cause(stalls, lease_s)) for found in disturbances]
+    if not all(cause for _, cause in causes):
+        return ""
+    return "; ".join(f"{found}, but the {cause.part} stalled for {cause.seconds:.2f} s" for found, cause in causes)
+
+
 class StallMeter:
     """Measures how late a thread wakes, how long 30 ms of computing wait for a core, and how long the flush of a byte takes."""
 
     def __init__(self, folder):
-        self.longest = {"machine": 0.0, "disk": 0.0}
+        self.stalls = []
         self.over = threading.Event()
         self.file = os.open(folder / "stall-meter", os.O_WRONLY | os.O_CREAT)
         self.threads = [threading.Thread(target=target) for target in (self.sleep, self.compute, self.flush)]
@@ -32,7 +80,8 @@ class StallMeter:
             thread.start()
 
     def note(self, part, seconds):
-        self.longest[part] = max(self.longest[part], seconds)
+        if seconds >= PERIOD_S:
+            self.stalls.append(Stall(part, time.time(), seconds))
 
     def sleep(self):
         last = time.monotonic()
@@ -48,7 +97,7 @@ class StallMeter:
             began, used = time.monotonic(), time.thread_time()
             while time.thread_time() < used + WORK_S:
                 hashlib.sha256(data)
-            self.note("machine", time.monotonic() - began - WORK_S)
+            self.note("processor", time.monotonic() - began - WORK_S)
 
     def flush(self):
         while not self.over.wait(4 * PERIOD_S):
@@ -58,13 +107,13 @@ class StallMeter:
             self.note("disk", time.monotonic() - began)
 
     def stop(self):
-        """Returns the part that has stalled longest, and the seconds."""
+        """Returns the stalls."""
         if not self.over.is_set():
             self.over.set()
             for thread in self.threads:
                 thread.join()
             os.close(self.file)
-        return max(self.longest.items(), key=lambda item: item[1])
+        return self.stalls
 
 
 class Watch:
@@ -77,20 +126,19 @@ class Watch:
         self.meter = StallMeter(case.work)
         case.addCleanup(self.meter.stop)
 
-    def disturbance(self):
+    def disturbances(self):
         if self.elections is not None and (count := self.case.elections_won() - self.earlier) > self.elections:
-            return f"there were {count} elections, and the test allows {self.elections}"
+            yield Elections(count, self.elections)
         if self.gap_s is not None:
             times = sorted([self.began, time.time(), *(moment for moment in self.case.block_times() if moment > self.began)])
-            if (gap := max(later - first for first, later in itertools.pairwise(times))) >= self.gap_s:
-                return f"no block came for {gap:.2f} s, and the test allows less than {self.gap_s} s"
-        return None
+            yield from (Gap(first, later, self.gap_s) for first, later in itertools.pairwise(times) if later - first >= self.gap_s)
 
     def check(self):
         """Waits for new blocks first, so that an election or a gap that is under way counts."""
         self.case.assert_one_growing_chain()
-        if disturbance := self.disturbance():
-            self.case.fail(disturbance)
+        if found := "; ".join(map(str, self.disturbances())):
+            longest = max((stall.seconds for stall in self.meter.stalls), default=0)
+            self.case.fail(f"{found}; the longest stall took {longest:.2f} s")
 
     def end(self):
         self.check()
@@ -136,15 +184,12 @@ class SteadyCase(Case):
             self.setUp()
 
     def excuse(self):
-        """The stall that explains the failure of the case, if there is one."""
+        """The stalls that explain the failure of the case, if there are any."""
         if not self.steady:
             return None
-        part, seconds = self.steady.meter.stop()
+        stalls = self.steady.meter.stop()
         self.assert_one_chain()  # no stall excuses a fork or a lost block
-        # A commit takes several steps, and each can meet such a stall. So a quarter of the shortest limit is enough.
-        limit = self.lease_s() if self.steady.gap_s is None else min(self.lease_s(), NODE_TIMEOUT_S)
-        if seconds >= limit / 4:
+        if stalls:
             with contextlib.suppress(OSError):  # a node that the case has ended cannot tell its blocks
-                if disturbance := self.steady.disturbance():
-                    return f"{disturbance}, but the {part} stalled for {seconds:.2f} s"
+                return explain(self.steady.disturbances(), stalls, self.lease_s())
         return None

@@ -122,6 +122,14 @@ void Steady::expect(bool holds, const std::string& detail, std::source_location 
     disruptions_.push_back(detail.empty() ? place : place + " " + detail.substr(0, detail.find('\n')));
 }
 
+void Steady::expect_within(std::chrono::nanoseconds gap, std::chrono::milliseconds limit,
+                           std::source_location where) {
+    const auto took = std::chrono::ceil<std::chrono::milliseconds>(gap);
+    excess_ = std::max(excess_, took - limit);
+    expect(took <= limit,
+           std::to_string(took.count()) + " ms, and the test allows " + std::to_string(limit.count()), where);
+}
+
 void run_steady(std::chrono::milliseconds stall, const std::function<void(Steady&)>& attempt,
                 std::ostream& out) {
     constexpr int most_repeats = 2;
@@ -131,8 +139,9 @@ void run_steady(std::chrono::milliseconds stall, const std::function<void(Steady
         attempt(steady);
         const auto stalls = meter.finish();
         if (steady.disruptions().empty()) return;
-        const auto text = describe(steady, stalls, stall);
-        if (std::max(stalls.machine, stalls.disk) < stall) throw std::runtime_error{"no long stall: " + text};
+        const auto needed = std::max(stall, steady.excess());
+        const auto text = describe(steady, stalls, needed);
+        if (std::max(stalls.machine, stalls.disk) < needed) throw std::runtime_error{"no long stall: " + text};
         if (repeats == most_repeats) throw std::runtime_error{"every attempt has failed: " + text};
         out << "repeated: " << text << std::endl;
     }

@@ -1,5 +1,6 @@
 // Runs a test case that forbids an election or a gap. A stall of the machine or its disk can cause either one
-// in a correct program. So the case is repeated, but only if such a stall was measured meanwhile. One thread.
+// in a correct program. So the case is repeated, but only if a stall was measured meanwhile that is long
+// enough to explain it. One thread.
 #pragma once
 
 #include <chrono>
@@ -20,19 +21,26 @@ constexpr std::chrono::milliseconds patient_stall{1000};
 /// The elections and gaps of one attempt.
 class Steady {
 public:
-    /// Records an election or a gap unless `holds`. The case continues, so that it still checks its blocks.
+    /// Records an election unless `holds`. The case continues, so that it still checks its blocks.
     void expect(bool holds, const std::string& detail = {},
                 std::source_location where = std::source_location::current());
+    /// Records a gap if it is longer than `limit`. Only a stall that covers the difference explains it.
+    void expect_within(std::chrono::nanoseconds gap, std::chrono::milliseconds limit,
+                       std::source_location where = std::source_location::current());
+    /// The most by which a gap has exceeded its limit.
+    [[nodiscard]] std::chrono::milliseconds excess() const noexcept { return excess_; }
     /// One line for each place whose expectation has failed.
     [[nodiscard]] const std::vector<std::string>& disruptions() const noexcept { return disruptions_; }
 
 private:
     std::vector<std::string> disruptions_;
+    std::chrono::milliseconds excess_{0};
 };
 
 /// Runs `attempt` while it measures how long a thread oversleeps and how long a small fsync takes. If the
-/// attempt records a disruption and one stall has lasted `stall` or longer, it prints a line "repeated: …" and
-/// runs the attempt again, at most twice. Otherwise a disruption throws std::runtime_error.
+/// attempt records a disruption, and one stall was as long as `stall` and as the excess of every gap, it prints
+/// a line "repeated: …" and runs the attempt again, at most twice. Otherwise a disruption throws
+/// std::runtime_error.
 ///
 /// `attempt` starts its own processes. It uses REQUIRE for all other assertions: an exception ends the case.
 void run_steady(std::chrono::milliseconds stall, const std::function<void(Steady&)>& attempt,

@@ -25,7 +25,8 @@ TEST_CASE("an election without a long stall fails at once, and names its place",
     CHECK(out.str().empty());
 }
 
-TEST_CASE("an election during a stall is repeated, and the stall is reported", "[steady]") {
+TEST_CASE("an election or a gap during a stall is repeated, and the stall is reported", "[steady]") {
+    const bool gap = GENERATE(false, true);
     // A child takes the stall, because a shell would treat a stopped test as a suspended job.
     const auto child = ::fork();
     REQUIRE(child >= 0);
@@ -34,7 +35,10 @@ TEST_CASE("an election during a stall is repeated, and the stall is reported", "
         int attempts = 0;
         const auto stalls_once = [&](Steady& steady) {
             if (++attempts == 1) (void)::raise(SIGSTOP);
-            steady.expect(attempts > 1);
+            if (gap)
+                steady.expect_within(attempts == 1 ? 1250ms : 1000ms, 1s);
+            else
+                steady.expect(attempts > 1);
         };
         try {
             run_steady(200ms, stalls_once, out);
@@ -50,6 +54,16 @@ TEST_CASE("an election during a stall is repeated, and the stall is reported", "
     ::kill(child, SIGCONT);
     REQUIRE(::waitpid(child, &status, 0) == child);
     CHECK(status == 0);
+}
+
+TEST_CASE("a gap fails at once if no stall covers its excess", "[steady]") {
+    std::ostringstream out;
+    const auto waits = [](Steady& steady) {
+        for (const auto gap : {2s, 3601s, 3s}) steady.expect_within(gap, 1s);
+    };
+    CHECK_THROWS_WITH(run_steady(0ms, waits, out),
+                      Catch::StartsWith("no long stall") && Catch::Contains("3600000 ms can explain"));
+    CHECK(out.str().empty());
 }
 
 // With a threshold of zero, every attempt counts as stalled.
