@@ -13,6 +13,7 @@ from urllib.parse import urlsplit
 ROOT = Path(__file__).resolve().parents[2]
 BIN = Path(os.environ.get("CONDUCTOR_BIN", ROOT / "build/release/bin")).resolve()
 SANITIZERS = {name: value for name, value in os.environ.items() if name.endswith("SAN_OPTIONS")}
+SLOW = bool(os.environ.get("CONDUCTOR_SLOW"))  # the long stage `slow`, which also runs the tag [slow] of the tests in C++
 LIMIT = 30  # seconds; ends a hang and does not measure speed
 
 os.umask(0o022)  # the daemon trusts no library, script or folder that others may write

@@ -1,25 +1,26 @@
-"""A cluster at the bounds of docs/limits.md#slow-disks-and-long-links, with the default time limits.
+"""A cluster with slow disks and long links.
 
-SLOW_FLUSH_MS, SLOW_ROUND_TRIP_MS and SLOW_TLS (off or prefer) set other figures.
+With CONDUCTOR_SLOW=1 it is at the bounds of docs/limits.md#slow-disks-and-long-links, with the default time limits. It must
+then run alone: a handshake has 350 ms to spare, and the packets pass through a thread of the test. Otherwise it has a margin
+for stalls of the machine. SLOW_FLUSH_MS, SLOW_ROUND_TRIP_MS and SLOW_TLS (off or prefer) set other figures.
 """
-# At its bounds a handshake has 350 ms to spare, and the packets pass through a thread of the test.
-# ctest: RUN_SERIAL ON
 import os
 import time
 import unittest
 
 from rig.certificates import Authority
 from rig.distance import move_apart
+from rig.harness import SLOW
 from rig.hosts import HostsTest, eventually
 
-FLUSH_MS = int(os.environ.get("SLOW_FLUSH_MS", "400"))
-ROUND_TRIP_MS = int(os.environ.get("SLOW_ROUND_TRIP_MS", "300"))
+FLUSH_MS = int(os.environ.get("SLOW_FLUSH_MS", "400" if SLOW else "150"))
+ROUND_TRIP_MS = int(os.environ.get("SLOW_ROUND_TRIP_MS", "300" if SLOW else "100"))
 TLS = os.environ.get("SLOW_TLS", "prefer")
 
 
 class SlowTest(HostsTest):
     def start_hosts(self):
-        hosts = self.make_hosts(3, block_ms=2000 if FLUSH_MS > 150 else 1000, network=True, patient=False)
+        hosts = self.make_hosts(3, block_ms=2000 if FLUSH_MS > 150 else 1000, network=True, patient=not SLOW)
         move_apart(hosts, ROUND_TRIP_MS / 1000)
         authority = Authority(hosts.folder / "certificates")
         disks = []

@@ -8,7 +8,7 @@ import time
 import unittest
 
 from peers import Builder, Client, RawClient, RelayCase, on_loop, peak_mib
-from rig.harness import LIMIT, fetch, until
+from rig.harness import LIMIT, SLOW, fetch, until
 
 
 class BuilderTest(RelayCase):
@@ -66,7 +66,7 @@ class BuilderTest(RelayCase):
     def test_builder_and_client_may_be_silent_for_40_ping_intervals(self):
         self.stay_silent(4, websocket_ping_interval="100ms", websocket_pong_timeout="2s")
 
-    if os.environ.get("CONDUCTOR_SLOW"):  # as the tag [slow] of the tests in C++
+    if SLOW:
         def test_builder_and_client_may_be_silent_for_ten_minutes(self):
             self.stay_silent(600)
 
