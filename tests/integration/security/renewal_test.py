@@ -1,5 +1,5 @@
 """Certificates and tokens are renewed on disk, and a change that fails or waits is visible."""
-# ctest: COST 400
+# ctest: COST 240
 import contextlib
 import http.client
 import itertools
@@ -12,11 +12,12 @@ import time
 import unittest
 
 from rig.certificates import Authority, bundle, client_context
-from rig.harness import ROOT, fetch
+from rig.harness import ROOT, SLOW, fetch
 from rig.hosts import PRODUCT, eventually, run_tool
 from rig.locked import CREDENTIALS, DAY, TOKENS, LockedTest
 
 LIFE = 20  # seconds
+LIFETIMES = 10 if SLOW else 2
 
 
 class Renewal(LockedTest):
@@ -55,11 +56,11 @@ class Renewal(LockedTest):
     def gauge(self, host, name):
         return float(re.search(rf"^op_conductor_{name} (\S+)$", self.request(host, "/metrics", port=self.metrics_port)[1], re.M)[1])
 
-    def test_certificates_of_20_seconds_are_renewed_for_ten_lifetimes(self):
+    def test_certificates_of_20_seconds_are_renewed_again_and_again(self):
         hosts = self.locked_cluster(block_ms=2000)
         began = time.time()
         self.expect_steady(gap_s=4)
-        while time.time() < began + 10 * LIFE:
+        while time.time() < began + LIFETIMES * LIFE:
             for host in hosts.all:
                 self.swap(host, self.short_lived(host))
             time.sleep(LIFE * 0.4)
