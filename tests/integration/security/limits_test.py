@@ -46,13 +46,6 @@ class LimitsTest(HostsTest):
         self.assertEqual(status, 200, text)
         return json.loads(text)
 
-    def proxied(self, body):
-        """On a busy machine a very large block can miss the 10 s of a proxied call."""
-        def in_time():
-            status, text = self.ask(request(body))
-            return status == 200 and b"deadline exceeded" not in text and b"timed out" not in text and json.loads(text)
-        return until(in_time, 300)
-
     def height(self):
         return self.host.sim("status")["head"]["number"]
 
@@ -120,7 +113,11 @@ class LimitsTest(HostsTest):
 
     def test_slow_readers(self):
         self.withstand(overloads.slow_readers)
-        until(lambda: len(self.proxied(block_call(40 * MIB)).get("result", "")) == 40 * MIB)
+
+        def has_room():
+            status, text = self.ask(request(block_call(40 * MIB)))
+            return status == 200 and len(json.loads(text).get("result", "")) == 40 * MIB
+        until(has_room)
 
     def test_floods_of_batches_gzip_and_connections(self):
         self.start()
@@ -164,9 +161,9 @@ class LimitsTest(HostsTest):
 
     def test_an_answer_has_a_limit(self):
         self.start()
-        self.assertEqual(len(self.proxied(block_call(95 * MIB))["result"]), 95 * MIB)
+        self.assertEqual(len(self.answer(block_call(95 * MIB))["result"]), 95 * MIB)
         self.assertEqual(self.answer(block_call(96 * MIB))["error"]["message"].split(": ")[-1], "answer of more than 100663296 bytes")
-        parts = self.proxied([block_call(25 * MIB)] * 4)
+        parts = self.answer([block_call(25 * MIB)] * 4)
         self.assertEqual([part.get("error", {}).get("code") for part in parts], [None, None, None, -32003])
         for size, compressed in ((MIB - 1024, True), (MIB, False)):
             text = self.ask(request(block_call(size), b"Accept-Encoding: gzip\r\n"))[1]
