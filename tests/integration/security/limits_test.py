@@ -1,8 +1,5 @@
-"""The limits of the HTTP ports (docs/limits.md), each beside a node that produces blocks."""
-# Its floods would cost the clusters of other tests their leaders.
-# ctest: RUN_SERIAL ON
+"""The limits of the HTTP ports (docs/limits.md), each beside a node that produces blocks. floods_test.py has the heavy loads."""
 import contextlib
-import gzip
 import json
 import re
 import select
@@ -15,7 +12,7 @@ from rig import overloads
 from rig.certificates import Authority, client_context
 from rig.harness import SANITIZERS, RpcError, fetch, reserve_port, until
 from rig.hosts import HostsTest, eventually, run_tool
-from rig.overloads import COMMIT, MIB, Crowd, block_call, call, exchange, head, memory, request
+from rig.overloads import COMMIT, MIB, Crowd, call, exchange, head, memory, request
 
 
 def is_closed(connection):
@@ -24,7 +21,7 @@ def is_closed(connection):
     return bool(waiting.poll(0))
 
 
-class LimitsTest(HostsTest):
+class HttpPortTest(HostsTest):
     def start(self, descriptors=None, payload_bytes=30_000, **variables):
         node_flags = [f"--payload-bytes={payload_bytes}"]
         if "TSAN_OPTIONS" in SANITIZERS:  # there a commit beside a flood takes seconds, and the node would give up after one
@@ -73,6 +70,8 @@ class LimitsTest(HostsTest):
         self.crowd.wait_for_rounds(rounds)
         self.assert_unharmed()
 
+
+class Limits(HttpPortTest):
     def test_announced_bodies(self):
         self.withstand(overloads.announced_bodies)
 
@@ -85,49 +84,6 @@ class LimitsTest(HostsTest):
         until(lambda: is_closed(bystander))
         self.assertEqual(exchange(committer, request(call("conductor_leader")))[0], 200)
         until(lambda: re.search("server=rpc limit=1024 .*event=connection_shed", self.host.log()))
-
-    def test_few_descriptors(self):
-        self.withstand(overloads.idle_connections, descriptors=1024, payload_bytes=4_000_000)
-        overloads.idle_connections(self.address, self.crowd)
-        self.assert_unharmed(blocks=18)  # the store needs a new segment
-        self.assertLess(len(list(Path(f"/proc/{self.host.daemon.pid}/fd").iterdir())), 512)
-
-    def test_large_answers(self):
-        self.withstand(overloads.large_answers, rounds=4)
-
-    def test_many_keys(self):
-        self.withstand(overloads.many_keys, rounds=3)
-
-    def test_false_commits(self):
-        self.withstand(overloads.false_commits, rounds=3)
-
-    def test_stalled_bodies(self):
-        self.withstand(overloads.stalled_commits)
-        overloads.stalled_chunks(self.address, self.crowd)
-        self.assert_unharmed()
-        until(lambda: re.search("full=bodies .*event=request_shed", self.host.log()))
-
-    def test_large_heads(self):
-        self.withstand(overloads.large_heads)
-        until(lambda: re.search("full=heads .*event=request_shed", self.host.log()))
-
-    def test_slow_readers(self):
-        self.withstand(overloads.slow_readers)
-
-        def has_room():
-            status, text = self.ask(request(block_call(40 * MIB)))
-            return status == 200 and len(json.loads(text).get("result", "")) == 40 * MIB
-        until(has_room)
-
-    def test_floods_of_batches_gzip_and_connections(self):
-        self.start()
-        for overload, rounds in ((overloads.batches, 2), (overloads.compressed_answers, 5), (overloads.connection_flood, 1200)):
-            with self.subTest(overload.__name__), Crowd() as crowd:
-                overload(self.address, crowd)
-                crowd.wait_for_rounds(rounds)
-                for _ in range(3):
-                    self.wait_for_block()
-        self.assert_unharmed()
 
     def test_a_commit_of_the_largest_size_passes_in_any_form(self):
         self.start()
@@ -157,17 +113,6 @@ class LimitsTest(HostsTest):
         member = self.crowd.enter_context(socket.create_server((self.host.ip, 0))).getsockname()[1]
         self.assertRaisesRegex(RpcError, "configuration too large", self.host.call,
                                "conductor_addServerAsNonvoter", "a" * 60_000, f"{self.host.ip}:{member}", 0)
-        self.assert_unharmed()
-
-    def test_an_answer_has_a_limit(self):
-        self.start()
-        self.assertEqual(len(self.answer(block_call(95 * MIB))["result"]), 95 * MIB)
-        self.assertEqual(self.answer(block_call(96 * MIB))["error"]["message"].split(": ")[-1], "answer of more than 100663296 bytes")
-        parts = self.answer([block_call(25 * MIB)] * 4)
-        self.assertEqual([part.get("error", {}).get("code") for part in parts], [None, None, None, -32003])
-        for size, compressed in ((MIB - 1024, True), (MIB, False)):
-            text = self.ask(request(block_call(size), b"Accept-Encoding: gzip\r\n"))[1]
-            self.assertEqual(len(json.loads(gzip.decompress(text) if compressed else text)["result"]), size)
         self.assert_unharmed()
 
     def test_proxied_calls_wait_for_a_connection(self):
