@@ -49,6 +49,18 @@ const TempDir& work() {
     return directory;
 }
 
+/// Makes CMake use these compilers through ccache, with keys that do not depend on the temporary folder.
+std::map<std::string, std::string> build_variables(const Compilers& with) {
+    std::map<std::string, std::string> variables{{"CC", with.c}, {"CXX", with.cxx}};
+    if (!installed("ccache")) return variables;
+    variables["CMAKE_CXX_COMPILER_LAUNCHER"] = "ccache";
+    variables["CCACHE_BASEDIR"] = work().path().string();
+    variables["CCACHE_NOHASHDIR"] = "1";
+    for (const auto* name : {"HOME", "XDG_CACHE_HOME", "CCACHE_DIR"})
+        if (const auto* value = std::getenv(name)) variables[name] = value;
+    return variables;
+}
+
 }  // namespace
 
 const fs::path& sdk_prefix() {
@@ -84,7 +96,7 @@ const fs::path& examples(const Compilers& with) {
     demand(run_script("cmake -S '" + source.string() + "' -B . -DCMAKE_BUILD_TYPE=Debug -DCMAKE_C_FLAGS='" +
                           strict + "' -DCMAKE_CXX_FLAGS='" + strict +
                           "' -DCONDUCTOR_SANITIZE='" CONDUCTOR_SANITIZE "'\n" + "cmake --build . -j 1\n",
-                      build, {{"CC", with.c}, {"CXX", with.cxx}}),
+                      build, build_variables(with)),
            "the examples cannot be built with " + with.cxx);
     return directory = build;
 }
