@@ -337,8 +337,9 @@ TEST_CASE("sequencing follows leadership transfers by RPC, with and without a ta
     });
 }
 
+// Outside the long stage, membership/setups_test.py kills the leader's node.
 TEST_CASE("when the leader's node dies another host sequences, and no number is published twice",
-          "[cluster][scenario][S-16]") {
+          "[.][slow][cluster][scenario][S-16]") {
     Hosts hosts{"scenario-node-dies"};
     hosts.sequence();
     REQUIRE(hosts.all_healthy());
@@ -542,8 +543,9 @@ TEST_CASE("a follower is replaced with no change of leader and never fewer than 
     });
 }
 
+// Outside the long stage, membership/rpc_page_test.py and whole_chain_test.cpp take these steps.
 TEST_CASE("after an override the cluster continues on the overridden node's chain without wiping a disk",
-          "[cluster][scenario][S-32][S-65]") {
+          "[.][slow][cluster][scenario][S-32][S-65]") {
     Hosts hosts{"scenario-disaster"};
     hosts.sequence();
     REQUIRE(hosts.all_healthy());
