@@ -7,6 +7,7 @@ conductor_test(sdk
 target_compile_definitions(test_sdk PRIVATE
   CONDUCTOR_BUILD="${PROJECT_BINARY_DIR}" CONDUCTOR_CMAKE="${CMAKE_COMMAND}" CONDUCTOR_SANITIZE="${CONDUCTOR_SANITIZE}")
 add_dependencies(test_sdk conductord conductorctl)
+set_tests_properties(sdk PROPERTIES COST 150)
 
 add_test(NAME sdk_from_git COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/from_git.sh ${PROJECT_SOURCE_DIR})
 

@@ -1,4 +1,5 @@
 """No check is assumed to pass, mistakes show early, and ordinary values work."""
+# ctest: COST 100
 import json
 import subprocess
 import unittest

@@ -1,4 +1,5 @@
 """Checks and observers come and go on running clusters. Sources and settings are taken from the manual as they stand."""
+# ctest: COST 100
 import html
 import json
 import re

@@ -1,4 +1,5 @@
 """A bug in a dropped-in check or observer harms only its own process, and version 2 is a copy and a reload."""
+# ctest: COST 100
 import os
 import re
 import shutil

@@ -1,4 +1,5 @@
 """Plugins that start programs, and advice beside gates: the limits count everything, and advice harms nothing else."""
+# ctest: COST 60
 import contextlib
 import os
 import re

@@ -1,4 +1,5 @@
 """A transfer strategy of ABI 0.1 can leave a member out."""
+# ctest: COST 60
 import subprocess
 import unittest
 

@@ -1,4 +1,5 @@
 """Changes that are refused, interrupted or made by two operators, and clusters with op-conductor."""
+# ctest: COST 100
 import json
 import re
 import unittest

@@ -1,4 +1,5 @@
 """The advice of `status` is followed, and commands are killed, run at once and sent through a load balancer."""
+# ctest: COST 150
 import json
 import shlex
 import subprocess

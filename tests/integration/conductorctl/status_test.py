@@ -1,4 +1,5 @@
 """`status` and `log` in states that look well, and in incidents."""
+# ctest: COST 100
 import json
 import signal
 import time

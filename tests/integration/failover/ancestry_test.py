@@ -1,4 +1,5 @@
 """Nodes that are below or beside the replicated chain, with real daemons. The ledger judges what is published."""
+# ctest: COST 100
 import contextlib
 import time
 import unittest

@@ -1,4 +1,5 @@
 """A hard fork changes the payload, and no conductor is upgraded."""
+# ctest: COST 100
 import json
 import unittest
 

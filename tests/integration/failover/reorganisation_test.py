@@ -1,4 +1,5 @@
 """The chain's protocol drops stored blocks, or only seems to. The ledger learns of L1 from the test alone."""
+# ctest: COST 150
 import json
 import re
 import time

@@ -1,4 +1,5 @@
 """Engines come back without their newest blocks, which only the log still has."""
+# ctest: COST 100
 import unittest
 
 from rig.hosts import HostsTest, eventually

@@ -1,4 +1,5 @@
 """Ports that fail or answer late, while their nodes build."""
+# ctest: COST 100
 import unittest
 
 from rig.hosts import HostsTest, eventually

@@ -1,4 +1,5 @@
 """Nodes that answer their conductor, but build slowly or not at all."""
+# ctest: COST 100
 import unittest
 
 from rig.hosts import HostsTest, eventually

@@ -1,4 +1,5 @@
 """Faults that leave every conductor alive. The health checks are too lenient to notice any of them here."""
+# ctest: COST 100
 import contextlib
 import http.server
 import signal

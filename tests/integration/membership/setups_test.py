@@ -1,4 +1,5 @@
 """The cluster behaves as well with the README's settings, and with RPC ports that the members cannot guess or reach."""
+# ctest: COST 60
 import json
 import socket
 import unittest

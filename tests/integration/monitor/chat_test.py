@@ -1,4 +1,5 @@
 """What a chat is told with the manual's webhook."""
+# ctest: COST 100
 import re
 import time
 import unittest

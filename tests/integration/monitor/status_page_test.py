@@ -1,4 +1,5 @@
 """The page /status of real daemons, in headless Chromium. SCREENSHOTS=FOLDER keeps a picture of each state."""
+# ctest: COST 60
 import http.client
 import os
 import time

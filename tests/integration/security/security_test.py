@@ -2,6 +2,7 @@
 
 bash runs each command as it is written. The test plays systemd, sudo and scp.
 """
+# ctest: COST 60
 import collections
 import contextlib
 import http.client

@@ -1,4 +1,5 @@
 """One short storm. `./dev check full storm-1 storm-2` runs an hour of them."""
+# ctest: COST 100
 import unittest
 
 from storm import Storm
