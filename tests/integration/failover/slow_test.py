@@ -5,6 +5,7 @@ then run alone: a handshake has 350 ms to spare, and the packets pass through a 
 for stalls of the machine. SLOW_FLUSH_MS, SLOW_ROUND_TRIP_MS and SLOW_TLS (off or prefer) set other figures.
 """
 import os
+import re
 import time
 import unittest
 
@@ -36,6 +37,9 @@ class SlowTest(HostsTest):
             disk.write_text(f"slow {FLUSH_MS}")
         return hosts
 
+    def tls_failures(self):
+        return [line for host in self.hosts.all for line in host.log().splitlines() if re.search("event=(rpc_tls_fallback|raft_tls_failed)", line)]
+
     def test_the_cluster_forms_hands_over_and_outlives_its_leader(self):
         hosts = self.start_hosts()
         hosts[1].ctl("bootstrap")
@@ -48,14 +52,14 @@ class SlowTest(HostsTest):
         first.ctl(f"transfer --to {second.id}")
         self.await_block_from(second)
 
+        self.assertEqual(self.tls_failures(), [])
         second.kill()
         killed = time.monotonic()
         self.await_block_from(*(host for host in hosts.all if host is not second))
         print(f"the next block came {time.monotonic() - killed:.1f} s after the leader was killed")
         self.assert_one_chain()
-        for host in hosts.all:
-            self.assertNotIn("event=rpc_tls_fallback", host.log())
-            self.assertNotIn("event=raft_tls_failed", host.log())
+        # The kill can cut a handshake with that member.
+        self.assertEqual([line for line in self.tls_failures() if second.ip not in line], [])
 
 
 if __name__ == "__main__":
