@@ -278,7 +278,15 @@ private:
     void carry_out(StartStep step);
     void started(const Started& started);
     void refused(const StartFailure& refusal);
+    /// Sets `verdict_`: whether this leader should hand over, and to whom.
     void judge_succession();
+    [[nodiscard]] bool health_has_settled() const;
+    void track_own_health(const peer_status::Rank& own);
+    [[nodiscard]] Overdue what_is_overdue() const;
+    /// Whether a better member is a reason to hand over while nothing is overdue.
+    [[nodiscard]] bool may_be_outranked(const peer_status::Rank& own) const;
+    [[nodiscard]] std::vector<ServerId> targets_to_avoid() const;
+    [[nodiscard]] LeaderFacts leader_facts(const peer_status::Rank& own, Overdue overdue) const;
     [[nodiscard]] peer_status::Rank own_rank() const;
     [[nodiscard]] Fitness fitness() const;
     /// From when on a silent node counts as dead; empty if it answers.

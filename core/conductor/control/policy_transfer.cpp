@@ -31,47 +31,70 @@ void Policy::judge_succession() {
     if (!s_.leads) return;
     watch_.set_others(members_with_turns(s_.peers));
     const auto own = own_rank();
-    if (s_.health.healthy && now_ >= reign_.elected_at + settings_.succession.settle) reign_.healthy_at = now_;
-    const bool fails = !own.passes || node_is_dead();
-    out_.poll = fails && !reign_.failing_since;
-    reign_.failing_since = fails ? std::optional{reign_.failing_since.value_or(now_)} : std::nullopt;
-    auto overdue = watch_.overdue(now_, fitness(), s_.peers);
-    // The standbys have the same old head, so no rank shows that they are better than a slow leader. One that
-    // was never healthy probably shares the fault of the last leader.
-    const bool too_old = !s_.health.healthy && s_.health.fault == FaultClass::stale;
-    if (overdue == Overdue::nothing && too_old && expects_blocks() && !settings_.rules.go_table &&
-        reign_.lag.falls_behind())
-        overdue = reign_.healthy_at ? Overdue::slowed : Overdue::slow;
-    std::vector<ServerId> failed;
-    for (const auto& [id, age] : failed_targets())  // a new report outdates the failure sooner
-        if (const auto* row = s_.peers.find(id); age < settings_.succession.pace || !row || !row->known)
-            failed.push_back(id);
-    // The blocks of a node above the log are lost unless this member stores them. And op-conductor's table
-    // leaves only one question open: how long an unhealthy sequencer may run.
-    const bool keeps_blocks = s_.node.unstored || (newest_ && feed_.node_head() > newest_->number);
-    const bool waits = s_.active == Active::yes && !s_.health.healthy &&
-                       now_ >= reign_.elected_at + settings_.succession.settle;
-    const bool compares = settings_.rules.go_table
-                              ? waits
-                              : !keeps_blocks || own.continuation != peer_status::Continuation::ready;
-    if (compares || overdue != Overdue::nothing)
-        verdict_ = reign_.succession.decide(
-            now_, {.peers = s_.peers,
-                   .own = own,
-                   .overdue = overdue,
-                   .tries_unknown = tries_unknown(own),
-                   .failed = std::move(failed),
-                   .lacks_builder = !own.passes && s_.health.only_partial,
-                   .followers_of_l1 = members_that_follow_l1(),
-                   .has_produced = reign_.lag.has_seen_a_block(),
-                   .dead_since = node_is_dead() ? s_.node.silent_since : std::nullopt,
-                   .guessed_at = node_is_dead() && guesses() ? dead_at() : std::nullopt,
-                   .failing_since = reign_.failing_since,
-                   .won_at = reign_.by_chance ? std::optional{reign_.elected_at} : std::nullopt});
+    track_own_health(own);
+    const auto overdue = what_is_overdue();
+    if (overdue != Overdue::nothing || may_be_outranked(own))
+        verdict_ = reign_.succession.decide(now_, leader_facts(own, overdue));
     s_.has_successor = verdict_.motive != Motive::none;
     s_.may_hand_over = now_ >= held_until();
     if (!s_.may_hand_over) recheck_at_ = held_until();
     if (overdue == Overdue::commit && !s_.has_successor) watch_.give_up(now_, s_.term);
+}
+
+// The checks lag, so their first results in a term describe the time before the election.
+bool Policy::health_has_settled() const {
+    return now_ >= reign_.elected_at + settings_.succession.settle;
+}
+
+// A failure that begins needs new reports, because the same cause may have hit the other members.
+void Policy::track_own_health(const peer_status::Rank& own) {
+    if (s_.health.healthy && health_has_settled()) reign_.healthy_at = now_;
+    const bool fails = !own.passes || node_is_dead();
+    out_.poll = fails && !reign_.failing_since;
+    reign_.failing_since = fails ? std::optional{reign_.failing_since.value_or(now_)} : std::nullopt;
+}
+
+Overdue Policy::what_is_overdue() const {
+    if (const auto overdue = watch_.overdue(now_, fitness(), s_.peers); overdue != Overdue::nothing)
+        return overdue;
+    // The standbys have the same old head, so no rank shows that they are better than a slow leader.
+    const bool too_old = !s_.health.healthy && s_.health.fault == FaultClass::stale;
+    if (!too_old || !expects_blocks() || settings_.rules.go_table || !reign_.lag.falls_behind())
+        return Overdue::nothing;
+    // A leader that was never healthy probably shares the fault of the last one.
+    return reign_.healthy_at ? Overdue::slowed : Overdue::slow;
+}
+
+bool Policy::may_be_outranked(const peer_status::Rank& own) const {
+    // op-conductor's table leaves only one question open: how long an unhealthy sequencer may run.
+    if (settings_.rules.go_table) return s_.active == Active::yes && !s_.health.healthy && health_has_settled();
+    // The blocks of a node above the log are lost unless this member stores them.
+    const bool keeps_blocks = s_.node.unstored || (newest_ && feed_.node_head() > newest_->number);
+    return !keeps_blocks || own.continuation != peer_status::Continuation::ready;
+}
+
+// If a member reports its state, a new report outdates the failed transfer sooner.
+std::vector<ServerId> Policy::targets_to_avoid() const {
+    std::vector<ServerId> ids;
+    for (const auto& [id, age] : failed_targets())
+        if (const auto* row = s_.peers.find(id); age < settings_.succession.pace || !row || !row->known)
+            ids.push_back(id);
+    return ids;
+}
+
+LeaderFacts Policy::leader_facts(const peer_status::Rank& own, Overdue overdue) const {
+    return {.peers = s_.peers,
+            .own = own,
+            .overdue = overdue,
+            .tries_unknown = tries_unknown(own),
+            .failed = targets_to_avoid(),
+            .lacks_builder = !own.passes && s_.health.only_partial,
+            .followers_of_l1 = members_that_follow_l1(),
+            .has_produced = reign_.lag.has_seen_a_block(),
+            .dead_since = node_is_dead() ? s_.node.silent_since : std::nullopt,
+            .guessed_at = node_is_dead() && guesses() ? dead_at() : std::nullopt,
+            .failing_since = reign_.failing_since,
+            .won_at = reign_.by_chance ? std::optional{reign_.elected_at} : std::nullopt};
 }
 
 peer_status::Rank Policy::own_rank() const {
