@@ -82,6 +82,12 @@ class RpcPage(HostsTest):
         number = survivor.sim("status")["head"]["number"]
         eventually(lambda: all(host.sim("status")["head"]["number"] >= number for host in others))
 
+    def restart_the_survivors_node(self):
+        """A restart can take long, so the chain must not wait for it."""
+        *others, survivor = self.hosts.all
+        self.await_block_from(*others)
+        survivor.restart_node()
+
     def test_the_runbook_leaves_one_growing_chain(self):
         hosts = self.make_hosts(PAUSED="true")
         hosts[1].set(RAFT_BOOTSTRAP="true")
@@ -96,7 +102,7 @@ class RpcPage(HostsTest):
         self.lose_the_majority()
         self.follow("Disaster", NODE3=hosts[3].node_url)
         self.follow("After the disaster", {"Start seq-1 and seq-2, and let their nodes catch up.": self.bring_the_others_back,
-                                           "Restart op-node on seq-3.": hosts[3].restart_node}, NODE3=hosts[3].node_url)
+                                           "Restart op-node on seq-3.": self.restart_the_survivors_node}, NODE3=hosts[3].node_url)
         self.assertEqual(list(self.procedures), [], "the test does not follow these procedures")
         eventually(lambda: hosts[1].ctl("status", None).returncode == 0)
         self.assert_one_growing_chain()
