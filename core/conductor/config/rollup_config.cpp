@@ -49,6 +49,8 @@ public:
                      bool tolerable = false) {
         if (const auto number = value.u64())
             facts[fact] = std::to_string(*number);
+        else if (std::ranges::all_of(value.raw(), text::is_digit))  // jq 1.6 rounds the largest number up
+            wrong(key, value, "at most 18446744073709551615", tolerable);
         else
             wrong(key, value, "a whole number without quotes", tolerable);
     }
@@ -130,10 +132,11 @@ std::string fact_of_rollup_key(const std::string& key) {
     return is_known_fork(fork_of_rollup_key(key)) ? std::string{fork_prefix} + stem : key;
 }
 
-std::string fork_time_since_genesis(const std::string& time, const Profile& facts) {
+std::string effective_fork_time(const std::string& time, const Profile& facts) {
+    const auto at = text::to_integer<std::uint64_t>(time);
+    if (at >= largest_profile_number) return {};
     const auto genesis = facts.find(genesis_time_key.fact);
     if (genesis == facts.end()) return time;
-    const auto at = text::to_integer<std::uint64_t>(time);
     return at && at <= text::to_integer<std::uint64_t>(genesis->second) ? "0" : time;
 }
 

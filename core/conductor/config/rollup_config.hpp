@@ -2,6 +2,8 @@
 // that. Pure.
 #pragma once
 
+#include <cstdint>
+#include <limits>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -31,7 +33,12 @@ struct RollupProblem {
 /// The fact that a key of rollup.json stands for in a profile. Any other key stays as it is.
 [[nodiscard]] std::string fact_of_rollup_key(const std::string& key);
 
-/// `0` for a fork that was active at the genesis of the chain with these facts, and otherwise `time`.
-[[nodiscard]] std::string fork_time_since_genesis(const std::string& time, const Profile& facts);
+/// The largest number that TOML, and so a profile, can hold. As the time of a fork it means never, and so does
+/// each larger one.
+inline constexpr std::uint64_t largest_profile_number = std::numeric_limits<std::int64_t>::max();
+
+/// The form in which times are compared: `0` for a fork that was active at the genesis of the chain with these
+/// facts, empty for one that never comes, and otherwise `time`.
+[[nodiscard]] std::string effective_fork_time(const std::string& time, const Profile& facts);
 
 }  // namespace conductor::config

@@ -27,7 +27,7 @@ std::string normalized(std::string_view name) {
 }
 
 bool are_equal_fork_times(const std::string& one, const std::string& other, const ChainFacts& chain) {
-    return config::fork_time_since_genesis(one, chain) == config::fork_time_since_genesis(other, chain);
+    return config::effective_fork_time(one, chain) == config::effective_fork_time(other, chain);
 }
 
 }  // namespace
@@ -80,7 +80,8 @@ std::vector<Mismatch> mismatches(const ChainFacts& configured, const ChainFacts&
         const auto reported =
             node.find(fork ? std::string{fork_prefix} + normalized(fact.substr(fork_prefix.size())) : fact);
         if (reported == node.end()) {
-            if (fork && knows_forks) out.push_back({fact, wanted, "not scheduled"});
+            if (fork && knows_forks && !config::effective_fork_time(wanted, configured).empty())
+                out.push_back({fact, wanted, "not scheduled"});
         } else if (fork) {
             if (!are_equal_fork_times(wanted, reported->second, node) &&
                 !are_equal_fork_times(wanted, reported->second, configured))

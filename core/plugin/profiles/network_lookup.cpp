@@ -144,8 +144,8 @@ Result<ProfileContent, ErrorText> merge_profiles(const std::vector<ProfileText>&
                                                  fact, " is ", value, ", ", source, " that it is ", shipped);
             if (fact.starts_with(config::fork_prefix)) {
                 // Forks are moved, and a new package would then keep all members from starting.
-                if (config::fork_time_since_genesis(shipped, merged.facts) !=
-                    config::fork_time_since_genesis(value, merged.facts))
+                if (config::effective_fork_time(shipped, merged.facts) !=
+                    config::effective_fork_time(value, merged.facts))
                     merged.warnings.push_back(difference + "; the first one is compared with the node");
                 shipped = value;
                 source = source_of(*text);

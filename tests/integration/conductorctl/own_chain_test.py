@@ -10,6 +10,7 @@ from pathlib import Path
 from rig.harness import ROOT, rpc
 from rig.hosts import ENVIRONMENT, run_tool
 from rig.plugin_hosts import PluginHostsTest
+from rig.rpc_proxy import RpcProxy
 
 ROLLUP = {"genesis": {"l1": {"hash": "0x" + "1" * 64, "number": 7}, "l2": {"hash": "0x" + "aB" * 32, "number": 0}, "l2_time": 1790000000,
                       "system_config": {"gasLimit": 30000000}},
@@ -113,6 +114,33 @@ class OwnChain(PluginHostsTest):
         self.shown("[facts.forks]\ncanyon = 1600000000\n", "ink-sepolia")
         code, output = self.check_config(hosts[1], "--network=ink-sepolia")
         self.assertEqual((code, "fork_time_differs" in output), (0, False), output)
+
+    def test_a_number_that_toml_cannot_hold_gives_a_profile(self):
+        for never in 2**63, 2**64 - 1:
+            done = self.create(ROLLUP | {"jovian_time": never, "seq_window_size": never})
+            self.assertIn(f"jovian = {2**63 - 1}\n", self.file.read_text())
+            self.assert_prints(done, f"seq_window_l1_blocks is {never}, which a profile cannot hold")
+        self.assert_prints(self.create(ROLLUP | {"jovian_time": 2**64}, 1), "jovian_time must be at most")
+
+    def test_a_fork_that_never_comes_is_not_scheduled(self):
+        hosts = self.prepare(3, self.tables, ROLLUP_CONFIG=str(self.folder / "rollup.json"))
+        rollup = rpc(hosts[1].node_url, "optimism_rollupConfig")
+        self.shown(f"[facts]\nchain_id = 901\nforks.interop = {2**63 - 1}\n")
+        hosts[3].set(NETWORK="our-chain", ROLLUP_CONFIG="")
+        (self.folder / "rollup.json").write_text(json.dumps(rollup | {"interop_time": 2**64 - 1}))
+        for host, never in ((hosts[2], 2**63), (hosts[3], 2**64 - 1)):
+            node = RpcProxy(self, host.node_url, optimism_rollupConfig={"result": rollup | {"interop_time": never}})
+            host.set(NODE_RPC=node.url)
+
+        def network_findings():
+            return [row["text"] for row in json.loads(hosts[1].ctl("doctor -o json", None).stdout)["findings"] if row["check"] == "network"]
+        hosts.bootstrap()
+        self.assertEqual(network_findings(), [f"node and engine are on chain 901 and match {name}" for name in ("rollup.config", "rollup.config", "our-chain")])
+
+        hosts[3].stop()
+        node.replies["optimism_rollupConfig"]["result"]["interop_time"] = 4000000000
+        hosts[3].start()
+        self.assertRegex("\n".join(network_findings()), r"(?s)seq-3 does not match our-chain.*The nodes differ in forks\.interop")
 
     def test_any_override_of_a_fork_is_accepted(self):
         host = self.prepare(1, "override.limb = 5\n", PEERS_RPC="")[1]

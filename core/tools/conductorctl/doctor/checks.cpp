@@ -412,7 +412,7 @@ private:
         for (const auto& [fact, value] : node["facts"].members()) chains_[id_][fact] = string_of(value);
         const config::Profile reported{chains_[id_].begin(), chains_[id_].end()};
         for (auto& [fact, value] : chains_[id_])
-            if (fact.starts_with("forks.")) value = config::fork_time_since_genesis(value, reported);
+            if (fact.starts_with("forks.")) value = config::effective_fork_time(value, reported);
         // kona-node writes the name of a known chain in place of its id.
         if (const auto id = engine["facts"]["chain_id"].string()) chains_[id_].emplace("chain_id", *id);
         otherwise_ok("node and engine are on chain " + chain_of(id_) +

@@ -73,6 +73,21 @@ opstack::ChainFacts checked_facts(const RollupText& rollup, std::vector<std::str
     return facts;
 }
 
+// A fork that never comes keeps its key, because it must override the time in a shipped profile.
+opstack::ChainFacts fitted_to_toml(const opstack::ChainFacts& facts, std::vector<std::string>& notes) {
+    opstack::ChainFacts out;
+    for (const auto& [fact, value] : facts) {
+        if (text::to_integer<std::uint64_t>(value).value_or(0) <= config::largest_profile_number)
+            out[fact] = value;
+        else if (fact.starts_with(config::fork_prefix))
+            out[fact] = std::to_string(config::largest_profile_number);
+        else
+            notes.push_back(
+                text::concat(fact, " is ", value, ", which a profile cannot hold, so it is not compared"));
+    }
+    return out;
+}
+
 std::string profile_text_of(const opstack::ChainFacts& facts) {
     constexpr auto fork = config::fork_prefix;
     std::string plain;
@@ -129,7 +144,7 @@ int profile_create(const Context& context) {
                            "conductorctl profile create our-chain rollup.json", exit_usage};
     const auto rollup = read_rollup_text(context, context.value("SOURCE"));
     std::vector<std::string> notes;
-    const auto profile = profile_text_of(checked_facts(rollup, notes));
+    const auto profile = profile_text_of(fitted_to_toml(checked_facts(rollup, notes), notes));
     if (profile.size() > plugin::profile_bound)
         throw CommandError{rollup.name + ": its facts need more than the 256 KiB that a profile may have",
                            "Remove the keys that end in _time and are no forks."};
