@@ -68,13 +68,16 @@ class Rights(unittest.TestCase):
 
     def test_each_command_changes_the_user_before_it_loads_a_library(self):
         library = self.built / "stamp.so"
+        of_storage = (f"note: the daemon's user must own {self.data}, and outside /var/lib/conductord the systemd unit needs "
+                      f"ReadWritePaths={self.data} (systemctl edit conductord; see install.md#another-volume)\n")
         for line, tables in ((f"conductorctl plugin validate {library}", ""), (f"conductorctl plugin try {library}", ""),
                              (f"conductorctl plugin inspect --options {library}", ""), ("conductorctl profile list", PROFILE),
                              ("conductord --check-config", PROFILE), ("conductord --check-config", CHECK), ("conductord --help", PROFILE)):
             with self.subTest(line=line, tables=tables):
                 self.stamp.unlink(missing_ok=True)
                 done = self.run_program(line, tables)
-                self.assertEqual((self.stamp.stat().st_uid, done.stderr), (SERVICE, NOTE))
+                self.assertEqual(self.stamp.stat().st_uid, SERVICE)
+                self.assertCountEqual(done.stderr.splitlines(True), [NOTE, of_storage] if "--check-config" in line else [NOTE])
 
     def test_the_plugin_has_no_group_of_root_no_new_privileges_and_no_secret_variable(self):
         command = f"(id -G; setpriv --dump; env) > {self.stamp}"

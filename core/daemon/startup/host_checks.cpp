@@ -3,7 +3,10 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/address.hpp>
 #include <boost/asio/ip/tcp.hpp>
+#include <cstdio>
+#include <filesystem>
 
+#include "core/conductor/config/service_sandbox.hpp"
 #include "core/conductor/config/validate.hpp"
 #include "core/daemon/cluster/peer_watch.hpp"
 #include "core/daemon/cluster/raft_port.hpp"
@@ -39,6 +42,13 @@ bool is_private(const boost::asio::ip::address& address) {
     const auto bytes = address.to_v4().to_bytes();
     return bytes[0] == 10 || (bytes[0] == 172 && bytes[1] / 16 == 1) || (bytes[0] == 192 && bytes[1] == 168) ||
            (bytes[0] == 100 && bytes[1] / 64 == 1);
+}
+
+// This check runs outside the unit, and a container has none. So another directory is no problem, only a note.
+void note_sandbox(const std::filesystem::path& storage) {
+    const auto directory = (storage / "").lexically_normal().string();
+    if (directory.starts_with(text::concat(config::packaged_storage, "/"))) return;
+    std::fprintf(stderr, "note: %s\n", config::sandbox_advice(storage.string()).c_str());
 }
 
 // Many plugins check their options only when they are created. No check runs, and no observer gets an event.
@@ -85,6 +95,7 @@ std::vector<std::string> listen_problems(const config::Resolved& values) {
 }
 
 std::vector<std::string> startup_problems(const config::Settings& settings) {
+    note_sandbox(settings.raft.storage_dir);
     auto problems = listen_problems(settings.values);
     for (const auto& problem : plugin_problems(settings))
         problems.push_back("failed to load plugins: " + problem);

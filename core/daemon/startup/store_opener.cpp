@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <boost/asio/post.hpp>
 
+#include "core/conductor/config/service_sandbox.hpp"
 #include "core/lib/raft/storage/directory.hpp"
 #include "core/lib/raft/storage/identity_file.hpp"
 #include "core/lib/raft/storage/volume.hpp"
@@ -15,6 +16,18 @@ namespace conductor::daemon {
 
 using namespace std::chrono_literals;
 
+namespace {
+
+// systemd's sandbox shows a sound volume as a read-only file system.
+StoreOpener::Opened with_remedy(StoreOpener::Opened store, const std::filesystem::path& directory) {
+    if (store || store.error().code != storage::StoreErrc::not_permitted) return store;
+    auto error = store.error();
+    error.text += "; " + config::sandbox_advice(directory.parent_path().string());
+    return error;
+}
+
+}  // namespace
+
 StoreOpener::StoreOpener(boost::asio::io_context& core, storage::FileSystem& files,
                          storage::StoreOptions options, ServerId member, Duration lock_wait,
                          std::function<void(Opened)> done)
@@ -22,9 +35,9 @@ StoreOpener::StoreOpener(boost::asio::io_context& core, storage::FileSystem& fil
       options_{std::move(options)},
       identity_{std::move(member)},
       thread_{start_needed_thread([this, &core, lock_wait, done = std::move(done)] {
-          boost::asio::post(core, [opened = std::make_shared<Opened>(identify(open(lock_wait))), done] {
-              done(std::move(*opened));
-          });
+          auto store = identify(open(lock_wait));
+          const auto opened = std::make_shared<Opened>(with_remedy(std::move(store), options_.directory));
+          boost::asio::post(core, [opened, done] { done(std::move(*opened)); });
           ended_.set_value();
       })} {}
 

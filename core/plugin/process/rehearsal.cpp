@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "core/conductor/config/load.hpp"
+#include "core/conductor/config/service_sandbox.hpp"
 #include "core/plugin/process/withheld_variables.hpp"
 
 namespace conductor::plugin {
@@ -16,13 +17,12 @@ namespace {
 
 // These are as in the systemd unit.
 constexpr const char* packaged_account = "conductord";
-constexpr const char* packaged_storage = "/var/lib/conductord";
 constexpr mode_t service_umask = 0077;
 
 /// Empty if the daemon runs as root, or if nothing shows its user.
 std::optional<Account> find_service_user(const config::Resolved& values) {
     const auto& configured = values.text("raft.storage.dir");
-    const std::filesystem::path storage = configured.empty() ? packaged_storage : configured;
+    const std::filesystem::path storage = configured.empty() ? config::packaged_storage : configured;
     const auto data = storage / values.text("raft.server.id");
     for (const auto& directory : {data, storage})
         if (auto owner = owner_unless_root(directory)) return owner;

@@ -6,6 +6,7 @@ import unittest
 from pathlib import Path
 
 from rig.hosts import ENVIRONMENT, PRODUCT, HostsTest, run_tool
+from rig.namespaces import require
 
 MEMBER = '[sequencers.a]\nconductor_rpc_url = "http://127.0.0.1:1"\n'
 NODES = "nodes:\n  a:\n    rpc_address: http://127.0.0.1:1\n"
@@ -38,6 +39,19 @@ class Files(HostsTest):
         done.text = done.stdout + done.stderr
         self.assertEqual(done.returncode, code, done.text)
         return done
+
+    def test_the_check_says_what_the_unit_needs_for_another_data_directory(self):
+        for directory, noted in (("/mnt/raft", True), ("/var/lib/conductord-2", True), ("/var/lib/conductord", False), ("/var/lib/conductord/a", False)):
+            self.assertEqual(f"ReadWritePaths={directory} " in self.check(0, f'raft.storage.dir = "{directory}"').text, noted, directory)
+
+    def test_a_read_only_data_directory_names_the_setting_of_the_unit(self):
+        host = self.make_hosts(1, PEERS_RPC="")[1]
+        host.start()
+        host.stop()
+        host.wrapper = [*require("--mount"), "sh", "-c", 'mount --bind -o ro "$0" "$0" && exec "$1"', host.data.parent]
+        for _ in "with data", "empty":
+            self.assertRegex(host.start(refused=True), f"Read-only file system; .*ReadWritePaths={host.data.parent} ")
+            host.wipe()
 
     def test_a_named_file_must_exist(self):
         for option in "--env-file", "--config":

@@ -6,6 +6,7 @@
 
 #include "core/conductor/config/derived_limits.hpp"
 #include "core/conductor/config/rollup_config.hpp"
+#include "core/conductor/config/service_sandbox.hpp"
 #include "core/lib/base/go_duration.hpp"
 #include "core/lib/base/json_view.hpp"
 #include "core/lib/base/text.hpp"
@@ -260,7 +261,9 @@ private:
         if (ms > flush_warning_ms)
             add(ms > flush_error_ms ? Grade::error : Grade::warning,
                 "The disk of " + id_ + " " + speed + ". Each block waits for the flushes of a majority.",
-                "Put raft.storage.dir of " + id_ + " on a local SSD that the execution client does not use.");
+                "Put raft.storage.dir of " + id_ +
+                    " on a local SSD that the execution client does not use. For a new directory DIR, " +
+                    config::sandbox_advice("DIR") + ".");
         otherwise_ok(speed + ", " + size_text(available) + " free");
     }
 
