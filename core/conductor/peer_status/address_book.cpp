@@ -2,9 +2,8 @@
 
 #include <algorithm>
 
-#include <boost/asio/ip/address.hpp>
-
 #include "core/lib/base/text.hpp"
+#include "core/lib/runtime/loopback.hpp"
 
 namespace conductor::peer_status {
 
@@ -17,11 +16,6 @@ std::string host_of(const std::string& address) {
     auto host = address.substr(0, colon);
     if (host.size() > 1 && host.front() == '[' && host.back() == ']') host = host.substr(1, host.size() - 2);
     return host;
-}
-
-bool is_loopback_host(const std::string& host) {
-    boost::system::error_code error;
-    return host == "localhost" || boost::asio::ip::make_address(host, error).is_loopback();
 }
 
 // Whether a server on `raft_host` that listens at `address` is closed to a client on `own_host`.

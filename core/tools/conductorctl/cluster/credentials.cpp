@@ -1,25 +1,18 @@
 #include "core/tools/conductorctl/cluster/credentials.hpp"
 
 #include <algorithm>
-#include <boost/asio/ip/address.hpp>
 #include <optional>
 
 #include "core/conductor/config/load.hpp"
 #include "core/lib/auth/policy.hpp"
 #include "core/lib/base/masked_path.hpp"
 #include "core/lib/base/text.hpp"
+#include "core/lib/runtime/loopback.hpp"
 #include "core/tools/cluster_view/cluster.hpp"
 #include "core/tools/local_daemon/local_daemon.hpp"
 
 namespace conductor::conductorctl {
 namespace {
-
-// A name such as 127.example.org may resolve to any host, so only an address and `localhost` count.
-bool is_loopback(const std::string& host) {
-    boost::system::error_code error;
-    const auto address = boost::asio::ip::make_address(host, error);
-    return error ? host == "localhost" : address.is_loopback();
-}
 
 std::string token_of_option(const Context& context) {
     const auto path = context.value("--token-file");
@@ -155,7 +148,7 @@ Credentials::Credentials(const Context& context, const std::string& authority) {
     // If the certificate is unusable, a TLS handshake fails. The local member serves plain calls on loopback.
     if (const auto own =
             search.certificate_unusable ? http::read_endpoint(search.local->rpc_url, "") : ErrorText{};
-        own && is_loopback(own->url.host)) {
+        own && is_loopback_host(own->url.host)) {
         local_ = own->url;
         without_tls_ =
             std::make_shared<const Live<http::OwnCredentials>>(http::OwnCredentials{.token = search.own.token});
