@@ -14,6 +14,7 @@
 #include "core/lib/runtime/clock.hpp"
 #include "core/lib/runtime/deadline.hpp"
 #include "core/lib/runtime/logging.hpp"
+#include "core/lib/runtime/loopback.hpp"
 #include "core/lib/runtime/resolver.hpp"
 
 namespace conductor::daemon {
@@ -28,6 +29,7 @@ constexpr auto connection_limit = 5s;
 constexpr auto port_opening_limit = 2s;  // a starting conductor answers RPC before its Raft port is open
 constexpr auto redial_interval = 50ms;
 constexpr auto first_status_limit = 1s;
+constexpr auto own_port_limit = 200ms;  // the own host refuses at once
 constexpr auto condition_poll_interval = 5ms;
 const char* const not_leader = control::not_leader_error;
 
@@ -77,14 +79,22 @@ asio::awaitable<Match> compare_resolved(std::string first, std::string second) {
     co_return overlap ? Match::same : Match::different;
 }
 
-/// Returns Go's error text if `address` accepts no connection. Retries a refused connection until
+/// The likely cause of a refused connection. Empty under compat=go, whose requests take no advice.
+std::string listener_hint(const control::ChangeRequest& request) {
+    if (!request.warn || request.address.starts_with("127.0.0.1:")) return {};
+    return "; if " + request.id.text() +
+           " runs, check its consensus.addr: the default accepts connections only at 127.0.0.1";
+}
+
+/// Returns Go's error text if the member's address accepts no connection. Retries a refused connection until
 /// `retry_until`.
-asio::awaitable<std::string> connection_test(std::string address, Instant retry_until) {
+asio::awaitable<std::string> connection_test(const control::ChangeRequest& request, Instant retry_until) {
     while (true) {
-        const auto socket = co_await transport::dial(address, connection_limit);
+        const auto socket = co_await transport::dial(request.address, connection_limit);
         if (socket) co_return std::string{};
-        if (socket.error() != asio::error::connection_refused || now() >= retry_until)
-            co_return transport::failed_dial(address, socket.error());
+        auto error = transport::failed_dial(request.address, socket.error());
+        if (socket.error() != asio::error::connection_refused) co_return error;
+        if (now() >= retry_until) co_return error + listener_hint(request);
         co_await pause_for(redial_interval);
     }
 }
@@ -116,7 +126,7 @@ asio::awaitable<void> ClusterAdmin::change_members(control::ChangeRequest reques
     if (adds) {
         const bool leads = raft_node_ != nullptr && raft_node_->is_raft_leader();
         const auto retry_until = now() + (leads ? port_opening_limit : 0s);
-        auto error = co_await connection_test(request.address, retry_until);
+        auto error = co_await connection_test(request, retry_until);
         if (!error.empty()) {
             log_failure("connection test to member addr failed", error);
             co_return done(std::move(error));
@@ -137,13 +147,35 @@ asio::awaitable<void> ClusterAdmin::change_members(control::ChangeRequest reques
     const auto outcome = co_await pending.wait();
     if (!outcome) co_return;
     if (!outcome->text.empty()) log_failure(failure_message(request.change), outcome->text);
-    if (outcome->text.empty() && request.change == MemberChange::add_voter) co_await warn_if_paused(request);
+    if (outcome->text.empty() && adds && request.id != self_) co_await warn_after_adding(request);
     done(outcome->text);
 }
 
+asio::awaitable<void> ClusterAdmin::warn_after_adding(const control::ChangeRequest& request) {
+    auto warning = co_await own_address_warning(request);
+    const auto of_pause = co_await pause_warning(request);
+    if (!warning.empty() && !of_pause.empty()) warning += "; ";
+    warning += of_pause;
+    if (request.warn && !warning.empty()) request.warn(warning);
+}
+
+// A leader opens all its connections itself, so otherwise only the next failover would show this fault.
+asio::awaitable<std::string> ClusterAdmin::own_address_warning(const control::ChangeRequest& request) const {
+    const auto servers = raft_node_->membership().servers;
+    const auto own = std::ranges::find(servers, self_, &consensus::Server::id);
+    if (!request.warn || own == servers.end() || is_loopback_address(request.address)) co_return std::string{};
+    if (!is_loopback_address(own->address)) {
+        const auto socket = co_await transport::dial(own->address, own_port_limit);
+        if (socket || socket.error() != asio::error::connection_refused) co_return std::string{};
+    }
+    co_return "other hosts cannot reach " + self_.text() + " at " + own->address +
+        ": set its consensus.addr and consensus.advertised, restart it, and add it again if its address has "
+        "changed";
+}
+
 // New members usually start paused. If the operator forgets to resume them, a failover stops the chain.
-asio::awaitable<void> ClusterAdmin::warn_if_paused(const control::ChangeRequest& request) {
-    if (request.id == self_) co_return;
+asio::awaitable<std::string> ClusterAdmin::pause_warning(const control::ChangeRequest& request) {
+    if (request.change != MemberChange::add_voter) co_return std::string{};
     auto paused = peer_status::Tristate::unknown;
     std::function<bool()> polled = [&] {
         const auto view = peers_();
@@ -153,7 +185,7 @@ asio::awaitable<void> ClusterAdmin::warn_if_paused(const control::ChangeRequest&
         return row->known || row->asked;
     };
     const bool running = co_await wait_until(std::move(polled), now() + first_status_limit);
-    if (!running || paused == peer_status::Tristate::no) co_return;
+    if (!running || paused == peer_status::Tristate::no) co_return std::string{};
     const bool certain = paused == peer_status::Tristate::yes;
     const std::string advice =
         certain
@@ -161,7 +193,7 @@ asio::awaitable<void> ClusterAdmin::warn_if_paused(const control::ChangeRequest&
             : " may be paused, the leader cannot ask its RPC: call conductor_resume on it, and check peers.rpc";
     logging::log(certain ? logging::Level::warn : logging::Level::info, "the new voter" + advice,
                  {{"id", request.id}, {"event", "member_paused"}});
-    if (request.warn) request.warn(request.id.text() + advice);
+    co_return request.id.text() + advice;
 }
 
 // Detects another name for a member's address, which would make one process count as two voters. Consensus

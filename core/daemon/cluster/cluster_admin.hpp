@@ -38,7 +38,11 @@ private:
     boost::asio::awaitable<void> transfer_leadership(std::optional<ServerId> requested_target,
                                                      std::string address, std::string by,
                                                      control::OperatorDone done);
-    boost::asio::awaitable<void> warn_if_paused(const control::ChangeRequest& request);
+    boost::asio::awaitable<void> warn_after_adding(const control::ChangeRequest& request);
+    // These two return an empty text if there is nothing to warn of.
+    [[nodiscard]] boost::asio::awaitable<std::string> pause_warning(const control::ChangeRequest& request);
+    [[nodiscard]] boost::asio::awaitable<std::string> own_address_warning(
+        const control::ChangeRequest& request) const;
     // These two return an empty text if the address is acceptable.
     [[nodiscard]] boost::asio::awaitable<std::string> wrong_address_error(ServerId target,
                                                                           std::string address) const;

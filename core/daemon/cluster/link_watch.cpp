@@ -4,6 +4,8 @@
 
 #include "core/lib/raft/transport/dial.hpp"
 #include "core/lib/runtime/clock.hpp"
+#include "core/lib/runtime/deadline.hpp"
+#include "core/lib/runtime/loopback.hpp"
 #include "core/lib/runtime/resolver.hpp"
 
 namespace conductor::daemon {
@@ -44,10 +46,26 @@ boost::asio::awaitable<void> LinkWatch::try_link(std::shared_ptr<Link> link, boo
     link->due = link->failures > 0 ? now() : now() + check_period;
 }
 
+void LinkWatch::check_own_address(const std::string& listen_host, const std::string& advertised) {
+    if (connects_ && is_loopback_host(listen_host) && !advertised.empty() && !is_loopback_address(advertised))
+        tasks_.spawn(core_.get_executor(), await_proxy(advertised));
+}
+
+// Only a refusal counts. Behind NAT, a host often has no route to its own public address.
+boost::asio::awaitable<void> LinkWatch::await_proxy(std::string advertised) {
+    while (true) {
+        const auto socket = co_await transport::dial(advertised, connect_limit);
+        lacks_proxy_ = !socket && socket.error() == boost::asio::error::connection_refused;
+        if (!lacks_proxy_) co_return;
+        co_await pause_for(check_period);
+    }
+}
+
 std::vector<std::string> LinkWatch::unreachable() const {
     std::vector<std::string> ids;
     for (const auto& [id, link] : links_)
         if (link->failures == failures_that_count) ids.push_back(id.text());
+    if (lacks_proxy_) ids.push_back(self_.text());
     return ids;
 }
 

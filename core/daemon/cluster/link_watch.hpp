@@ -25,7 +25,10 @@ public:
 
     /// Begins the checks that are due. Call it about once a second.
     void check(const std::vector<consensus::Server>& servers, const ServerId& leader);
-    /// The ids of the voters to which two connections in a row have failed.
+    /// Call it once the Raft port is open. A port on loopback can serve another address only through a proxy.
+    void check_own_address(const std::string& listen_host, const std::string& advertised);
+    /// The ids of the voters to which two connections in a row have failed, and the own id while that proxy is
+    /// missing.
     [[nodiscard]] std::vector<std::string> unreachable() const;
     /// Must complete before destruction.
     boost::asio::awaitable<void> stop() { return tasks_.stop(); }
@@ -37,10 +40,12 @@ private:
         unsigned failures{0};
     };
     static boost::asio::awaitable<void> try_link(std::shared_ptr<Link> link, bool connect);
+    boost::asio::awaitable<void> await_proxy(std::string advertised);
 
     boost::asio::io_context& core_;
     ServerId self_;
     bool connects_;
+    bool lacks_proxy_{false};
     std::map<ServerId, std::shared_ptr<Link>> links_;
     TaskGroup tasks_;
 };

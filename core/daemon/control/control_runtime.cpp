@@ -113,6 +113,7 @@ void ControlRuntime::open(chain_log::ChainLog& raft_node, raft_node::IdentityGua
     raft_.open(raft_node, &identity);
     identity.report_leaders([this](const consensus::Sender& leader) { member_.leader_called(leader); });
     cluster_admin_.open(raft_node);
+    links_.check_own_address(settings_.consensus.addr, settings_.consensus.advertised);
     deps_.plugins.set_role(CONDUCTOR_FOLLOWER);
     member_.open();
     tick();

@@ -1,8 +1,12 @@
 // The part of the diagnosis that looks at one member at a time.
+#include "core/tools/cluster_view/diagnosis_members.hpp"
+
 #include <algorithm>
 #include <tuple>
 
 #include "core/lib/base/text.hpp"
+#include "core/lib/base/url.hpp"
+#include "core/lib/runtime/loopback.hpp"
 #include "core/tools/cluster_view/diagnosis_parts.hpp"
 #include "core/tools/cluster_view/progress.hpp"
 
@@ -47,6 +51,28 @@ bool disagrees(const Diagnosis& d, const Member& member) {
     return !std::ranges::is_permutation(report.servers, d.leader->report->servers, same);
 }
 
+/// The host at which the member was asked; empty for the caller's own.
+std::string_view remote_host(const Member& member) {
+    const auto host = parse_url(member.rpc).host;
+    return is_loopback_host(host) ? std::string_view{} : host;
+}
+
+bool is_ip_address(std::string_view host) {
+    return !host.empty() && (host.front() == '[' || host.find_first_not_of("0123456789.") == host.npos);
+}
+
+bool are_on_different_hosts(const Member& member, const Member& other) {
+    if (other.id == member.id || other.address.empty() || other.foreign) return false;
+    const auto host = remote_host(member);
+    const auto other_host = remote_host(other);
+    if (!is_loopback_address(other.address)) return host != other_host;
+    if (member.listed && other.listed && is_loopback_address(member.address))
+        return false;  // a leader has reached both on loopback
+    const bool same_port = other.report && other.report->address == member.report->address;
+    // Different names prove nothing, because a reverse proxy may give each member of one machine its own.
+    return same_port || (host != other_host && is_ip_address(host) && is_ip_address(other_host));
+}
+
 void check_silent(Diagnosis& d, const Member& member) {
     auto advice = advice_for_silence(member);
     if (member.rpc.empty())
@@ -89,6 +115,7 @@ void check_membership(Diagnosis& d, const Member& member, const Report& report) 
               "If that is an old member of this cluster, stop its conductor and its sequencer. Otherwise "
               "correct "
               "the Raft address that leads it here."});
+    if (loopback_fault(d.cluster, member)) return;  // check_addresses() has the remedy
     if (!member.listed) {
         // An operator may have removed it on purpose.
         if (d.cluster.voters() > 0 && !report.leader)
@@ -238,10 +265,43 @@ bool check_node_obstacle(Diagnosis& d, const Member& member, Severity severity) 
     return true;
 }
 
-// Such a member is reached by the messages for the other one, so it does not notice that it has moved.
+std::string loopback_remedy(const std::string& id) {
+    return "On " + id +
+           ", set consensus.addr to 0.0.0.0 and consensus.advertised to the HOST:PORT at which the other hosts "
+           "reach it, and restart its conductor.";
+}
+
+std::optional<LoopbackFault> loopback_fault(const Cluster& cluster, const Member& member) {
+    if (!member.report) return std::nullopt;
+    const auto& id = member.id;
+    const auto& advertised = member.report->address;
+    const Advice open_port{Action::configure, {id}, {}, loopback_remedy(id)};
+    if (std::ranges::count(member.report->unreachable_peers, id) > 0)
+        return LoopbackFault{id + " advertises " + advertised + ", but its Raft port listens on loopback only",
+                             open_port};
+
+    const bool advertises_loopback = is_loopback_address(advertised);
+    if (!advertises_loopback && !is_loopback_address(member.address)) return std::nullopt;
+    const auto remote = std::ranges::find_if(
+        cluster.members, [&](const Member& other) { return are_on_different_hosts(member, other); });
+    if (remote == cluster.members.end()) return std::nullopt;
+    // The cluster keeps a founder's first address after the operator has corrected the options.
+    const bool is_corrected = !advertises_loopback && !advertised.empty();
+    return LoopbackFault{id + " has the Raft address " + (advertises_loopback ? advertised : member.address) +
+                             ", which " + remote->id + " cannot reach from another host",
+                         is_corrected ? run_command({"member", "add", id, advertised}) : open_port};
+}
+
 void check_addresses(Diagnosis& d) {
     std::vector<std::string> ids, sentences;
     for (const auto* member : d.responding) {
+        if (const auto fault = loopback_fault(d.cluster, *member)) {
+            d.add(d.leader == nullptr ? Severity::critical : Severity::warning, Code::wrong_address, member,
+                  fault->text + ".", fault->advice, caused_by({member->id}));
+            continue;
+        }
+        // A member with another one's address gets the messages for that one, and does not notice that it has
+        // moved.
         const auto& own = member->report->address;
         const auto owner = std::ranges::find_if(
             d.cluster.members, [&](const Member& other) { return other.listed && other.address == own; });

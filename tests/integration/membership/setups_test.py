@@ -4,7 +4,7 @@ import json
 import socket
 import unittest
 
-from rig.harness import ROOT, fetch, reserve_port
+from rig.harness import ROOT, fetch, reserve_port, response
 from rig.hosts import HostsTest, assignments, eventually
 from rig.raft_port import place_of, text
 
@@ -94,6 +94,80 @@ class WithoutPeersRpc(HostsTest):
         self.assert_prints(hosts[1].ctl("drain seq-3", 1), "needs its RPC port")
         eventually(lambda: knows_all(hosts[1]))
         self.assert_stays(lambda: knows_all(hosts[1]))
+
+
+class RaftOnLoopback(HostsTest):
+    """op-conductor's runbook does not set consensus.addr."""
+
+    def start_on_loopback(self, host, advertises=False):
+        del host.variables["OP_CONDUCTOR_CONSENSUS_ADDR"]
+        host.set(CONSENSUS_ADVERTISED=host.raft if advertises else "")
+        host.start()
+
+    def correct(self, host):
+        host.stop()
+        host.set(CONSENSUS_ADDR=host.ip, CONSENSUS_ADVERTISED=host.raft)
+        host.start()
+
+    def found(self):
+        self.hosts[1].call("conductor_bootstrap")
+        self.hosts.leader().call("conductor_resume")
+
+    def assert_names_the_option(self, host, *commands):
+        for command in commands:
+            done = self.hosts.laptop.ctl(command, None)
+            printed = " ".join(done.text.split())
+            self.assertNotEqual(done.returncode, 0, printed)
+            self.assertIn(f"On {host.id}, set consensus.addr", printed, command)
+            self.assertNotRegex(printed, r"member replace|firewall|member add \S+ 127")
+
+    def test_the_advice_leads_from_the_defaults_to_a_sound_cluster(self):
+        hosts = self.make_hosts(network=True)
+        first, second, _ = hosts.all
+        for host in hosts.all:
+            self.start_on_loopback(host)
+        self.assert_names_the_option(first, "bootstrap", f"bootstrap {hosts.cluster_file()}", "status")
+        self.found()
+        loopback = f"127.0.0.1:{hosts.raft_port}"
+        self.assert_names_the_option(second, "status", "doctor", "bootstrap", f"member add seq-2 {second.raft}", f"member add seq-2 {loopback}",
+                                     f"member replace seq-1 seq-2 {loopback}")
+        refusal = response(first.url, "conductor_addServerAsVoter", second.id, second.raft, 0)
+        self.assertRegex(refusal["error"]["message"], "connection refused; .*consensus.addr")
+
+        for host in hosts.all[1:]:
+            self.correct(host)
+        self.assert_names_the_option(first, f"member add seq-2 {second.raft}")
+        self.assertIn("consensus.addr", response(first.url, "conductor_addServerAsNonvoter", second.id, second.raft, 0)["warning"])
+        self.assert_names_the_option(first, "status", "doctor")
+        self.correct(first)
+        hosts.leader()
+        self.assertEqual(self.problem(first, "wrong_address")["fix"], f"conductorctl member add seq-1 {first.raft}")
+        first.ctl(f"member add seq-1 {first.raft}")
+        first.ctl("bootstrap")
+        eventually(lambda: first.ctl("status", None).returncode == 0)
+        self.assert_one_growing_chain()
+
+    def test_an_advertised_address_does_not_open_the_port(self):
+        first, second, third = self.make_hosts(network=True).all
+        second.start()
+        for host in first, third:
+            self.start_on_loopback(host, advertises=True)
+        self.problem(first, "wrong_address")
+        self.assert_names_the_option(first, "bootstrap")
+        self.found()
+        self.assert_names_the_option(first, f"member add seq-2 {second.raft}")
+        self.assertIn("consensus.addr", response(first.url, "conductor_addServerAsNonvoter", second.id, second.raft, 0)["warning"])
+        self.assert_names_the_option(first, "status", "doctor")
+        self.assert_names_the_option(third, "status", f"member add seq-3 {third.raft}")
+
+    def test_one_machine_needs_neither_option(self):
+        hosts = self.make_hosts()
+        for host in hosts.all:
+            host.set(CONSENSUS_PORT=str(reserve_port(self.enterContext)))
+            self.start_on_loopback(host)
+        hosts[1].ctl("bootstrap")
+        eventually(lambda: hosts[1].ctl("status", None).returncode == 0)
+        self.assert_one_growing_chain()
 
 
 class ReadmeSteps(HostsTest):

@@ -1,6 +1,9 @@
 // `member add`, `promote`, `demote`, `remove` and `replace`.
 #include <algorithm>
 
+#include "core/lib/base/text.hpp"
+#include "core/lib/runtime/loopback.hpp"
+#include "core/tools/cluster_view/diagnosis_members.hpp"
 #include "core/tools/conductorctl/change/steps.hpp"
 #include "core/tools/conductorctl/commands.hpp"
 
@@ -24,6 +27,43 @@ void check_not_in_another_cluster(const Change& change, const Member& joining) {
     throw CommandError{
         "refused: " + joining.id + " belongs to another cluster",
         "Stop it, empty its data directory, and start it with OP_CONDUCTOR_RAFT_BOOTSTRAP=false."};
+}
+
+// A leader on loopback can add members, because it opens the connections itself. But no later leader reaches
+// it.
+void check_not_on_loopback(Change& change, const WantedMember& wanted) {
+    auto planned = change.cluster();
+    for (auto& member : planned.members) {
+        const auto* entry = change.session.file().find(member.id);
+        if (entry != nullptr && !entry->raft_address.empty()) member.address = entry->raft_address;
+        if (member.id == wanted.id) member.address = wanted.address;
+    }
+    std::vector<std::string> reasons;
+    std::string fixes;
+    for (const auto& member : planned.members) {
+        const bool may_lead = planned.voters() == 0 || &member == planned.leader();
+        if (member.id != wanted.id && !may_lead) continue;
+        if (const auto fault = loopback_fault(planned, member)) {
+            reasons.push_back(fault->text);
+            if (!fixes.empty()) fixes += fixes.ends_with('.') ? " " : "; ";
+            fixes += to_text(fault->advice);
+        }
+    }
+    if (!reasons.empty()) change.refuse(text::join(reasons, "; "), fixes);
+}
+
+void check_address_is_free(const Change& change, const WantedMember& wanted) {
+    for (const auto& other : change.cluster().members) {
+        if (!other.listed || other.id == wanted.id || other.address != wanted.address) continue;
+        // Each host has this address, so the operator hardly means to replace a member that runs.
+        const bool by_default = other.report && is_loopback_address(wanted.address);
+        throw CommandError{
+            "refused: " + wanted.address + " is the address of " + other.id,
+            by_default ? "Each member needs its own address. " + cluster_view::loopback_remedy(wanted.id) +
+                             " On one machine, another consensus.port is enough."
+                       : command_for("member replace", other.id) + " " + cluster_view::shell_word(wanted.id) +
+                             " " + cluster_view::shell_word(wanted.address)};
+    }
 }
 
 // Gives the joining member a row, if its conductor can be found. Otherwise the leader's peers.rpc may still
@@ -182,6 +222,7 @@ void plan_replacement(Change& change) {
         if (joining == nullptr || !joining->report)
             change.refuse(wanted.id + " does not respond, and " + old.id + " would be removed first",
                           member_rpc_fix);
+        check_not_on_loopback(change, wanted);
         plan_leave(change, old.id, Edit::remove);
         plan_join_steps(change, wanted, true, wanted.voter);
         return;
@@ -215,13 +256,10 @@ int leave(const Context& context, Edit edit, const std::string& goal) {
 
 void plan_join(Change& change, const WantedMember& wanted) {
     const auto& id = wanted.id;
-    for (const auto& other : change.cluster().members)
-        if (other.listed && other.id != id && other.address == wanted.address)
-            throw CommandError{"refused: " + wanted.address + " is the address of " + other.id,
-                               command_for("member replace", other.id) + " " + cluster_view::shell_word(id) +
-                                   " " + cluster_view::shell_word(wanted.address)};
     const auto* row = change.cluster().find(id);
     const auto member = row != nullptr ? *row : Member{};
+    if (!member.listed) check_not_on_loopback(change, wanted);
+    check_address_is_free(change, wanted);
     const bool moves = member.listed && member.address != wanted.address;
     const bool promote = wanted.voter && !member.voter;
     if (member.foreign)

@@ -10,7 +10,10 @@
 #include "core/lib/base/go_duration.hpp"
 #include "core/lib/base/json_view.hpp"
 #include "core/lib/base/text.hpp"
+#include "core/lib/base/url.hpp"
+#include "core/lib/runtime/loopback.hpp"
 #include "core/tools/cluster_view/causes.hpp"
+#include "core/tools/cluster_view/diagnosis_members.hpp"
 
 namespace conductor::conductorctl::doctor {
 
@@ -176,9 +179,11 @@ private:
         const auto result = string_of(link["result"]);
         const auto detail = string_of(link["detail"]);
         const auto* target = cluster_.find(other);
+        const bool on_loopback = is_loopback_address(address) || is_loopback_host(parse_url(address).host);
         const auto allow =
             (target != nullptr && !target->report ? "Start the conductor of " + other + ". " : "") +
-            "Allow TCP from " + id_ + " to " + address + " in the firewall, and check ";
+            (on_loopback ? "Check "
+                         : "Allow TCP from " + id_ + " to " + address + " in the firewall, and check ");
         if (result == "no_address") {
             add(Grade::warning, id_ + " does not know the RPC address of " + other + ".",
                 "Add " + other + "=URL to peers.rpc on " + id_ + " and restart its conductor.");
@@ -200,9 +205,11 @@ private:
                 "Add " + detail + " to raft.allow-cidr on " + other +
                     ", or check the proxy in front of the port.");
         } else if (string_of(link["port"]) == "raft") {
+            const auto fault = target != nullptr ? loopback_fault(cluster_, *target) : std::nullopt;
             add(Grade::error,
                 id_ + " cannot reach the Raft port of " + other + " at " + address + ": " + detail,
-                allow + "consensus.addr and consensus.advertised on " + other + ".");
+                fault ? to_text(fault->advice)
+                      : allow + "consensus.addr and consensus.advertised on " + other + ".");
         } else {
             add(Grade::error, id_ + " cannot reach the RPC port of " + other + " at " + address + ": " + detail,
                 allow + "peers.rpc on " + id_ + " and rpc.addr on " + other + ".");
