@@ -58,7 +58,8 @@ std::string sync_status(const Node& node) {
     JsonObject out;
     out.raw("current_l1", l1);
     out.raw("current_l1_finalized", l1_json(node, 0));
-    out.raw("head_l1", l1);
+    out.raw("head_l1",
+            node.misbehaviour.behind_l1 ? l1_json(node, chain.own_head().number.value() + 1000) : l1);
     out.raw("safe_l1", l1);
     out.raw("finalized_l1", l1_json(node, 0));
     out.raw("unsafe_l2", unless_reset(unsafe));

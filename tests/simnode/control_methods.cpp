@@ -319,6 +319,7 @@ void add_node_commands(rpc::MethodTable& table, Node& node, Access write) {
     add_flag("sim_lag", ill.lagging);
     add_flag("sim_engineAhead", ill.engine_ahead);
     add_flag("sim_hideL1", ill.hides_l1);
+    add_flag("sim_behindL1", ill.behind_l1);
     add_flag("sim_headless", ill.headless);
     add_flag("sim_light", ill.light);
     add_flag("sim_stall", ill.stalled);
