@@ -115,6 +115,7 @@ std::vector<Problem> diagnose(const Cluster& cluster) {
     check_unknown_keys(diagnosis);
     check_plugins(diagnosis);
     check_changes(diagnosis);
+    check_growing_branch(diagnosis);
     return by_cause(cluster, std::move(diagnosis.problems));
 }
 

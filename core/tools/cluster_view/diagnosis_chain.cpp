@@ -392,6 +392,38 @@ Advice advice_for_override(const Diagnosis& d, const Member& member) {
     return advice;
 }
 
+// Users and L1 may have the other branch, so a rewind could destroy the right chain. It would not last either,
+// because the node would follow that sequencer again.
+void check_growing_branch(Diagnosis& d) {
+    Members followers;
+    bool too_early = false;
+    for (const auto* member : d.responding) {
+        // The branch of a member's override has its own problems and advice.
+        if (builds_unstored(*member->report) && d.cluster.forked(*member)) return;
+        if (follows_growing_branch(d.cluster, *member)) followers.push_back(member);
+        too_early = too_early || (d.cluster.forked(*member) && began_to_watch(*member->report));
+    }
+    if (followers.empty() && !too_early) return;
+    Advice advice{Action::wait};
+    if (!followers.empty())
+        advice = {
+            Action::decide,
+            ids_of(followers),
+            {},
+            "Leave the nodes as they are, and find the sequencer that publishes the other branch. Compare "
+            "both branches with a public node, then stop the sequencer of the wrong one."};
+    for (auto& problem : d.problems) {
+        if (problem.advice.action != Action::resync_node) continue;
+        problem.advice = advice;
+        problem.fix = to_text(advice);
+    }
+    if (followers.empty() || d.sequencing.size() > 1 || d.has(Code::other_sequencer, "")) return;
+    d.add(Severity::critical, Code::two_sequencers, nullptr,
+          "The stopped node of " + names_of(followers) +
+              " gets new blocks on another branch, so two sequencers may run, one of them outside the cluster.",
+          advice);
+}
+
 void check_chain(Diagnosis& d) {
     if (leader_refuses_payloads(d)) return check_sequencers(d);
     // Such a node also lacks the head or refuses its start, and the advice for those would not help.

@@ -61,6 +61,9 @@ void check_payloads(Diagnosis& diagnosis);
 void check_unknown_keys(Diagnosis& diagnosis);
 /// Whether exactly one sequencer produces blocks, and whether they are stored.
 void check_chain(Diagnosis& diagnosis);
+/// Nodes that follow a sequencer outside the cluster on another branch. It comes last, because it takes back
+/// every advice to rewind a node.
+void check_growing_branch(Diagnosis& diagnosis);
 /// Returns false if the driver of this member names no obstacle.
 bool check_node_obstacle(Diagnosis& diagnosis, const Member& member, Severity severity);
 /// What keeps a single member from taking over.

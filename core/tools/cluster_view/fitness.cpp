@@ -48,6 +48,9 @@ std::optional<Hindrance> why_unfit(const Cluster& cluster, const Member& member)
     const auto& report = *member.report;
     const Advice ask_doctor{.doctor = true};
     if (!report.not_ready.empty()) return Hindrance{id + " is not ready: " + report.not_ready, ask_doctor};
+    if (follows_growing_branch(cluster, member))
+        return Hindrance{"the node of " + id + " is on another branch, and gets new blocks there",
+                         {Action::decide, {id}, {}, "Two sequencers may run. Find the one that it follows."}};
     if (cluster.forked(member))
         return Hindrance{"the node of " + id + " is on another branch", advice_for_branch(member)};
     if (report.offers_rival)

@@ -12,6 +12,10 @@ namespace {
 constexpr std::int64_t packaged_interval_ms = 12'000;
 // A sequencer that catches up is called stalled by its health check, but makes blocks faster than this.
 constexpr std::int64_t catching_up_ms = 2000;
+// A rollup's blocks are not slower than those of Ethereum.
+constexpr std::int64_t slowest_block_ms = 12'000;
+// For this long a member reports `receives_blocks`, and a leader does not start.
+constexpr std::int64_t receiving_ms = 5000;
 
 std::int64_t unsafe_interval_ms(const Report& report) {
     const auto setting = report.settings.find("healthcheck.unsafe-interval");
@@ -70,9 +74,30 @@ bool gets_unstored_blocks(const Cluster& cluster, const Member& member) {
     if (!member.report || cluster.forked(member)) return false;
     const auto& report = *member.report;
     if (report.sequencing == true || !report.head || !report.head_age_ms) return false;
-    if (*report.head_age_ms >= std::min(unsafe_interval_ms(report), packaged_interval_ms)) return false;
+    if (*report.head_age_ms >= std::min(unsafe_interval_ms(report), longest_block_gap_ms(slowest_block_ms)))
+        return false;
     // A leader that dies takes the news of its last commit with it, so one block alone proves nothing.
     return !report.stored_head || report.head->number > report.stored_head->number + 1;
+}
+
+std::int64_t longest_block_gap_ms(std::int64_t block_time_ms) {
+    constexpr std::int64_t late_block_ms = 3000;
+    return std::max(std::min(block_time_ms, slowest_block_ms) + late_block_ms, receiving_ms);
+}
+
+bool follows_growing_branch(const Cluster& cluster, const Member& member) {
+    if (!cluster.forked(member)) return false;
+    const auto& report = *member.report;
+    if (report.sequencing == true || report.abandoned || !report.wrong_chain.empty()) return false;
+    // On a slow chain `receives_blocks` ends before the next block is due.
+    return report.receives_blocks ||
+           (!report.left && report.head_age_ms >= receiving_ms &&
+            report.head_age_ms < longest_block_gap_ms(report.block_time_ms.value_or(slowest_block_ms)));
+}
+
+bool began_to_watch(const Report& report) {
+    return !report.head_age_ms && report.watched_ms &&
+           *report.watched_ms < longest_block_gap_ms(report.block_time_ms.value_or(slowest_block_ms));
 }
 
 std::string span_text(std::int64_t ms) {

@@ -24,6 +24,15 @@ namespace conductor::cluster_view {
 /// The member's stopped node has lately received blocks that its log lacks, so some sequencer is producing.
 [[nodiscard]] bool gets_unstored_blocks(const Cluster& cluster, const Member& member);
 
+/// After this time without a block, a sequencer that no report shows counts as stopped.
+[[nodiscard]] std::int64_t longest_block_gap_ms(std::int64_t block_time_ms);
+
+/// The member's stopped node is on another branch, and that branch has lately grown.
+[[nodiscard]] bool follows_growing_branch(const Cluster& cluster, const Member& member);
+
+/// The member has seen no block reach its node, but has not watched for long enough to rule one out.
+[[nodiscard]] bool began_to_watch(const Report& report);
+
 /// `3 s`, `12 min`, `5 h` or `2 days`, rounded down.
 [[nodiscard]] std::string span_text(std::int64_t ms);
 
