@@ -30,9 +30,9 @@ plant(fork_sole_voter_asks_nobody conductor/member/sole_voter_watch.cpp
 plant(fork_sole_voter_trusts_silence conductor/member/sole_voter_watch.cpp
   [[    if (settings_.compat_go) return true;]] [[    if (PLANTED || settings_.compat_go) return true;]])
 
-plant(fork_override_beside_a_live_chain tools/conductorctl/change/overrides.cpp
-  [[std::string member_that_gets_blocks(Change& change) {]]
-  [[std::string member_that_gets_blocks(Change& change) {
+plant(fork_override_beside_a_live_chain tools/conductorctl/change/outside_sequencer.cpp
+  [[std::optional<Obstacle> watch_for_outside_blocks(Change& change) {]]
+  [[std::optional<Obstacle> watch_for_outside_blocks(Change& change) {
     if (PLANTED) return {};]])
 
 plant(fork_several_founders tools/conductorctl/change/bootstrap.cpp

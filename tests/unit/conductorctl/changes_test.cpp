@@ -333,3 +333,48 @@ TEST_CASE_METHOD(Scripted, "a change of members is refused if it would take a wo
                    Contains("b is a voter already"));
     }
 }
+
+TEST_CASE_METHOD(Scripted, "the watch for an outside sequencer is no longer than needed", "[outside]") {
+    a.paused = b.paused = c.paused = true;
+    const Values dry{{"--dry-run", "true"}};
+    int surveys = 0;
+    on_survey = [&] { ++surveys; };
+    SECTION("a new chain, or a block that was just stored") {
+        const bool is_new = GENERATE(false, true);
+        for (auto& [id, report] : reports) {
+            report.head_age_ms = report.watched_ms = 0;
+            if (!is_new) continue;
+            report.head = Block{0, "0x00"};
+            report.stored_head.reset();
+        }
+        CHECK(run("sequencer start", dry).code == 0);
+        CHECK(surveys <= 2);
+    }
+    SECTION("one node catches up with the last block of a stopped sequencer") {
+        a.head = b.head = Block{900, "0x384"};
+        c.head_age_ms = 0;
+        on_survey = [this] { ++c.head.value().number; };
+        CHECK(run("sequencer start", dry).code == 0);
+    }
+    SECTION("the only node that gets the blocks misses some reports") {
+        c.head_age_ms = 0;
+        c.head = Block{200, "0xc8"};
+        on_survey = [&] {
+            ++c.head.value().number;
+            silent.clear();
+            if (++surveys % 4 == 0) silent = {"c"};
+        };
+        CHECK_THAT(be_refused("resume", {{"--all", "true"}}), Contains("c gets new blocks"));
+    }
+    SECTION("members that tell no age of their heads") {
+        for (auto& [id, report] : reports) {
+            report.stored_head.reset();
+            report.head_age_ms.reset();
+        }
+        if (GENERATE(false, true)) op_conductors = {"a", "b", "c"};
+        on_survey = [&] {
+            if (++surveys % 10 == 0) ++a.head.value().number;
+        };
+        CHECK_THAT(be_refused("resume", {{"--all", "true"}}), Contains("a gets new blocks"));
+    }
+}

@@ -150,12 +150,14 @@ void plan_wait_for_healthy_leader(Change& change, const std::string& id) {
 
 void plan_bootstrap(Change& change) {
     check_single_founder(change.cluster());
+    const bool standby = change.context.has("--standby");
+    // A resume starts a sequencer too. And the founder is chosen by its head, so the last blocks must be there.
+    if (!standby) check_no_outside_sequencer(change);
     check_file_is_current(change);
     const auto members = wanted_members(change);
     if (members.size() == 1 && change.session.file().path.empty())
         change.refuse("only " + members.front().id + " is known, and one member survives no failure",
                       "Name all members: conductorctl bootstrap FILE");
-    const bool standby = change.context.has("--standby");
     const bool founds = change.cluster().voters() == 0;
     const auto leader = founds ? plan_founding(change, members) : change.leader();
     const auto report = change.report(leader);

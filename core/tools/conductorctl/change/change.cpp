@@ -88,6 +88,7 @@ std::string Change::plan(const std::function<void(Change&)>& planner) {
         throw concurrent_change(versions(*wanted, cluster().version));
     steps_.clear();
     notes_.clear();
+    nodes_watched = false;
     planner(*this);
     std::string out;
     for (std::size_t i = 0; i < steps_.size(); ++i)

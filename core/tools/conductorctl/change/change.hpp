@@ -63,6 +63,7 @@ public:
 
     const Context& context;
     Session session;
+    bool nodes_watched{false};  ///< check_no_outside_sequencer() has run for this plan
 
 private:
     struct Step {

@@ -58,6 +58,15 @@ void plan_failure_of_silent(Change& change, const Selection& selection) {
                             [ids] { throw CommandError{"no response from " + ids}; });
 }
 
+// In a cluster that stands by, only the pauses keep a sequencer from starting, because any member may be
+// elected. The leader's own check is not enough: op-conductor has none, and it misses slow chains.
+void check_end_of_standby(Change& change) {
+    const auto& cluster = change.cluster();
+    const auto* leader = cluster.leader();
+    const bool may_start = leader != nullptr ? leader->report->paused : cluster.electors() >= cluster.quorum();
+    if (may_start && active_sequencers(cluster).empty()) check_no_outside_sequencer(change);
+}
+
 void check_resume(Change& change, const Member& member) {
     if (change.cluster().leaders().size() > 1)
         change.refuse("several members report that they lead, and each would start its sequencer",
@@ -87,6 +96,7 @@ void plan_resuming(Change& change) {
     bool leader_resumed = false;
     for (const auto& id : selection.responding) {
         if (!change.report(id).paused) continue;
+        check_end_of_standby(change);
         check_resume(change, change.session.member(id));
         if (const auto advice = before_resume(change.session.member(id)); !advice.empty()) change.note(advice);
         if (const auto report = change.report(id); report.leader && report.sequencing == true &&
@@ -276,6 +286,7 @@ std::string plan_transfer(Change& change, std::string target) {
     if (report.paused && !harmless)
         change.refuse("the leader " + from + " is paused and would not stop its sequencer",
                       fix_for_pause(change.session.member(from)));
+    check_end_of_standby(change);
     change.step("transfer leadership from " + from + " to " + target,
                 [&change, target] { transfer_leadership(change, target); });
     if (!obstacle) plan_wait_for_blocks(change, target);
@@ -304,11 +315,12 @@ int undrain(const Context& context) {
     // The only known address may be that of the daemon which is just starting.
     undraining.settle([&] { return undraining.cluster().responding_voters() > 0; });
     return undraining.run([](Change& change) {
-        const auto& member = change.session.member(change.session.chosen_id());
+        const auto member = change.session.member(change.session.chosen_id());  // the reports are replaced
         change.goal(member.id + " is in service.");
         if (member.report && member.report->overridden)
             change.refuse(member.id + " is overridden", command_for("override off", member.id));
         if (member.report && !member.report->paused && !unfit(change.cluster(), member)) return;
+        check_end_of_standby(change);
         check_resume(change, member);
         if (change.forced()) (void)change.report(member.id);
         plan_wait_until_fit(change, member.id);

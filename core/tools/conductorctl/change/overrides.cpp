@@ -1,6 +1,5 @@
 // Commands that set a safety rule aside: `override on`, `override off` and `waive-peer-check`.
 #include <algorithm>
-#include <map>
 
 #include "core/lib/base/go_duration.hpp"
 #include "core/lib/base/json_view.hpp"
@@ -11,9 +10,6 @@
 namespace conductor::conductorctl {
 namespace {
 
-/// More than two block times of a usual chain, and longer than a failover.
-constexpr std::chrono::milliseconds quiet_chain{5000};
-constexpr std::chrono::milliseconds watch_period{200};
 /// By this reason a repeated `override on` recognises its own pause.
 constexpr const char* override_pause{"override on"};
 
@@ -22,24 +18,6 @@ std::string followed_leader(const Cluster& cluster) {
     for (const auto& member : cluster.members)
         if (member.report && !member.report->leader_id.empty()) return member.report->leader_id;
     return {};
-}
-
-/// A member whose stopped node gets new blocks; empty if none has got one for `quiet_chain`.
-std::string member_that_gets_blocks(Change& change) {
-    std::map<std::string, cluster_view::Block> first;
-    for (const auto end = change.session.now() + quiet_chain;; change.session.refresh()) {
-        bool quiet = true;
-        for (const auto& member : change.cluster().members) {
-            if (!member.report || !member.report->head) continue;
-            const auto& report = *member.report;
-            if (first.emplace(member.id, *report.head).first->second != *report.head) return member.id;
-            // The member may have been watching for long enough.
-            const auto silence_ms = report.head_age_ms ? report.head_age_ms : report.watched_ms;
-            quiet = quiet && silence_ms >= quiet_chain.count();
-        }
-        if (quiet || change.session.now() >= end) return {};
-        change.session.sleep(watch_period);
-    }
 }
 
 // A host that refuses connections runs no conductor. Any other silence may be a broken network.
@@ -79,7 +57,8 @@ void check_override_is_needed(Change& change, const std::string& id) {
                       "conductorctl members");
     // A survivor needs an election timeout to notice the loss.
     change.settle([&] { return has_majority() || followed_leader(change.cluster()).empty(); });
-    if (followed_leader(change.cluster()).empty() && !has_majority()) check_no_hidden_sequencer(change, id);
+    // A leader may appear during the watch, and arriving blocks must not lead to the advice to fence.
+    if (followed_leader(change.cluster()).empty() && !has_majority()) check_no_outside_sequencer(change);
     // Half an override, which an interrupted command has left, keeps every leader from starting.
     const auto fix = [&](std::string usual) {
         return change.report(id).overridden ? command_for("override off", id) : std::move(usual);
@@ -378,7 +357,6 @@ void plan_sole_voter_waiver(Change& change, const std::string& id) {
         change.refuse(cluster_view::silence_of(*locked), locked->unlock);
     change.note("The waiver forks the chain if a sequencer runs on " +
                 text::join(report.awaited_peers, " or ") + ". Make sure that none does.");
-    check_no_hidden_sequencer(change, id);
     check_start(change, id);
     change.step("let " + id + " lead without the missing responses", [&change, id] {
         change.session.command(id, "conductor_waivePeerCheck");
@@ -418,20 +396,6 @@ void plan_waiver(Change& change) {
 }
 
 }  // namespace
-
-void check_no_hidden_sequencer(Change& change, const std::string& id) {
-    // The blocks of a sequencer that responds prove nothing about the silent members.
-    if (change.forced()) return;
-    if (!change.report(id).witness && fresh_report(change, id).sequencing == true) return;
-    auto others = active_sequencers(change.cluster());
-    std::erase(others, id);
-    if (!others.empty()) return;
-    if (const auto member = member_that_gets_blocks(change); !member.empty())
-        change.refuse(
-            "the stopped node of " + member +
-                " gets new blocks, so another sequencer is running and a second one would fork the chain",
-            "Run conductorctl status on another host, and repair the network between the conductors.");
-}
 
 int override_on(const Context& context) {
     // Other options read a bare number as seconds. Here a mistaken unit would stop the chain early.

@@ -87,7 +87,6 @@ void plan_starting(Change& change) {
         plan_pause(change, id);
     }
     check_no_override(change, id);
-    if (report.overridden && !report.leader) check_no_hidden_sequencer(change, id);
     check_start(change, id);
     plan_start_sequencer(change, id);
     plan_wait_for_blocks(change, id);
@@ -122,6 +121,7 @@ void plan_moving(Change& change) {
         throw CommandError{"refused: " + id + " is not a voter", command_for("member promote", id)};
     check_all_paused(change);
     check_no_override(change, id);
+    check_no_outside_sequencer(change);
     if (!report.paused) plan_pause(change, id);
     if (others.empty()) {
         check_start(change, id);
@@ -160,6 +160,7 @@ void require_node(const Change& change, const std::string& id) {
 }
 
 void check_start(Change& change, const std::string& id) {
+    check_no_outside_sequencer(change);
     for (const auto& other : active_sequencers(change.cluster()))
         if (other != id)
             change.refuse("the sequencer of " + other + " is active", command_for("sequencer stop", other));

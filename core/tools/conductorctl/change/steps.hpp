@@ -15,6 +15,7 @@ void plan_pause(Change& change, const std::string& id);
 void plan_resume(Change& change, const std::string& id);
 void plan_wait_until_fit(Change& change, const std::string& id);
 /// Checks and plans a transfer to `target`, or to the fittest voter if it is empty. Returns the target.
+/// Replaces the reports.
 std::string plan_transfer(Change& change, std::string target = {});
 /// Waits until the leader's node, or the node of `id`, has produced a block.
 void plan_wait_for_blocks(Change& change, const std::string& id = {});
@@ -31,16 +32,17 @@ std::string stop_sequencer(Change& change, const std::string& id);
 void plan_start_sequencer(Change& change, const std::string& id);
 /// Stops the sequencer. If `successor` is not empty, waits until that member's node has the last block.
 void plan_stop_sequencer(Change& change, const std::string& id, const std::string& successor = {});
-/// Refuses unless the node of `id` has the newest block and no other sequencer is active.
+/// Refuses unless the node of `id` has the newest block and no other sequencer is active, in the cluster or
+/// outside it. Replaces the reports.
 void check_start(Change& change, const std::string& id);
 /// Throws unless the tool can reach the member's op-node.
 void require_node(const Change& change, const std::string& id);
 
-// overrides.cpp
+// outside_sequencer.cpp
 
-/// Before a start on `id`: watches the stopped nodes for a few seconds, and refuses if they get new blocks.
-/// Replaces the reports.
-void check_no_hidden_sequencer(Change& change, const std::string& id);
+/// Refuses if the nodes get blocks from a sequencer that no report shows, or are still syncing. It may watch
+/// them for some seconds, once for each plan. Replaces the reports.
+void check_no_outside_sequencer(Change& change);
 
 // unstored_blocks.cpp
 

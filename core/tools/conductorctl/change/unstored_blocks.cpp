@@ -92,7 +92,7 @@ void check_leader_may_ignore(Change& change, const std::vector<std::string>& ids
     bool may_produce =
         change.report(leader).start_obstacle == cluster_view::StartObstacle{StartReason::other_sequencer};
     for (const auto& id : ids) may_produce = check_override(change, id, act) || may_produce;
-    if (may_produce) check_no_hidden_sequencer(change, leader);
+    if (may_produce) check_no_outside_sequencer(change);
     for (const auto& id : ids) {
         bool alone = false;
         change.settle([&] {  // gossip may be on its way
