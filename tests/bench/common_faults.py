@@ -262,6 +262,24 @@ def catching_up(op_conductor: Path | None) -> list[Figure]:
 
 
 Rows = list[tuple[str, Callable[[Path | None], list[Figure]]]]
+def firewall(op_conductor: Path | None) -> list[Figure]:
+    """Each member leads once, so that all connections are open. Later the leader dies, and the followers' connections count."""
+    gaps, failovers = [], []
+    for _ in range(5):
+        with cluster(op_conductor, network=True) as hosts:
+            for host in standbys(hosts):
+                hosts.leader().call("conductor_transferLeaderToServer", host.id, host.raft)
+                time.sleep(2)
+            began = time.time()
+            hosts.router.forget_connections(hosts.raft_port)
+            time.sleep(10)
+            times = sorted(block["unix_ms"] / 1000 for host in hosts.all for block in host.sim("produced", 0))
+            gaps.append(max(later - first for first, later in itertools.pairwise([*times, time.time()]) if later > began))
+            failovers.append(first_block(hosts, hosts.leader().kill))
+    return [Figure("s without a block, median", statistics.median(gaps), 3, 2), Figure("s without a block, maximum", max(gaps), 3.5, 2.5),
+            Figure("s for a failover 10 s later, maximum", max(failovers), 2, 1)]
+
+
 ROWS: Rows = [
     ("power failure, nodes 100 blocks short", power_failure),
     ("no node builds for 30 s, then a standby", outage),
@@ -271,6 +289,7 @@ ROWS: Rows = [
     ("all conductors stall for 0.55 s", lambda program: stalls(program, 0.55)),
     ("all conductors stall for 2 s", lambda program: stalls(program, 2)),
     ("the leader stalls for 0.4 s", lambda program: stalls(program, 0.4, only_leader=True)),
+    ("a firewall forgets all connections", firewall),
     ("flashblocks in planned transfers", planned_transfers),
     ("failover beside failing observers", failover_beside_observers),
     ("leader killed, with a lease of 200 ms", short_lease),

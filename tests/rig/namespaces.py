@@ -103,6 +103,24 @@ class Router:
         """Drops the packets from the first address of each pair to the second."""
         self.add_rules({f"from {a} to {b} {selector} blackhole" for a, b in pairs})
 
+    def connections(self, port: int) -> set[tuple[str, int]]:
+        """The address and the port of the client's end of each open connection to `port`."""
+        found = set()
+        for namespace in self.namespaces:
+            with inside(namespace):
+                table = subprocess.check_output(["ss", "-Htn", "state", "established", f"dport = :{port}"], text=True)
+            for line in table.splitlines():
+                address, _, own_port = line.split()[2].rpartition(":")
+                found.add((address, int(own_port)))
+        return found
+
+    def forget_connections(self, port: int) -> set[tuple[str, int]]:
+        """Drops the packets of the open connections to `port`, as a restarted firewall does, and returns them. New ones work."""
+        forgotten = self.connections(port)
+        self.add_rules({f"{side} {address} ipproto tcp {end} {own_port} blackhole"
+                        for address, own_port in forgotten for side, end in (("from", "sport"), ("to", "dport"))})
+        return forgotten
+
     def drop_large(self, source: str, targets: list[str]) -> None:
         """Drops full packets, and the ICMP messages from which the sender could learn of that."""
         ip(*(f"route replace {target}/32 dev v{target} mtu lock 1200 table 100" for target in targets))

@@ -100,6 +100,20 @@ PeerLink::PeerLink(asio::any_io_executor executor, consensus::Sender self, conse
     heartbeats_.on_broken(close_idle);
     elections_.on_broken(close_idle);
     bulk_.on_broken(close_idle);
+    for (auto* connection : {&heartbeats_, &elections_, &bulk_, &reports_})
+        connection->on_timeout([this](Instant since) { replace_silent(since); });
+}
+
+// A firewall that has forgotten one connection has probably forgotten all, and an election would wait for the
+// timeout of each in turn. But a peer with a slow disk or a thin link times out too. So a connection that has
+// worked meanwhile stays, and so does one that carries a heartbeat or a block: a new dial could cost the lease,
+// and a block that is cut off again and again never arrives.
+void PeerLink::replace_silent(Instant since) {
+    elections_.close_if_silent(since);
+    reports_.close_if_silent(since);
+    if (heartbeats_.is_idle()) heartbeats_.close_if_silent(since);
+    if (bulk_.is_idle()) bulk_.close_if_silent(since);
+    renew_outdated();
 }
 
 void PeerLink::set_address(std::string address) {

@@ -55,6 +55,7 @@ private:
     boost::asio::awaitable<void> send_snapshot(OutgoingRequest outgoing);
     void ask(RpcConnection& connection, OutgoingRequest outgoing);
     void renew_outdated();
+    void replace_silent(Instant since);
     [[nodiscard]] LinkEvents report_events();
     /// Fails a request that was never sent.
     void fail_later(consensus::Exchange exchange, std::string why);

@@ -7,6 +7,7 @@
 #include <optional>
 #include <utility>
 
+#include "core/lib/base/stall.hpp"
 #include "core/lib/raft/transport/receive_buffer.hpp"
 #include "core/lib/raft/wire/protocol.hpp"
 #include "core/lib/runtime/clock.hpp"
@@ -76,10 +77,14 @@ struct RpcConnection::Connection : std::enable_shared_from_this<Connection> {
 
     // Closes the connection if no response arrives within `limit` plus the transfer time of the oldest request.
     void expect_answer_within(std::chrono::milliseconds limit) {
-        deadline.expires_after(limit + std::chrono::milliseconds{in_flight.front().size / bytes_per_ms});
-        deadline.async_wait([weak = weak_from_this()](const error_code& error) {
-            if (error) return;
-            if (const auto self = weak.lock()) self->fail("no answer in time");
+        limit += std::chrono::milliseconds{in_flight.front().size / bytes_per_ms};
+        deadline.expires_after(limit);
+        deadline.async_wait([weak = weak_from_this(), since = now(), limit](const error_code& error) {
+            const auto self = weak.lock();
+            if (error || !self) return;
+            // A wait through which this process has not run says nothing about the network.
+            if (!shows_stall(now(), since + limit)) self->unanswered_since = since;
+            self->fail("no answer in time");
         });
     }
 
@@ -90,6 +95,8 @@ struct RpcConnection::Connection : std::enable_shared_from_this<Connection> {
     wire::ReplyDecoder decoder;
     std::deque<OutgoingRequest> in_flight;
     std::shared_ptr<Successor> successor;
+    Instant worked_at{now()};                 // the dial or the last response
+    std::optional<Instant> unanswered_since;  // set if the peer has exceeded a time limit
     bool closed{false};
     bool hung_up{false};        // by the peer
     bool wrong_peer{false};     // the last response was an error or came from another member
@@ -123,8 +130,18 @@ void RpcConnection::reopen() {
     wake_.cancel();
 }
 
+bool RpcConnection::is_idle() const {
+    return connection_ && connection_->in_flight.empty();
+}
+
+void RpcConnection::close_if_silent(Instant since) {
+    if (!connection_ || connection_->worked_at > since) return;
+    connection_->close("another connection to this peer timed out");
+    wake_.cancel();
+}
+
 void RpcConnection::close_if_idle() {
-    if (!connection_ || !connection_->in_flight.empty()) return;
+    if (!is_idle()) return;
     connection_->close("another connection to this peer ended");
     wake_.cancel();
 }
@@ -170,6 +187,7 @@ asio::awaitable<void> RpcConnection::work() {
         tasks_.spawn(executor_, read(connection_));
         co_await write(connection_);
         if (connection_->successor && address == peer_.address) next = std::move(connection_->successor->line);
+        if (connection_->unanswered_since && timed_out_) timed_out_(*connection_->unanswered_since);
         settle(*std::exchange(connection_, nullptr));
     }
 }
@@ -263,6 +281,7 @@ void RpcConnection::take_answers(Connection& connection) {
         const auto exchange = connection.in_flight.front().exchange;
         connection.in_flight.pop_front();
         connection.has_responded = true;
+        connection.worked_at = now();
         if (connection.in_flight.empty()) {
             connection.deadline.cancel();
         } else {

@@ -86,12 +86,18 @@ public:
     void reopen();
     /// Closes the connection if it is idle. Called when another connection to this peer has broken.
     void close_if_idle();
+    /// Closes the connection, unless it was opened or has carried a response after `since`. Its requests in
+    /// flight are sent again as after a break.
+    void close_if_silent(Instant since);
+    [[nodiscard]] bool is_idle() const;
     /// If the connection is outdated, closes it once its requests are answered. Later ones wait for a new one.
     /// With `open_ahead`, a missing connection is opened without waiting for a request.
     void renew(bool open_ahead);
     [[nodiscard]] bool is_plain() const;
     /// `broke` runs when the peer or the network ends the connection.
     void on_broken(std::function<void()> broke) { broke_ = std::move(broke); }
+    /// `timed_out` runs when the peer has not responded in time, and gets the beginning of that wait.
+    void on_timeout(std::function<void(Instant)> timed_out) { timed_out_ = std::move(timed_out); }
 
 private:
     struct Connection;
@@ -109,6 +115,7 @@ private:
     RpcConnectionOptions options_;
     LinkEvents events_;
     std::function<void()> broke_;
+    std::function<void(Instant)> timed_out_;
     std::deque<OutgoingRequest> queue_;
     std::size_t queued_bytes_{0};
     bool open_ahead_{false};
