@@ -116,6 +116,11 @@ asio::awaitable<Result<Answer, Failure>> Client::exchange(Call call) {
         co_return Failure{Errc::unreachable, "a header field contains a control character"};
     auto outcome = co_await within(call.limit, choose_route(exchange));
     if (outcome) co_return std::move(*outcome);
+    // A firewall may have forgotten all connections to this server, and each would cost another timeout.
+    std::erase_if(pool_, [&](const auto& idle) {
+        return idle->idle_since < exchange.until - call.limit &&
+               idle->serves(call, exchange.proof, exchange.own);
+    });
     auto late = deadline_exceeded();
     late.accepted = exchange.connected;
     if (exchange.in_handshake) late.text.append(" (").append(stalled_handshake).append(")");

@@ -1,5 +1,6 @@
 #include <boost/asio/steady_timer.hpp>
 #include <catch2/catch.hpp>
+#include <deque>
 #include <thread>
 
 #include "core/lib/http/jsonrpc_client.hpp"
@@ -122,6 +123,24 @@ TEST_CASE("a call to a silent server times out", "[runtime][http]") {
     REQUIRE_FALSE(answer.has_value());
     CHECK(answer.error().code == Errc::timed_out);
     CHECK(answer.error().text == "context deadline exceeded");
+    CHECK(fixture.client.idle_connections() == 0);
+}
+
+TEST_CASE("after a timeout the idle connections to that server are not used", "[runtime][http]") {
+    asio::io_context server;
+    asio::ip::tcp::acceptor listener{server, {asio::ip::address_v4::loopback(), 0}};
+    const auto port = listener.local_endpoint().port();
+    std::deque<PeerConnection> lines;
+    const std::jthread answers_once_on_each{[&] {
+        while (lines.size() < 2) lines.emplace_back(listener.accept().release()).read_request();
+        for (const auto& line : lines) line.send(ok("{}"));
+    }};
+    ClientFixture fixture;
+    for (int i = 0; i < 2; ++i)
+        asio::co_spawn(fixture.context, fixture.client.exchange(call_to(port)), [](auto&&...) {});
+    fixture.context.run();
+    REQUIRE(fixture.client.idle_connections() == 2);
+    CHECK(fixture.send(call_to(port, 100ms)).error().code == Errc::timed_out);
     CHECK(fixture.client.idle_connections() == 0);
 }
 
