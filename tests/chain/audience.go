@@ -22,13 +22,19 @@ type Arrival struct {
 	due, seen time.Time
 }
 
-func (c *Cluster) watchEngines() *Audience {
-	genesis := c.hosts[0].block(0).Hash
+// newAudience knows the sequencer's blocks so far, and watches no engine yet.
+func newAudience(sequencer *Host) *Audience {
+	genesis := sequencer.block(0).Hash
 	a := &Audience{blocks: map[string]Header{genesis: {hash: genesis}}}
-	c.testbed.await("the first blocks", timeLimit, func() bool {
-		a.poll(c.sequencer())
+	sequencer.testbed.await("the first blocks", timeLimit, func() bool {
+		a.poll(sequencer)
 		return a.head().number > 0
 	})
+	return a
+}
+
+func (c *Cluster) watchEngines() *Audience {
+	a := newAudience(c.sequencer())
 	watched := c.hosts
 	if len(c.outsiders) > 0 {
 		watched = c.outsiders

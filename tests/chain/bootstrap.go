@@ -66,19 +66,28 @@ func (c *Cluster) foundByScript() {
 
 // foundByTool follows the README.
 func (c *Cluster) foundByTool() {
-	var urls []string
 	for _, h := range c.hosts {
 		h.startConductor(false)
+	}
+	c.hosts[0].ctl(c.withMembers("bootstrap --yes"))
+}
+
+// withMembers names all members to conductorctl, which finds no installed settings here.
+func (c *Cluster) withMembers(line string) string {
+	var urls []string
+	for _, h := range c.hosts {
 		urls = append(urls, h.plainConductorURL())
 	}
-	c.hosts[0].ctl("bootstrap --yes --rpc " + strings.Join(urls, ","))
+	return line + " --rpc " + strings.Join(urls, ",")
 }
 
 // startSequencer does that by hand. An op-node that has just started refuses until it has found its head.
-func (h *Host) startSequencer() {
+func (h *Host) startSequencer() { h.startSequencerOn(func() string { return h.newest().Hash }) }
+
+func (h *Host) startSequencerOn(hash func() string) {
 	var err error
 	if !h.testbed.within(10*time.Second, func() bool {
-		_, err = try[any](10*time.Second, h.nodeURL(), "admin_startSequencer", h.newest().Hash)
+		_, err = try[any](10*time.Second, h.nodeURL(), "admin_startSequencer", hash())
 		return err == nil
 	}) {
 		fail("admin_startSequencer at %s: %v", h.id, err)

@@ -8,12 +8,15 @@ import (
 	"time"
 )
 
-// newChain starts an L1 and, above it, three sequencers that know each other. None produces yet.
+// newChain starts an L1 and, above it, three sequencers that know each other. None produces yet, unless the setup has loneSequencer.
 func newChain(testbed *Testbed) *Cluster {
 	c := &Cluster{testbed: testbed, l1: L1(testbed.startL1())}
 	c.addMembers()
 	if testbed.outsider {
 		c.outsiders = []*Host{testbed.host("outsider", len(c.hosts)+1)}
+	}
+	if testbed.loneSequencer {
+		c.oldSequencer().alone = true
 	}
 	all := c.mesh()
 	if testbed.light {
@@ -49,6 +52,9 @@ func newChain(testbed *Testbed) *Cluster {
 		h.toL1, h.toEngine = testbed.link(string(c.l1), nil), testbed.link(engine, inspect)
 		if testbed.engineRPCLinks {
 			h.toEngineRPC = testbed.link(h.engineURL(), nil)
+		}
+		if testbed.nodeRPCLinks {
+			h.toNodeRPC = testbed.link(h.nodeURL(), nil)
 		}
 	}
 	startNodes(all[len(c.hosts):]...) // a light node needs its source at the start
@@ -105,8 +111,10 @@ func (s *Testbed) run(steps func(*Cluster)) string {
 		if s.record {
 			cluster.record()
 		}
-		cluster.bootstrap()
-		cluster.load()
+		if !s.loneSequencer {
+			cluster.bootstrap()
+			cluster.load()
+		}
 		steps(cluster)
 	})
 }

@@ -66,6 +66,7 @@ func allEvents(seeds []uint64) []Event {
 		event("slow-block-peerless", (*Trial).slowBlockBesidePeerless, builtInNetwork, withOutsider),
 		event("slow-every-sixth", (*Trial).slowEverySixthBlock, builtInNetwork),
 		event("slow-leader", (*Trial).slowLeader),
+		event("slow-standby-nodes", (*Trial).noBlockBesideSlowNodes, withNodeRPCLinks),
 		event("busy-node-killed", (*Trial).killNodeOfBusyEngines, withEngineRPCLinks),
 		event("busy-slow-block", slowBlockOnBusyEngine(busyAnswer), withEngineRPCLinks),
 		event("crowded-heavy-block", slowBlockOnBusyEngine(crowdedAnswer), withEngineRPCLinks),

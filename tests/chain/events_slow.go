@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// The events in which engines are slow but alive.
+// The events in which engines or nodes are slow but alive.
 
 // allEnginesNeed that long to begin and to seal each block.
 func allEnginesNeed(begin, seal time.Duration) func(*Trial) {
@@ -141,4 +141,19 @@ func (t *Trial) slowLeader() {
 	replaced := func() bool { return t.lag() == 0 && !leader.sequences() }
 	t.demand(t.testbed.within(time.Minute, replaced) && !t.testbed.within(4*t.testbed.blockTime, leader.sequences),
 		"the slow leader keeps or regains leadership")
+}
+
+// noBlockBesideSlowNodes leaves only successors whose op-nodes answer late, but within the 10 s that op-conductor waits.
+// The leader's op-node answers at once, so it looks like the best of the three.
+func (t *Trial) noBlockBesideSlowNodes() {
+	const answer = 6 * time.Second
+	leader := t.sequencer()
+	for _, h := range t.others(leader) {
+		h.toNodeRPC.slow(answer)
+	}
+	t.testbed.watch(2 * answer) // a health check has two calls
+	t.afterBlock()
+	leader.toEngine.cut(beginBlock)
+	report("the standbys' op-nodes answer their conductors in %v, and the engine of %s begins no further block", answer, leader.id)
+	t.recovers()
 }

@@ -37,8 +37,8 @@ func (c *Cluster) finalCheck() {
 	for _, h := range c.hosts {
 		h.conductor.stop()
 	}
-	report("one chain of %d blocks on all three nodes, one every second, with the %d that a conductor has acknowledged", height,
-		acknowledged)
+	report("one chain of %d blocks on all three nodes, one every %.0f s, with the %d that a conductor has acknowledged", height,
+		c.testbed.blockTime.Seconds(), acknowledged)
 	if orphaned+replaced > 0 {
 		report("  not in it: %d acknowledged blocks whose origin L1 no longer has, and %d that the derived chain has replaced", orphaned,
 			replaced)

@@ -12,14 +12,17 @@ type Host struct {
 	id, kind       string // of the conductor
 	mixed          bool   // whether op-conductors are in the cluster, or will be
 	persists       bool   // whether its conductord keeps a pause across a restart
+	alone          bool   // whether its op-node is a sequencer without a conductor
 	testbed        *Testbed
 	ip             string   // of its conductor
 	rpcPort        int      // of its conductor; no other member could guess it
 	nodeFlags      []string // further flags of its op-node
+	nodeVariables  []string // the environment of its op-node
 	peers          string   // where each conductor answers
 	proxyURL       string   // the URL that its op-node uses for the conductor; empty if it has none
 	toL1, toEngine *Link    // of its op-node
 	toEngineRPC    *Link    // of its conductor; nil unless the setup has engineRPCLinks
+	toNodeRPC      *Link    // of its conductor; nil unless the setup has nodeRPCLinks
 
 	engine, node, conductor                            *Process
 	engineRPC, engineAuth, engineP2P, nodeRPC, nodeP2P int
@@ -47,7 +50,7 @@ func startNodes(hosts ...*Host) {
 		if node == konaNode {
 			arguments = h.konaArguments
 		}
-		h.node = h.testbed.start(node+"-"+h.id, h.testbed.program(node), []string{"NO_COLOR=1"}, arguments(own)...)
+		h.node = h.testbed.start(node+"-"+h.id, h.testbed.program(node), append([]string{"NO_COLOR=1"}, h.nodeVariables...), arguments(own)...)
 		h.node.asked = h.testbed.nodesMayExit
 	}
 	for _, h := range hosts {
@@ -70,7 +73,9 @@ func (h *Host) opNodeArguments(own string) []string {
 		"--p2p.discovery.path=" + own + "/discovery", "--p2p.peerstore.path=" + own + "/peers", "--p2p.sequencer.key=" + signerKey,
 		"--syncmode.req-resp=false", // newer versions have no other way than the engine to fill a gap
 		"--metrics.enabled=false", "--log.format=logfmt"}
-	if h.proxyURL != "" {
+	if h.alone {
+		arguments = append(arguments, "--sequencer.enabled", "--sequencer.l1-confs=0")
+	} else if h.proxyURL != "" {
 		arguments = append(arguments, "--sequencer.enabled", "--sequencer.stopped", "--sequencer.l1-confs=0",
 			"--conductor.enabled", "--conductor.rpc="+h.proxyURL,
 			"--conductor.rpc-timeout=3s") // instead of 1: an op-conductor on a busy machine needs it for large blocks

@@ -63,4 +63,7 @@ func main() {
 	if (s.only == "" || s.only == partReorganisations) && !runReorganisations(s) {
 		os.Exit(1)
 	}
+	if (s.only == "" || s.only == partAdoption) && !runAdoptions(s) {
+		os.Exit(1)
+	}
 }

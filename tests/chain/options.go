@@ -23,7 +23,7 @@ func parse() settings {
 	flag.BoolVar(&s.record, "record", false, "write the changed answers of each node and engine to the run's folder, and keep it")
 	programs := flag.String("programs", "", "the folder with op-node, op-geth, op-batcher and op-conductor; default $"+programsVariable)
 	flag.IntVar(&s.restarts, "restarts", 10, "restarts of the leader's conductor, before and again after the replacement")
-	only := flag.String("only", "", "run one part: restarts, overrides, outages, kona, reorganisations, or reorganisations:NAME with one of "+
+	only := flag.String("only", "", "run one part: restarts, overrides, outages, kona, adoption, reorganisations, or reorganisations:NAME with one of "+
 		strings.Join(reorganisationNames(), ", "))
 	onlyRestarts := flag.Bool("only-restarts", false, "the same as --only restarts")
 	onlyOverrides := flag.Bool("only-overrides", false, "the same as --only overrides")
@@ -66,21 +66,24 @@ const (
 	partOverrides       = "overrides"
 	partOutages         = "outages"
 	partKona            = "kona"
+	partAdoption        = "adoption"
 	partReorganisations = "reorganisations"
 )
 
 func (s *settings) selectPart(only string) {
 	part, name, named := strings.Cut(only, ":")
-	if !slices.Contains([]string{"", partRestarts, partOverrides, partOutages, partKona, partReorganisations}, part) ||
+	if !slices.Contains([]string{"", partRestarts, partOverrides, partOutages, partKona, partAdoption, partReorganisations}, part) ||
 		named && (part != partReorganisations || !slices.Contains(reorganisationNames(), name)) {
-		quit(exitUsage, "--only wants %s, %s, %s, %s, %s, or %[5]s:NAME with one of %s", partRestarts, partOverrides, partOutages, partKona,
-			partReorganisations, strings.Join(reorganisationNames(), ", "))
+		quit(exitUsage, "--only wants %s, %s, %s, %s, %s, %s, or %[6]s:NAME with one of %s", partRestarts, partOverrides, partOutages, partKona,
+			partAdoption, partReorganisations, strings.Join(reorganisationNames(), ", "))
 	}
 	s.only, s.onlyCase = part, name
 	switch part {
 	case partOverrides, partOutages, partKona:
 		exclude("--only "+part, "members", "become", "restarts")
 		s.members = s.become
+	case partAdoption:
+		exclude("--only "+part, "members", "become", "restarts", "locked")
 	case partReorganisations:
 		exclude("--only reorganisations", "restarts")
 		if !given("become") && given("members") { // no conductor is replaced, so either option names the cluster

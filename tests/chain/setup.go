@@ -18,8 +18,10 @@ type Setup struct {
 	nodesMayExit   bool
 	rewinding      bool             // an engine gives up its later blocks as soon as a fork choice names an ancestor of its head
 	engineRPCLinks bool             // each conductor reaches its engine through a link, which accepts connections even if the engine is dead
+	nodeRPCLinks   bool             // the same for its op-node
 	light          bool             // the op-nodes take their safe head from a fourth one
 	outsider       bool             // a fourth node without a conductor stands for the users
+	loneSequencer  bool             // one node sequences without a conductor, and the steps begin without a cluster, a batcher or load
 	boosted        bool             // rollup-boost stands between each op-node and its engine
 	beacon         *httptest.Server // of L1. With one the hosts run kona-node, which needs it
 
@@ -69,6 +71,7 @@ func unpeeredEngines(s *Setup)    { s.unpeered = true }
 func exitingNodes(s *Setup)       { s.nodesMayExit = true }
 func lightNodes(s *Setup)         { s.light = true }
 func withEngineRPCLinks(s *Setup) { s.engineRPCLinks = true }
+func withNodeRPCLinks(s *Setup)   { s.nodeRPCLinks = true }
 func withOutsider(s *Setup)       { s.outsider = true }
 func rewindingEngines(s *Setup)   { s.rewinding = true }
 func withRollupBoost(s *Setup)    { s.boosted = true }

@@ -19,6 +19,10 @@ func (h *Host) variables() []string {
 
 // commonVariables are those that both programs need.
 func (h *Host) commonVariables() []string {
+	node := h.nodeURL()
+	if h.toNodeRPC != nil {
+		node = h.toNodeRPC.url
+	}
 	variables := []string{
 		"OP_CONDUCTOR_CONSENSUS_ADDR=" + h.ip,
 		fmt.Sprintf("OP_CONDUCTOR_CONSENSUS_PORT=%d", h.testbed.raftPort),
@@ -26,7 +30,7 @@ func (h *Host) commonVariables() []string {
 		fmt.Sprintf("OP_CONDUCTOR_RPC_PORT=%d", h.rpcPort),
 		"OP_CONDUCTOR_RAFT_SERVER_ID=" + h.id,
 		"OP_CONDUCTOR_RAFT_STORAGE_DIR=" + h.raftFolder(),
-		"OP_CONDUCTOR_NODE_RPC=" + h.nodeURL(),
+		"OP_CONDUCTOR_NODE_RPC=" + node,
 		"OP_CONDUCTOR_HEALTHCHECK_INTERVAL=1",
 		fmt.Sprintf("OP_CONDUCTOR_HEALTHCHECK_UNSAFE_INTERVAL=%.0f", h.testbed.unsafeInterval.Seconds()),
 		"OP_CONDUCTOR_HEALTHCHECK_MIN_PEER_COUNT=1",

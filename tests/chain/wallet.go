@@ -26,6 +26,13 @@ func transaction(nonce uint64, size int) string {
 	return "0x" + hex.EncodeToString(list(append(content[:6], number(v), r.Bytes(), s.Bytes())...))
 }
 
+func transactionHash(signed string) string {
+	raw, _ := hex.DecodeString(signed[len("0x"):])
+	hash := sha3.NewLegacyKeccak256()
+	hash.Write(raw)
+	return "0x" + hex.EncodeToString(hash.Sum(nil))
+}
+
 func number(value uint64) []byte { return new(big.Int).SetUint64(value).Bytes() }
 
 // list is the RLP of strings.

@@ -1,0 +1,75 @@
+package main
+
+import (
+	"net/http"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+// User sends transactions to one engine at a time, and keeps the first receipt of each.
+type User struct {
+	members []*Host
+	target  atomic.Pointer[Host] // nil: the member that a load balancer would choose
+
+	mutex    sync.Mutex
+	receipts []Receipt // by nonce
+}
+
+// Receipt names the block too: a transaction that was dropped and sent again has the same hash.
+type Receipt struct {
+	TransactionHash, BlockHash string
+	BlockNumber                quantity
+}
+
+func (c *Cluster) startUser(target *Host) *User {
+	u := &User{members: c.hosts}
+	u.target.Store(target)
+	c.testbed.repeat(c.testbed.blockTime/5, func() {
+		if h := u.target.Load(); h != nil {
+			u.visit(h)
+		} else if leader := slices.IndexFunc(u.members, (*Host).passesLeaderCheck); leader >= 0 {
+			u.visit(u.members[leader])
+		}
+	})
+	return u
+}
+
+func (h *Host) passesLeaderCheck() bool {
+	client := http.Client{Timeout: time.Second, Transport: transport}
+	response, err := client.Get(h.plainConductorURL() + "/leaderz")
+	if err != nil {
+		return false
+	}
+	response.Body.Close()
+	return response.StatusCode == http.StatusOK
+}
+
+// visit sends one transaction, and collects the new receipts. The nonce is the engine's, so what waits in another pool is sent again.
+func (u *User) visit(h *Host) {
+	const bytes = 100
+	if nonce, err := h.transactions("pending"); err == nil {
+		_, _ = try[string](time.Second, h.engineURL(), "eth_sendRawTransaction", transaction(nonce, bytes))
+	}
+	for {
+		next := transactionHash(transaction(uint64(len(u.received())), bytes))
+		receipt, err := try[*Receipt](time.Second, h.engineURL(), "eth_getTransactionReceipt", next)
+		if err != nil || receipt == nil {
+			return
+		}
+		u.mutex.Lock()
+		u.receipts = append(u.receipts, *receipt)
+		u.mutex.Unlock()
+	}
+}
+
+func (u *User) received() []Receipt {
+	u.mutex.Lock()
+	defer u.mutex.Unlock()
+	return slices.Clone(u.receipts)
+}
+
+func (u *User) hasReceiptAfter(height uint64) bool {
+	return slices.ContainsFunc(u.received(), func(r Receipt) bool { return uint64(r.BlockNumber) > height })
+}
