@@ -126,7 +126,9 @@ peer_status::Rank Policy::own_rank() const {
 Fitness Policy::fitness() const {
     if (s_.health.healthy) return Fitness::healthy;
     const bool aged = s_.health.fault == FaultClass::stale && reign_.healthy_at >= watch_.idle_since();
-    return aged ? Fitness::aged : Fitness::unhealthy;
+    // A start takes several calls, and op-conductor allows 10 s for each. A short turn would end it half done.
+    const bool starts = plan_ == Plan::start && !reign_.start_failure;
+    return aged && !starts ? Fitness::aged : Fitness::unhealthy;
 }
 
 // The health checks ask only op-node, and wait long for it. A node that does not answer its conductor may still
