@@ -68,7 +68,8 @@ bool are_on_different_hosts(const Member& member, const Member& other) {
     if (!is_loopback_address(other.address)) return host != other_host;
     if (member.listed && other.listed && is_loopback_address(member.address))
         return false;  // a leader has reached both on loopback
-    const auto& advertised = member.report->address;  // op-conductor reports none
+    // op-conductor does not report what it advertises.
+    const auto& advertised = member.report->address;
     const bool same_port = !advertised.empty() && other.report && other.report->address == advertised;
     // Different names prove nothing, because a reverse proxy may give each member of one machine its own.
     return same_port || (host != other_host && is_ip_address(host) && is_ip_address(other_host));

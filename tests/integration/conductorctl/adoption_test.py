@@ -52,7 +52,7 @@ class AdoptionTest(HostsTest):
         before = state()
         tools = [self.hosts[1].launch_tool(f"{line} --wait 10s", stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
                  for line in lines]
-        for line, tool in zip(lines, tools):
+        for line, tool in zip(lines, tools, strict=True):
             tool.text = f"{line}\n{tool.communicate(timeout=100)[0]}"
             self.assert_prints(tool, "refused", *parts)
             self.assertEqual(tool.returncode, 1)
