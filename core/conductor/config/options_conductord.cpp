@@ -75,7 +75,7 @@ constexpr Option conductord_table[]{
            "unresponsive node gets 100ms, and a node with the kona driver 10s. Set more than 1s if a refused "
            "commit harms the node: it is then also stopped before an operator's transfer, and an unresponsive "
            "node causes no failover until a health check fails.",
-           {.least = "0s"}),
+           {.go_default = "10s", .least = "0s"}),
     Option("control.warn-active-sequencer", Type::boolean, "true",
            "When this member has led for 3s, log a warning if another sequencer is still active. That "
            "sequencer is not stopped."),
@@ -89,7 +89,7 @@ constexpr Option conductord_table[]{
            "Consecutive failed checks after which the node is unhealthy.", {.least = "1"}),
     Option("healthcheck.successes-to-healthy", Type::count, "1",
            "Consecutive passed checks after which the node is healthy again.", {.least = "1"}),
-    Option("healthcheck.timeout", Type::duration, "5s",
+    Option("healthcheck.timeout", Type::duration, "10s",
            "Time limit for one run of a health check. A check that exceeds it keeps its last result for three "
            "of its intervals, and then counts as failed. The bundled checks end their requests just before the "
            "limit, and report an unresponsive node as a failure.",

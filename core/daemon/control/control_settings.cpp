@@ -17,8 +17,9 @@ namespace {
 void set_stop_rules(control::PolicySettings& out, const config::Settings& settings) {
     constexpr std::string_view option = "control.stop-soft-timeout";
     const bool kona = opstack::drives_kona(settings);
-    if (!kona && !settings.values.given(option)) return;
-    const Duration timeout = settings.values.given(option) ? settings.values.duration(option) : 10s;
+    const bool chosen = settings.values.given(option) || settings.compat_go;
+    if (!kona && !chosen) return;
+    const Duration timeout = chosen ? settings.values.duration(option) : 10s;
     out.refusal_harms = kona || (timeout > out.stop_soft_timeout && !settings.compat_go);
     out.stop_soft_timeout = out.overdue_stop_wait = timeout;
 }

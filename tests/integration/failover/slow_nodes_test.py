@@ -36,6 +36,15 @@ class SlowNodes(HostsTest):
         self.await_block_from(*followers)
         self.assert_one_chain()
 
+    def test_standbys_that_need_six_seconds_for_an_answer_take_over(self):
+        leader, *followers = self.running()
+        for host in followers:
+            host.sim("latency", "cl", 6000)
+        self.assert_stays(lambda: all(host.call("conductor_sequencerHealthy") for host in followers), 8)
+        leader.sim("stall", True)
+        self.await_block_from(*followers)
+        self.assert_one_chain()
+
     def test_a_leader_without_peers_gives_way_to_members_that_have_failed_before(self):
         hosts = self.running()
         for _ in range(2):

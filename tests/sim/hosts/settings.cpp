@@ -61,8 +61,9 @@ HostSettings read_settings(const Host& host, const std::string& peers) {
         out.daemon.plugins.driver.emplace().plugin = "io.conductord.kona";
     const auto& settings = out.daemon;
     out.raft = daemon::raft_node_options(settings, host.raft_address()).raft;
-    out.member =
-        daemon::member_settings(settings, "simulated", 1, {}, {control::CheckPlan{{.instance = "op-node"}}});
+    const control::CheckPlan check{.settings = {.instance = "op-node"},
+                                   .limit = settings.values.duration("healthcheck.timeout")};
+    out.member = daemon::member_settings(settings, "simulated", 1, {}, {check});
     return out;
 }
 

@@ -171,6 +171,11 @@ TEST_CASE("a stop timeout holds for a dead node too, and a long one spares the n
         configured.values.set("control.stop-soft-timeout", "20s");
         CHECK(rules() == std::pair{20'000L, true});
     }
+    SECTION("compat=go") {
+        configured.compat_go = true;
+        configured.values = config::Resolved{true};
+        CHECK(rules() == std::pair{10'000L, false});
+    }
     SECTION("the driver") {
         configured.plugins.driver.emplace().plugin = "io.conductord.kona";
         CHECK(rules() == std::pair{10'000L, true});

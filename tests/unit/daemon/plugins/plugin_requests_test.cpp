@@ -61,7 +61,7 @@ TEST_CASE("the default checks are op-conductor's two checks of the consensus nod
     CHECK(option_of(requests[0], "unsafe_interval") == "12s");
     CHECK(option_of(requests[1], "min") == "1");
     CHECK(requests.at(2).instance.plugin == "io.conductord.op-node");
-    CHECK(option_of(requests[0], "empty_head_timeout") == "5s");
+    CHECK(option_of(requests[0], "empty_head_timeout") == "10s");
     CHECK(requests.at(2).instance.options.find("execution_fallback") == nullptr);
 }
 
