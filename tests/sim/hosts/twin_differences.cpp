@@ -29,6 +29,15 @@ bool is_bad_port(const Backdrop& port) {
     return port.is_of_port() && (port.kind != Backdrop::Kind::slow_port || port.delay > 1s);
 }
 
+// A successor that has posted a block reads its node's head twice more than op-conductor. So the difference
+// grows with the delay of a port, from `small_difference` at 4 s.
+Duration allowance_for_ports(const Script& script) {
+    auto allowance = small_difference;
+    for (const auto& port : script.backgrounds)
+        if (port.kind == Backdrop::Kind::slow_port) allowance = std::max(allowance, port.delay * 5 / 2);
+    return allowance;
+}
+
 }  // namespace
 
 std::string listed_difference(const Script& script, const Figures& own, const Figures& twin) {
@@ -40,12 +49,17 @@ std::string listed_difference(const Script& script, const Figures& own, const Fi
     if (own.replaced > twin.replaced) return {};
     if (own.rival_left && (unstoppable || has(script, conductor_restarted)))
         return "listed: a rival is refused";
+    if (has(script, peers_lost) && allowance_for_ports(script) > small_difference)
+        return "listed: lost peers beside a very slow port";
 
     const bool waits_for_stop = script.node != NodeKind::op_node;
     const bool stalls = has(script, node_stalls) || has(script, engine_stalls);
     const bool freezes = has(script, node_frozen) || has(script, engine_frozen) || has(script, pauses);
     const bool unanswered = unstoppable || (waits_for_stop && has(script, transfer) && (stalls || freezes));
-    const auto bound = small_difference + (unanswered && waits_for_stop ? stop_timeout : 0s);
+    // If every port hangs, the last sequencer builds until its leader gives up on the stop. op-conductor waits
+    // longer for that, so its chain stops later.
+    const bool wait_counts = waits_for_stop || (own.stopped && twin.stopped);
+    const auto bound = allowance_for_ports(script) + (unanswered && wait_counts ? stop_timeout : 0s);
     if (own.gap >= twin.gap + bound || own.lag >= twin.lag + bound) return {};
     if (unanswered) return "listed: an unanswered stop";
     if (std::ranges::any_of(script.backgrounds, is_bad_port)) return "listed: a slow or failing port";

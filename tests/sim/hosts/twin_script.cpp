@@ -30,7 +30,7 @@ Value one_of(consensus::Random& random, std::initializer_list<Value> values) {
     return values.begin()[random.next() % values.size()];
 }
 
-Backdrop draw_background(consensus::Random& random, Duration first_fault) {
+Backdrop draw_background(consensus::Random& random, Duration first_fault, bool slowest_ports) {
     using enum Backdrop::Kind;
     Backdrop out{one_of(random, {slow_port, slow_port, slow_port, failing_port, failing_port, hanging_port,
                                  heavy_blocks, pauses, no_peers, late_gossip, distance, flapping_gate})};
@@ -38,7 +38,8 @@ Backdrop draw_background(consensus::Random& random, Duration first_fault) {
     if (out.is_of_port()) {
         out.spread = static_cast<Spread>(random.next() % spread_names.size());
         out.of_engine = random.next() % 2 == 0;
-        out.delay = one_of<Duration>(random, {50ms, 200ms, 1500ms, 4s});
+        out.delay = slowest_ports ? one_of<Duration>(random, {5500ms, 6s, 7500ms, 9s})
+                                  : one_of<Duration>(random, {50ms, 200ms, 1500ms, 4s});
     }
     if (out.kind == no_peers || out.kind == late_gossip) out.spread = Spread::second_host;
     if (out.kind == flapping_gate) {
@@ -64,9 +65,11 @@ Script draw_script(std::uint64_t seed, const std::set<unsigned>& skipped) {
     using enum NodeKind;
     consensus::Random random{seed};
     Script out{one_of(random, {op_node, op_node, kona, base}), one_of<Duration>(random, {2s, 200ms})};
+    // op-conductor waits 10 s for a node. A further draw would change the scripts of the seeds that tests name.
+    const bool slowest_ports = seed % 4 == 2;
     auto at = random.between(12s, 18s);
     for (auto left = random.next() % 4; left > 0; --left) {
-        const auto background = draw_background(random, at);
+        const auto background = draw_background(random, at, slowest_ports);
         if (!skipped.contains(out.events++)) out.backgrounds.push_back(background);
     }
     for (auto left = one_of(random, {0, 1, 1, 1, 1, 2, 2, 2}); left > 0; --left) {
