@@ -1,6 +1,7 @@
 #include "twins.hpp"
 
 #include <algorithm>
+#include <cmath>
 #include <iostream>
 
 #include "scene.hpp"
@@ -32,6 +33,12 @@ std::string shortfall(const Figures& own, const Figures& twin, Duration toleranc
 }
 
 }  // namespace
+
+// The measured share, plus four standard deviations, so that fresh seeds do not fail by chance.
+std::uint64_t most_lucky_seeds(std::uint64_t seeds) {
+    const auto usual = static_cast<double>(seeds) * 10 / 20'000;
+    return 1 + static_cast<std::uint64_t>(usual + 4 * std::sqrt(usual));
+}
 
 TwinVerdict play_twins(std::uint64_t seed, const std::set<unsigned>& skipped, bool trace) {
     auto script = draw_script(seed, skipped);
@@ -68,7 +75,7 @@ TwinVerdict play_twins(std::uint64_t seed, const std::set<unsigned>& skipped, bo
                                  ? "no worse"
                                  : listed_difference(script, again, worst);
             if (verdict.ending.empty()) continue;
-            if (run > 0) verdict.ending = "worse, but not with other luck";
+            if (run > 0) verdict.ending = lucky_ending;
             return verdict;
         }
         verdict.violation = shortfall(own, worst, tolerance);

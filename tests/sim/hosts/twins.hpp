@@ -8,6 +8,12 @@
 
 namespace conductor::sim::hosts {
 
+inline constexpr const char* lucky_ending = "worse, but not with other luck";
+
+/// How many of so many seeds may have that ending. A fault that strikes only some runs of a seed shows in this
+/// number alone.
+[[nodiscard]] std::uint64_t most_lucky_seeds(std::uint64_t seeds);
+
 struct TwinVerdict {
     std::string violation{};  ///< empty: it has passed
     std::string ending{};
