@@ -265,11 +265,12 @@ Rows = list[tuple[str, Callable[[Path | None], list[Figure]]]]
 def firewall(op_conductor: Path | None) -> list[Figure]:
     """Each member leads once, so that all connections are open. Later the leader dies, and the followers' connections count."""
     gaps, failovers = [], []
-    for _ in range(5):
+    for run in range(6):
         with cluster(op_conductor, network=True) as hosts:
-            for host in standbys(hosts):
+            # The founder has never asked for a vote. In every other run it does, and then has that connection too.
+            for host in [*standbys(hosts), hosts.leader()][:2 + run % 2]:
                 hosts.leader().call("conductor_transferLeaderToServer", host.id, host.raft)
-                time.sleep(2)
+                time.sleep(2 + run / 12)
             began = time.time()
             hosts.router.forget_connections(hosts.raft_port)
             time.sleep(10)

@@ -109,6 +109,7 @@ PeerLink::PeerLink(asio::any_io_executor executor, consensus::Sender self, conse
 // worked meanwhile stays, and so does one that carries a heartbeat or a block: a new dial could cost the lease,
 // and a block that is cut off again and again never arrives.
 void PeerLink::replace_silent(Instant since) {
+    unanswered_since_ = std::max(unanswered_since_, since);
     elections_.close_if_silent(since);
     reports_.close_if_silent(since);
     if (heartbeats_.is_idle()) heartbeats_.close_if_silent(since);
@@ -166,6 +167,9 @@ void PeerLink::send(Exchange exchange, const Message& request, std::span<const w
         return ask(bulk_, std::move(outgoing));  // later entries must not overtake it
     }
     if (outgoing.rpc == wire::Rpc::request_vote) {
+        // An append that replace_silent() has spared is of an earlier term now, and would hold up the first one
+        // of the next.
+        if (bulk_.is_silent(unanswered_since_)) bulk_.reopen();
         // The winner needs a response within its lease. On a long link that leaves no time for a dial.
         heartbeats_.renew(true);
         bulk_.renew(true);

@@ -67,6 +67,7 @@ private:
     LinkEvents events_;
     std::size_t snapshots_under_way_{0};
     Instant open_ahead_after_{};
+    Instant unanswered_since_{};  ///< the beginning of the last wait that timed out
     TaskGroup tasks_;
     Dialler dialler_;
     RpcConnection heartbeats_;

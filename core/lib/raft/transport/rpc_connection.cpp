@@ -134,8 +134,12 @@ bool RpcConnection::is_idle() const {
     return connection_ && connection_->in_flight.empty();
 }
 
+bool RpcConnection::is_silent(Instant since) const {
+    return connection_ && connection_->worked_at <= since;
+}
+
 void RpcConnection::close_if_silent(Instant since) {
-    if (!connection_ || connection_->worked_at > since) return;
+    if (!is_silent(since)) return;
     connection_->close("another connection to this peer timed out");
     wake_.cancel();
 }

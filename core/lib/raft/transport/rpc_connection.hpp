@@ -86,8 +86,9 @@ public:
     void reopen();
     /// Closes the connection if it is idle. Called when another connection to this peer has broken.
     void close_if_idle();
-    /// Closes the connection, unless it was opened or has carried a response after `since`. Its requests in
-    /// flight are sent again as after a break.
+    /// The connection was opened before `since`, and has carried no response after that.
+    [[nodiscard]] bool is_silent(Instant since) const;
+    /// Its requests in flight are sent again as after a break.
     void close_if_silent(Instant since);
     [[nodiscard]] bool is_idle() const;
     /// If the connection is outdated, closes it once its requests are answered. Later ones wait for a new one.

@@ -377,6 +377,28 @@ TEST_CASE("when one connection breaks, the idle ones to that peer are closed", "
     CHECK(eventually([&] { return member.connections() == 0; }));
 }
 
+TEST_CASE("an append outlasts the timeout of a heartbeat, but not the next candidacy", "[transport]") {
+    Member member{{}, [](auto&, const auto&) {}};
+    transport::RpcConnectionOptions options;
+    options.answer_limit = 250ms;
+    LinkFixture client{member.address(), options};
+    const auto entries = entries_from(1, 1, Bytes::copy_of(std::string(16 << 20, 'x')));  // it gets 17 s
+    client.send(1, append_of(entries), entries);
+    REQUIRE(member.requests().wait_for(1));
+    constexpr std::size_t heartbeats = 8;  // a timeout that a stall of the machine delays does not count
+    for (std::size_t sent = 1; sent <= heartbeats; ++sent) {
+        client.send(1 + sent, heartbeat());
+        REQUIRE(client.outcomes.wait_for(sent));
+        REQUIRE(client.outcomes.all().back().exchange == 1 + sent);
+    }
+    CHECK(std::ranges::count_if(member.requests().all(), [](const Request& request) {
+              return !std::get<consensus::AppendRequest>(request.message).heartbeat;
+          }) == 1);
+    client.send(100, consensus::VoteRequest{consensus::Ballot::vote, Term{3}, {}, false});
+    REQUIRE(client.outcomes.wait_for(heartbeats + 1));
+    CHECK(client.outcomes.all().at(heartbeats).why == "closed to be opened again");
+}
+
 TEST_CASE("a snapshot's connection is closed after the response", "[transport][C-6]") {
     Member member;
     LinkFixture client{member.address()};
