@@ -142,7 +142,8 @@ private:
     void tick();
     void check_reminders();
     void check_catch_up();
-    [[nodiscard]] std::string missing_for_catch_up() const;
+    [[nodiscard]] std::string missing_in_log() const;
+    [[nodiscard]] std::string missing_at_node() const;
     void save_history();
     void update_fast_failover(const peer_status::View& view);
 

@@ -346,6 +346,25 @@ class Renewal(LockedTest):
         eventually(lambda: not member.call("conductor_status")["leaderId"])
         self.assertTrue(passes(member))
 
+    def test_the_probe_waits_for_the_log_also_if_the_leader_reports_only_the_head_of_its_node(self):
+        """With compat=go it always does. Otherwise it does so while its node imports the newest block."""
+        hosts = self.make_hosts(network=True, node_flags=["--payload-bytes=5000"])
+        hosts[1].set(COMPAT="go")
+        leader, member, _ = hosts.bootstrap().roles()
+        member.stop()
+        self.await_block_from(leader)
+        hosts.router.drop_large(leader.ip, [member.ip])  # heartbeats arrive, but no block does
+        member.start()
+
+        def passes():
+            with contextlib.suppress(OSError):
+                return fetch(member.url, "/readyz?caught-up")
+
+        eventually(lambda: member.call("conductor_status")["leaderId"])
+        self.assert_stays(lambda: not passes(), 5)
+        hosts.heal()
+        eventually(passes)
+
 
 if __name__ == "__main__":
     unittest.main()
