@@ -29,8 +29,9 @@ struct MembershipSettings {
 
     /// How long `raft.bootstrap` waits for a call of an earlier cluster. A leader calls more often than once a
     /// second. But if this member was the leader, the others call only when their election timeout ends.
+    /// op-conductor looks every 1 to 2 s whether its leader has been silent for 1 s, so it needs up to 3 s.
     [[nodiscard]] Duration listening_time() const {
-        return std::clamp<Duration>(2 * heartbeat_timeout, std::chrono::seconds{2}, std::chrono::seconds{10});
+        return std::clamp<Duration>(2 * heartbeat_timeout, std::chrono::seconds{3}, std::chrono::seconds{10});
     }
 };
 
