@@ -155,6 +155,9 @@ class Refusals(AdoptionTest):
         hosts.cut_gossip(hosts[1])
         hosts[1].sim("lag", True)
         start_alone(hosts[1])
+        # Until both sequencers have built a block, all nodes are on one branch.
+        common = head(hosts[1])["number"]
+        eventually(lambda: all(head(host)["number"] > common for host in self.members))
         self.start_conductors()
         self.assert_refused(["bootstrap"], "gets new blocks")
 
