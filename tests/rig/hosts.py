@@ -185,6 +185,13 @@ class Host(Machine):
         """The node comes back without its override and its `lost` newest blocks, and sequences if `active`."""
         self.sim("restart", 0, active, lost)
 
+    def restart_node_between_blocks(self):
+        """A restart during a commit leaves the node without a stored block, and a paused conductor posts it none."""
+        self.sim("stall", True)
+        eventually(lambda: not self.sim("status")["committing"])
+        self.restart_node()
+        self.sim("stall", False)
+
     def fail_stop(self, times=1):
         """With 0, every stop fails until the node's faults are cleared."""
         self.sim("fault", "cl", {"method": "admin_stopSequencer", "kind": "nonsense", "status": 503, "times": times})

@@ -27,7 +27,7 @@ class Reader(PluginHostsTest):
         hosts[1].ctl("pause --all")
         eventually(lambda: self.known("all_paused").get("critical") is False)
         leader = hosts.leader()
-        leader.restart_node()
+        leader.restart_node_between_blocks()
         eventually(lambda: self.known("all_paused").get("critical"))
         self.assertIn("CRITICAL: The chain has stopped", self.known("all_paused")["text"])
         leader.ctl(f"sequencer start {leader.id}")
