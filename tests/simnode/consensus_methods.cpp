@@ -108,6 +108,7 @@ std::string rollup_config(const Node& node) {
     if (node.hard_fork.change != HardFork::none)  // as if no slot had been missed
         out.number("rehearsal_time", settings.genesis_time_s +
                                          node.hard_fork.first_block * std::max<std::uint64_t>(block_time_s, 1));
+    if (node.azul_time) out.raw("base", R"({"azul":)" + std::to_string(*node.azul_time) + "}");
     out.text("batch_inbox_address", "0xff00000000000000000000000000000000000901");
     out.text("deposit_contract_address", "0x00000000000000000000000000000000000de905");
     out.text("l1_system_config_address", "0x00000000000000000000000000000000000c0f16");
@@ -190,9 +191,12 @@ asio::awaitable<Answer> post_payload(Node& node, std::optional<json::RawValue> p
 void add_consensus_methods(RpcPort& rpc_port, Node& node) {
     auto& table = rpc_port.methods;
     const auto write = Access::write(auth::any_role);
-    table.add<>("admin_sequencerActive", write,
-                [&node]() -> Answer { return std::string{node.active() ? "true" : "false"}; });
+    table.add<>("admin_sequencerActive", write, [&node]() -> Answer {
+        node.first_reset.sequencer_called();
+        return std::string{node.active() ? "true" : "false"};
+    });
     table.add<>("admin_conductorEnabled", write, [&node]() -> Answer {
+        node.first_reset.sequencer_called();
         return std::string{node.misbehaviour.conductor_enabled.value_or(true) ? "true" : "false"};
     });
     table.add<>("admin_overrideLeader", write, [&node] { return node.override_leader(); });
@@ -209,7 +213,8 @@ void add_consensus_methods(RpcPort& rpc_port, Node& node) {
                   [&node](const std::optional<json::RawValue>& params) { return post_payload(node, params); });
     table.add<>("optimism_syncStatus", write, [&node]() -> Answer { return sync_status(node); });
     table.add<>("optimism_rollupConfig", write, [&node]() -> Answer { return rollup_config(node); });
-    table.add<>("optimism_version", write, []() -> Answer { return std::string{"\"v1.19.0-dev\""}; });
+    table.add<>("optimism_version", write,
+                [&node]() -> Answer { return json::quote(node.is_base() ? "0.0.0" : "v1.19.0-dev"); });
     table.add<std::string>("optimism_outputAtBlock", write,
                            [&node](const std::string& number) { return output_at(node, number); });
     add_p2p_methods(rpc_port, node);

@@ -62,6 +62,8 @@ std::string status(const ControlTargets& all) {
     out.number("gossip_imported", node.counts.imported);
     out.number("gossip_ignored", node.counts.ignored);
     out.number("gossip_refused", node.counts.refused);
+    out.number("resets", node.first_reset.count());
+    out.flag("resetting", node.first_reset.runs());
     out.number("replaced", node.replaced());
     out.number("queued", node.chain().queued());
     out.raw("cl_calls", calls_json(all.consensus));
@@ -352,6 +354,17 @@ void add_node_commands(rpc::MethodTable& table, Node& node, Access write) {
     add_span("sim_buildTime", ill.build_time);
     add_span("sim_importTime", ill.import_time);
     add_span("sim_gossipDelay", ill.gossip_delay);
+    add_span("sim_resetTime", ill.reset_time);
+    table.add<std::string>("sim_like", write, [&node](const std::string& name) {
+        const auto flavour = flavour_named(name);
+        if (!flavour) return Answer{bad("no such node: " + name)};
+        node.become(*flavour);
+        return done();
+    });
+    table.add<std::uint64_t>("sim_nestedFork", write, [&node](std::uint64_t unix_s) {
+        node.azul_time = unix_s;
+        return done();
+    });
     table.add<std::uint64_t>("sim_slots", write, [&node](std::uint64_t first_slot_ms) {
         if (first_slot_ms / 1000 > UINT32_MAX) return Answer{bad("not a time in milliseconds")};
         node.keep_slots(first_slot_ms);

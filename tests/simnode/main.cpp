@@ -67,11 +67,9 @@ Endpoint endpoint(const std::string& flag, const std::string& url) {
 }
 
 Flavour flavour(const std::string& flag, const std::string& text) {
-    if (text == "op-node") return Flavour::op_node;
-    if (text == "kona") return Flavour::kona;
-    if (text == "kona-next") return Flavour::kona_next;
-    if (text != "base") refuse(flag + ": none of op-node, kona, kona-next and base: " + text);
-    return Flavour::base;
+    const auto named = flavour_named(text);
+    if (!named) refuse(flag + ": none of op-node, kona, kona-next and base: " + text);
+    return *named;
 }
 
 void take(Flags& flags, const std::string& flag, const std::string& value) {

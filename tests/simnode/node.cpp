@@ -15,14 +15,21 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr Duration idle_look = 100ms;
-constexpr Duration backoff = 1s;         // op-node's after a temporary engine error
-constexpr Duration base_backoff = 20ms;  // Base's node has none; this one spares the test's processor
-constexpr Duration longest_stop = 25s;   // op-node has no limit, but its HTTP server ends the call
+constexpr Duration backoff = 1s;        // op-node's after a temporary engine error
+constexpr Duration base_backoff = 5ms;  // Base's node has none, and so tries 80 to 800 times a second
+constexpr Duration longest_stop = 25s;  // op-node has no limit, but its HTTP server ends the call
 constexpr Duration reset_time = 40ms;
 constexpr Duration rebuilding_pace = 100ms;
 constexpr std::uint64_t derived_salt = UINT64_MAX;
 
 }  // namespace
+
+std::optional<Flavour> flavour_named(std::string_view name) {
+    if (name == "op-node") return Flavour::op_node;
+    if (name == "kona") return Flavour::kona;
+    if (name == "kona-next") return Flavour::kona_next;
+    return name == "base" ? std::optional{Flavour::base} : std::nullopt;
+}
 
 Node::Node(asio::any_io_executor executor, NodeSettings settings)
     : gossip{executor},
@@ -101,7 +108,7 @@ void Node::plan_next_block() {
 
 asio::awaitable<void> Node::sequence() {
     const auto works = [this] {
-        return programs_run() &&
+        return programs_run() && !first_reset.runs() &&
                (clings_to_block() || (active_ && !misbehaviour.stalled && !misbehaviour.headless &&
                                       !above_engine_ && stopping_ == 0));
     };
@@ -125,6 +132,7 @@ void Node::keep_slots(std::uint64_t first_slot_ms) {
 
 void Node::set_consensus_state(ProgramState state) {
     if (state == ProgramState::dead) restarted(0);
+    if (consensus_ == ProgramState::dead && is_base()) first_reset.begin(misbehaviour.reset_time);
     consensus_ = state;
     inbox_wake_.cancel();
 }
@@ -177,23 +185,30 @@ asio::awaitable<bool> Node::produce() {
     co_return true;
 }
 
+rpc::RpcError Node::start_refusal(std::string text) const {
+    return is_base() ? rpc::RpcError{rpc::code::internal, "Internal error", {}}
+                     : rpc::application_error(std::move(text));
+}
+
 asio::awaitable<rpc::Answer> Node::start(BlockHash head) {
+    first_reset.sequencer_called();
     if (settings_.flavour != Flavour::op_node && active_) co_return done();
     if (settings_.flavour == Flavour::kona) {
         start_unasked();
         co_return done();
     }
     const auto leads = co_await conductor.leader();
-    if (!leads) co_return rpc::application_error("sequencer leader check failed: " + leads.error().text);
+    if (!leads) co_return start_refusal("sequencer leader check failed: " + leads.error().text);
+    if (!*leads && is_base()) co_return rpc::RpcError{-32002, "Node is not the conductor leader.", {}};
     if (!*leads) co_return rpc::application_error("sequencer is not the leader, aborting");
     if (active_) co_return rpc::application_error("sequencer already running");
-    if (misbehaviour.headless)
-        co_return rpc::application_error("no prestate, cannot determine if sequencer start at " + to_hex(head) +
-                                         " is safe");
+    if (misbehaviour.headless || first_reset.lacks_head())
+        co_return start_refusal("no prestate, cannot determine if sequencer start at " + to_hex(head) +
+                                " is safe");
     const auto& own = own_head();
     if (head != own.hash)
-        co_return rpc::application_error("block hash does not match: head " + to_hex(own.hash) + ":" +
-                                         std::to_string(own.number.value()) + ", received " + to_hex(head));
+        co_return start_refusal("block hash does not match: head " + to_hex(own.hash) + ":" +
+                                std::to_string(own.number.value()) + ", received " + to_hex(head));
     start_unasked();
     co_return done();
 }
@@ -207,6 +222,7 @@ void Node::start_unasked() {
 }
 
 asio::awaitable<rpc::Answer> Node::override_leader() {
+    first_reset.sequencer_called();
     if (settings_.flavour == Flavour::op_node) {
         conductor.set_overridden(true);
         co_return done();
@@ -218,16 +234,17 @@ asio::awaitable<rpc::Answer> Node::override_leader() {
 }
 
 asio::awaitable<rpc::Answer> Node::stop() {
-    if (!active_ && is_kona()) co_return '"' + to_hex(chain_.own_head().hash) + '"';
-    if (!active_) co_return rpc::application_error("sequencer not running");
-    if (clings_to_block()) {
-        // Base's node stops at once, but answers only when its last block is inserted.
+    first_reset.sequencer_called();
+    if (is_base()) {
+        // It stops at once, but answers this and each later stop only when its last block is inserted.
         stop_sequencing();
         const auto until = now() + longest_stop;
         while (sealed_ && now() < until) co_await sleep(5ms);
         if (sealed_) co_return rpc::application_error("context deadline exceeded");
         co_return '"' + to_hex(chain_.own_head().hash) + '"';
     }
+    if (!active_ && is_kona()) co_return '"' + to_hex(chain_.own_head().hash) + '"';
+    if (!active_) co_return rpc::application_error("sequencer not running");
     if (committing_) {
         // While it leads, op-node waits for a running commit. It does not wait for a block whose commit has
         // failed. kona-node always waits. This call may be cancelled during the wait.
@@ -286,6 +303,8 @@ void Node::restarted(std::uint64_t lost_blocks) {
     last_sealed_ = {};
     sealed_.reset();
     conductor.set_overridden(false);
+    first_reset = {};
+    if (is_base()) first_reset.begin(misbehaviour.reset_time);
     stop_sequencing();
 }
 
@@ -330,7 +349,7 @@ void Node::batch_up_to(std::uint64_t stored) {
 }
 
 bool Node::resetting() const {
-    return misbehaviour.headless || now() < reset_ends_;
+    return misbehaviour.headless || first_reset.lacks_head() || now() < reset_ends_;
 }
 
 const Envelope* Node::first_dropped() const {
@@ -377,6 +396,7 @@ asio::awaitable<rpc::Answer> Node::drop_by_l1(BlockHash block, Notice notice) {
 }
 
 asio::awaitable<rpc::Answer> Node::reset() {
+    first_reset.sequencer_called();
     while (committing_) co_await sleep(1ms);
     if (misbehaviour.light) co_return done();
     above_engine_.reset();

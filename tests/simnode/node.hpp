@@ -13,6 +13,7 @@
 #include "core/lib/runtime/task_group.hpp"
 #include "tests/simnode/chain.hpp"
 #include "tests/simnode/conductor_client.hpp"
+#include "tests/simnode/first_reset.hpp"
 #include "tests/simnode/gossip.hpp"
 #include "tests/simnode/head_log.hpp"
 #include "tests/simnode/journal.hpp"
@@ -31,6 +32,9 @@ enum class Flavour : std::uint8_t {
     kona_next,  ///< the same, but its start needs the hash of its head
     base,  ///< repeats a failed commit for ever, also when stopped; passes an override on, and still commits
 };
+
+/// As `--like` names them.
+[[nodiscard]] std::optional<Flavour> flavour_named(std::string_view name);
 
 struct NodeSettings {
     std::chrono::milliseconds block_time{1000};
@@ -82,6 +86,7 @@ public:
         std::chrono::milliseconds heavy_time{0};
         std::chrono::milliseconds import_time{0};  ///< of each block that another node has built
         std::chrono::milliseconds gossip_delay{0};
+        std::chrono::milliseconds reset_time{0};  ///< of Base's node, at its next restart
     } misbehaviour;
     struct Schedule {
         HardFork change{HardFork::none};
@@ -90,7 +95,9 @@ public:
     } hard_fork;
     /// The engine shows this block as its head, with its ancestors, until the node gets a new head.
     std::optional<Envelope> engine_shows;
-    bool follows_forks{false};  ///< leaves its branch for a longer one of a peer
+    FirstReset first_reset;
+    std::optional<std::uint64_t> azul_time;  ///< of a fork that Base's node lists in an object of its own
+    bool follows_forks{false};               ///< leaves its branch for a longer one of a peer
     struct Counts {
         std::uint64_t sealed{0}, commits_failed{0}, imported{0}, refused{0}, ignored{0}, flashblocks{0};
         std::string last_commit_error;
@@ -103,6 +110,7 @@ public:
     [[nodiscard]] bool is_kona() const {
         return settings_.flavour == Flavour::kona || settings_.flavour == Flavour::kona_next;
     }
+    [[nodiscard]] bool is_base() const { return settings_.flavour == Flavour::base; }
     [[nodiscard]] bool active() const noexcept { return active_; }
     /// op-node reports zeros for its heads meanwhile.
     [[nodiscard]] bool resetting() const;
@@ -137,6 +145,7 @@ public:
     // Actions of the control port.
     /// From now on block N has the time `first_slot_ms` plus N block times, and is not sealed earlier.
     void keep_slots(std::uint64_t first_slot_ms);
+    void become(Flavour flavour) { settings_.flavour = flavour; }
     void set_consensus_state(ProgramState state);
     void set_engine_state(ProgramState state);
     /// The node neither builds nor imports meanwhile.
@@ -172,6 +181,8 @@ private:
     [[nodiscard]] const Envelope* first_dropped() const;
     /// False if there is no dropped block to leave.
     bool leave_dropped_blocks();
+    /// Base's node gives no reason, unless its conductor does not lead.
+    [[nodiscard]] rpc::RpcError start_refusal(std::string text) const;
     void set_back(Slot slot);
     void lose(std::uint64_t blocks);
     void batch_up_to(std::uint64_t stored);
@@ -187,7 +198,7 @@ private:
     boost::asio::awaitable<bool> produce();
     boost::asio::awaitable<void> catch_up(Instant until);
     boost::asio::awaitable<void> insert_later(Envelope block);
-    [[nodiscard]] bool clings_to_block() const { return settings_.flavour == Flavour::base && sealed_; }
+    [[nodiscard]] bool clings_to_block() const { return is_base() && sealed_; }
     [[nodiscard]] HardFork hard_fork_after(const Envelope& parent) const {
         return parent.number.next().value() >= hard_fork.first_block ? hard_fork.change : HardFork::none;
     }

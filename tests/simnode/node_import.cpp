@@ -21,6 +21,8 @@ Imported Node::import(const Envelope& block) {
     ++fork_choices_;
     if (block.parent == own_head().hash && without_state_.contains(block.number.value())) above_engine_ = block;
     if (above_engine_) return Imported::old;
+    // Base's node keeps no block above a gap. Its engine fetches them from its peers.
+    if (is_base() && block.number > own_head().number.next()) return Imported::full;
     const auto outcome = chain_.import(block);
     if (outcome == Imported::new_head) {
         engine_shows.reset();

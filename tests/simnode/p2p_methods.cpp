@@ -24,6 +24,7 @@ std::string peer_stats(const Node& node) {
 struct PeerIdentity {
     std::string id;
     bool itself{false};
+    std::string agent{"optimism"};
 };
 
 std::string scores() {
@@ -36,7 +37,7 @@ std::string peer_info(const PeerIdentity& peer) {
     JsonObject out;
     out.text("peerID", peer.id);
     out.text("nodeID", "0000000000000000000000000000000000000000000000000000000000000000");
-    out.text("userAgent", peer.itself ? "" : "optimism");
+    out.text("userAgent", peer.agent);
     out.text("protocolVersion", "");
     out.text("ENR", "");
     out.raw("addresses", R"(["/ip4/127.0.0.1/tcp/0/p2p/)" + peer.id + "\"]");
@@ -49,6 +50,11 @@ std::string peer_info(const PeerIdentity& peer) {
     out.flag("gossipBlocks", true);
     out.raw("scores", scores());
     return out.done();
+}
+
+// op-node has no name for itself.
+std::string own_info(const Node& node) {
+    return peer_info({"16Uiu2SimSelf", true, node.is_base() ? "base" : node.is_kona() ? "kona" : ""});
 }
 
 std::string peers_info(const Node& node) {
@@ -69,8 +75,7 @@ void add_p2p_methods(RpcPort& rpc_port, Node& node) {
     auto& table = rpc_port.methods;
     table.add<>("opp2p_peerStats", Access::read(auth::any_role),
                 [&node]() -> Answer { return peer_stats(node); });
-    table.add<>("opp2p_self", Access::read(auth::any_role),
-                []() -> Answer { return peer_info({"16Uiu2SimSelf", true}); });
+    table.add<>("opp2p_self", Access::read(auth::any_role), [&node]() -> Answer { return own_info(node); });
     table.add<bool>("opp2p_peers", Access::read(auth::any_role),
                     [&node](bool) -> Answer { return peers_info(node); });
 }
