@@ -26,11 +26,14 @@ void OperatorMoves::transfer(const std::optional<ServerId>& target, const std::s
     // An empty id would let Raft choose. An unset variable in a script must not do that.
     if (target && target->empty()) return done("cannot find replication state for \"\"");
     const auto chosen = [this, target, by, done](const ServerId& successor, const std::string& why) {
-        deps_.prepare_transfer([this, target, by, done, successor, why] {
+        const auto ask_raft = [this, target, by, done, successor, why] {
             if (stopped_) return done(shut_down_error);
             begin({target, deps_.raft.raft().last().index, deps_.clock.now() + transfer_limit_, done},
                   successor, why, by);
-        });
+        };
+        // The preparation may stop the sequencer. A script that repeats a refused call would stop the chain.
+        if (stopped_ || deps_.raft.raft().transfer_refusal(successor)) return ask_raft();
+        deps_.prepare_transfer(ask_raft);
     };
     target ? chosen(*target, {}) : deps_.choose(chosen);
 }

@@ -94,6 +94,10 @@ void Raft::set_fast_failover_peers(std::set<ServerId> peers) {
     state_->fast_failover_peers = std::move(peers);
 }
 
+std::optional<RejectReason> Raft::transfer_refusal(const ServerId& target) const {
+    return state_->transfer_refusal(target);
+}
+
 Instant Raft::next_deadline() const {
     return state_->deadline();
 }

@@ -303,6 +303,8 @@ public:
     [[nodiscard]] VoteHold vote_hold() const;
     /// Whether this node can elect itself without any other member, once it is not barred.
     [[nodiscard]] bool is_sole_voter() const;
+    /// Why a TransferLeadershipRequest with this target would be refused at once.
+    [[nodiscard]] std::optional<RejectReason> transfer_refusal(const ServerId& target) const;
     /// On a leader: its contact with each other member. On a follower: its contact with the leader.
     [[nodiscard]] std::vector<Contact> contacts() const;
 

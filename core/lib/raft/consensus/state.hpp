@@ -328,6 +328,7 @@ struct Raft::State {  // NOLINT(clang-analyzer-optin.performance.Padding): one e
     void next_target(const std::string& why);
     bool transfer_answered(const Received& reply);
     bool transfer_unanswered(const Unanswered& lost);
+    [[nodiscard]] std::optional<RejectReason> transfer_refusal(const ServerId& target) const;
     [[nodiscard]] ServerId transfer_target(const std::set<ServerId>& declined) const;
     void send_timeout_now();
     void await_target(Duration limit);

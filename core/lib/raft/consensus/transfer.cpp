@@ -17,22 +17,26 @@ std::string without_percent(std::string text) {
 
 }  // namespace
 
-void Raft::State::transfer_requested(const TransferLeadershipRequest& request) {
-    if (request.target == settings.self.id) return refuse(request.request_id, RejectReason::self_transfer);
-    if (!leader_state) return refuse(request.request_id, RejectReason::not_leader);
-    if (leader_state->transfer) return refuse(request.request_id, RejectReason::transfer_in_progress);
+std::optional<RejectReason> Raft::State::transfer_refusal(const ServerId& target) const {
+    if (target == settings.self.id) return RejectReason::self_transfer;
+    if (!leader_state) return RejectReason::not_leader;
+    if (leader_state->transfer) return RejectReason::transfer_in_progress;
+    if (target.empty())
+        return transfer_target({}).empty() ? std::optional{RejectReason::no_peer} : std::nullopt;
+    const auto known = std::ranges::find(leader_state->peers, target, &Progress::id);
+    if (known == leader_state->peers.end()) return RejectReason::unknown_peer;
+    if (!known->voter) return RejectReason::not_a_voter;  // it would only cause an outage
+    return std::nullopt;
+}
 
-    const auto target = request.target.empty() ? transfer_target({}) : request.target;
-    if (target.empty()) return refuse(request.request_id, RejectReason::no_peer);
-    const auto* known = peer(target);
-    if (known == nullptr) return refuse(request.request_id, RejectReason::unknown_peer, target.text());
-    if (!known->voter)
-        return refuse(request.request_id, RejectReason::not_a_voter);  // it would only cause an outage
+void Raft::State::transfer_requested(const TransferLeadershipRequest& request) {
+    if (const auto why = transfer_refusal(request.target))
+        return refuse(request.request_id, *why, why == RejectReason::unknown_peer ? request.target.text() : "");
 
     Transfer transfer;
     transfer.request_id = request.request_id;
     transfer.chosen_by_leader = request.target.empty();
-    transfer.target = target;
+    transfer.target = request.target.empty() ? transfer_target({}) : request.target;
     transfer.until = now + settings.election_timeout;
     transfer.final_deadline = now + 2 * settings.election_timeout;
     leader_state->transfer = std::move(transfer);
