@@ -1,15 +1,12 @@
 // Reads the facts of the chain from the consensus node's rollup config and from the execution client.
 #include <optional>
 
-#include "core/conductor/config/rollup_keys.hpp"
 #include "plugins/driver-op-node/admin_driver.hpp"
 #include "plugins/driver-op-node/partial_call.hpp"
-#include "plugins/driver-op-node/transaction_encoding.hpp"
 
 namespace admin {
 
 using conductor::ChainFacts;
-namespace config = conductor::config;
 
 namespace {
 
@@ -33,34 +30,15 @@ void add_hash(ChainFacts& facts, const std::string& key, const conductor::Json& 
         facts.emplace_back(key, conductor::hash_to_hex(hash));
 }
 
+std::string in_one_line(std::string text) {
+    std::replace(text.begin(), text.end(), '\n', ' ');
+    return text;
+}
+
 void add_error(ChainFacts& facts, const std::string& part, const conductor::Answer& answer) {
     if (answer.status == CONDUCTOR_CANCELLED) throw conductor::Failure(answer.status, answer.why());
-    auto why = answer.why();
-    std::replace(why.begin(), why.end(), '\n', ' ');
     const bool rejected = answer.status == CONDUCTOR_REMOTE_ERROR && answer.code() != 0;
-    facts.emplace_back(part + (rejected ? "error" : "unreachable"), std::move(why));
-}
-
-std::string pointer_of(const config::RollupKey& key) {
-    auto pointer = "/" + std::string{key.path};
-    std::replace(pointer.begin(), pointer.end(), '.', '/');
-    return pointer;
-}
-
-void add_rollup_config(ChainFacts& facts, const conductor::Json& rollup) {
-    if (rollup.kind() != CONDUCTOR_JSON_OBJECT) return;
-    for (const auto& key : config::rollup_keys) {
-        if (key.fact == config::genesis_hash_key.fact)
-            add_hash(facts, std::string{key.fact}, rollup, pointer_of(key));
-        else
-            add_number(facts, std::string{key.fact}, rollup, pointer_of(key));
-    }
-    const auto members = children(rollup.raw(), '{', "the rollup configuration");
-    for (std::size_t i = 0; i < members.size(); i += 2) {
-        const std::string key{members[i].substr(1, members[i].size() - 2)};
-        if (const auto fork = config::fork_of_rollup_key(key); !fork.empty())
-            add_number(facts, std::string{config::fork_prefix} + fork, rollup, "/" + key);
-    }
+    facts.emplace_back(part + (rejected ? "error" : "unreachable"), in_one_line(answer.why()));
 }
 
 }  // namespace
@@ -70,7 +48,7 @@ ChainFacts Driver::chain_facts(const conductor_call& call) {
     // Each request gets half of the time left, so that a part of the node that hangs does not hide the other.
     const auto rollup = ask(PartialCall{host_, call, 2}, "optimism_rollupConfig");
     if (rollup.ok()) {
-        add_rollup_config(facts, rollup);
+        facts.emplace_back("rollup_config", in_one_line(rollup.raw()));
     } else {
         add_error(facts, "", rollup);
     }
@@ -86,7 +64,7 @@ ChainFacts Driver::chain_facts(const conductor_call& call) {
     if (!rollup.ok() || !chain_id.ok()) return facts;
 
     // Test networks often share a chain id, so the block that the consensus node calls genesis is read too.
-    const auto genesis = quantity(number_at(rollup, pointer_of(config::genesis_number_key)).value_or(0));
+    const auto genesis = quantity(number_at(rollup, "/genesis/l2/number").value_or(0));
     const auto found = host_.call(PartialCall{host_, call, 2}, execution_, "eth_getBlockByNumber",
                                   "[\"" + genesis + "\",false]");
     if (found.ok()) add_hash(facts, "execution.genesis_l2_hash", found, "/hash");

@@ -89,6 +89,10 @@ Profile read_rollup_facts(const json::View& rollup, std::vector<RollupProblem>& 
     for (const auto& [key, value] : rollup.members())
         if (const auto fork = fork_of_rollup_key(key); !fork.empty())
             reader.read_number(std::string{fork_prefix} + fork, key, value, !is_known_fork(fork));
+    for (const auto& [key, value] : rollup[nested_forks_key].members())
+        if (const auto fork = fork_of_nested_key(key); !fork.empty())
+            reader.read_number(std::string{fork_prefix} + fork, text::concat(nested_forks_key, ".", key),
+                               value);
     return std::move(reader.facts);
 }
 

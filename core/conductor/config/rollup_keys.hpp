@@ -1,5 +1,5 @@
 // The keys of op-node's rollup.json, and the facts of a chain that they stand for. Files, profiles and the
-// bundled drivers all use this table, so it needs no library. Pure.
+// answers of nodes are all read by this table. Pure.
 #pragma once
 
 #include <array>
@@ -41,6 +41,17 @@ inline constexpr std::string_view fork_suffix = "_time";
     name.resize(name.size() - fork_suffix.size());
     std::erase(name, '_');
     return name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789") == std::string::npos ? name : "";
+}
+
+/// Base's node lists its own forks in this object, as in `"base": {"azul": TIME}`.
+inline constexpr std::string_view nested_forks_key = "base";
+
+/// As fork_of_rollup_key(), for a key of that object. The node also accepts a version in place of a name.
+[[nodiscard]] inline std::string fork_of_nested_key(std::string_view key) {
+    if (key == "v1") return "azul";
+    if (key == "v2") return "beryl";
+    if (key == "v3") return "cobalt";
+    return fork_of_rollup_key(std::string{key}.append(key.ends_with(fork_suffix) ? "" : fork_suffix));
 }
 
 }  // namespace conductor::config

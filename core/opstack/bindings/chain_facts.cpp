@@ -51,6 +51,10 @@ ChainReport chain_in_lines(std::string_view lines) {
         const auto equals = line.find('=');
         if (equals == std::string_view::npos) continue;
         auto key = line.substr(0, equals);
+        if (key == "rollup_config") {
+            out.node.facts.merge(facts_in_rollup_config(line.substr(equals + 1)));
+            continue;
+        }
         auto value = plugin::sanitize_text(line.substr(equals + 1));
         auto* part = &out.node;
         if (key.starts_with(execution_prefix)) {

@@ -65,6 +65,13 @@ TEST_CASE("forks that only the node knows are ignored", "[daemon][profile]") {
         "forks.pectra_blob_schedule: 5 / 6\n");
 }
 
+TEST_CASE("the nested forks of Base's node are forks, by name or by version", "[daemon][profile]") {
+    const opstack::ChainFacts expected{{"forks.azul", "5"}, {"forks.beryl", "6"}, {"forks.denim", "7"}};
+    const std::string config = R"({"base":{"azul":5,"v2":6,"cobalt":null,"denim":7},"alt_da":{"window":9}})";
+    CHECK(opstack::facts_in_rollup_config(config) == expected);
+    CHECK(opstack::chain_in_lines("rollup_config=" + config + "\n").node.facts == expected);
+}
+
 TEST_CASE("an invalid response yields no facts", "[daemon][profile]") {
     for (const auto* text :
          {"", "null", "[]", "17", "\"0x\"", "\"0xzz\"", "\"8453\"", "{", "\"0x10000000000000000\""}) {
