@@ -8,6 +8,8 @@ add_test(NAME abi_frozen COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/frozen.sh ${PROJECT
   ${CMAKE_CURRENT_SOURCE_DIR}/sizes.c)
 # A sanitizer adds symbols of its own to a library.
 if(NOT CONDUCTOR_SANITIZE)
+  add_test(NAME abi_bundled COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/bundled.sh ${PROJECT_SOURCE_DIR} ${CMAKE_COMMAND})
+  set_tests_properties(abi_bundled PROPERTIES TIMEOUT 900)
   add_test(NAME abi_symbols COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/symbols.sh ${CONDUCTOR_PLUGIN_OUTPUT_DIRECTORY})
 endif()
 add_test(NAME abi_tripwire COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tripwire.sh ${PROJECT_SOURCE_DIR}/sdk
