@@ -40,6 +40,12 @@ public:
         return Outcome::done;
     }
 
+    // The operator has chosen this driver, so no answer ends the protection that kona-node needs.
+    conductor::NodeTraits node_traits(const conductor_call& call) override {
+        const bool is_base = identify(call) == admin::Program::base;
+        return admin::traits_of(is_base ? admin::Program::base : admin::Program::kona);
+    }
+
 private:
     // If this query fails too, the caller reports the error of the stop.
     bool has_stopped(const conductor_call& call) {

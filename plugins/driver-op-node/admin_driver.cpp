@@ -17,6 +17,9 @@ namespace {
 
 constexpr std::int64_t http_too_large = 413;
 constexpr std::chrono::seconds origin_comparison_pause{30};
+// For a question that only prepares a call. A slow node must still have time for that call.
+constexpr std::chrono::milliseconds identity_wait{500};
+constexpr std::chrono::seconds first_status_wait{2};
 
 SyncStatus with_head(SyncStatus status) {
     if (!status.has_head())
@@ -70,13 +73,65 @@ bool parse_hash(const std::string& text, std::uint8_t* out) {
     throw Failure(CONDUCTOR_REMOTE_ERROR, why);
 }
 
+Answer Driver::ask(const conductor_call& call, const char* method, std::string_view params) {
+    auto answer = host_.call(call, node_, method, params);
+    if (answer.status == CONDUCTOR_UNREACHABLE) {
+        may_be_replaced_ = true;
+        has_head_ = false;
+    }
+    return answer;
+}
+
+Program Driver::identify(const conductor_call& call) {
+    const auto self = ask(call, "opp2p_self");
+    if (self.ok() || self.status == CONDUCTOR_REMOTE_ERROR) may_be_replaced_ = false;
+    auto last = program_.load();
+    const auto found = program_of(self, last);
+    program_.compare_exchange_strong(last, found);  // another thread may have had a newer answer
+    return program_;
+}
+
+conductor::NodeTraits Driver::node_traits(const conductor_call& call) {
+    const auto found = identify(call);
+    if (found == Program::silent)
+        throw Failure(CONDUCTOR_UNREACHABLE, "the consensus node has not responded yet");
+    return traits_of(found);
+}
+
+bool Driver::is_in_first_reset(const conductor_call& call) try {
+    if (may_be_replaced_) identify(PartialCall{host_, call, 4, identity_wait});
+    if (program_ != Program::base) return false;
+    return !sync_status(PartialCall{host_, call, 4, has_head_ ? short_status_wait : first_status_wait})
+                .has_head();
+} catch (const Failure&) {
+    return false;  // its status needs L1, and its sequencer does not
+}
+
+void Driver::spare_first_reset(const conductor_call& call) {
+    if (is_in_first_reset(call))
+        throw Failure(CONDUCTOR_REMOTE_ERROR, node_name() + " has not finished its first reset");
+}
+
+void Driver::explain_first_reset(const SyncStatus& status) const {
+    if (program_ == Program::base && !status.has_head())
+        throw Failure(
+            CONDUCTOR_BAD_CONFIG,
+            node_name() +
+                " has not finished its first reset, in which it reads every block down to the safe head; "
+                "wait, because a restart begins it again. If it never ends, check the node's L1 "
+                "endpoint, and whether its execution client is still syncing");
+}
+
+// A node that has restarted as an active sequencer shows that by its first commit.
 bool Driver::active(const conductor_call& call) {
+    if (is_in_first_reset(call)) return false;
     const auto answer = ask(call, "admin_sequencerActive");
     if (!answer.ok()) fail(answer, "admin_sequencerActive");
     return answer.boolean();
 }
 
 bool Driver::conductor_enabled(const conductor_call& call) {
+    spare_first_reset(call);
     const auto answer = ask(call, "admin_conductorEnabled");
     if (answer.ok()) return answer.boolean();
     if (answer.status == CONDUCTOR_REMOTE_ERROR &&
@@ -171,7 +226,9 @@ std::string Driver::node_status(const conductor_call& call) {
 }
 
 conductor_reorganisation Driver::reorganisation(const conductor_call& call, const conductor_block& newest) {
-    return evidence_in(call, newest, sync_status(call));
+    const auto status = sync_status(call);
+    explain_first_reset(status);
+    return evidence_in(call, newest, status);
 }
 
 conductor_reorganisation Driver::evidence_in(const conductor_call& call, const conductor_block& newest,
@@ -223,6 +280,8 @@ SyncStatus Driver::sync_status(const conductor_call& call) {
     if (!answer.ok()) fail(answer, "optimism_syncStatus");
     auto status = read_sync_status(answer);
     evidence_.status_seen(asked, now(), status);
+    has_head_ = status.has_head();
+    if (!status.has_head()) may_be_replaced_ = true;  // a quick restart refuses no connection
     trails_ = status.has_head() && status.unsafe.number < engine;
     return status;
 }

@@ -10,6 +10,7 @@
 #include <string>
 
 #include "plugins/driver-op-node/l1_evidence.hpp"
+#include "plugins/driver-op-node/node_program.hpp"
 #include "plugins/driver-op-node/stored_chain.hpp"
 
 namespace admin {
@@ -54,12 +55,11 @@ public:
     conductor::ChainFacts chain_facts(const conductor_call& call) override;
     std::string node_status(const conductor_call& call) override;
     conductor_reorganisation reorganisation(const conductor_call& call, const conductor_block& newest) override;
+    conductor::NodeTraits node_traits(const conductor_call& call) override;
 
 protected:
     [[nodiscard]] conductor::Answer ask(const conductor_call& call, const char* method,
-                                        std::string_view params = "[]") const {
-        return host_.call(call, node_, method, params);
-    }
+                                        std::string_view params = "[]");
     [[nodiscard]] conductor::Answer ask_engine(const conductor_call& call, const char* method,
                                                std::string_view params) const {
         return host_.call(call, execution_, method, params);
@@ -71,6 +71,19 @@ protected:
                                          bool with_hash, bool may_switch);
     /// The hash in the response to a successful stop, or zeros if there is none.
     [[nodiscard]] static conductor::Hash reported_head(const conductor::Answer& answer);
+
+    /// Asks the node which program it is.
+    Program identify(const conductor_call& call);
+    /// As at the last answer.
+    [[nodiscard]] Program program() const { return program_; }
+    [[nodiscard]] std::string node_name() const { return traits_of(program_).name; }
+    /// Each call to the sequencer of Base's node during its first reset makes it queue another one, and it
+    /// builds nothing until all have ended. So only a stop is sent to it meanwhile. False for any other node.
+    [[nodiscard]] bool is_in_first_reset(const conductor_call& call);
+    /// Throws if is_in_first_reset().
+    void spare_first_reset(const conductor_call& call);
+    /// Throws if `status` shows that reset, with the text for `conductorctl status`.
+    void explain_first_reset(const SyncStatus& status) const;
 
     [[nodiscard]] SyncStatus sync_status(const conductor_call& call);
     /// Throws unless the node has a head.
@@ -109,6 +122,9 @@ private:
     [[nodiscard]] conductor::Answer existing_block(const conductor_call& call, std::uint64_t number) const;
     std::string node_;
     std::string execution_;
+    std::atomic<Program> program_{Program::silent};
+    std::atomic<bool> may_be_replaced_{true};  ///< it may have restarted since it was last identified
+    std::atomic<bool> has_head_{false};        ///< at the last status, and the node has not been down since
     std::atomic<bool> trails_{false};  ///< the last status has shown the consensus node below its engine
     std::atomic<std::uint64_t> judged_head_{0};  ///< at the last call of evidence_in()
     std::atomic<L1Evidence::Time> next_comparison_{};

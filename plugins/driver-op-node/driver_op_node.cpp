@@ -29,6 +29,7 @@ public:
 
     Outcome start_sequencer(const conductor_call& call, const std::optional<Hash>& head) override {
         if (!head) throw Failure(CONDUCTOR_BAD_CONFIG, "op-node needs the hash of the block to build on");
+        spare_first_reset(call);
         if (!with_hash_) return compare_and_start(call, head, false, may_switch_);
 
         const auto answer = ask(call, "admin_startSequencer", "[\"" + conductor::hash_to_hex(*head) + "\"]");
@@ -38,7 +39,8 @@ public:
             if (evidence_.is_orphaned(*head))
                 reset_derivation(admin::PartialCall{host_, call, 2}, "L1 has replaced the origin of the head");
             // The start has succeeded however this request ends, and a stop must not wait long behind it.
-            wake_event_loop(admin::PartialCall{host_, call, 2, std::chrono::milliseconds{100}});
+            if (program() != admin::Program::base)
+                wake_event_loop(admin::PartialCall{host_, call, 2, std::chrono::milliseconds{100}});
             return Outcome::done;
         }
         if (admin::contains(answer.why(), "sequencer already running")) return Outcome::already;
@@ -93,8 +95,9 @@ public:
                                             const conductor_block& newest) override {
         const auto status = status_or_cause_of_exit(call, newest.number);
         check_reset(status, newest);
+        explain_first_reset(status);
         refuse_unstored_blocks(call, status, newest);
-        if (const auto obstacle = resets_.obstacle(now()); !obstacle.empty())
+        if (const auto obstacle = resets_.obstacle(now(), node_name()); !obstacle.empty())
             throw Failure(CONDUCTOR_BAD_CONFIG, obstacle);
         return evidence_in(call, newest, status);
     }
@@ -165,11 +168,11 @@ private:
         return std::nullopt;
     }
 
-    static std::string unstored_obstacle(std::uint64_t head) {
+    [[nodiscard]] std::string unstored_obstacle(std::uint64_t head) const {
         // Without a first block, op-geth exports nothing above its head.
         return lost_state(head) + ", and the log lacks some of them; save them with admin_exportChain(FILE, " +
                std::to_string(head + 1) + "), call debug_setHead with " + admin::quantity(head) +
-               " and admin_importChain(FILE), and restart op-node";
+               " and admin_importChain(FILE), and restart " + node_name();
     }
 
     // Neither leader nor standby may get as far as a post, so this is asked whenever the node stands outside of
@@ -230,16 +233,16 @@ private:
         }
         if (blocks == Stateless::none) throw;
         if (blocks == Stateless::unstored) throw Failure(CONDUCTOR_BAD_CONFIG, unstored_obstacle(head));
-        throw Failure(CONDUCTOR_BAD_CONFIG,
-                      lost_state(head) + ", which makes op-node exit; call debug_setHead with " +
-                          admin::quantity(head) +
-                          " on that client, then restart it and op-node. The log has the blocks");
+        throw Failure(CONDUCTOR_BAD_CONFIG, lost_state(head) + ", which makes " + node_name() +
+                                                " exit; call debug_setHead with " + admin::quantity(head) +
+                                                " on that client, then restart it and " + node_name() +
+                                                ". The log has the blocks");
     }
 
     // op-node's event loop notices a start only with its next event, which can be two block times away. A
     // request for the output of a block that is not finalized is such an event. No chain has this block, so
     // the engine has nothing to read.
-    void wake_event_loop(const conductor_call& call) const {
+    void wake_event_loop(const conductor_call& call) {
         (void)ask(call, "optimism_outputAtBlock", R"(["0xffffffffffff"])");
     }
 

@@ -53,7 +53,7 @@ bool ResetWatch::node_is_headless() const {
 }
 
 // op-node reports neither its way of syncing nor light mode, so the texts name the symptom and its usual cause.
-std::string ResetWatch::obstacle(Time now) const {
+std::string ResetWatch::obstacle(Time now, const std::string& node) const {
     const std::scoped_lock lock{mutex_};
     if (!engine_obstacle_.empty()) return engine_obstacle_;
     if (headless_since_ && now >= *headless_since_ + head_found_within)
@@ -63,9 +63,9 @@ std::string ResetWatch::obstacle(Time now) const {
                "mode "
                "already, it is still looking for its head: check its L1 endpoint";
     if (!headless_since_ && request_ && request_->ignored)
-        return request_->why +
-               ", and op-node ignores the request to reset, as it does in light mode "
-               "(--l2.follow.source); restart op-node. The log has the blocks";
+        return request_->why + ", and " + node + " ignores the request to reset" +
+               (node == "op-node" ? ", as it does in light mode (--l2.follow.source)" : "") + "; restart " +
+               node + ". The log has the blocks";
     return {};
 }
 

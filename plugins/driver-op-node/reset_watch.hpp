@@ -29,7 +29,7 @@ public:
     /// At its last answer.
     [[nodiscard]] bool node_is_headless() const;
     /// A cause, `; ` and its remedy. Empty while the node may recover by itself.
-    [[nodiscard]] std::string obstacle(Time now) const;
+    [[nodiscard]] std::string obstacle(Time now, const std::string& node = "op-node") const;
 
 private:
     struct Request {

@@ -99,9 +99,7 @@ std::optional<std::string> Catalogue::profile(std::string_view requested) const 
     const auto found = networks_.find(name);
     if (found == networks_.end()) return std::nullopt;
 
-    // Base's node offers a refused block for ever, so a leader must wait for its stop.
-    const std::string of_node = name.starts_with("base-") ? "control.stop-soft-timeout = \"10s\"\n" : "";
     return "# " + name + ", as shipped\n[facts]\nname = \"" + name + "\"\n" +
            without_comments(found->second.facts) + "\n[facts.forks]\n" + without_comments(found->second.forks) +
-           "\n[policy]\nhealthcheck.safe-enabled = false\n" + of_node;
+           "\n[policy]\nhealthcheck.safe-enabled = false\n";
 }

@@ -1,4 +1,4 @@
-add_executable(abi_sizes sizes.c)
+add_executable(abi_sizes sizes.c node_traits.c)
 target_link_libraries(abi_sizes PRIVATE conductor_sdk)
 
 add_test(NAME abi_headers COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/headers.sh ${PROJECT_SOURCE_DIR}/sdk)

@@ -24,7 +24,6 @@ PolicySettings settings(const InitialState& initial) {
     made.start.insert_limit = 2s;
     made.start.poll_period = 1s;
     made.backoff = {.min = least_wait, .max = 2s, .tolerable_min = 1s, .tolerable_max = 2s, .jitter = false};
-    made.stop_soft_timeout = 1s;
     made.node_limit = 2s;
     made.confirm_limit = 1s;
     made.transfer_limit = 1s;

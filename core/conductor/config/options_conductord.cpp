@@ -70,12 +70,14 @@ constexpr Option conductord_table[]{
            "How long after startup an active sequencer keeps running while no leader is known. auto: 2 x "
            "raft.election-timeout + 1s. 0: no grace period.",
            {.go_default = "0s", .least = "0s"}),
-    Option("control.stop-soft-timeout", Type::duration, "1s",
-           "How long a leadership transfer waits for the sequencer to stop. 0: no wait. If not set, an "
-           "unresponsive node gets 100ms, and a node with the kona driver 10s. Set more than 1s if a refused "
-           "commit harms the node: it is then also stopped before an operator's transfer, and an unresponsive "
-           "node causes no failover until a health check fails.",
-           {.go_default = "10s", .least = "0s"}),
+    Option(
+        "control.stop-soft-timeout", Type::duration, "1s",
+        "How long a leadership transfer waits for the sequencer to stop. 0: no wait. If not set, an "
+        "unresponsive node gets 100ms, and a node that a refused commit harms 10s. The driver recognises "
+        "Base's node and kona-node. For any other such node set more than 1s: it is then also stopped before "
+        "an operator's transfer, elections wait for raft.heartbeat-timeout, and an unresponsive node causes no "
+        "failover until a health check fails.",
+        {.go_default = "10s", .least = "0s"}),
     Option("control.warn-active-sequencer", Type::boolean, "true",
            "When this member has led for 3s, log a warning if another sequencer is still active. That "
            "sequencer is not stopped."),
@@ -147,11 +149,13 @@ constexpr Option conductord_table[]{
            {.go_default = "1s"}),
     Option("raft.empty-snapshots", Type::boolean, "false",
            "Take snapshots even if no payload has been committed."),
-    Option("raft.fast-failover", Type::boolean, "true",
-           "Start an election 100ms after the leader's lease has expired, instead of after "
-           "raft.heartbeat-timeout, if the leader's host refuses connections or if all voters are conductord "
-           "with the same raft.lease-timeout.",
-           {.go_default = "false"}),
+    Option(
+        "raft.fast-failover", Type::boolean, "true",
+        "Start an election 100ms after the leader's lease has expired, instead of after "
+        "raft.heartbeat-timeout, if the leader's host refuses connections or if all voters are conductord "
+        "with the same raft.lease-timeout. Unless you set this yourself, it is off for a node that a refused "
+        "commit harms.",
+        {.go_default = "false"}),
     Option("raft.implementation", Type::choice, "hashicorp",
            "Raft protocol of the cluster, as Base's op-conductor names it. conductord speaks only hashicorp, "
            "and refuses to start with etcd.",

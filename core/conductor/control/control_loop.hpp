@@ -62,6 +62,8 @@ public:
     void peers_seen(peer_status::View view) { enqueue(PeersSeen{std::move(view)}); }
     void node_judged(const Standing& standing) { enqueue(NodeJudged{standing}); }
     void node_seen(const NodeSeen& seen) { enqueue(seen); }
+    void node_described(const NodeTraits& traits) { enqueue(NodeDescribed{traits}); }
+    void commit_offered() { policy_.commit_offered(); }
     void membership_changed(bool in_cluster) { enqueue(MembershipChanged{in_cluster}); }
     void founded() { enqueue(Founded{}); }
     void started_by_hand() { enqueue(StartedByHand{}); }

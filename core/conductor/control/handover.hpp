@@ -4,6 +4,7 @@
 // transfer. Pure: the policy makes the calls and passes their results in.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -58,6 +59,8 @@ public:
     [[nodiscard]] HandOverStep raft_answered(Instant now, const Answer& answer);
     /// Begins the transfer if the stop has exceeded its soft timeout.
     [[nodiscard]] HandOverStep tick(Instant now);
+    /// The transfer waits for a running stop at most until then.
+    void limit_stop_wait(Instant until) { stop_soft_deadline_ = std::min(stop_soft_deadline_, until); }
     /// This member no longer leads. A running transfer counts as successful, and no new one begins.
     void leadership_lost();
 

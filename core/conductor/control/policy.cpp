@@ -55,6 +55,7 @@ Decision Policy::step(Instant now, const Event& event) {
     s_.peers.expire(now);
     if (contacts_) mark_contacts(s_.peers, *contacts_);
     std::visit([this](const auto& alternative) { on(alternative); }, event);
+    s_.stuck = protections_.guards_commits && s_.node.offers_rival;
     expire();
     release_transfers();
     advance();
@@ -160,7 +161,7 @@ void Policy::warn_of_active_sequencers() {
 void Policy::on(const HealthReported& event) {
     const auto before = std::exchange(s_.health, event.health);
     health_is_new_ = !event.again;
-    refresh_due_ = true;
+    refresh_due_ = refresh_due_ || poll_is_due();
     if (event.again) return;
     const auto error = event.health.healthy ? LogField{"error", nullptr} : LogField{"error", event.health.text};
     log(Level::debug, "received health update", "", {{"server", settings_.self.text()}, error});
@@ -212,6 +213,7 @@ void Policy::on(const HeadMoved& event) {
     // The first block can come before the answer to the start.
     const bool starts = node_ && std::holds_alternative<StartSequencer>(node_->task);
     if (goes_on || starts) reign_.lag.block_stored(now_, event.timestamp_s);
+    if (goes_on) poll_.own_block_stored(now_);
     feed_.block_stored(now_, event.head.number);
 }
 
@@ -228,6 +230,11 @@ void Policy::on(const NodeSeen& event) {
     const bool controls =
         s_.leads && s_.sequencing() && !paused_or_not_ready() && !s_.overridden && goes_by_ancestry();
     if (controls && s_.node.may_lead() && feed_.node_has_lost_blocks()) s_.sibling = true;
+}
+
+void Policy::on(const NodeDescribed& event) {
+    protections_ = protections_for(event.traits, settings_.protection);
+    if (event.traits.name == "op-node") start_.name_op_node();
 }
 
 void Policy::on(const NodeReady&) {
@@ -257,6 +264,8 @@ void Policy::on(const NodeJudged& event) {
     if (s_.leads && event.standing.may_lead() != s_.node.may_lead()) retry_at_.reset();
     if (reign_.start_failure && reign_.start_failure->why == StartRefusal::other_sequencer) retry_at_.reset();
     s_.node = event.standing;
+    // No poll would notice that such a node has ended, or has returned.
+    if (spares_polls() && s_.active == Active::no) s_.node_silent = node_refuses_ = s_.node.refuses;
 }
 
 void Policy::on(const PauseRequest& event) {
@@ -369,6 +378,7 @@ void Policy::expire() {
         start_wait_.reset();
         carry_out(start_.waited());
     }
+    if (run_ && s_.stuck) run_->limit_stop_wait(now_ + stop_wait());
     if (run_) carry_out(run_->tick(now_));
     if (reign_.settle_until && now_ >= *reign_.settle_until) reign_.settle_until.reset();
     if (shutdown_deadline_ && now_ >= *shutdown_deadline_) {
@@ -441,11 +451,10 @@ void Policy::cancel_outdated_plan(const Choice& choice) {
     // The start counts as begun in the present state, which op-conductor's table asks about afterwards.
     if (plan_ == Plan::start) entry_.healthy = s_.health.healthy;
     if (choice.action != LoopAction::follow) feed_.abandon();
-    // If leadership has returned during a stop, the stop gets `stop_soft_timeout` instead of the full
-    // `node_limit`.
+    // If a leader has something else to do, its stop does not get the full `node_limit`.
     const bool stopping = choice.action == LoopAction::stop || choice.action == LoopAction::stop_sibling;
     if (plan_ == Plan::stop && !stopping && s_.leads && node_)
-        node_->deadline = std::min(node_->deadline, now_ + settings_.stop_soft_timeout);
+        node_->deadline = std::min(node_->deadline, now_ + stop_wait());
 }
 
 void Policy::apply_choice(const Choice& choice) {
@@ -481,6 +490,11 @@ void Policy::apply_choice(const Choice& choice) {
 void Policy::refresh_if_due() {
     if (!refresh_due_ || node_) return;
     issue(AskActive{});
+}
+
+bool Policy::poll_is_due() const {
+    if (!spares_polls() || s_.active == Active::unknown) return true;
+    return s_.node_silent ? !s_.node.refuses : poll_.is_due(now_, watch_.block_time());
 }
 
 bool Policy::refreshing() const {

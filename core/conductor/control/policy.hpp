@@ -18,7 +18,9 @@
 #include "core/conductor/control/feed.hpp"
 #include "core/conductor/control/handover.hpp"
 #include "core/conductor/control/lag_watch.hpp"
+#include "core/conductor/control/protections.hpp"
 #include "core/conductor/control/sequencer_start.hpp"
+#include "core/conductor/control/sparing_poll.hpp"
 #include "core/conductor/control/state_table.hpp"
 #include "core/lib/base/clock.hpp"
 
@@ -37,12 +39,12 @@ struct PolicySettings {
     StartSettings start;
     BackoffSettings backoff;
     SuccessionRules succession;
+    ProtectionChoices protection;
     std::uint64_t priority{0};
     bool builder{false};         ///< a gate checks its builder
     bool strategy_binds{false};  ///< the operator has chosen the transfer strategy, so it may leave members out
     bool yield_when_idle{true};  ///< `paused.yield-leadership`
     bool transfer_at_shutdown{true};   ///< `shutdown.transfer-leadership`
-    bool refusal_harms{false};         ///< the node publishes a block whose commit has failed, or clings to it
     bool warn_active_sequencer{true};  ///< warn about another active sequencer
     /// `unsafe-repair-depth`: a leader that lacks more blocks gives way to a ready member. 1: no standby is
     /// fed.
@@ -52,15 +54,11 @@ struct PolicySettings {
     Duration turn{std::chrono::seconds{5}};  ///< of a leader without a block; see BlockWatch
     /// Of a leader whose node may be slow. op-node allows itself 10 s to begin a block, and 10 s to seal it.
     Duration long_turn{std::chrono::seconds{23}};
-    Duration catchup_timeout{std::chrono::seconds{9}};    ///< `control.catchup-timeout`
-    Duration recovery_grace{std::chrono::seconds{30}};    ///< `control.recovery-grace`
-    Duration stop_soft_timeout{std::chrono::seconds{1}};  ///< `control.stop-soft-timeout`
-    /// The same after a turn, or for a dead node. One that responds confirms its stop within this time, and
-    /// then publishes no further block beside the next leader's. A frozen one must not hold up the transfer.
-    Duration overdue_stop_wait{std::chrono::milliseconds{100}};
-    Duration node_limit{std::chrono::seconds{10}};     ///< `node.rpc-timeout`: one call to the node
-    Duration confirm_limit{std::chrono::seconds{5}};   ///< `raft.apply-timeout`
-    Duration transfer_limit{std::chrono::seconds{5}};  ///< `raft.transfer-timeout`
+    Duration catchup_timeout{std::chrono::seconds{9}};  ///< `control.catchup-timeout`
+    Duration recovery_grace{std::chrono::seconds{30}};  ///< `control.recovery-grace`
+    Duration node_limit{std::chrono::seconds{10}};      ///< `node.rpc-timeout`: one call to the node
+    Duration confirm_limit{std::chrono::seconds{5}};    ///< `raft.apply-timeout`
+    Duration transfer_limit{std::chrono::seconds{5}};   ///< `raft.transfer-timeout`
     Duration rank_limit{std::chrono::milliseconds{500}};
     Duration settle_limit{std::chrono::seconds{1}};  ///< for stepping down after a successful transfer
     Duration shutdown_limit{std::chrono::seconds{5}};
@@ -98,6 +96,9 @@ struct SiblingRefused {};  ///< this leader refused a conflicting payload at the
 struct NodeJudged {
     Standing standing;
 };
+struct NodeDescribed {
+    NodeTraits traits;
+};
 struct MembershipChanged {
     bool in_cluster{true};
 };
@@ -126,8 +127,8 @@ struct Answered {
 };
 using Event =
     std::variant<Tick, RoleChanged, HealthReported, PeersSeen, HeadMoved, NodeReady, SiblingRefused, NodeJudged,
-                 NodeSeen, MembershipChanged, StartedByHand, Founded, OverrideSet, PauseRequest, ResumeRequest,
-                 WaivePeerCheckRequest, TransferRequest, StopRequest, Answered>;
+                 NodeSeen, NodeDescribed, MembershipChanged, StartedByHand, Founded, OverrideSet, PauseRequest,
+                 ResumeRequest, WaivePeerCheckRequest, TransferRequest, StopRequest, Answered>;
 
 // ---- decisions ---------------------------------------------------------------------------------------------
 
@@ -160,11 +161,14 @@ public:
     void set_contacts(std::vector<Contact> members) { contacts_ = std::move(members); }
     /// Reports a commit that has arrived. Its time on the way to a quorum is not the node's fault.
     void block_offered(Instant at, BlockNumber number);
+    /// Reports any commit, also one that is refused at once.
+    void commit_offered() { poll_.commit_offered(); }
     /// Reports that this process has not run for a while, which is not the node's fault either.
     void conductor_stalled(Instant now) { watch_.begin_anew(now); }
     /// See BlockWatch::set_stall_limit().
     void set_stall_limit(Duration limit) { watch_.set_stall_limit(limit); }
 
+    [[nodiscard]] const Protections& protections() const { return protections_; }
     [[nodiscard]] const BlockWatch& block_watch() const { return watch_; }
     /// Adds what this member's rank consists of, apart from its health.
     void fill(Instant now, peer_status::Status& status) const;
@@ -172,6 +176,8 @@ public:
     [[nodiscard]] std::optional<Duration> commit_wait() const;
     /// The same for an operator's transfer while no flashblocks are relayed; empty unless a seal is near.
     [[nodiscard]] std::optional<Duration> seal_wait(Instant now) const;
+    /// See StartSettings.
+    [[nodiscard]] bool names_op_node() const { return start_.names_op_node(); }
     [[nodiscard]] bool witness() const { return settings_.witness; }
     [[nodiscard]] const Situation& situation() const { return s_; }
     /// The failure of the last start; empty if it succeeded or there was none in this term.
@@ -241,6 +247,7 @@ private:
     void on(const SiblingRefused&);
     void on(const NodeJudged& event);
     void on(const NodeSeen& event);
+    void on(const NodeDescribed& event);
     void on(const MembershipChanged& event);
     void on(const StartedByHand&) { s_.started_by = StartedBy::other; }
     void on(const Founded&) { founder_ = true; }
@@ -267,6 +274,9 @@ private:
     void apply_choice(const Choice& choice);
     void follow();
     void refresh_if_due();
+    /// A node that is not ready may have no conductor, so its commits tell nothing.
+    [[nodiscard]] bool spares_polls() const { return protections_.spares_polls && s_.ready; }
+    [[nodiscard]] bool poll_is_due() const;
 
     // Actions (policy_sequencer.cpp, policy_transfer.cpp).
     void begin_stop(LoopAction action);
@@ -296,10 +306,12 @@ private:
     [[nodiscard]] bool guesses() const;
     [[nodiscard]] bool tries_unknown(const peer_status::Rank& own) const;
     [[nodiscard]] Successors members_that_follow_l1() const;
+    /// How long a transfer waits for the node's stop. `overdue`: the node has had its time.
+    [[nodiscard]] Duration stop_wait(bool overdue = false) const;
     void step_aside();
     void consulted(const Answer& answer);
     void explain_hand_over();
-    void begin_hand_over(Plan plan, HandOverRequest request, Duration stop_wait);
+    void begin_hand_over(Plan plan, HandOverRequest request, Duration wait);
     void carry_out(HandOverStep step);
     void hand_over_answered(const Task& task, const Answer& answer);
     void conclude_hand_over();
@@ -331,6 +343,7 @@ private:
     [[nodiscard]] std::vector<FailedTarget> failed_targets() const;
 
     PolicySettings settings_;
+    Protections protections_{protections_for({}, settings_.protection)};
     Situation s_;
     Instant now_;
     Decision out_;
@@ -350,6 +363,7 @@ private:
     Backoff backoff_;
     BlockWatch watch_{settings_.block_timeout, settings_.turn, settings_.long_turn};
     Feed feed_;
+    SparingPoll poll_;
     Verdict verdict_;
     std::optional<std::vector<Contact>> contacts_;  ///< empty until set_contacts()
     bool node_refuses_{false};                      ///< the last AskActive got an error, and not only silence

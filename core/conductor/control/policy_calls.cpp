@@ -22,8 +22,7 @@ void Policy::issue(Task task) {
     if (stops) log_step("stopping sequencer", "seq_stop");
     if (std::holds_alternative<PostPayload>(task))
         log(Level::debug,
-            settings_.start.names_op_node ? "posting unsafe head to op-node" : "posting a block to the node",
-            "", {});
+            start_.names_op_node() ? "posting unsafe head to op-node" : "posting a block to the node", "", {});
     const auto limit = limit_of(task);
     pending = PendingCall{Call{++calls_}, std::move(task), now_ + limit};
     out_.actions.push_back({pending->call, pending->task, limit});
@@ -31,7 +30,7 @@ void Policy::issue(Task task) {
 
 Duration Policy::limit_of(const Task& task) const {
     if (std::holds_alternative<StopSequencer>(task))
-        return std::max(settings_.node_limit, settings_.stop_soft_timeout);
+        return std::max(settings_.node_limit, protections_.stop_wait);
     if (target_of(task) == CallTarget::node) return settings_.node_limit;
     if (std::holds_alternative<AwaitCommit>(task)) return commit_wait().value_or(Duration::zero());
     if (std::holds_alternative<RankTargets>(task)) return settings_.rank_limit;

@@ -38,7 +38,8 @@ std::string Policy::note_stop(const Answer& answer) {
     CONDUCTOR_CHECK(done != nullptr);
     s_.active = Active::no;
     s_.node_silent = s_.sibling = false;
-    refresh_due_ = refresh_due_ || !s_.leads;  // a follower verifies the stop
+    poll_.state_known(now_, false);
+    refresh_due_ = !spares_polls() && (refresh_due_ || !s_.leads);  // a follower verifies the stop
     out_.counts.push_back({Counter::stops, !done->already});
     if (done->already)
         log(Level::warn, "sequencer already stopped", "seq_stop_ok", {});
@@ -162,6 +163,7 @@ void Policy::started(const Started& started) {
     plan_ = Plan::none;
     s_.active = Active::yes;
     s_.node_silent = s_.sibling = false;
+    poll_.state_known(now_, true);
     if (!started.already) watch_.begin_anew(now_);
     reign_.waived = false;
     at_head_.started = !started.already;
@@ -211,6 +213,7 @@ void Policy::active_reported(const Answer& answer) {
     const auto* reported = std::get_if<ActiveIs>(&answer);
     CONDUCTOR_CHECK(reported != nullptr);
     const auto before = std::exchange(s_.active, peer_status::tristate(reported->active));
+    poll_.state_known(now_, reported->active);
     if (reported->active && before != Active::yes) s_.active_since = now_;
     if (!reported->active && (!s_.leads || paused_or_not_ready())) s_.started_by = StartedBy::other;
     // op-conductor asks the node before its loop begins, so the first response also sets the previous state.

@@ -139,7 +139,7 @@ std::optional<Instant> Policy::dead_at() const {
     const auto late_at = *idle_since + silence_limit * 9 / 8;
     if (!guesses()) return late_at;
     // A stalled seal may outlast the stop, and its commit would then be refused.
-    if (settings_.refusal_harms) return std::nullopt;
+    if (protections_.guards_commits) return std::nullopt;
     // A handover discards the block in progress. If load makes each leader silent, a heavy block would never be
     // finished. So a leader that was handed this block does not guess.
     if (!reign_.by_chance && !reign_.lag.has_seen_a_block()) return std::nullopt;
@@ -214,8 +214,8 @@ std::optional<Duration> Policy::seal_wait(Instant now) const {
 // the next leader's block on every node. Base's node offers it for ever. A start that is under way has the same
 // effect.
 void Policy::on(const TransferRequest& event) {
-    const bool stops =
-        settings_.refusal_harms && s_.leads && !paused_or_not_ready() && !s_.overridden && !s_.stopping;
+    const bool stops = protections_.guards_commits && !s_.stuck && s_.leads && !paused_or_not_ready() &&
+                       !s_.overridden && !s_.stopping;
     if (!stops) return out_.replies.push_back({event.request_id, {}});
     transfers_.push_back(event.request_id);
     if (stop_in_flight()) return;
@@ -225,7 +225,7 @@ void Policy::on(const TransferRequest& event) {
 
 // If the transfer fails, the sequencer is started again after `settle_limit`.
 void Policy::release_transfers() {
-    if (transfers_.empty() || stop_in_flight()) return;
+    if (transfers_.empty() || (stop_in_flight() && !s_.stuck)) return;
     if (s_.leads) reign_.settle_until = now_ + settings_.settle_limit;
     for (const auto request : std::exchange(transfers_, {})) out_.replies.push_back({request, {}});
 }
@@ -242,6 +242,12 @@ void Policy::consulted(const Answer& answer) {
                           [&](const ServerId& id) { return std::ranges::count(ranked->targets, id) == 0; });
     std::erase_if(verdict_.successors, [](const auto& group) { return group.empty(); });
     verdict_.successors.empty() ? reign_.succession.reset() : step_aside();
+}
+
+// A stuck node answers no stop, and its block is lost already.
+Duration Policy::stop_wait(bool overdue) const {
+    if (s_.stuck) return std::min(brief_stop_wait, protections_.stop_wait);
+    return overdue ? protections_.overdue_stop_wait : protections_.stop_wait;
 }
 
 void Policy::step_aside() {
@@ -261,8 +267,7 @@ void Policy::step_aside() {
     request.raft_may_choose =
         blind || request.successors.empty() || (!s_.health.healthy && s_.health.fault == FaultClass::node_down);
     request.after_commit = motive == Motive::planned && commit_wait();
-    begin_hand_over(Plan::hand_over, std::move(request),
-                    gives_up || node_is_dead() ? settings_.overdue_stop_wait : settings_.stop_soft_timeout);
+    begin_hand_over(Plan::hand_over, std::move(request), stop_wait(gives_up || node_is_dead()));
 }
 
 void Policy::explain_hand_over() {
@@ -309,12 +314,12 @@ void Policy::explain_hand_over() {
     }
 }
 
-void Policy::begin_hand_over(Plan plan, HandOverRequest request, Duration stop_wait) {
+void Policy::begin_hand_over(Plan plan, HandOverRequest request, Duration wait) {
     plan_ = plan;
     request.failed = failed_targets();
     request.merit = merit_of_best(s_.peers, request.successors);
     request.strategy_binds = settings_.strategy_binds;
-    run_.emplace(settings_.self, std::move(request), stop_wait);
+    run_.emplace(settings_.self, std::move(request), wait);
     carry_out(run_->begin(now_));
 }
 
@@ -416,7 +421,7 @@ void Policy::begin_shutdown() {
     shutdown_deadline_ = now_ + settings_.shutdown_limit;
     begin_hand_over(Plan::hand_over,
                     {Cause::shutdown, s_.active != Active::no, successors, {}, true, commit_wait().has_value()},
-                    settings_.stop_soft_timeout);
+                    stop_wait());
 }
 
 std::vector<FailedTarget> Policy::failed_targets() const {

@@ -105,8 +105,8 @@ std::vector<Line> Reminders::check(Instant now, const Situation& situation, cons
                     "the node sequences outside the control of this paused conductor",
                     "active_while_paused",
                     {{"leader", s.leads},
-                     fix_field("if that is not intended, run conductorctl sequencer stop; kona-node needs "
-                               "KONA_NODE_SEQUENCER_STOPPED=true")}});
+                     fix_field("if that is not intended, run conductorctl sequencer stop, and configure the "
+                               "node to start with its sequencer stopped")}});
     if (s.sequencing() && !s.paused && s.in_cluster && s.started_by == StartedBy::other && !s.hears_leader)
         remind({}, {Level::warn,
                     "the sequencer was started by hand, it keeps running until a leader is known",

@@ -96,6 +96,9 @@ class SequencerStart {
 public:
     explicit SequencerStart(StartSettings settings) : settings_{settings} {}
 
+    void name_op_node() { settings_.names_op_node = true; }
+    [[nodiscard]] bool names_op_node() const { return settings_.names_op_node; }
+
     /// Begins a new attempt and discards a running one.
     [[nodiscard]] StartStep begin(const StartInputs& inputs);
     /// Processes the result of the last call.

@@ -41,6 +41,8 @@ Choice next_action(Instant now, const Situation& s, const LoopRules& rules) {
     if (s.has_successor && s.may_hand_over) return {LoopAction::hand_over};
     if (rules.go_table && op_conductor_hands_over(s, rules))
         return {s.may_hand_over ? LoopAction::hand_over : LoopAction::leave_running};
+    // A start would succeed, but bring no block, and the stop that follows would get no answer.
+    if (s.stuck && s.active != Active::yes) return {LoopAction::leave_running};
     // A sequencer that fails its checks is better than none.
     if (s.active != Active::yes) return {LoopAction::start};
     return {s.sibling ? LoopAction::stop_sibling : LoopAction::sequence};

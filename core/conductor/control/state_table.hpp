@@ -52,6 +52,7 @@ struct Situation {
     Instant grace_from{};  ///< start of the startup grace period
 
     bool sibling{false};        ///< a conflicting payload at the head was refused
+    bool stuck{false};          ///< the node keeps offering one, and only its restart ends that
     bool has_successor{false};  ///< this leader should hand over now
     bool may_hand_over{true};   ///< the pace of transfers allows one now
 

@@ -11,6 +11,7 @@ namespace {
 
 constexpr Duration tick_period = std::chrono::seconds{1};
 constexpr Duration contact_lasts = std::chrono::seconds{2};  // several heartbeats, also on a slow link
+constexpr Duration traits_period = std::chrono::seconds{2};
 constexpr Duration shortest_poll_pause = std::chrono::milliseconds{250};
 
 std::optional<std::string> marker(bool set) {
@@ -67,7 +68,8 @@ OrderKeeper::Dependencies Member::order_dependencies() {
             [this](const control::Line& line) { write_log(line); },
             [this](const NodeQueries::StopConfirmed& done) { stop_node(done); },
             [this](std::function<void(bool)> done) {
-                loop_.stopped() ? done(false) : ports_.node.probe_override(std::move(done));
+                const bool probes = !loop_.stopped() && loop_.policy().protections().probes_override;
+                probes ? ports_.node.probe_override(std::move(done)) : done(false);
             },
             std::bind_front(&Member::hand_over, this),
             [this] {
@@ -124,6 +126,7 @@ void Member::open() {
     open_ = true;
     sole_voter_.prepare(ports_.saved.read(saved_name::displaced));
     watch_.open(ports_.saved.read(saved_name::unstored).has_value());
+    if (!settings_.policy.witness) watch_traits();
     tick();
     enable_loop_if_ready();
 }
@@ -243,12 +246,19 @@ void Member::poll_sooner() {
 // silent member keeps its last known state: a frozen leader does not answer RPC either.
 void Member::update_fast_failover(const peer_status::View& view) {
     const auto before = std::exchange(fast_failover_peers_, {});
+    const auto guarded_before = std::exchange(guarding_peers_, {});
+    std::set<ServerId> spared;
     for (const auto& row : view.rows) {
+        const auto& id = row.member.id;
         const bool matches = row.status.protocol == peer_status::Protocol::conductord &&
                              row.status.lease_timeout == settings_.peers.lease_timeout;
-        if (row.known ? matches : before.contains(row.member.id)) fast_failover_peers_.insert(row.member.id);
+        if (row.known ? matches : before.contains(id)) fast_failover_peers_.insert(id);
+        const bool guards = row.known ? row.status.guards_commits : guarded_before.contains(id);
+        if (guards) guarding_peers_.insert(id);
+        if (is_patient_with_leader(loop_.policy().protections(), guards, settings_.policy.protection))
+            spared.insert(id);
     }
-    if (open_) ports_.raft.set_fast_failover_peers(fast_failover_peers_);
+    if (open_) ports_.raft.set_fast_failover_peers(fast_failover_peers_, std::move(spared));
 }
 
 void Member::ask(Purpose purpose, Answered done) {
@@ -266,7 +276,27 @@ void Member::ask_host_of(const consensus::Sender& candidate, Answered done) {
 
 void Member::commit(payload::Envelope envelope, control::CommitDone done) {
     ports_.clock.post([this, envelope = std::move(envelope), done = std::move(done)] {
+        loop_.commit_offered();
         settings_.refuse_rivals ? judge_.commit(envelope, done) : ports_.raft.append(envelope, done);
+    });
+}
+
+// An operator may replace the node under a running conductor. A node that does not answer keeps its last
+// traits.
+void Member::watch_traits() {
+    ports_.node.read_traits([this](const Result<control::NodeTraits, control::Failed>& found) {
+        if (!found && found.error().kind == control::FailureKind::unsupported) return;
+        after(traits_period, [this] { watch_traits(); });
+        if (!found || std::exchange(traits_, *found) == *found) return;
+        loop_.node_described(*found);
+        write_log({control::Level::info,
+                   "the driver has described its node",
+                   "node_traits",
+                   {{"name", found->name},
+                    {"recognised", found->recognised},
+                    {"refused_commit_harms", found->refusal_harms},
+                    {"polling_disturbs", found->polling_disturbs},
+                    {"override_makes_no_block", found->override_futile}}});
     });
 }
 

@@ -116,6 +116,7 @@ public:
     [[nodiscard]] peer_status::View peers() const { return table_.view(now()); }
     [[nodiscard]] const control::ControlLoop& loop() const { return loop_; }
     [[nodiscard]] const NodeStanding& node() const { return watch_.standing(); }
+    [[nodiscard]] const std::optional<control::NodeTraits>& node_traits() const { return traits_; }
     [[nodiscard]] bool publishes_unstored() const { return reminders_.publishes_unstored(); }
     [[nodiscard]] peer_status::Table& table() { return table_; }
     [[nodiscard]] Readiness& readiness() { return readiness_; }
@@ -139,6 +140,7 @@ private:
     void create_cluster(const control::OperatorDone& done);
     void enable_loop_if_ready();
     void stop_node(const NodeQueries::StopConfirmed& done);
+    void watch_traits();
     void tick();
     void check_reminders();
     void check_catch_up();
@@ -194,7 +196,9 @@ private:
     OrderKeeper orders_{order_dependencies(), settings_.orders};
     OperatorMoves moves_{self_, settings_.policy.transfer_limit, move_dependencies()};
 
+    std::optional<control::NodeTraits> traits_;
     std::set<ServerId> fast_failover_peers_;
+    std::set<ServerId> guarding_peers_;                       ///< they have reported `guards_commits`
     std::vector<peer_status::SeenOverride> saved_overrides_;  ///< of other members, as last saved
     std::optional<control::Head> stored_at_last_tick_;
     LogIndex committed_at_last_tick_;

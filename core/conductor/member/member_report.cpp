@@ -135,6 +135,7 @@ cluster_view::Facts Member::current_facts() const {
     const bool stop_hangs = policy.stop_in_flight() && watch_.node_is_silent();
     out.node_answers = !situation.node_silent && !watch_.node_hangs() && !stop_hangs;
     out.witness = policy.witness();
+    out.guards_commits = policy.protections().guards_commits && !out.witness;
     out.builder = peer_status::tristate(settings_.peers.builder);
     out.compat_go = !policy.goes_by_ancestry();
     out.relapse_wait = wait_after_relapses(history_.events(), event_stamp().unix_ms);
@@ -150,6 +151,7 @@ cluster_view::Report Member::full_report(const cluster_view::Facts& facts) const
     auto out = report_of(facts);
     out.unix_ms = event_stamp().unix_ms;
     out.events = history_.events();
+    out.node = traits_;
     add_cluster(out);
     add_orders(out);
 

@@ -12,6 +12,7 @@
 #include "core/conductor/control/ancestry.hpp"
 #include "core/conductor/control/interfaces.hpp"
 #include "core/conductor/control/loop_interfaces.hpp"
+#include "core/conductor/control/protections.hpp"
 #include "core/conductor/member/membership_ports.hpp"
 
 namespace conductor::member {
@@ -60,7 +61,7 @@ public:
     virtual void transfer(const ServerId& target, std::function<void(const TransferResult&)> done) = 0;
     virtual void set_vote_hold(consensus::VoteHoldChanged change) = 0;
     virtual void set_campaign_bar(consensus::CampaignBarChanged change) = 0;
-    virtual void set_fast_failover_peers(std::set<ServerId> peers) = 0;
+    virtual void set_fast_failover_peers(std::set<ServerId> peers, std::set<ServerId> spared) = 0;
     virtual void set_proposal_interval(std::optional<Duration> interval) = 0;
 };
 
@@ -78,6 +79,7 @@ public:
     using HeadDone = std::function<void(Result<control::Link, control::Failed>)>;
     using EvidenceDone = std::function<void(Result<Evidence, control::Failed>)>;
     using PayloadDone = std::function<void(Result<payload::Envelope, ErrorText>)>;
+    using TraitsDone = std::function<void(Result<control::NodeTraits, control::Failed>)>;
     /// The error is empty if the node has confirmed that it does not sequence.
     using StopConfirmed = std::function<void(bool was_running, const std::string& error)>;
     virtual ~NodeQueries() = default;
@@ -92,6 +94,8 @@ public:
     virtual void read_evidence(const control::Link& newest, EvidenceDone done) = 0;
     /// The payload's hash is verified, unless a hard fork has changed its rule.
     virtual void read_payload(const control::Head& block, PayloadDone done) = 0;
+    /// Fails with `unsupported` if the driver reports none.
+    virtual void read_traits(TraitsDone done) = 0;
     /// Stops the sequencer, whatever the control loop does.
     virtual void confirm_stop(StopConfirmed done) = 0;
     /// As control::order::ProbeNode.

@@ -111,6 +111,7 @@ struct Status {
         rpc_address{};  ///< `host:port` at which its RPC server listens; only in a report by the Raft port
     std::optional<Head> genesis{};  ///< block 0 of its node; versions up to 0.5 do not tell
     bool abandoned{false};          ///< its node is on a branch that a reset has given up
+    bool guards_commits{false};     ///< as control::Protections; versions up to 0.6 do not tell
     friend bool operator==(const Status&, const Status&) = default;
 };
 

@@ -58,6 +58,7 @@ Report report_of(const Facts& facts) {
     out.gossip_missing_ms = whole_ms(facts.gossip_missing);
     out.witness = facts.witness;
     out.has_builder = facts.builder == Tristate::yes;
+    out.guards_commits = facts.guards_commits;
     return out;
 }
 

@@ -60,6 +60,25 @@ std::optional<Pause> read_pause(const json::View& pause) {
                  pause["drained"].boolean().value_or(false)};
 }
 
+std::optional<json::Object> node_json(const std::optional<peer_status::NodeTraits>& node) {
+    if (!node) return std::nullopt;
+    return json::Object{}
+        .add("name", node->name)
+        .add("recognised", node->recognised)
+        .add("refusedCommitHarms", node->refusal_harms)
+        .add("pollingDisturbs", node->polling_disturbs)
+        .add("overrideMakesNoBlock", node->override_futile);
+}
+
+std::optional<peer_status::NodeTraits> read_node(const json::View& node) {
+    if (!node.is_object()) return std::nullopt;
+    return peer_status::NodeTraits{.name = string_at(node, "name"),
+                                   .refusal_harms = node["refusedCommitHarms"].boolean() == true,
+                                   .polling_disturbs = node["pollingDisturbs"].boolean() == true,
+                                   .override_futile = node["overrideMakesNoBlock"].boolean() == true,
+                                   .recognised = node["recognised"].boolean() != false};
+}
+
 json::Array checks_json(const std::vector<CheckState>& checks) {
     json::Array out;
     for (const auto& check : checks)
@@ -314,6 +333,8 @@ std::string to_json(const Report& report) {
         .add("missingPlugins", missing_json(report.missing_plugins))
         .add("wrongChain", report.wrong_chain)
         .add("readers", report.readers)
+        .add("node", node_json(report.node))
+        .add("guardsCommits", report.guards_commits)
         .text();
 }
 
@@ -409,6 +430,8 @@ std::optional<Report> read_report(std::string_view text) {
     report.plugin_faults = read_faults(in["pluginFaults"]);
     report.missing_plugins = read_missing(in["missingPlugins"]);
     report.observers = read_observers(in["observers"].raw());
+    report.node = read_node(in["node"]);
+    report.guards_commits = in["guardsCommits"].boolean().value_or(false);
     return report;
 }
 

@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/conductor/peer_status/node_traits.hpp"
 #include "core/conductor/report/start_obstacle.hpp"
 
 namespace conductor::cluster_view {
@@ -169,6 +170,8 @@ struct Report {
     std::vector<std::string> held_overrides{};
     /// An override has ended, and no resume has followed. op-node keeps its own override until it restarts.
     bool override_ended{false};
+    std::optional<peer_status::NodeTraits> node{};  ///< empty until its driver tells; versions up to 0.6 do not
+    bool guards_commits{false};                     ///< as control::Protections
     std::optional<bool> sequencing{};
     /// Why this leader's last attempt to start its sequencer failed.
     std::optional<StartObstacle> start_obstacle{};

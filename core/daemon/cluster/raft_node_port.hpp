@@ -58,8 +58,8 @@ public:
     }
     void set_vote_hold(consensus::VoteHoldChanged change) override { node_->set_vote_hold(change); }
     void set_campaign_bar(consensus::CampaignBarChanged change) override { node_->set_campaign_bar(change); }
-    void set_fast_failover_peers(std::set<ServerId> peers) override {
-        node_->set_fast_failover_peers(std::move(peers));
+    void set_fast_failover_peers(std::set<ServerId> peers, std::set<ServerId> spared) override {
+        node_->set_fast_failover_peers(std::move(peers), std::move(spared));
     }
     void set_proposal_interval(std::optional<Duration> interval) override {
         node_->set_proposal_interval(interval);

@@ -139,7 +139,7 @@ void ControlRuntime::probe_node(std::function<void(std::string)> done) {
         },
         [this, done = std::move(done)](const NodeProbe::Outcome& outcome) {
             if (!outcome.error.empty()) return done("failed to initialize sequencer control: " + outcome.error);
-            if (outcome.method_missing && opstack::drives_op_node(settings_))
+            if (outcome.method_missing && member_.loop().policy().names_op_node())
                 logging::warn(
                     "Warning: conductorEnabled method not found, please upgrade your op-node to the latest "
                     "version, continuing...");
@@ -149,7 +149,8 @@ void ControlRuntime::probe_node(std::function<void(std::string)> done) {
             logging::info("health monitor started");
             chain_.begin();
             done({});
-        });
+        },
+        [this] { return member_.loop().policy().protections().spares_polls; });
 }
 
 void ControlRuntime::update_gauges() {

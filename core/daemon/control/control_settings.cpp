@@ -12,16 +12,13 @@ using namespace std::chrono_literals;
 
 namespace {
 
-// A longer stop timeout is how an operator or a profile says that the node must finish its block. Under
-// `compat=go` it only restores op-conductor's wait.
-void set_stop_rules(control::PolicySettings& out, const config::Settings& settings) {
-    constexpr std::string_view option = "control.stop-soft-timeout";
-    const bool kona = opstack::drives_kona(settings);
-    const bool chosen = settings.values.given(option) || settings.compat_go;
-    if (!kona && !chosen) return;
-    const Duration timeout = chosen ? settings.values.duration(option) : 10s;
-    out.refusal_harms = kona || (timeout > out.stop_soft_timeout && !settings.compat_go);
-    out.stop_soft_timeout = out.overdue_stop_wait = timeout;
+control::ProtectionChoices protection_choices(const config::Settings& settings) {
+    constexpr std::string_view stop_wait = "control.stop-soft-timeout";
+    const auto& values = settings.values;
+    control::ProtectionChoices out{.compat_go = settings.compat_go};
+    if (values.given(stop_wait) || settings.compat_go) out.stop_wait = values.duration(stop_wait);
+    out.demands_fast_failover = settings.raft.fast_failover && values.given("raft.fast-failover");
+    return out;
 }
 
 }  // namespace
@@ -56,7 +53,7 @@ control::PolicySettings policy_settings(const config::Settings& settings, std::u
     out.strategy_binds = settings.plugins.transfer.has_value();
     out.depth = values.count("unsafe-repair-depth");
     out.depth_by_block_time = !values.given("unsafe-repair-depth") && !settings.compat_go;
-    out.start.names_op_node = opstack::drives_op_node(settings);
+    out.start.names_op_node = !settings.plugins.driver;  // a replacement of op-conductor keeps its log lines
     // op-conductor repairs only a gap of one block. A greater depth enables our repairs under compat=go too.
     out.start.posts_gaps = out.depth > 1;
     out.start.repairs = out.start.repairs || out.start.posts_gaps;
@@ -70,7 +67,7 @@ control::PolicySettings policy_settings(const config::Settings& settings, std::u
     out.block_timeout = values.duration("control.block-timeout");
     out.transfer_at_shutdown = values.flag("shutdown.transfer-leadership");
     out.warn_active_sequencer = values.flag("control.warn-active-sequencer");
-    set_stop_rules(out, settings);
+    out.protection = protection_choices(settings);
     out.node_limit = settings.node.timeout;
     out.confirm_limit = values.duration("raft.apply-timeout");
     out.transfer_limit = settings.raft.transfer_timeout;

@@ -81,6 +81,16 @@ DriverQueries::Task DriverQueries::evidence(plugin::Block newest, EvidenceDone d
     done(unproven);
 }
 
+void DriverQueries::read_traits(TraitsDone done) {
+    tasks_.spawn(node_.executor(), traits(std::move(done)));
+}
+
+DriverQueries::Task DriverQueries::traits(TraitsDone done) {
+    const auto found = co_await node_.traits(settings_.node.timeout);
+    if (!found) co_return done(failure_of(found.error()));
+    done(*found);
+}
+
 // The call may have to wait for a stop that hangs.
 void DriverQueries::read_payload(const control::Head& block, PayloadDone done) {
     if (port_ == nullptr) return done(ErrorText{"a witness has no node"});

@@ -29,6 +29,7 @@ public:
     void read_block(BlockNumber number, std::function<void(control::Answer)> done) override;
     void read_evidence(const control::Link& newest, EvidenceDone done) override;
     void read_payload(const control::Head& block, PayloadDone done) override;
+    void read_traits(TraitsDone done) override;
     /// Must complete before this object is destroyed. Only read_block() still calls back then.
     boost::asio::awaitable<void> stop() { return tasks_.stop(); }
 
@@ -37,6 +38,7 @@ private:
     Task head(HeadDone done);
     Task block(BlockNumber number, std::function<void(control::Answer)> done);
     Task evidence(plugin::Block newest, EvidenceDone done);
+    Task traits(TraitsDone done);
 
     opstack::NodeCalls& node_;
     NodePort* port_;

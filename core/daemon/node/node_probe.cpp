@@ -13,11 +13,13 @@ constexpr int attempts_per_minute = std::chrono::minutes{1} / probe_interval;
 
 }  // namespace
 
-NodeProbe::NodeProbe(control::CoreLoop& loop, Duration limit, Ask ask, std::function<void(Outcome)> done)
+NodeProbe::NodeProbe(control::CoreLoop& loop, Duration limit, Ask ask, std::function<void(Outcome)> done,
+                     std::function<bool()> is_spared)
     : loop_{loop},
       limit_{limit},
       ask_{std::move(ask)},
       done_{std::move(done)},
+      is_spared_{std::move(is_spared)},
       self_{std::make_shared<NodeProbe*>(this)} {
     loop_.post([self = std::weak_ptr{self_}] {
         if (const auto alive = self.lock()) (*alive)->attempt();
@@ -47,6 +49,7 @@ void NodeProbe::answered(const control::Answer& answer) {
     const auto* failed = std::get_if<control::Failed>(&answer);
     CONDUCTOR_CHECK(failed != nullptr);
     if (failed->kind == control::FailureKind::unsupported) return done_({true, {}});
+    if (failed->kind == control::FailureKind::remote_error && is_spared_()) attempts_ %= attempts_per_minute;
     if (attempts_ >= max_attempts)
         return done_({false, "failed to connect to sequencer: operation failed permanently after " +
                                  std::to_string(max_attempts) + " attempts: " + failed->text});

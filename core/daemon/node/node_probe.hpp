@@ -21,8 +21,11 @@ public:
     };
 
     /// Begins at once and takes over the alarm of `loop`. `done` is called once, unless this object is
-    /// destroyed first.
-    NodeProbe(control::CoreLoop& loop, Duration limit, Ask ask, std::function<void(Outcome)> done);
+    /// destroyed first. While `is_spared` holds, the driver may withhold the question from a node that is busy,
+    /// so an error of the node does not count as a failed call.
+    NodeProbe(
+        control::CoreLoop& loop, Duration limit, Ask ask, std::function<void(Outcome)> done,
+        std::function<bool()> is_spared = [] { return false; });
     ~NodeProbe() { loop_.cancel_alarm(); }
     NodeProbe(const NodeProbe&) = delete;
     NodeProbe& operator=(const NodeProbe&) = delete;
@@ -36,6 +39,7 @@ private:
     Duration limit_;
     Ask ask_;
     std::function<void(Outcome)> done_;
+    std::function<bool()> is_spared_;
     int attempts_{0};            ///< since the last response
     int disabled_responses_{0};  ///< responses "no conductor enabled" since the last warning
     std::shared_ptr<NodeProbe*> self_;

@@ -175,8 +175,13 @@ private:
 
     void add_loaded(const opstack::PluginRequest& request, const plugin::LoadedPlugin& loaded,
                     bool file_changed = false) {
-        auto options = plugin::check_options(request.subject, request.instance.place, *loaded.descriptor,
-                                             request.instance.options.entries, endpoints_);
+        auto given = request.instance.options.entries;
+        for (const auto& entry : request.if_declared)
+            if (request.instance.options.find(entry.key) == nullptr &&
+                std::ranges::count(loaded.descriptor->options, entry.key, &plugin::OptionSpec::key) != 0)
+                given.push_back(entry);
+        auto options = plugin::check_options(request.subject, request.instance.place, *loaded.descriptor, given,
+                                             endpoints_);
         if (!options) {
             for (const auto& problem : options.error()) problems_.push_back(problem);
             return;

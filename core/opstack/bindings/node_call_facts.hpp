@@ -15,7 +15,8 @@ namespace conductor::opstack {
             .override_ended = orders.state().ended.has_value(),
             .leads = member.readiness().holds_lease(),
             .leader_known = !member.readiness().leader().id.empty(),
-            .needs_probe = orders.needs_probe(member.order_facts())};
+            .needs_probe = orders.needs_probe(member.order_facts()) &&
+                           member.loop().policy().protections().probes_override};
 }
 
 }  // namespace conductor::opstack

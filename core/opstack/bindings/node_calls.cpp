@@ -130,6 +130,10 @@ NodeCalls::Asked<bool> NodeCalls::active() {
     return ask<bool>(DriverUse::state, call_limit, &SequencerDriver::active);
 }
 
+NodeCalls::Asked<control::NodeTraits> NodeCalls::traits(Duration limit) {
+    return ask<control::NodeTraits>(DriverUse::traits, limit, &SequencerDriver::node_traits);
+}
+
 NodeCalls::Asked<control::Done> NodeCalls::start_sequencer(std::optional<BlockHash> head) {
     const auto begin = [head](SequencerDriver& driver, Duration left,
                               SequencerDriver::Done<control::Done> done) {

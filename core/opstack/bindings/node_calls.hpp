@@ -37,6 +37,7 @@ public:
     /// The block on which the node would build, from its status. Empty if it does not tell.
     boost::asio::awaitable<std::optional<control::Head>> own_head(Duration limit);
     Asked<bool> active();
+    Asked<control::NodeTraits> traits(Duration limit);
     Asked<control::Done> start_sequencer(std::optional<BlockHash> head);
     Asked<control::Done> stop_sequencer();
     Asked<control::Done> override_conductor();

@@ -17,7 +17,6 @@ namespace {
 
 constexpr const char* peers_id = "io.conductord.op-node-peers";
 constexpr const char* driver_id = "io.conductord.op-node";
-constexpr const char* kona_id = "io.conductord.kona";
 constexpr const char* health_aware_id = "io.conductord.health-aware";
 constexpr const char* el_peers_id = "io.conductord.el-peers";
 constexpr const char* builder_id = "io.conductord.rollup-boost";
@@ -78,9 +77,6 @@ void apply_flags(config::PluginInstance& instance, const config::Resolved& value
     set(el_peers_id, "execution", el_peers_endpoint);
     set(builder_id, "boost", builder_endpoint);
     set(builder_id, "variant", values.flag("rollup-boost.next-enabled") ? "next" : "standard");
-    if (values.text("healthcheck.execution-p2p-rpc-url") != values.text("execution.rpc"))
-        for (const auto* id : {driver_id, kona_id})
-            set(id, "execution_fallback", config::TomlArray{config::TomlNode{{}, el_peers_endpoint}});
 }
 
 config::PluginInstance bundled_instance(const char* name, const char* id) {
@@ -179,14 +175,6 @@ bool checks_builder(const config::Settings& settings) {
            });
 }
 
-bool drives_kona(const config::Settings& settings) {
-    return settings.plugins.driver && settings.plugins.driver->plugin == kona_id;
-}
-
-bool drives_op_node(const config::Settings& settings) {
-    return !settings.plugins.driver || settings.plugins.driver->plugin == driver_id;
-}
-
 bool is_live_plugin_flag(std::string_view name) {
     return std::ranges::any_of(flag_bindings,
                                [name](const auto& binding) { return binding.live && binding.flag == name; });
@@ -212,6 +200,10 @@ Result<std::vector<PluginRequest>, Problems> plugin_requests(const config::Setti
     for (const auto& check : checks) add(CONDUCTOR_HEALTH_CHECK, "health", check);
     add(CONDUCTOR_SEQUENCER_DRIVER, "driver",
         settings.plugins.driver.value_or(bundled_instance("op-node", driver_id)));
+    if (!settings.witness &&
+        settings.values.text("healthcheck.execution-p2p-rpc-url") != settings.values.text("execution.rpc"))
+        out.back().if_declared.push_back(
+            {"execution_fallback", {}, {{}, config::TomlArray{config::TomlNode{{}, el_peers_endpoint}}}});
     if (settings.plugins.transfer)
         add(CONDUCTOR_LEADER_TRANSFER, "transfer", *settings.plugins.transfer);
     else if (settings.values.flag("raft.round-robin-leader-transfer"))

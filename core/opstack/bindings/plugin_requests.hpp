@@ -23,9 +23,10 @@ inline constexpr const char* sync_id = "io.conductord.op-node-sync";
 struct PluginRequest {
     config::PluginInstance instance;
     std::string kind;
-    std::string subject;       ///< the instance in messages: `health "data-disk"`
-    bool fixed{false};         ///< only a restart adds or removes it
-    bool if_installed{false};  ///< a default that the core can do without
+    std::string subject;                           ///< the instance in messages: `health "data-disk"`
+    bool fixed{false};                             ///< only a restart adds or removes it
+    bool if_installed{false};                      ///< a default that the core can do without
+    std::vector<config::TomlEntry> if_declared{};  ///< options from flags, for any plugin that has them
 };
 
 /// The endpoints that flags define. An `[endpoints.…]` table with the same name replaces one.
@@ -48,7 +49,5 @@ struct PluginRequest {
 [[nodiscard]] std::vector<std::string> advice_in_place_of_gates(const config::Settings& settings);
 /// A gate checks this member's rollup-boost and its builder.
 [[nodiscard]] bool checks_builder(const config::Settings& settings);
-[[nodiscard]] bool drives_kona(const config::Settings& settings);
-[[nodiscard]] bool drives_op_node(const config::Settings& settings);
 
 }  // namespace conductor::opstack

@@ -94,6 +94,14 @@ conductor_status create_and_start(Instance::State& state, const conductor_call& 
 
 }  // namespace
 
+// A plugin from before the first further table may ignore the id, and return the table of its kind.
+std::function<const void*()> Instance::further_table(const char* id) const {
+    return [state = state_, id]() -> const void* {
+        const auto* found = state->instance->extension(state->instance->self, id);
+        return found == state->table ? nullptr : found;
+    };
+}
+
 conductor_status known_status(conductor_status status) noexcept {
     if (status < CONDUCTOR_NOT_FOUND) return CONDUCTOR_INTERNAL;
     return status > CONDUCTOR_ALREADY ? CONDUCTOR_OK : status;

@@ -44,7 +44,7 @@ struct InstanceSpec {
 /// Which thread runs a status query of a driver with CONDUCTOR_CONCURRENT_QUERIES: a number below
 /// `query_lanes`. Empty for any other call.
 using QueryLane = std::optional<std::size_t>;
-inline constexpr std::size_t query_lanes = 3;
+inline constexpr std::size_t query_lanes = 4;
 
 class Instance {
 public:
@@ -86,6 +86,9 @@ public:
     [[nodiscard]] bool busy() const { return worker_->busy(); }
     [[nodiscard]] bool out_of_service() const { return worker_->out_of_service(); }
     [[nodiscard]] std::uint64_t abandoned() const { return worker_->abandoned(); }
+
+    /// For the `work` of a call: the plugin's table with this id, beside that of its kind. Null if it has none.
+    [[nodiscard]] std::function<const void*()> further_table(const char* id) const;
 
     /// The state that is shared with the worker thread.
     struct State {

@@ -1,5 +1,7 @@
 #include "core/plugin/kinds/sequencer_driver.hpp"
 
+#include <conductor/node_traits.h>
+
 #include <algorithm>
 #include <cstring>
 
@@ -74,6 +76,20 @@ conductor_status not_offered(const conductor_call& call, const std::string& func
 Result<std::string, CallError> whole_report(BoundedText& out, conductor_status) {
     if (!out.cut()) return out.take();
     return CallError{CallOutcome::finished, CONDUCTOR_TRUNCATED, "the driver's report is above 1 MiB"};
+}
+
+struct ToldTraits {
+    std::uint32_t flags{0};
+    BoundedText name{64};
+};
+
+Result<control::NodeTraits, CallError> traits_of(ToldTraits& told, conductor_status) {
+    const auto has = [&told](std::uint32_t flag) { return (told.flags & flag) != 0; };
+    return control::NodeTraits{.name = sanitize_text(told.name.take()),
+                               .refusal_harms = has(CONDUCTOR_REFUSED_COMMIT_HARMS),
+                               .polling_disturbs = has(CONDUCTOR_POLLING_DISTURBS),
+                               .override_futile = has(CONDUCTOR_OVERRIDE_MAKES_NO_BLOCK),
+                               .recognised = !has(CONDUCTOR_NODE_UNRECOGNISED)};
 }
 
 }  // namespace
@@ -211,6 +227,24 @@ void SequencerDriver::reorganisation(const Block& newest, Limit limit, Done<Reor
             return to_reorganisation(out, number);
         },
         std::move(done), lane_);
+}
+
+void SequencerDriver::node_traits(Limit limit, Done<control::NodeTraits> done) {
+    instance_.call<DriverTable>(
+        "node_traits", limit, std::make_shared<ToldTraits>(),
+        [find = instance_.further_table(CONDUCTOR_NODE_TRAITS)](
+            const DriverTable&, void* self, const conductor_call& call, ToldTraits& out) -> conductor_status {
+            const auto* table = static_cast<const conductor_node_traits*>(find());
+            if (table == nullptr || !CONDUCTOR_HAS(conductor_node_traits, table, read) ||
+                table->read == nullptr) {
+                write_to(call.error, "the driver has no table " CONDUCTOR_NODE_TRAITS);
+                return CONDUCTOR_UNSUPPORTED;
+            }
+            // A name that is too long must not cost the node its protection.
+            const auto status = table->read(self, &call, &out.flags, out.name.sink());
+            return status == CONDUCTOR_TRUNCATED && out.name.cut() ? CONDUCTOR_OK : status;
+        },
+        &traits_of, std::move(done), lane_);
 }
 
 }  // namespace conductor::plugin

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "core/conductor/control/action.hpp"
+#include "core/conductor/control/protections.hpp"
 #include "core/lib/base/ordinal.hpp"
 #include "core/plugin/kinds/instance.hpp"
 
@@ -34,7 +35,7 @@ public:
     using Done = std::function<void(Result<T, CallError>)>;
 
     /// With `lane`, call only active(), unsafe_head(), block_at(), chain_facts(), node_status(),
-    /// reorganisation() and has_override_conductor().
+    /// reorganisation(), node_traits() and has_override_conductor().
     explicit SequencerDriver(Instance& instance, QueryLane lane = {}) : instance_{instance}, lane_{lane} {}
 
     /// Without `head` the sequencer starts on the node's own head. Only an operator may request that.
@@ -55,15 +56,17 @@ public:
     /// `newest` is what unsafe_head() has just returned. Fails with the status UNSUPPORTED if the driver lacks
     /// the function, as one of ABI 0.1 or 0.2 does.
     void reorganisation(const Block& newest, Limit limit, Done<Reorganisation> done);
+    /// Fails with the status UNSUPPORTED if the driver lacks that table.
+    void node_traits(Limit limit, Done<control::NodeTraits> done);
 
 private:
     Instance& instance_;
     QueryLane lane_;
 };
 
-/// What a call from outside the control loop does. The first three are status queries, each with its own
+/// What a call from outside the control loop does. The first four are status queries, each with its own
 /// QueryLane, so that a report that hangs does not hide the head.
-enum class DriverUse : std::uint8_t { head, state, report, command, stop };
+enum class DriverUse : std::uint8_t { head, state, report, traits, command, stop };
 static_assert(static_cast<std::size_t>(DriverUse::command) == query_lanes);
 
 /// One such call.

@@ -4,6 +4,8 @@
 #include <array>
 #include <cctype>
 #include <ctime>
+#include <map>
+#include <set>
 
 #include "core/lib/base/control_characters.hpp"
 #include "core/lib/base/go_text.hpp"
@@ -131,15 +133,34 @@ std::optional<std::uint64_t> Cluster::lag(const Member& member) const {
 }
 
 std::string Member::node_name() const {
-    const bool other = report && report->settings.contains("driver") &&
-                       report->settings.at("driver") != "io.conductord.op-node";
-    return other ? "the node" : "op-node";
+    if (report && report->node && !report->node->name.empty()) return report->node->name;
+    return report && report->settings.contains("driver") ? "the node" : "op-node";
 }
 
-std::string Cluster::node_name() const {
-    const auto other =
-        std::ranges::find_if(members, [](const Member& member) { return member.node_name() != "op-node"; });
-    return other == members.end() ? "op-node" : other->node_name();
+std::string Cluster::node_name(const std::vector<std::string>& ids) const {
+    std::set<std::string> names;
+    for (const auto& member : members)
+        if (member.report && !member.is_witness() && (ids.empty() || std::ranges::count(ids, member.id) != 0))
+            names.insert(member.node_name());
+    if (names.empty()) return ids.empty() ? "op-node" : node_name();
+    return names.size() == 1 ? *names.begin() : "the node";
+}
+
+std::string Cluster::nodes() const {
+    std::map<std::string, std::vector<std::string>> ids;
+    std::size_t told = 0, reporting = 0;
+    for (const auto& member : members) {
+        if (!member.report || member.is_witness()) continue;
+        ++reporting;
+        if (!member.report->node || member.report->node->name.empty()) continue;
+        ++told;
+        ids[member.node_name()].push_back(member.id);
+    }
+    if (ids.size() == 1 && told == reporting) return ids.begin()->first;
+    std::vector<std::string> parts;
+    parts.reserve(ids.size());
+    for (const auto& [name, group] : ids) parts.push_back(name + " on " + text::join(group));
+    return text::join(parts, "; ");
 }
 
 std::string Cluster::network() const {

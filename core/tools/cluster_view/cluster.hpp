@@ -47,8 +47,11 @@ struct Member {
     [[nodiscard]] bool is_witness() const { return report && report->witness; }
     /// Its RPC port has responded.
     [[nodiscard]] bool takes_calls() const { return report && rpc_error.empty(); }
+    [[nodiscard]] bool override_is_futile() const {
+        return report && report->node && report->node->override_futile;
+    }
     [[nodiscard]] bool locked() const { return cause == NoReport::locked; }
-    /// `op-node`, or `the node` if it reports another driver.
+    /// As its driver tells it, or else `the node`. An op-conductor's is `op-node`.
     [[nodiscard]] std::string node_name() const;
 };
 
@@ -82,8 +85,10 @@ struct Cluster {
     /// A larger lag counts as "behind".
     [[nodiscard]] std::uint64_t tolerated_lag() const;
     [[nodiscard]] std::optional<std::int64_t> block_time_ms() const;
-    /// As Member::node_name(), of any member that reports another driver.
-    [[nodiscard]] std::string node_name() const;
+    /// The name that the nodes of these members share, or else `the node`. Without `ids`: of all members.
+    [[nodiscard]] std::string node_name(const std::vector<std::string>& ids = {}) const;
+    /// Such as `op-node`, or `op-node on seq-1; kona-node on seq-2`. Empty if no driver tells.
+    [[nodiscard]] std::string nodes() const;
     /// The names that the members have for their network, with commas; empty if none has one.
     [[nodiscard]] std::string network() const;
     /// As the leader sees the member, or else as the member sees its leader. Empty for the leader.

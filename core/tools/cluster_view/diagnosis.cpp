@@ -78,7 +78,7 @@ bool Diagnosis::has(Code code, std::string_view member) const {
 void Diagnosis::add(Severity severity, Code code, const Member* member, const std::string& text, Advice advice,
                     Particulars particulars) {
     const bool stopped = severity == Severity::stopped;
-    advice.node = cluster.node_name();
+    advice.node = cluster.node_name(advice.members);
     Problem problem{.critical = severity != Severity::warning,
                     .code = code,
                     .member = member != nullptr ? member->id : "",

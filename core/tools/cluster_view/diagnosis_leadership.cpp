@@ -118,8 +118,9 @@ bool report_waiting_sole_voter(Diagnosis& d) {
 const Member* override_candidate(const Diagnosis& d) {
     const Member* best = nullptr;
     for (const auto* member : d.responding) {
-        if (member->report->overridden) return member;
+        if (member->report->overridden && !member->override_is_futile()) return member;
         if (!member->report->held_overrides.empty()) return nullptr;
+        if (member->override_is_futile()) continue;
         // A nonvoter comes last, because it cannot lead if its last blocks reach no other node.
         const auto rank = [](const Member& one) { return std::pair{one.voter, !one.report->vote_held}; };
         if (member->listed && d.cluster.lag(*member) == 0U && (best == nullptr || rank(*member) > rank(*best)))

@@ -131,6 +131,7 @@ std::string status_page(const Cluster& cluster, std::string_view self, std::int6
     const auto state = chain_state(cluster, problems);
     const auto reorganisation = recent_reorganisation(cluster);
     const auto network = cluster.network();
+    const auto nodes = cluster.nodes();
     return std::string{page_head} +
            element("title", title + " - " + (network.empty() ? "conductord" : network)) + "</head><body>" +
            R"(<main data-time=")" + utc_text(unix_ms).substr(0, 19) + R"( UTC">)" +
@@ -139,7 +140,7 @@ std::string status_page(const Cluster& cluster, std::string_view self, std::int6
            (reorganisation.empty() ? "" : element("p", reorganisation, "warning")) +
            element("p",
                    (network.empty() ? "As" : "Network " + network + ", as") + " seen by " + std::string{self} +
-                       " at " + utc_text(unix_ms) + " UTC",
+                       " at " + utc_text(unix_ms) + " UTC" + (nodes.empty() ? "" : ". Nodes: " + nodes),
                    "dim") +
            problems_html(problems) + table_html(cluster) + timeline_html(last_failover(cluster)) +
            checks_html(cluster) + "</main><script>" + std::string{page_script} + "</script></body></html>\n";

@@ -114,6 +114,20 @@ void Driver::read_payload(const control::Head& block, PayloadDone done) {
     });
 }
 
+// op-conductor does not spare the commits of Base's node, so neither does the twin that stands for it.
+void Driver::read_traits(TraitsDone done) {
+    process_.later(node_latency, [this, done = std::move(done)] {
+        if (!node_.gives_evidence) return done(control::Failed{control::FailureKind::unsupported, {}});
+        if (node_.kind == NodeKind::op_node) return done(control::NodeTraits{.name = "op-node"});
+        if (node_.kind == NodeKind::kona)
+            return done(control::NodeTraits{.name = "kona-node", .refusal_harms = true});
+        done(control::NodeTraits{.name = "base-consensus",
+                                 .refusal_harms = !(process_.world.follows_manual && settings_.compat_go),
+                                 .polling_disturbs = true,
+                                 .override_futile = true});
+    });
+}
+
 void Driver::confirm_stop(StopConfirmed done) {
     ask(control::StopSequencer{}, [this, done = std::move(done)](const control::Answer& result) {
         if (const auto* stopped = std::get_if<control::Done>(&result)) return done(!stopped->already, {});

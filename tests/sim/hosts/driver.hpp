@@ -21,6 +21,7 @@ public:
     void read_block(BlockNumber number, TakeAnswer done) override { ask(control::AskBlock{number}, done); }
     void read_evidence(const control::Link& newest, EvidenceDone done) override;
     void read_payload(const control::Head& block, PayloadDone done) override;
+    void read_traits(TraitsDone done) override;
     void confirm_stop(StopConfirmed done) override;
     void probe_override(std::function<void(bool)> done) override;
     [[nodiscard]] bool probing() const override { return probes_ > 0; }

@@ -174,13 +174,17 @@ plant(silent_port_is_a_dead_node conductor/member/node_watch.cpp
   [[    auto current = standing_]] [[    if (PLANTED) built_at_ = Instant::min();
     auto current = standing_]])
 plant(silent_port_is_a_dead_node conductor/control/policy_transfer.cpp
-  [[    const bool down = ]] [[    if (PLANTED && !settings_.refusal_harms) return false;
+  [[    const bool down = ]] [[    if (PLANTED && !protections_.guards_commits) return false;
     const bool down = ]])
 plant(stall_refuses_a_commit conductor/control/policy_transfer.cpp
-  [[    if (settings_.refusal_harms) return]] [[    if (!PLANTED && settings_.refusal_harms) return]])
+  [[    if (protections_.guards_commits) return]] [[    if (!PLANTED && protections_.guards_commits) return]])
 plant(stall_refuses_a_commit conductor/control/policy_transfer.cpp
   [[    plan_ = plan;]] [[    plan_ = plan;
-    if (PLANTED && node_is_dead()) stop_wait = {};]])
+    if (PLANTED && node_is_dead()) wait = {};]])
+plant(short_stall_costs_a_node conductor/member/member.cpp
+  [[        if (is_patient_with_leader(]] [[        if (!PLANTED && is_patient_with_leader(]])
+plant(refused_transfer_stops_the_node conductor/member/operator_moves.cpp
+  [[ deps_.raft.raft().transfer_refusal(successor))]] [[ (!PLANTED && deps_.raft.raft().transfer_refusal(successor)))]])
 plant(pace_keeps_a_killed_node conductor/control/policy_transfer.cpp
   [[    if (s_.node.refuses) return]] [[    if (!PLANTED && s_.node.refuses) return]])
 

@@ -68,8 +68,8 @@ public:
     void transfer(const ServerId& target, std::function<void(const TransferResult&)> done) override;
     void set_vote_hold(consensus::VoteHoldChanged change) override { step(change); }
     void set_campaign_bar(consensus::CampaignBarChanged change) override { step(change); }
-    void set_fast_failover_peers(std::set<ServerId> peers) override {
-        raft_.set_fast_failover_peers(std::move(peers));
+    void set_fast_failover_peers(std::set<ServerId> peers, std::set<ServerId> spared) override {
+        raft_.set_fast_failover_peers(std::move(peers), std::move(spared));
     }
     void set_proposal_interval(std::optional<Duration> interval) override {
         raft_.set_proposal_interval(interval);

@@ -31,10 +31,7 @@ config::Environment variables_of(const Host& host, Setup setup, const std::strin
     if (host.founds) out.emplace("OP_CONDUCTOR_RAFT_BOOTSTRAP", "true");
     if (host.starts_paused) out.emplace("OP_CONDUCTOR_PAUSED", "true");
     if (kind_in_settings(host) == NodeKind::base) out["OP_CONDUCTOR_NETWORK"] = "base-mainnet";
-    if (kind_in_settings(host) == NodeKind::kona)
-        out.insert({{"OP_CONDUCTOR_COMMIT_ON_SIBLING", "go"},
-                    {"OP_CONDUCTOR_CONTROL_STOP_SOFT_TIMEOUT", "10s"},
-                    {"OP_CONDUCTOR_RAFT_FAST_FAILOVER", "false"}});
+    if (kind_in_settings(host) == NodeKind::kona) out.emplace("OP_CONDUCTOR_COMMIT_ON_SIBLING", "go");
     if (setup == Setup::compat_go) out.emplace("OP_CONDUCTOR_COMPAT", "go");
     if (setup == Setup::compat_go || setup == Setup::drop_in) return out;
     out.insert({{"OP_CONDUCTOR_PEERS_RPC", peers}, {"OP_CONDUCTOR_PAUSED_PERSIST", "true"}});
@@ -57,8 +54,6 @@ HostSettings read_settings(const Host& host, const std::string& peers) {
     };
     out.daemon = config::load_unchecked(deps, out.local.problems);
     if (!out.local.problems.empty()) throw Violation{"settings: " + out.local.problems.front()};
-    if (kind_in_settings(host) == NodeKind::kona)
-        out.daemon.plugins.driver.emplace().plugin = "io.conductord.kona";
     const auto& settings = out.daemon;
     out.raft = daemon::raft_node_options(settings, host.raft_address()).raft;
     const control::CheckPlan check{.settings = {.instance = "op-node"},

@@ -74,6 +74,10 @@ private:
         }
         if (call.body.starts_with('[')) return batch(call);
         const auto method = string_at(call.body, "/method");
+        // A driver asks who its node is before its first admin call. Unless a test is about that, it is
+        // op-node.
+        if (method == "opp2p_self" && !answers_.contains(method))
+            return HttpReply{200, R"({"jsonrpc":"2.0","id":1,"result":{"userAgent":""}})"};
         asked_.push_back(std::string{call.endpoint} + " " + method + " " +
                          std::string{json_slice(call.body, "/params").value_or("-")});
         return next_of(method);

@@ -62,7 +62,7 @@ bool Raft::State::is_sole_voter() const {
 // silence at a majority therefore deposes no leader that would have stayed. hashicorp/raft counts its lease
 // from the arrival of a response, so this does not hold for its leaders.
 bool Raft::State::fails_over_on_silence() const {
-    if (!fast_failover_peers.contains(leader.id)) return false;
+    if (!fast_failover_peers.contains(leader.id) || spared_leaders.contains(leader.id)) return false;
     if (settings.lease_timeout + fast_failover_margin >= settings.heartbeat_timeout) return false;
     return std::ranges::all_of(membership.latest().servers, [&](const Server& server) {
         return server.suffrage != Suffrage::voter || server.id == settings.self.id ||
@@ -312,7 +312,7 @@ void Raft::State::split_vote() {
 }
 
 void Raft::State::leader_is_gone() {
-    if (role != Role::follower || leader.address.empty()) return;
+    if (role != Role::follower || leader.address.empty() || spared_leaders.contains(leader.id)) return;
     leader_gone = true;
     const auto since = contact == Instant::min() ? now : contact;
     election_at = std::min(election_at, std::max(now, since + random_election_timeout()));

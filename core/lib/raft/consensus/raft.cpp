@@ -90,8 +90,9 @@ bool Raft::elected_by_transfer() const {
     return state_->elected_by_transfer;
 }
 
-void Raft::set_fast_failover_peers(std::set<ServerId> peers) {
+void Raft::set_fast_failover_peers(std::set<ServerId> peers, std::set<ServerId> spared) {
     state_->fast_failover_peers = std::move(peers);
+    state_->spared_leaders = std::move(spared);
 }
 
 std::optional<RejectReason> Raft::transfer_refusal(const ServerId& target) const {

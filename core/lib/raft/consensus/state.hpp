@@ -160,6 +160,7 @@ struct Raft::State {  // NOLINT(clang-analyzer-optin.performance.Padding): one e
     Term head_start_in;         ///< the last term in which a pre-candidate got a head start
     bool stall_excused{false};  ///< since the last message of a leader
     std::set<ServerId> fast_failover_peers;
+    std::set<ServerId> spared_leaders;
     Duration stuck_grace{longest_stuck_grace};  ///< see watch_progress()
     bool elected_by_transfer{false};
     bool stalled{false};

@@ -131,8 +131,8 @@ public:
         if (raft_) raft_->set_proposal_interval(interval);
     }
     /// See consensus::Raft::set_fast_failover_peers(). Ignored while the log is being read.
-    void set_fast_failover_peers(std::set<ServerId> peers) {
-        if (raft_) raft_->set_fast_failover_peers(std::move(peers));
+    void set_fast_failover_peers(std::set<ServerId> peers, std::set<ServerId> spared) {
+        if (raft_) raft_->set_fast_failover_peers(std::move(peers), std::move(spared));
     }
 
     [[nodiscard]] bool is_running() const noexcept { return phase_ == Phase::running; }

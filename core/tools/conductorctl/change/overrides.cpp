@@ -119,9 +119,9 @@ void check_active_node_has_the_log(Change& change, const std::string& id) {
     try {
         if (resume) change.session.command(id, "conductor_resume");
     } catch (const CommandError& failed) {
-        throw CommandError{
-            cause + "; the override was undone, but " + id + " stays paused: " + failed.what(),
-            "Restart " + change.cluster().node_name() + " on " + id + ", then: " + command_for("undrain", id)};
+        throw CommandError{cause + "; the override was undone, but " + id + " stays paused: " + failed.what(),
+                           "Restart " + change.cluster().node_name({id}) + " on " + id +
+                               ", then: " + command_for("undrain", id)};
     }
     throw CommandError{cause + "; the earlier steps were undone", error.fix};
 }
@@ -129,19 +129,23 @@ void check_active_node_has_the_log(Change& change, const std::string& id) {
 // An older conductor cannot tell. Its node then refuses the step, and the earlier ones are undone.
 void check_node_may_be_overridden(Change& change, const std::string& id) {
     const auto& member = change.session.member(id);
+    const auto* instead = "Start the missing conductors. If they are gone for good: conductorctl recover";
+    if (member.override_is_futile())
+        throw CommandError{"refused: " + member.node_name() + " on " + id +
+                               " needs a majority for each block, also under an override",
+                           instead};
     if (member.node_name() == "op-node" || !member.takes_calls()) return;
     const auto possible = change.session.call(change.session.contact(id).conductor, "conductor_callNode",
                                               params_of("may_override"));
     if (possible && json::View::parse(*possible).boolean() == false)
-        throw CommandError{"refused: the driver of " + id + " lacks the function override_conductor",
-                           "Start the missing conductors. If they are gone for good: conductorctl recover"};
+        throw CommandError{"refused: the driver of " + id + " lacks the function override_conductor", instead};
 }
 
 void override_node(Change& change, const std::string& id) {
     const auto response = change.session.call_node(id, "admin_overrideLeader");
     if (!response)
         throw CommandError{
-            change.cluster().node_name() + " of " + id + ": " + response.error().message,
+            change.cluster().node_name({id}) + " of " + id + ": " + response.error().message,
             "Run the command on the host of " + id + ", or give its node_rpc_url with --cluster FILE."};
 }
 
@@ -157,8 +161,8 @@ void await_overridden_block(Change& change, const std::string& id) {
         change.wait(id, moved, "has produced no new block");
     } catch (const CommandError& error) {
         throw CommandError{error.what(),
-                           "Look at the node's log. Base's node commits its blocks even when it is "
-                           "overridden, so it needs a majority or: conductorctl recover"};
+                           "Look at the node's log. If the node commits its blocks even when it is "
+                           "overridden, it needs a majority or: conductorctl recover"};
     }
     // After a standstill the health checks need another round.
     change.settle([&] {
@@ -187,7 +191,7 @@ void plan_override_on(Change& change) {
     if (report.override_ending)
         throw CommandError{
             "refused: the override of " + id + " is ending, and its node has not confirmed the stop",
-            "Restart " + change.cluster().node_name() + " on " + id + ", then repeat this command."};
+            "Restart " + change.cluster().node_name({id}) + " on " + id + ", then repeat this command."};
     change.goal(id + " produces blocks on its own" + period +
                 ". When a majority is back: " + command_for("override off", id));
     const bool running = report.overridden && report.paused && report.sequencing == true;
@@ -269,7 +273,7 @@ std::string override_successor(Change& change, const std::string& id, bool produ
     if (const auto hindrance = why_override_must_last(change.cluster(), change.session.member(id));
         hindrance && producing && has_majority())
         change.refuse("the chain would stop: " + hindrance->reason,
-                      to_text(hindrance->advice, change.cluster().node_name()));
+                      to_text(hindrance->advice, change.cluster().node_name({id})));
     const auto* next = candidate();
     if (has_majority() && can_continue()) {
         const auto preferred = next->id;  // a copy, because the reports are replaced
@@ -277,8 +281,8 @@ std::string override_successor(Change& change, const std::string& id, bool produ
     }
     if (!producing) return {};
     if (next == nullptr) {
-        change.refuse("no other voter can continue the chain",
-                      "Restart " + change.cluster().node_name() + " on " + id + ", then repeat this command.");
+        change.refuse("no other voter can continue the chain", "Restart " + change.cluster().node_name({id}) +
+                                                                   " on " + id + ", then repeat this command.");
     } else if (!has_majority()) {
         change.refuse("the majority is still missing, so the chain would stop",
                       "Start the missing conductors. If they are gone for good: conductorctl recover");
@@ -326,7 +330,7 @@ void plan_override_off(Change& change) {
     const auto rival = rival_sequencer(change.cluster(), id, report);
     std::string goal = id + " is not overridden.";
     if (report.overridden ? !ordinary_leader : report.override_ended && report.paused)
-        goal = "the override has ended, but " + change.cluster().node_name() + " on " + id +
+        goal = "the override has ended, but " + change.cluster().node_name({id}) + " on " + id +
                " keeps its own until it restarts. After that restart: " + command_for("undrain", id);
     if (!rival.empty())
         goal = "the chain has forked: " + rival + " has gone on, and the blocks that " + id +

@@ -7,7 +7,6 @@
 #include "core/conductor/chain_log/data_directory.hpp"
 #include "core/lib/base/json_view.hpp"
 #include "core/lib/base/text.hpp"
-#include "core/opstack/bindings/plugin_requests.hpp"
 #include "core/plugin/process/account.hpp"
 #include "core/tools/cluster_view/member_query.hpp"
 #include "core/tools/conductorctl/cluster/session.hpp"
@@ -163,9 +162,8 @@ json::Object describe_recovery(const Context& context, const chain_log::Director
         .add("fence", fence);
 }
 
-std::string steps_after_recovery(const std::filesystem::path& directory, const config::Settings& settings) {
-    const std::string restart =
-        opstack::drives_op_node(settings) ? "  (restart op-node)\n" : "  (restart the node)\n";
+std::string steps_after_recovery(const std::filesystem::path& directory) {
+    const std::string restart = "  (restart the node)\n";
     std::string out = "  sudo systemctl start conductord\n";
     std::error_code ignored;
     if (std::filesystem::exists(directory / "override", ignored)) {
@@ -226,7 +224,7 @@ int recover(const Context& context) {
     if (const auto written = directory->make_sole_voter(ServerId{id}, address); !written)
         throw CommandError{written.error().text, "The command can be repeated."};
     return finish("done", "Done: " + id + " is the only voter and has kept its whole log. Next:\n" +
-                              steps_after_recovery(path, local.settings));
+                              steps_after_recovery(path));
 }
 
 }  // namespace conductor::conductorctl

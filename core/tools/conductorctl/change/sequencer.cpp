@@ -15,7 +15,7 @@ constexpr std::int64_t invalid_params_code = -32602;
 void check_node_response(const Change& change, const std::string& id, const Response& response,
                          const std::string& harmless = {}) {
     if (response || (!harmless.empty() && response.error().message.find(harmless) != std::string::npos)) return;
-    const auto node = change.cluster().node_name();
+    const auto node = change.cluster().node_name({id});
     throw CommandError{node + " of " + id + ": " + response.error().message,
                        is_unknown_method(response) && node == "op-node"
                            ? "Set OP_NODE_RPC_ENABLE_ADMIN=true on it."
@@ -70,7 +70,7 @@ void check_no_override(Change& change, const std::string& id) {
                           held ? "conductorctl status" : command_for("override off", other.id));
     }
     if (report.override_ended)
-        change.note("Unless " + change.cluster().node_name() + " on " + id +
+        change.note("Unless " + change.cluster().node_name({id}) + " on " + id +
                     " was restarted after its override, its blocks are not replicated.");
 }
 

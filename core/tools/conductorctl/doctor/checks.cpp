@@ -81,6 +81,7 @@ public:
         }
         for_each_member("network", "connections", &Examination::check_network);
         compare_networks();
+        for (const auto& member : cluster_.members) check_node(member);
         for (auto& finding : examine_locks(cluster_, facts_)) findings_.push_back(std::move(finding));
         return std::move(findings_);
     }
@@ -309,6 +310,23 @@ private:
                                        " one value on all members, and reload them. If the change then waits, "
                                        "restart them one at a time.");
         if (!compared.empty()) otherwise_ok("equal on " + text::join(compared));
+    }
+
+    // An older member, and a driver without traits, have nothing to tell.
+    void check_node(const Member& member) {
+        if (!member.report || !member.report->node) return;
+        begin("node", member.id);
+        const auto& node = *member.report->node;
+        const bool guarded = member.report->guards_commits;
+        if (!node.recognised && !guarded)
+            add(Grade::warning,
+                "The driver of " + id_ + " does not recognise its node, and takes it for " +
+                    member.node_name() + ".",
+                "Let the node answer opp2p_self. If a refused commit harms it, as it does Base's node and "
+                "kona-node, set control.stop-soft-timeout=10s on " +
+                    id_ + ".");
+        otherwise_ok((node.recognised ? "" : "not recognised, so taken for ") + member.node_name() +
+                     (guarded ? ", protected from refused commits" : ""));
     }
 
     void check_libraries() {

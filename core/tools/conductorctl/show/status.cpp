@@ -49,7 +49,8 @@ json::Object member_json(const Cluster& cluster, const Member& member) {
         .add("witness", if_known(report.witness))
         .add("raftLag", cluster.raft_contact(member).lag)
         .add("lastContactMs", cluster.raft_contact(member).age_ms)
-        .add("pauseReason", member.report && member.report->pause ? member.report->pause->reason : "");
+        .add("pauseReason", member.report && member.report->pause ? member.report->pause->reason : "")
+        .add("node", unless_empty(report.node ? report.node->name : ""));
 }
 
 const char* severity_of(const Problem& problem) {
@@ -110,12 +111,16 @@ std::string status_text(const Context& context, const Session& session) {
     const auto state = chain_state(cluster, problems);
     const auto reorganisation = recent_reorganisation(cluster);
     const auto network = cluster.network();
-    const auto head = context.paint(wrapped(production_text(cluster, state), 0, context.line_width()),
-                                    state == cluster_view::ChainState::running ? Color::green : Color::red) +
-                      (reorganisation.empty() ? "" : '\n' + wrapped(reorganisation, 0, context.line_width())) +
-                      held_back_text(context, cluster) +
-                      (network.empty() ? "" : "\nNetwork: " + cluster_view::printable(network)) + "\n\n" +
-                      member_table(context, cluster) + '\n';
+    const auto nodes = cluster.nodes();
+    const auto head =
+        context.paint(wrapped(production_text(cluster, state), 0, context.line_width()),
+                      state == cluster_view::ChainState::running ? Color::green : Color::red) +
+        (reorganisation.empty() ? "" : '\n' + wrapped(reorganisation, 0, context.line_width())) +
+        held_back_text(context, cluster) +
+        (network.empty() ? "" : "\nNetwork: " + cluster_view::printable(network)) +
+        (nodes.empty() ? ""
+                       : '\n' + wrapped("Nodes: " + cluster_view::printable(nodes), 0, context.line_width())) +
+        "\n\n" + member_table(context, cluster) + '\n';
     if (!problems.empty() || cluster.leader() == nullptr) return head + problem_list(context, problems);
     const auto sequencers = static_cast<std::size_t>(std::ranges::count_if(
         cluster.members, [](const Member& member) { return member.voter && !member.is_witness(); }));

@@ -65,6 +65,11 @@ public:
     static constexpr std::array<conductor_metric, 0> metrics{};
     static constexpr std::array<const char*, 0> reasons{};
     static constexpr std::uint32_t flags = 0;  ///< CONDUCTOR_SINGLE
+    /// A table beside that of the plugin's kind. The base class of a kind may have some.
+    template <class T>
+    static const void* further_table(const char* /*id*/) noexcept {
+        return nullptr;
+    }
 
     Plugin() = default;
     Plugin(const Plugin&) = delete;
@@ -158,7 +163,9 @@ struct Glue {
     }
     static void destroy(void* self) noexcept { delete static_cast<Box<T>*>(self); }
     static const void* extension(void*, const char* id) noexcept {
-        return id != nullptr && std::strcmp(id, T::kind) == 0 ? &T::template table<T> : nullptr;
+        if (id == nullptr) return nullptr;
+        if (std::strcmp(id, T::kind) == 0) return &T::template table<T>;
+        return T::template further_table<T>(id);
     }
     template <class HostHandle>
     static conductor_status create(const conductor_host* host, const conductor_call* call,

@@ -1,6 +1,7 @@
 // Base class for sequencer drivers. `conductor_sequencer_driver` in plugin.h has the contract of each call.
 #pragma once
 
+#include <conductor/node_traits.h>
 #include <conductor/cpp/host.hpp>
 
 #include <array>
@@ -15,6 +16,12 @@ enum class Outcome : std::int32_t { done = CONDUCTOR_OK, already = CONDUCTOR_ALR
 
 /// Keys and values, such as `chain_id` and `10`. Neither contains a line break.
 using ChainFacts = std::vector<std::pair<std::string, std::string>>;
+
+/// node_traits.h has the meaning of the flags.
+struct NodeTraits {
+    std::string name;
+    std::uint32_t flags = 0;
+};
 
 class SequencerDriver;
 
@@ -110,6 +117,15 @@ struct DriverGlue {
             return conductor_status{CONDUCTOR_OK};
         });
     }
+    static conductor_status node_traits(void* self, const conductor_call* call, std::uint32_t* flags,
+                                        conductor_sink name) noexcept {
+        return guarded(call, [&] {
+            const auto traits = static_cast<Base&>(plugin_of<T>(self)).node_traits(*call);
+            *flags = traits.flags;
+            return conductor_status{write(name, traits.name) ? CONDUCTOR_OK : CONDUCTOR_TRUNCATED};
+        });
+    }
+    static constexpr conductor_node_traits traits_table{sizeof(conductor_node_traits), 0, &node_traits};
 };
 
 /// A host must know before an override whether the driver has the function, and cannot try it.
@@ -142,6 +158,10 @@ public:
         &detail::DriverGlue<T>::chain_facts,
         &detail::DriverGlue<T>::node_status,
         &detail::DriverGlue<T>::reorganisation};
+    template <class T>
+    static const void* further_table(const char* id) noexcept {
+        return std::strcmp(id, CONDUCTOR_NODE_TRAITS) == 0 ? &detail::DriverGlue<T>::traits_table : nullptr;
+    }
 
     virtual Outcome start_sequencer(const conductor_call& call, const std::optional<Hash>& head) = 0;
     /// Leave `head` zero if the node does not report it.
@@ -169,6 +189,9 @@ public:
     /// Begin with `{}`. Only `head` and `settled` of the result are read.
     virtual conductor_reorganisation reorganisation(const conductor_call&, const conductor_block& /*newest*/) {
         throw Failure(CONDUCTOR_UNSUPPORTED, "the driver lacks the function reorganisation");
+    }
+    virtual NodeTraits node_traits(const conductor_call&) {
+        throw Failure(CONDUCTOR_UNSUPPORTED, "the driver lacks the function node_traits");
     }
 };
 

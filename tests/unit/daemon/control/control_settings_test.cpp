@@ -53,7 +53,7 @@ TEST_CASE("each option of the control loop reaches its setting", "[daemon][setti
     CHECK(policy.catchup_timeout == 9s);
     CHECK(policy.depth == 32);
     CHECK(policy.priority == 4);
-    CHECK(policy.stop_soft_timeout == 1500ms);
+    CHECK(policy.protection.stop_wait == 1500ms);
     CHECK(policy.backoff.min == 60ms);
     CHECK(policy.backoff.max == 3s);
     CHECK(policy.backoff.seed == 7);
@@ -160,9 +160,10 @@ TEST_CASE("the error for a listen address that does not resolve names the server
 
 TEST_CASE("a stop timeout holds for a dead node too, and a long one spares the node's commits", "[daemon]") {
     config::Settings configured;
+    control::NodeTraits node;
     const auto rules = [&] {
-        const auto policy = policy_settings(configured, 1, {});
-        return std::pair{policy.overdue_stop_wait / 1ms, policy.refusal_harms};
+        const auto derived = control::protections_for(node, policy_settings(configured, 1, {}).protection);
+        return std::pair{derived.overdue_stop_wait / 1ms, derived.guards_commits};
     };
     CHECK(rules() == std::pair{100L, false});
     SECTION("the option") {
@@ -178,6 +179,10 @@ TEST_CASE("a stop timeout holds for a dead node too, and a long one spares the n
     }
     SECTION("the driver") {
         configured.plugins.driver.emplace().plugin = "io.conductord.kona";
+        CHECK(rules() == std::pair{100L, false});
+        node.refusal_harms = true;
         CHECK(rules() == std::pair{10'000L, true});
+        configured.values.set("control.stop-soft-timeout", "1s");
+        CHECK(rules() == std::pair{1000L, true});
     }
 }

@@ -62,7 +62,7 @@ TEST_CASE("the default checks are op-conductor's two checks of the consensus nod
     CHECK(option_of(requests[1], "min") == "1");
     CHECK(requests.at(2).instance.plugin == "io.conductord.op-node");
     CHECK(option_of(requests[0], "empty_head_timeout") == "10s");
-    CHECK(requests.at(2).instance.options.find("execution_fallback") == nullptr);
+    CHECK(requests.at(2).if_declared.empty());
 }
 
 TEST_CASE("flags append the execution peer and rollup-boost checks in op-conductor's order",
@@ -106,9 +106,9 @@ TEST_CASE("rollup-boost's next variant and the execution peer check use the URLs
     CHECK(check_ids(requests) == op_conductor_checks);
     CHECK(option_of(requests[2], "api") == "net");
     CHECK(option_of(requests[3], "variant") == "next");
-    const auto* fallback = requests.at(4).instance.options.find("execution_fallback");
-    REQUIRE(fallback != nullptr);
-    CHECK(*fallback->node.as<config::TomlArray>()->at(0).as<std::string>() == "execution-p2p");
+    const auto& fallback = requests.at(4).if_declared.at(0);
+    CHECK(fallback.key == "execution_fallback");
+    CHECK(*fallback.node.as<config::TomlArray>()->at(0).as<std::string>() == "execution-p2p");
     const auto endpoints = opstack::endpoints_of_flags(settings_of(start));
     CHECK(endpoints.at("execution-p2p").url == "http://127.0.0.1:8551");
     CHECK(endpoints.at("rollup-boost").url == "http://127.0.0.1:8081/health");

@@ -23,6 +23,15 @@ TEST_CASE("a short silence counts only if all voters are fast failover peers", "
     CHECK(only<VoteReply>(node.receive('c', request)).granted == fast);
 }
 
+TEST_CASE("a spared leader gets the whole election timeout, also if it is gone", "[consensus][election]") {
+    const auto spared = GENERATE('b', 'c');
+    Node node{'a', stored("abc")};
+    node.raft.set_fast_failover_peers({id_of('b'), id_of('c')}, {id_of(spared)});
+    node.receive('b', heartbeat_of_term(2));
+    if (GENERATE(false, true)) (void)node.raft.step(node.now, LeaderGone{});
+    CHECK((node.raft.next_deadline() - node.now >= 1s) == (spared == 'b'));
+}
+
 TEST_CASE("a failed early pre-vote does not delay the usual election", "[consensus][election]") {
     auto settings = settings_of('a');
     settings.seed = GENERATE(range(1U, 20U));
