@@ -14,8 +14,8 @@ from rig.plugin_hosts import PluginHostsTest
 from rig.rest_node import DRIVER, RestNode
 
 REHEARSE = "plugin try driver --rehearse --yes -o json"
-RULES = ["a start on a wrong head is refused", "a start on the head brings blocks", "a second start is harmless",
-         "no block follows a confirmed stop", "a second stop is harmless", "a posted block arrives"]
+RULES = ["a start on a wrong head is refused", "a start on the head brings blocks", "active asks the node",
+         "a second start is harmless", "no block follows a confirmed stop", "a second stop is harmless", "a posted block arrives"]
 # The variable FAULT of the service's environment file selects one of these bugs.
 BUGS = {
     'if (active(call)) return conductor::Outcome::already;':
@@ -26,7 +26,11 @@ BUGS = {
         'if (!is("second-stop") && !active(call)) return conductor::Outcome::already;\n'
         'if (is("early-stop") && !std::exchange(believes_stopped, true)) return conductor::Outcome::done;',
     'bool active(const conductor_call& call) override {':
-        'bool active(const conductor_call& call) override { if (believes_stopped && !std::exchange(has_lied, true)) return false;',
+        'bool has_started = false;\n'
+        'bool active(const conductor_call& call) override { if (is("remembers")) return has_started;\n'
+        '  if (believes_stopped && !std::exchange(has_lied, true)) return false;',
+    'post(call, "/sequencer/stop", "{}");': 'post(call, "/sequencer/stop", "{}"); has_started = false;',
+    '''*head) + R"("})");''': '''*head) + R"("})"); has_started = true;''',
     'post(call, "/blocks", envelope);': 'if (is("crash")) std::abort(); if (!is("lost-post")) post(call, "/blocks", envelope);',
     'class RestDriver': '#include <cstdlib>\nbool believes_stopped, has_lied;\n'
                         'bool is(std::string fault) { return std::getenv("FAULT") && fault == std::getenv("FAULT"); }\nclass RestDriver'}
@@ -74,7 +78,7 @@ class DriverTrial(PluginHostsTest):
 
     def test_a_driver_that_breaks_a_rule_is_caught_and_its_node_is_left_stopped(self):
         host = self.rest_hosts()[1]
-        for fault, rule in zip(("any-head", "second-start", "early-stop", "second-stop", "lost-post"), [RULES[0], *RULES[2:]], strict=True):
+        for fault, rule in zip(("any-head", "remembers", "second-start", "early-stop", "second-stop", "lost-post"), [RULES[0], *RULES[2:]], strict=True):
             host.variables["FAULT"] = fault
             host.set()
             rows = self.rows(host, REHEARSE, 3)

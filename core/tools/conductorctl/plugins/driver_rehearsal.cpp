@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <thread>
+#include <utility>
 
 #include "core/lib/runtime/clock.hpp"
 #include "core/tools/conductorctl/plugins/driver_trial.hpp"
@@ -30,8 +31,9 @@ bool sequencer_is(BlockingDriver& driver, bool running) {
 
 class DriverRehearsal {
 public:
-    DriverRehearsal(BlockingDriver& driver, const config::RpcSettings& conductor, const Trial::Tell& tell)
-        : driver_{driver}, stand_in_{conductor}, tell_{tell} {}
+    DriverRehearsal(BlockingDriver& driver, BlockingDriver* onlooker, const config::RpcSettings& conductor,
+                    const Trial::Tell& tell)
+        : driver_{driver}, onlooker_{onlooker}, stand_in_{conductor}, tell_{tell} {}
 
     void run() {
         check_node_is_unused();
@@ -41,11 +43,12 @@ public:
             tell_({!fault.empty()     ? rule_broken
                    : untried_.empty() ? rule_kept
                                       : rule_not_checked,
-                   rule, fault + untried_});
+                   rule, fault + std::exchange(untried_, {})});
             return fault.empty();
         };
         (void)(keeps("a start on a wrong head is refused", &DriverRehearsal::start_on_wrong_head) &&
                keeps("a start on the head brings blocks", &DriverRehearsal::start_on_head) &&
+               keeps("active asks the node", &DriverRehearsal::ask_second_instance) &&
                keeps("a second start is harmless", &DriverRehearsal::start_again) &&
                keeps("no block follows a confirmed stop", &DriverRehearsal::stop_and_watch) &&
                keeps("a second stop is harmless", &DriverRehearsal::stop_again) &&
@@ -70,6 +73,7 @@ private:
             throw CommandError{"refused: the sequencer runs, and a rehearsal needs a stopped one"};
         if (head_rises_above(head().number, stillness))
             throw CommandError{"refused: the stopped node gets new blocks, so another sequencer runs"};
+        if (onlooker_ != nullptr) (void)onlooker_->active();  // an answer that it must not keep
         tell_({rule_kept, rehearsal_may_begin});
     }
 
@@ -89,6 +93,14 @@ private:
         return head_rises_above(first_.number, block_patience)
                    ? ""
                    : "no block has come; the node must commit to rpc.addr and rpc.port, without TLS";
+    }
+
+    // After a crash the daemon has a new instance. If that misses a running sequencer, nobody stops it.
+    std::string ask_second_instance() {
+        if (onlooker_ == nullptr) return not_checked("the driver allows no second instance");
+        return sequencer_is(*onlooker_, true) ? ""
+                                              : "a second instance does not report the start; ask the node "
+                                                "each time, and remember nothing";
     }
 
     // The daemon repeats a start whose answer was lost, with a head that is old by then.
@@ -154,6 +166,7 @@ private:
     }
 
     BlockingDriver& driver_;
+    BlockingDriver* onlooker_;
     StandIn stand_in_;
     const Trial::Tell& tell_;
     plugin::Block head_;
@@ -164,8 +177,9 @@ private:
 
 }  // namespace
 
-void rehearse_driver(BlockingDriver& driver, const config::RpcSettings& conductor, const Trial::Tell& tell) {
-    DriverRehearsal{driver, conductor, tell}.run();
+void rehearse_driver(BlockingDriver& driver, BlockingDriver* onlooker, const config::RpcSettings& conductor,
+                     const Trial::Tell& tell) {
+    DriverRehearsal{driver, onlooker, conductor, tell}.run();
 }
 
 TrialRow leave_stopped(BlockingDriver& driver) {

@@ -10,8 +10,9 @@ inline constexpr const char* rehearsal_may_begin = "the node is stopped, and get
 inline constexpr const char* left_stopped = "the node is left stopped";
 
 /// Throws a CommandError, before it changes anything, if the node is in use. `conductor` is the address to
-/// which the node commits.
-void rehearse_driver(BlockingDriver& driver, const config::RpcSettings& conductor, const Trial::Tell& tell);
+/// which the node commits. `onlooker` is a second instance of the driver; null if it allows only one.
+void rehearse_driver(BlockingDriver& driver, BlockingDriver* onlooker, const config::RpcSettings& conductor,
+                     const Trial::Tell& tell);
 
 [[nodiscard]] TrialRow leave_stopped(BlockingDriver& driver);
 

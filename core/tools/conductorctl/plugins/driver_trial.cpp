@@ -11,6 +11,14 @@ namespace {
 
 constexpr std::chrono::seconds driver_trial_limit{600};
 
+std::string traits_text(const control::NodeTraits& node) {
+    auto text = (node.recognised ? "" : "not recognised, so taken for ") + node.name;
+    if (node.refusal_harms) text += "; a refused commit harms it";
+    if (node.polling_disturbs) text += "; polling disturbs it";
+    if (node.override_futile) text += "; an override makes no block";
+    return text;
+}
+
 /// Returns false if a required function has failed.
 bool read_from_node(BlockingDriver& driver, const Trial::Tell& tell) {
     using Driver = BlockingDriver::Driver;
@@ -56,6 +64,12 @@ bool read_from_node(BlockingDriver& driver, const Trial::Tell& tell) {
     optional("chain_facts", driver.ask<std::string>(&Driver::chain_facts),
              "without it, doctor may not check the network");
     optional("node_status", driver.ask<std::string>(&Driver::node_status), "unsafe_head stands in for it");
+    const auto traits = driver.ask<control::NodeTraits>(&Driver::node_traits);
+    if (traits)
+        tell({rule_kept, "node_traits", traits_text(*traits)});
+    else
+        optional("node_traits", traits,
+                 "if a refused commit harms the node, set control.stop-soft-timeout=10s");
     return sound;
 }
 
@@ -88,9 +102,14 @@ TrialResult try_driver(const Trial& trial) {
         std::signal(SIGINT, SIG_IGN);
     }
     auto result = trial.run(
-        [&](plugin::Instance& instance, const Trial::Tell& tell) {
+        [&](plugin::Instance& instance, const Trial::Tell& tell, const Trial::WithAnother& with_another) {
             BlockingDriver driver{instance, limit};
-            if (read_from_node(driver, tell) && rehearses) rehearse_driver(driver, settings.rpc, tell);
+            if (!read_from_node(driver, tell) || !rehearses) return;
+            if (instance.descriptor().single) return rehearse_driver(driver, nullptr, settings.rpc, tell);
+            with_another([&](plugin::Instance& second) {
+                BlockingDriver onlooker{second, limit};
+                rehearse_driver(driver, &onlooker, settings.rpc, tell);
+            });
         },
         driver_trial_limit);
     const auto told = [&](const char* rule) {
@@ -98,7 +117,7 @@ TrialResult try_driver(const Trial& trial) {
     };
     if (!told(rehearsal_may_begin) || told(left_stopped)) return result;
     const auto after_crash = trial.run(
-        [&](plugin::Instance& instance, const Trial::Tell& tell) {
+        [&](plugin::Instance& instance, const Trial::Tell& tell, const Trial::WithAnother&) {
             BlockingDriver driver{instance, limit};
             tell(leave_stopped(driver));
         },

@@ -68,7 +68,7 @@ TrialRow judge_once(const Trial& trial, plugin::Instance& instance) {
 /// One instance makes all runs, at the interval that it has in the daemon.
 TrialResult try_repeatedly(const Trial& trial, TrialRow (*once)(const Trial&, plugin::Instance&),
                            std::int64_t runs) {
-    const auto work = [&](plugin::Instance& instance, const Trial::Tell& tell) {
+    const auto work = [&](plugin::Instance& instance, const Trial::Tell& tell, const Trial::WithAnother&) {
         const auto usual = std::max<Duration>(trial.daemon.settings.health.interval, std::chrono::seconds{1});
         const auto interval = trial.table.interval.value_or(instance.descriptor().interval_or(usual));
         for (std::int64_t run = 1; run <= runs; ++run) {

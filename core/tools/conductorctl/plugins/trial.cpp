@@ -48,20 +48,22 @@ void run_instance(const Trial& trial, const plugin::Rehearsal& rehearsal, const 
     auto given = options_from_set(*loaded.library, *loaded.descriptor, trial.context.list("--set"));
     for (const auto& entry : trial.table.options.entries)
         if (std::ranges::count(given, entry.key, &config::TomlEntry::key) == 0) given.push_back(entry);
-    auto options = plugin::check_options("--set", {}, *loaded.descriptor, given, names, variables);
-    if (!options) throw CommandError{text::join(options.error(), "; ")};
-    const auto needed = needed_endpoints(*endpoints, *options, *loaded.descriptor);
-
-    // Without an event loop, a callback runs on the thread that has ended the call.
-    plugin::Instance instance{{trial.table.name, loaded, std::move(*options)},
-                              {.http = value_or_fail(plugin::BlockingHttp::make(needed))},
-                              std::make_shared<plugin::TimerThread>(),
-                              [](const std::function<void()>& callback) { callback(); }};
-    const auto opened = outcome_of<Result<void, plugin::CallError>>(
-        [&](const auto& done) { instance.open(trial_open_limit, done); });
-    if (!opened) throw CommandError{"it does not start: " + opened.error().text};
-    work(instance, tell);
-    (void)outcome_of<bool>([&](const auto& done) { instance.close(trial_open_limit, done); });
+    const auto with_instance = [&](const std::function<void(plugin::Instance&)>& use) {
+        auto options = plugin::check_options("--set", {}, *loaded.descriptor, given, names, variables);
+        if (!options) throw CommandError{text::join(options.error(), "; ")};
+        const auto needed = needed_endpoints(*endpoints, *options, *loaded.descriptor);
+        // Without an event loop, a callback runs on the thread that has ended the call.
+        plugin::Instance instance{{trial.table.name, loaded, std::move(*options)},
+                                  {.http = value_or_fail(plugin::BlockingHttp::make(needed))},
+                                  std::make_shared<plugin::TimerThread>(),
+                                  [](const std::function<void()>& callback) { callback(); }};
+        const auto opened = outcome_of<Result<void, plugin::CallError>>(
+            [&](const auto& done) { instance.open(trial_open_limit, done); });
+        if (!opened) throw CommandError{"it does not start: " + opened.error().text};
+        use(instance);
+        (void)outcome_of<bool>([&](const auto& done) { instance.close(trial_open_limit, done); });
+    };
+    with_instance([&](plugin::Instance& instance) { work(instance, tell, with_instance); });
 }
 
 }  // namespace

@@ -27,8 +27,10 @@ struct TrialResult {
 
 struct Trial {
     using Tell = std::function<void(const TrialRow&)>;
+    /// Runs its argument with a further instance of the plugin.
+    using WithAnother = std::function<void(const std::function<void(plugin::Instance&)>&)>;
     /// Runs in the child, and may throw a CommandError.
-    using Work = std::function<void(plugin::Instance&, const Tell&)>;
+    using Work = std::function<void(plugin::Instance&, const Tell&, const WithAnother&)>;
 
     const Context& context;
     const config::LocalDaemon& daemon;
