@@ -27,7 +27,7 @@ void Node::kill() {
     host_.world.disturb();
     ++run_;
     up_ = active_ = overridden_ = committing_ = stalled = unhealthy = withholds_ = imports_nothing = false;
-    failing_stops = 0;
+    failing_stops = refusals_ = 0;
     op_node.frozen_until = engine.frozen_until = {};
     engine_down = headless = above_engine = false;
     sealed_ = rewound_to_ = engine_shows = nullptr;
@@ -294,11 +294,20 @@ void Node::commit() {
 
 void Node::committed(bool stored) {
     committing_ = false;
+    refusals_ = stored ? 0 : refusals_ + 1;
+    if (!stored && kind == NodeKind::base) repeat_commit();
     if (!stored) host_.say("the commit of block " + std::to_string(sealed_->number.value()) + " fails");
     if (!stored && kind == NodeKind::op_node) retry_at_ = host_.world.schedule.now() + 1s;
     if (!stored && kind != NodeKind::kona) return;
     if (!stored) host_.chain.ledger.commit_failed(to_hex(sealed_->hash));
     publish(*std::exchange(sealed_, nullptr));
+}
+
+// Base's node tries 80 times a second or more. Once its conductor has seen that, a lower rate saves time.
+void Node::repeat_commit() {
+    host_.world.schedule.after(refusals_ < 40 ? 12ms : 250ms, [this, run = run_, tries = refusals_] {
+        if (run == run_ && tries == refusals_ && sealed_ != nullptr && !committing_ && !frozen()) commit();
+    });
 }
 
 void Node::publish(const Block& block) {

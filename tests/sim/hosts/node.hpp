@@ -83,7 +83,7 @@ public:
     /// Once: its last block under an override reaches no other node, until it sequences again or restarts.
     bool loses_last_gossip{false};
     bool engine_rewinds{false};        ///< its engine goes back with op-node, so only the log keeps the blocks
-    bool gives_evidence{true};         ///< its driver has the function `reorganisation`
+    bool gives_evidence{true};         ///< its driver has `reorganisation`, and reports traits
     const Block* distrusted{nullptr};  ///< its L1 endpoint wrongly lacks the origin of this block
     const Block* engine_shows{nullptr};  ///< the head of a replaced branch, until the node gets a new head
     bool tells_own_head{true};           ///< its driver then reports op-node's head, as the bundled ones do
@@ -115,6 +115,7 @@ private:
     [[nodiscard]] bool is_busy_with(const Block& block);
     void commit();
     void committed(bool stored);
+    void repeat_commit();
     void publish(const Block& block);
     void catch_up(const Node& other);
     [[nodiscard]] bool hears(const Host& other) const;
@@ -134,6 +135,7 @@ private:
     Instant busy_until_{};    ///< with the block that a stop has discarded
     bool rebuilds_{false};    ///< its head has fallen, and it has not caught up with the clock
     bool stop_waits_{false};  ///< its head has fallen since it last sealed a block
+    unsigned refusals_{0};    ///< of `sealed_`
     std::uint64_t run_{0};    // counts its ends
     bool up_{true};
     bool active_{false};

@@ -61,6 +61,8 @@ namespace conductor::sim::hosts {
         {"fork_founder_ignores_its_old_cluster", "founder_emptied_apart"},
         {"silent_port_is_a_dead_node", "twins"},
         {"stall_refuses_a_commit", "twins"},
+        {"short_stall_costs_a_node", "twins"},
+        {"refused_transfer_stops_the_node", "twins"},
         {"pace_keeps_a_killed_node", "twins"},
         {"chat_ignores_severity", "chat"},
         {"chat_ignores_causes", "chat"},

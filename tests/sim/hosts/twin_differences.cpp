@@ -49,6 +49,7 @@ std::string listed_difference(const Script& script, const Figures& own, const Fi
     if (own.replaced > twin.replaced) return {};
     if (own.rival_left && (unstoppable || has(script, conductor_restarted)))
         return "listed: a rival is refused";
+    if (own.stuck > twin.stuck) return {};
     if (has(script, peers_lost) && allowance_for_ports(script) > small_difference)
         return "listed: lost peers beside a very slow port";
 

@@ -53,11 +53,14 @@ public:
 private:
     [[nodiscard]] Figures figures(Duration lag = {}) const {
         const auto& audience = world_.chains.front().audience;
+        const auto rivals =
+            static_cast<std::size_t>(std::ranges::count_if(hosts_, &Node::offers_rival, &Host::node));
         return {audience.replaced,
                 std::max(audience.longest_gap, now() - audience.last_block_at),
                 lag,
                 now() - audience.last_block_at > 25s,
-                std::ranges::any_of(hosts_, &Node::offers_rival, &Host::node),
+                rivals > 0,
+                script_.node == NodeKind::base ? rivals : 0,
                 struck_};
     }
     [[nodiscard]] bool is_decided() const { return decided_ && decided_(figures()); }
@@ -161,7 +164,7 @@ private:
                 if (host.powered) host.start();
             });
         if (kind == conductor_killed || kind == conductor_restarted) kill_conductor(host);
-        if (kind == conductor_frozen) host.freeze(lasts);
+        if (kind == conductor_frozen || kind == conductor_stalls) host.freeze(lasts);
         if (kind == node_killed) node.kill();
         if (kind == node_frozen || kind == node_stalls) freeze(node.op_node, lasts);
         if (kind == engine_killed) node.engine_down = true;
@@ -170,9 +173,15 @@ private:
         if (kind == builds_nothing) node.stalled = true;
         if (kind == peers_lost) cut_off(node);
         if (kind == slow_block) host.chain.slow_blocks[node.head().number.next().next()] = lasts;
-        if (kind == transfer && host.awake())
-            host.conductor->serve({"conductor_transferLeader", "[]", "", "operator:1"},
-                                  [](const RpcAnswer&) {});
+        if (kind == transfer) call(host, "conductor_transferLeader", "[]");
+        for (Duration wait{}; kind == refused_transfers && wait < lasts; wait += 1s)
+            world_.schedule.after(wait, [&host] {
+                call(host, "conductor_transferLeaderToServer", R"(["seq-4","10.0.0.4:50050"])");
+            });
+    }
+
+    static void call(Host& host, const std::string& method, const std::string& params) {
+        if (host.awake()) host.conductor->serve({method, params, "", "operator:1"}, [](const RpcAnswer&) {});
     }
 
     World& world_;

@@ -12,6 +12,7 @@ struct Figures {
     Duration lag{};                     ///< of the chain behind the clock; the least value of the last seconds
     bool stopped{false};                ///< no block has come for longer than any turn
     bool rival_left{false};             ///< at the end a node offers a rival of a published block
+    std::size_t stuck{0};               ///< the nodes of Base among those, which only a restart frees
     std::vector<std::size_t> struck{};  ///< the host of each fault
 };
 

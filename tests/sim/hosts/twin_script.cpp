@@ -19,7 +19,8 @@ constexpr std::array background_names{"slow port", "failing port", "hanging port
 constexpr std::array fault_names{
     "conductor killed", "conductor frozen", "conductor restarted", "node killed",    "node frozen",
     "engine killed",    "engine frozen",    "host killed",         "builds nothing", "peers lost",
-    "transfer",         "node stalls",      "engine stalls",       "slow block"};
+    "transfer",         "node stalls",      "engine stalls",       "slow block",     "conductor stalls",
+    "refused transfers"};
 
 // The twins may have different leaders until both have got over a fault, and the next one would hit different
 // hosts.
@@ -51,12 +52,21 @@ Backdrop draw_background(consensus::Random& random, Duration first_fault, bool s
 
 Blow draw_fault(consensus::Random& random, Duration at) {
     using enum Blow::Kind;
-    Blow out{static_cast<Blow::Kind>(random.next() % fault_names.size())};
+    Blow out{static_cast<Blow::Kind>(random.next() % static_cast<std::size_t>(conductor_stalls))};
     if (random.next() % 5 == 0) out.kind = one_of(random, {engine_stalls, slow_block});
     out.on_leader = out.kind == transfer || out.kind == slow_block || random.next() % 5 != 0;
     out.at = at;
     out.lasts = std::chrono::floor<std::chrono::milliseconds>(random.between(500ms, 10s));
     return out;
+}
+
+// Most of these stalls end between the lease and op-conductor's election timeout.
+Blow as_minor_fault(Blow fault) {
+    const bool stalls = fault.lasts / 1ms % 2 == 0;
+    fault.kind = stalls ? Blow::Kind::conductor_stalls : Blow::Kind::refused_transfers;
+    if (stalls) fault.lasts = std::chrono::floor<std::chrono::milliseconds>(500ms + fault.lasts / 12);
+    fault.on_leader = true;
+    return fault;
 }
 
 }  // namespace
@@ -73,7 +83,8 @@ Script draw_script(std::uint64_t seed, const std::set<unsigned>& skipped) {
         if (!skipped.contains(out.events++)) out.backgrounds.push_back(background);
     }
     for (auto left = one_of(random, {0, 1, 1, 1, 1, 2, 2, 2}); left > 0; --left) {
-        const auto fault = draw_fault(random, at);
+        auto fault = draw_fault(random, at);
+        if (seed % 10 == 7 && out.faults.empty()) fault = as_minor_fault(fault);
         if (!skipped.contains(out.events++)) out.faults.push_back(fault);
         if (random.next() % 3 != 0) at += time_to_get_over + random.between(0s, 2s);
     }

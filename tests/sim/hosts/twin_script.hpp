@@ -59,6 +59,8 @@ struct Blow {
         node_stalls,
         engine_stalls,
         slow_block,
+        conductor_stalls,
+        refused_transfers,  ///< a script asks once a second for a target that is no member
     };
     Kind kind{};
     bool on_leader{true};  ///< otherwise on a standby

@@ -25,6 +25,8 @@ std::string shortfall(const Figures& own, const Figures& twin, Duration toleranc
     };
     if (own.replaced > twin.replaced)
         return "replaced: " + std::to_string(own.replaced) + " against " + std::to_string(twin.replaced);
+    if (own.stuck > twin.stuck)
+        return "stuck nodes: " + std::to_string(own.stuck) + " against " + std::to_string(twin.stuck);
     // If both chains stop for good, the one that gets to its last block sooner has the longer gap. The lag
     // decides then.
     if (!(own.stopped && twin.stopped) && own.gap > twin.gap + tolerance)
@@ -65,8 +67,12 @@ TwinVerdict play_twins(std::uint64_t seed, const std::set<unsigned>& skipped, bo
             const auto twin = play(Setup::compat_go, run, [&](const Figures& so_far) {
                 return shortfall(own, so_far, tolerance).empty();
             });
-            worst = {std::max(worst.replaced, twin.replaced), std::max(worst.gap, twin.gap),
-                     std::max(worst.lag, twin.lag), worst.stopped || twin.stopped};
+            worst = {std::max(worst.replaced, twin.replaced),
+                     std::max(worst.gap, twin.gap),
+                     std::max(worst.lag, twin.lag),
+                     worst.stopped || twin.stopped,
+                     false,
+                     std::max(worst.stuck, twin.stuck)};
             if (shortfall(own, worst, tolerance).empty()) return verdict;
         }
         for (std::uint64_t run = 0; run < most_runs_of_the_defaults; ++run) {
