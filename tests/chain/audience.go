@@ -22,10 +22,15 @@ type Arrival struct {
 	due, seen time.Time
 }
 
+// audienceOfGenesis knows no other block, and watches no engine yet.
+func audienceOfGenesis(h *Host) *Audience {
+	genesis := h.block(0).Hash
+	return &Audience{blocks: map[string]Header{genesis: {hash: genesis}}}
+}
+
 // newAudience knows the sequencer's blocks so far, and watches no engine yet.
 func newAudience(sequencer *Host) *Audience {
-	genesis := sequencer.block(0).Hash
-	a := &Audience{blocks: map[string]Header{genesis: {hash: genesis}}}
+	a := audienceOfGenesis(sequencer)
 	sequencer.testbed.await("the first blocks", timeLimit, func() bool {
 		a.poll(sequencer)
 		return a.head().number > 0

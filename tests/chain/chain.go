@@ -45,7 +45,7 @@ func newChain(testbed *Testbed) *Cluster {
 		if testbed.boosted {
 			engine = h.startBoost()
 		}
-		var inspect func(request, response []byte)
+		var inspect func(Exchange)
 		if testbed.rewinding && testbed.engine == opGeth {
 			inspect = h.rewindGeth
 		}
@@ -82,7 +82,8 @@ func (c *Cluster) addMembers() {
 	}
 	for _, h := range c.hosts {
 		h.peers = strings.Join(peers, ",")
-		h.proxyURL = testbed.locks.withToken("node", c.proxy.listen(h))
+		h.toConductor = c.proxy.listen(h)
+		h.proxyURL = testbed.locks.withToken("node", h.toConductor.url)
 	}
 }
 

@@ -2,7 +2,6 @@ package main
 
 import (
 	"bytes"
-	"encoding/json"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -26,39 +25,28 @@ type Commit struct {
 	acknowledged bool
 }
 
-// listen returns the url that the host's op-node takes for its conductor's.
-func (w *CommitProxy) listen(h *Host) string {
-	return h.testbed.link(h.plainConductorURL(), func(request, answer []byte) {
-		if !bytes.Contains(request, []byte("conductor_commitUnsafePayload")) {
+// listen returns the link that the host's node takes for its conductor.
+func (w *CommitProxy) listen(h *Host) *Link {
+	return h.testbed.link(h.plainConductorURL(), func(e Exchange) {
+		read := readJSONCommit
+		if e.path == binaryCommitPath {
+			read = readBinaryCommit
+		} else if !bytes.Contains(e.request, []byte("conductor_commitUnsafePayload")) {
 			return
 		}
-		go w.record(h, request, answer, time.Now()) // parsing a large block is slow
+		answered := time.Now()
+		go func() { // parsing a large block is slow
+			if commit, valid := read(e); valid {
+				commit.host, commit.by, commit.answered = h, h.kind, answered
+				w.mutex.Lock()
+				defer w.mutex.Unlock()
+				w.commits = append(w.commits, commit)
+			}
+		}()
 		if action := w.beforePublishing.Swap(nil); action != nil {
 			(*action)(h)
 		}
-	}).url
-}
-
-func (w *CommitProxy) record(h *Host, request, answer []byte, answered time.Time) {
-	var asked struct {
-		Params []struct {
-			ExecutionPayload struct {
-				BlockNumber           quantity
-				BlockHash, ParentHash string
-				Transactions          []string
-			}
-		}
-	}
-	var reply struct{ Error any }
-	if json.Unmarshal(answer, &reply) != nil || json.Unmarshal(request, &asked) != nil {
-		return
-	}
-	block := asked.Params[0].ExecutionPayload
-	w.mutex.Lock()
-	defer w.mutex.Unlock()
-	w.commits = append(w.commits, Commit{Header: Header{number: uint64(block.BlockNumber), hash: block.BlockHash, parent: block.ParentHash,
-		origin: originOf(block.Transactions[0])}, host: h, by: h.kind, answered: answered,
-		acknowledged: reply.Error == nil})
+	})
 }
 
 // since returns the commits that were answered after that time, in the order of their answers.

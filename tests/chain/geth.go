@@ -48,13 +48,13 @@ func (h *Host) gethArguments() []string {
 }
 
 // rewindGeth makes the block of an accepted fork choice the head. op-geth itself keeps its head if that block is an ancestor.
-func (h *Host) rewindGeth(request, response []byte) {
+func (h *Host) rewindGeth(e Exchange) {
 	var reply struct {
 		Result struct {
 			PayloadStatus struct{ Status, LatestValidHash string }
 		}
 	}
-	if !bytes.Contains(request, []byte(forkChoice)) || json.Unmarshal(response, &reply) != nil || reply.Result.PayloadStatus.Status != "VALID" {
+	if !bytes.Contains(e.request, []byte(forkChoice)) || json.Unmarshal(e.response, &reply) != nil || reply.Result.PayloadStatus.Status != "VALID" {
 		return
 	}
 	chosen, found := h.header(reply.Result.PayloadStatus.LatestValidHash)

@@ -21,6 +21,7 @@ type Host struct {
 	peers          string   // where each conductor answers
 	proxyURL       string   // the URL that its op-node uses for the conductor; empty if it has none
 	toL1, toEngine *Link    // of its op-node
+	toConductor    *Link    // of its op-node; nil unless it is a member
 	toEngineRPC    *Link    // of its conductor; nil unless the setup has engineRPCLinks
 	toNodeRPC      *Link    // of its conductor; nil unless the setup has nodeRPCLinks
 
@@ -47,8 +48,12 @@ func startNodes(hosts ...*Host) {
 			fail("%v", err)
 		}
 		node, arguments := h.testbed.node(), h.opNodeArguments
-		if node == konaNode {
+		switch node {
+		case konaNode:
 			arguments = h.konaArguments
+		case baseNode:
+			demandIsolation()
+			arguments = h.baseArguments
 		}
 		h.node = h.testbed.start(node+"-"+h.id, h.testbed.program(node), append([]string{"NO_COLOR=1"}, h.nodeVariables...), arguments(own)...)
 		h.node.asked = h.testbed.nodesMayExit

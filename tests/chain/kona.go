@@ -24,7 +24,7 @@ stop-soft-timeout = "10s"
 plugin = "io.conductord.kona"
 `
 
-// startBeacon answers the one question that kona-node asks L1's beacon node on a chain without blobs.
+// startBeacon answers the one question that kona-node and base-consensus ask L1's beacon node on a chain without blobs.
 func startBeacon() *httptest.Server {
 	return httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path != "/eth/v1/beacon/genesis" {
@@ -61,7 +61,7 @@ func runKona(s settings) bool {
 	s.members = s.become
 	setup := packagedSetup
 	s.engine, setup.noBatcher = opGeth, true // the only setting in which kona-node was tried
-	setup.beacon = startBeacon()
+	setup.otherNode, setup.beacon = konaNode, startBeacon()
 	defer setup.beacon.Close()
 	return onNewChain(s, setup, func(c *Cluster) {
 		// No large blocks: without optimisation kona-node needs several block times for one, and then forks in a transfer (docs/nodes.md).

@@ -7,16 +7,25 @@ import (
 	"net/http"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
 // Link is an HTTP proxy between two programs. The test can delay its responses, make it refuse requests, or cut it.
 type Link struct {
 	url, target string
-	inspect     func(request, response []byte) // if not nil, it runs before the caller gets the response
+	inspect     func(Exchange) // if not nil, it runs before the caller gets the response
+	requests    atomic.Int64   // so far, answered or not
 
 	mutex  sync.Mutex
 	faults []LinkFault
+}
+
+// Exchange is a request with its response.
+type Exchange struct {
+	path              string
+	request, response []byte
+	status            int
 }
 
 // LinkFault applies to each request that contains all the words.
@@ -35,7 +44,7 @@ const (
 	readHead   = "eth_getBlockByNumber"
 )
 
-func (s *Testbed) link(target string, inspect func(request, response []byte)) *Link {
+func (s *Testbed) link(target string, inspect func(Exchange)) *Link {
 	port := s.port()
 	listener, err := net.Listen("tcp", address(port))
 	if err != nil {
@@ -92,6 +101,7 @@ func (l *Link) faultOf(request []byte) (all LinkFault) {
 
 // ServeHTTP closes the connection after any error, as a killed target would.
 func (l *Link) ServeHTTP(out http.ResponseWriter, in *http.Request) {
+	l.requests.Add(1)
 	request, err := io.ReadAll(in.Body)
 	fault := l.faultOf(request)
 	if err != nil || fault.severed {
@@ -102,8 +112,8 @@ func (l *Link) ServeHTTP(out http.ResponseWriter, in *http.Request) {
 		return
 	}
 	due := time.After(fault.delay)
-	onward, _ := http.NewRequestWithContext(in.Context(), in.Method, l.target, bytes.NewReader(request))
-	onward.Header.Set("Content-Type", "application/json")
+	onward, _ := http.NewRequestWithContext(in.Context(), in.Method, l.target+in.URL.Path, bytes.NewReader(request))
+	onward.Header["Content-Type"] = in.Header["Content-Type"]
 	onward.Header["Authorization"] = in.Header["Authorization"] // only what op-node has sent
 	response, err := transport.RoundTrip(onward)
 	if err != nil {
@@ -115,7 +125,7 @@ func (l *Link) ServeHTTP(out http.ResponseWriter, in *http.Request) {
 		panic(http.ErrAbortHandler)
 	}
 	if l.inspect != nil {
-		l.inspect(request, body)
+		l.inspect(Exchange{in.URL.Path, request, body, response.StatusCode})
 	}
 	<-due
 	out.Header().Set("Content-Type", "application/json")

@@ -45,6 +45,12 @@ func (c *Cluster) disturb() {
 
 func main() {
 	s := parse()
+	if isIsolatedCopy() {
+		if !compareOnBase(s) {
+			os.Exit(1)
+		}
+		return
+	}
 	if s.comparison.wanted {
 		if !compare(s) {
 			os.Exit(1)
@@ -64,6 +70,9 @@ func main() {
 		os.Exit(1)
 	}
 	if (s.only == "" || s.only == partAdoption) && !runAdoptions(s) {
+		os.Exit(1)
+	}
+	if (s.only == "" || s.only == partBase) && !runBase(s) {
 		os.Exit(1)
 	}
 }

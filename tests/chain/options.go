@@ -23,8 +23,8 @@ func parse() settings {
 	flag.BoolVar(&s.record, "record", false, "write the changed answers of each node and engine to the run's folder, and keep it")
 	programs := flag.String("programs", "", "the folder with op-node, op-geth, op-batcher and op-conductor; default $"+programsVariable)
 	flag.IntVar(&s.restarts, "restarts", 10, "restarts of the leader's conductor, before and again after the replacement")
-	only := flag.String("only", "", "run one part: restarts, overrides, outages, kona, adoption, reorganisations, or reorganisations:NAME with one of "+
-		strings.Join(reorganisationNames(), ", "))
+	only := flag.String("only", "", "run one part: restarts, overrides, outages, kona, adoption, base, base:CONDUCTOR, "+
+		"reorganisations, or reorganisations:NAME with one of "+strings.Join(reorganisationNames(), ", "))
 	onlyRestarts := flag.Bool("only-restarts", false, "the same as --only restarts")
 	onlyOverrides := flag.Bool("only-overrides", false, "the same as --only overrides")
 	flag.BoolVar(&s.locked, "locked", false, "run three conductord that require TLS and enforce roles")
@@ -52,7 +52,11 @@ func parse() settings {
 		quit(exitUsage, "--restarts wants 1 or more")
 	}
 	s.conductord, _ = filepath.Abs(s.conductord)
-	s.programs = programsFolder(*programs)
+	node := opNode
+	if s.only == partBase {
+		node = baseNode
+	}
+	s.programs = programsFolder(*programs, node)
 	s.engine = chooseEngine(*engine, s.programs)
 	if s.only == partKona && !isProgram(s.programs, konaNode) {
 		quit(exitUsage, "--only %s: %s has no executable %s", partKona, s.programs, konaNode)
@@ -67,22 +71,24 @@ const (
 	partOutages         = "outages"
 	partKona            = "kona"
 	partAdoption        = "adoption"
+	partBase            = "base"
 	partReorganisations = "reorganisations"
 )
 
 func (s *settings) selectPart(only string) {
 	part, name, named := strings.Cut(only, ":")
-	if !slices.Contains([]string{"", partRestarts, partOverrides, partOutages, partKona, partAdoption, partReorganisations}, part) ||
-		named && (part != partReorganisations || !slices.Contains(reorganisationNames(), name)) {
-		quit(exitUsage, "--only wants %s, %s, %s, %s, %s, %s, or %[6]s:NAME with one of %s", partRestarts, partOverrides, partOutages, partKona,
-			partAdoption, partReorganisations, strings.Join(reorganisationNames(), ", "))
+	parts := []string{partRestarts, partOverrides, partOutages, partKona, partAdoption, partBase, partReorganisations}
+	cases := map[string][]string{partBase: comparedOnBase, partReorganisations: reorganisationNames()}
+	if part != "" && !slices.Contains(parts, part) || named && !slices.Contains(cases[part], name) {
+		quit(exitUsage, "--only wants %s, %s:CONDUCTOR with %s, or %s:NAME with one of %s", strings.Join(parts, ", "),
+			partBase, strings.Join(cases[partBase], " or "), partReorganisations, strings.Join(cases[partReorganisations], ", "))
 	}
 	s.only, s.onlyCase = part, name
 	switch part {
 	case partOverrides, partOutages, partKona:
 		exclude("--only "+part, "members", "become", "restarts")
 		s.members = s.become
-	case partAdoption:
+	case partAdoption, partBase:
 		exclude("--only "+part, "members", "become", "restarts", "locked")
 	case partReorganisations:
 		exclude("--only reorganisations", "restarts")

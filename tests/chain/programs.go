@@ -26,8 +26,8 @@ func isProgram(folder, name string) bool {
 }
 
 // programsFolder returns the absolute path of the folder that the option or else the variable names. It ends the
-// process if neither names one, or if the folder lacks a program.
-func programsFolder(option string) string {
+// process if neither names one, or if the folder lacks that node or another program.
+func programsFolder(option, node string) string {
 	origin, folder := "--programs", option
 	if folder == "" {
 		origin, folder = programsVariable, os.Getenv(programsVariable)
@@ -40,7 +40,7 @@ func programsFolder(option string) string {
 		quit(exitUsage, "%s: %s is not a folder", origin, folder)
 	}
 	var missing []string
-	for _, name := range []string{"op-node", opGeth, opBatcher, opConductor} {
+	for _, name := range []string{node, opGeth, opBatcher, opConductor} {
 		if !isProgram(folder, name) {
 			missing = append(missing, name)
 		}

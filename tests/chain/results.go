@@ -14,6 +14,7 @@ type Result struct {
 	Gap, Lag    float64 // in seconds
 	Elections   int
 	FalseResets int
+	Stuck       int // nodes that kept offering a refused block; only counted on Base's node
 	Stopped     bool
 	Remedied    bool     // the chain stood until the operator acted
 	Missed      []string // demands of the event
@@ -43,6 +44,14 @@ type Cell struct {
 }
 
 func (c Cell) String() string { return fmt.Sprintf("%v, %s", c.event, c.column) }
+
+// kind names the conductors of the cell's column.
+func (c Cell) kind() string {
+	if c.column == columnBaseline {
+		return opConductor
+	}
+	return conductord
+}
 
 func (c Cell) path() string { return filepath.Join(c.folder, c.column, c.event.String()+".json") }
 

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"net/http/httptest"
 	"slices"
 	"time"
@@ -23,7 +24,8 @@ type Setup struct {
 	outsider       bool             // a fourth node without a conductor stands for the users
 	loneSequencer  bool             // one node sequences without a conductor, and the steps begin without a cluster, a batcher or load
 	boosted        bool             // rollup-boost stands between each op-node and its engine
-	beacon         *httptest.Server // of L1. With one the hosts run kona-node, which needs it
+	otherNode      string           // the program in place of op-node, or empty
+	beacon         *httptest.Server // of L1; only op-node runs without one
 
 	column         string         // of the comparison, which decides the conductors' variables; empty in the story
 	network        string         // a built-in one, in place of rollup.config
@@ -35,12 +37,9 @@ type Setup struct {
 }
 
 // node names the program that the hosts run above their engines.
-func (s Setup) node() string {
-	if s.beacon != nil {
-		return konaNode
-	}
-	return "op-node"
-}
+func (s Setup) node() string { return cmp.Or(s.otherNode, opNode) }
+
+const opNode = "op-node"
 
 // batched returns whether the chain has a batcher. op-node exits if it derives blocks that op-geth has kept without their state, so
 // only the case that is about this exit has both.

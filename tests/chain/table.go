@@ -17,6 +17,10 @@ func printTable(folder string, events []Event) {
 		fmt.Println()
 	}
 	fmt.Println()
+	printExceptions(exceptions)
+}
+
+func printExceptions(exceptions []Exception) {
 	for _, exception := range exceptions {
 		fmt.Printf("The gap of `%s` may be longer by %.0f s. %s\n", strings.Join(exception.events, "`, `"), exception.longer.Seconds(),
 			exception.reason)

@@ -14,16 +14,14 @@ type Trial struct {
 	audience *Audience
 	seed     uint64
 	patience time.Duration // a chain without a block for this long has stopped
+	begin    time.Time     // gaps count from then on
 	repaired time.Time     // until then the test itself has kept blocks from coming
 	caused   int           // resets of the log while the protocol dropped blocks
 }
 
 // play runs the event of a cell, and measures what the chain's users see.
 func play(s settings, cell Cell) (result Result) {
-	kind := conductord
-	if cell.column == columnBaseline {
-		kind = opConductor
-	}
+	kind := cell.kind()
 	s.members = []string{kind, kind, kind}
 	s.become = s.members
 	setup := packagedSetup.with(cell.event.traits...)
@@ -54,10 +52,11 @@ func (t *Trial) measure(event func(*Trial)) {
 	}
 	t.afterBlock()
 	report("the event begins at block %d", t.audience.head().number)
-	begin, elections := time.Now(), t.elections()
+	t.begin = time.Now()
+	elections := t.elections()
 	failed := catch(func() { event(t) })
 
-	t.Gap = slices.Max(append(t.audience.gaps(begin), time.Since(t.audience.head().seen))).Seconds()
+	t.Gap = slices.Max(append(t.audience.gaps(t.begin), time.Since(t.audience.head().seen))).Seconds()
 	t.Lag = t.lag().Seconds()
 	t.Elections = t.elections() - elections
 	t.FalseResets = t.resets() - t.caused

@@ -14,19 +14,39 @@ const (
 // Exception allows conductord a longer gap than op-conductor's. docs/design/comparison.md must give the same reason.
 type Exception struct {
 	events []string
-	longer time.Duration // in place of gapTolerance
+	longer time.Duration // in place of the usual tolerance
 	reason string
 }
 
 var exceptions []Exception
 
-func toleranceFor(event string) time.Duration {
+func toleranceFor(event string, exceptions []Exception, usual time.Duration) time.Duration {
 	for _, exception := range exceptions {
 		if slices.Contains(exception.events, event) {
 			return exception.longer
 		}
 	}
-	return gapTolerance
+	return usual
+}
+
+// faults are those that need no comparison. That kind of conductor has had the result.
+func (r Result) faults(kind string) (faults []string) {
+	if r.Error != "" {
+		faults = append(faults, r.Error)
+	}
+	if kind == opConductor {
+		return faults
+	}
+	if r.Lost > 0 {
+		faults = append(faults, fmt.Sprintf("%d published blocks lost", r.Lost))
+	}
+	if r.FalseResets > 0 {
+		faults = append(faults, fmt.Sprintf("%d resets of the log without a cause", r.FalseResets))
+	}
+	if r.Stopped { // also if op-conductor stops: every event leaves a way to continue
+		faults = append(faults, "the chain has stopped")
+	}
+	return append(faults, r.Missed...)
 }
 
 // Verdict is the state of a cell. It is never stored, because op-conductor's result may come later or change.
@@ -47,14 +67,10 @@ func (c Cell) verdict() (v Verdict) {
 			v.faults = append(v.faults, fmt.Sprintf(format, arguments...))
 		}
 	}
-	faultIf(result.Error != "", "%s", result.Error)
+	v.faults = result.faults(c.kind())
 	if c.column == columnBaseline {
 		return v
 	}
-	faultIf(result.Lost > 0, "%d published blocks lost", result.Lost)
-	faultIf(result.FalseResets > 0, "%d resets of the log without a cause", result.FalseResets)
-	faultIf(result.Stopped, "the chain has stopped") // also if op-conductor stops: every event leaves a way to continue
-	v.faults = append(v.faults, result.Missed...)
 
 	baseline := Cell{c.folder, columnBaseline, c.event}
 	theirs := baseline.results()
@@ -63,7 +79,7 @@ func (c Cell) verdict() (v Verdict) {
 		return v
 	}
 	faultIf(result.Remedied, "the chain needs the operator, but not with op-conductor")
-	longer := result.goesOn() && result.Gap > theirs[0].Gap+toleranceFor(c.event.name).Seconds()
+	longer := result.goesOn() && result.Gap > theirs[0].Gap+toleranceFor(c.event.name, exceptions, gapTolerance).Seconds()
 	faultIf(longer, "a gap of %.1f s in run %d, against op-conductor's %.1f s", result.Gap, len(results), theirs[0].Gap)
 	v.repeat = longer && len(results) == 1
 	return v
