@@ -53,6 +53,12 @@ std::string listed_difference(const Script& script, const Figures& own, const Fi
     if (has(script, peers_lost) && allowance_for_ports(script) > small_difference)
         return "listed: lost peers beside a very slow port";
 
+    // op-conductor mostly sits such a stall out. A failover can then meet any port that keeps a node from
+    // starting.
+    const bool fails_over_early = script.node == NodeKind::op_node && has(script, conductor_stalls);
+    if (fails_over_early && std::ranges::any_of(script.backgrounds, is_bad_port))
+        return "listed: a short stall";
+
     const bool waits_for_stop = script.node != NodeKind::op_node;
     const bool stalls = has(script, node_stalls) || has(script, engine_stalls);
     const bool freezes = has(script, node_frozen) || has(script, engine_frozen) || has(script, pauses);
@@ -66,6 +72,7 @@ std::string listed_difference(const Script& script, const Figures& own, const Fi
     if (std::ranges::any_of(script.backgrounds, is_bad_port)) return "listed: a slow or failing port";
     if (has(script, flapping_gate) && !has(script, node_killed)) return "listed: the pace";
     if (!waits_for_stop && stalls) return "listed: a wrong guess";
+    if (fails_over_early) return "listed: a short stall";
     const bool coincide = script.faults.size() == 2 && script.faults.front().at == script.faults.back().at;
     if (coincide && has(script, slow_block)) return "listed: a slow block after a failover";
     return {};
