@@ -25,6 +25,7 @@ public:
 
     // Older versions ignore the hash. Later ones and Base's node need it.
     Outcome start_sequencer(const conductor_call& call, const std::optional<Hash>& head) override {
+        spare_first_reset(call);
         return compare_and_start(call, head, true, true);
     }
 

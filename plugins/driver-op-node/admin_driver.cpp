@@ -77,7 +77,7 @@ Answer Driver::ask(const conductor_call& call, const char* method, std::string_v
     auto answer = host_.call(call, node_, method, params);
     if (answer.status == CONDUCTOR_UNREACHABLE) {
         may_be_replaced_ = true;
-        has_head_ = false;
+        start_.node_is_down();
     }
     return answer;
 }
@@ -101,8 +101,9 @@ conductor::NodeTraits Driver::node_traits(const conductor_call& call) {
 bool Driver::is_in_first_reset(const conductor_call& call) try {
     if (may_be_replaced_) identify(PartialCall{host_, call, 4, identity_wait});
     if (program_ != Program::base) return false;
-    return !sync_status(PartialCall{host_, call, 4, has_head_ ? short_status_wait : first_status_wait})
-                .has_head();
+    (void)sync_status(
+        PartialCall{host_, call, 4, start_.is_known_to_run() ? short_status_wait : first_status_wait});
+    return start_.is_starting();
 } catch (const Failure&) {
     return false;  // its status needs L1, and its sequencer does not
 }
@@ -112,8 +113,8 @@ void Driver::spare_first_reset(const conductor_call& call) {
         throw Failure(CONDUCTOR_REMOTE_ERROR, node_name() + " has not finished its first reset");
 }
 
-void Driver::explain_first_reset(const SyncStatus& status) const {
-    if (program_ == Program::base && !status.has_head())
+void Driver::explain_first_reset() const {
+    if (program_ == Program::base && start_.is_starting())
         throw Failure(
             CONDUCTOR_BAD_CONFIG,
             node_name() +
@@ -227,7 +228,7 @@ std::string Driver::node_status(const conductor_call& call) {
 
 conductor_reorganisation Driver::reorganisation(const conductor_call& call, const conductor_block& newest) {
     const auto status = sync_status(call);
-    explain_first_reset(status);
+    explain_first_reset();
     return evidence_in(call, newest, status);
 }
 
@@ -280,8 +281,7 @@ SyncStatus Driver::sync_status(const conductor_call& call) {
     if (!answer.ok()) fail(answer, "optimism_syncStatus");
     auto status = read_sync_status(answer);
     evidence_.status_seen(asked, now(), status);
-    has_head_ = status.has_head();
-    if (!status.has_head()) may_be_replaced_ = true;  // a quick restart refuses no connection
+    if (start_.status_seen(now(), status)) may_be_replaced_ = true;  // a quick restart refuses no connection
     trails_ = status.has_head() && status.unsafe.number < engine;
     return status;
 }

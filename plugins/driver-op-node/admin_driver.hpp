@@ -11,6 +11,7 @@
 
 #include "plugins/driver-op-node/l1_evidence.hpp"
 #include "plugins/driver-op-node/node_program.hpp"
+#include "plugins/driver-op-node/start_watch.hpp"
 #include "plugins/driver-op-node/stored_chain.hpp"
 
 namespace admin {
@@ -82,8 +83,8 @@ protected:
     [[nodiscard]] bool is_in_first_reset(const conductor_call& call);
     /// Throws if is_in_first_reset().
     void spare_first_reset(const conductor_call& call);
-    /// Throws if `status` shows that reset, with the text for `conductorctl status`.
-    void explain_first_reset(const SyncStatus& status) const;
+    /// Throws if the last status has shown that reset, with the text for `conductorctl status`.
+    void explain_first_reset() const;
 
     [[nodiscard]] SyncStatus sync_status(const conductor_call& call);
     /// Throws unless the node has a head.
@@ -124,7 +125,7 @@ private:
     std::string execution_;
     std::atomic<Program> program_{Program::silent};
     std::atomic<bool> may_be_replaced_{true};  ///< it may have restarted since it was last identified
-    std::atomic<bool> has_head_{false};        ///< at the last status, and the node has not been down since
+    StartWatch start_;
     std::atomic<bool> trails_{false};  ///< the last status has shown the consensus node below its engine
     std::atomic<std::uint64_t> judged_head_{0};  ///< at the last call of evidence_in()
     std::atomic<L1Evidence::Time> next_comparison_{};

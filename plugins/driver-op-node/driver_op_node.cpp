@@ -95,7 +95,7 @@ public:
                                             const conductor_block& newest) override {
         const auto status = status_or_cause_of_exit(call, newest.number);
         check_reset(status, newest);
-        explain_first_reset(status);
+        explain_first_reset();
         refuse_unstored_blocks(call, status, newest);
         if (const auto obstacle = resets_.obstacle(now(), node_name()); !obstacle.empty())
             throw Failure(CONDUCTOR_BAD_CONFIG, obstacle);

@@ -25,7 +25,8 @@ conductor::NodeTraits traits_of(Program program) {
         return {"base-consensus", CONDUCTOR_REFUSED_COMMIT_HARMS | CONDUCTOR_POLLING_DISTURBS |
                                       CONDUCTOR_OVERRIDE_MAKES_NO_BLOCK};
     if (program == Program::kona) return {"kona-node", CONDUCTOR_REFUSED_COMMIT_HARMS};
-    return {"op-node", program == Program::op_node ? 0U : CONDUCTOR_NODE_UNRECOGNISED};
+    if (program == Program::op_node) return {"op-node", 0};
+    return {"op-node", CONDUCTOR_NODE_UNRECOGNISED};
 }
 
 }  // namespace admin

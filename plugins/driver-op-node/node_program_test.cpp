@@ -1,4 +1,5 @@
 // How the bundled drivers recognise their node, and spare the first reset of Base's.
+#include "plugins/driver-op-node/start_watch.hpp"
 #include "tests/unit/plugins/driver_fixture.hpp"
 
 namespace control = conductor::control;
@@ -19,6 +20,7 @@ struct RecognisingDriver : DriverFixture {
     }
 };
 
+const std::string derivation_not_begun = R"(,"current_l1":)" + DriverFixture::json_of({});
 const control::NodeTraits traits_of_base{"base-consensus", true, true, true};
 const control::NodeTraits traits_of_kona{"kona-node", true};
 
@@ -63,7 +65,7 @@ TEST_CASE("the kona driver protects its node whatever that answers", "[plugins][
 TEST_CASE("in its first reset the sequencer of Base's node gets no call but a stop", "[plugins][traits]") {
     RecognisingDriver driver{GENERATE("op-node", "kona")};
     driver.calls_itself("base");
-    driver.status_is({});
+    driver.status_is(GENERATE(Block{}, numbered(7)), {}, derivation_not_begun);
     driver.engine_gives(numbered(7));
     CHECK_FALSE(*driver.active());
     CHECK(driver.conductor_enabled().error().status == CONDUCTOR_REMOTE_ERROR);
@@ -72,6 +74,24 @@ TEST_CASE("in its first reset the sequencer of Base's node gets no call but a st
     for (const auto& call : driver.nodes.asked()) CHECK_THAT(call, !Catch::Contains("admin_"));
     driver.nodes.result("admin_stopSequencer", "null");
     CHECK(driver.stop());
+}
+
+TEST_CASE("a node without derivation counts as started once its head moves, or after 5 minutes",
+          "[plugins][traits]") {
+    using std::chrono::minutes;
+    admin::StartWatch watch;
+    admin::SyncStatus status;
+    status.derives = false;
+    CHECK(watch.status_seen({}, status));
+    status.unsafe.hash[0] = 1;
+    for (const auto at : {minutes{60}, minutes{64}}) {
+        CHECK_FALSE(watch.status_seen(at, status));
+        CHECK(watch.is_starting());
+    }
+    const bool moves = GENERATE(true, false);
+    if (moves) status.unsafe.hash[0] = 2;
+    watch.status_seen(minutes{moves ? 64 : 65}, status);
+    CHECK_FALSE(watch.is_starting());
 }
 
 TEST_CASE("Base's node is still asked if its status fails, as it does without L1", "[plugins][traits]") {

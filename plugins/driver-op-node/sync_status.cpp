@@ -86,6 +86,8 @@ SyncStatus read_sync_status(const conductor::Json& json) {
         if (id && json.kind(key + "/parentHash") == CONDUCTOR_JSON_STRING)
             status.l1.push_back({*id, json.hash(key + "/parentHash"), timestamp_at(json, key)});
     }
+    status.derives =
+        json.kind("/current_l1") != CONDUCTOR_JSON_OBJECT || l1_id_at(json, "/current_l1").has_value();
     std::ranges::stable_sort(status.l1, std::greater{}, [](const L1Block& block) { return block.id.number; });
     return status;
 }

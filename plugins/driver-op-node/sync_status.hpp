@@ -27,6 +27,7 @@ struct SyncStatus {
     conductor_block safe{};      ///< the newest block that was derived from L1
     std::optional<L1Id> origin;  ///< of `unsafe`
     std::vector<L1Block> l1;     ///< the L1 blocks that it names, the highest first
+    bool derives{true};          ///< false: its derivation has not begun, so `current_l1` is zero
 
     [[nodiscard]] bool has_head() const;
 };

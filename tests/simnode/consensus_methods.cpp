@@ -40,6 +40,11 @@ std::string l2_json(const Node& node, const Envelope& block, std::uint64_t skew_
     return out.done();
 }
 
+std::string zero_l1_json() {
+    const auto zero = '"' + to_hex(BlockHash{}) + '"';
+    return R"({"hash":)" + zero + R"(,"number":0,"parentHash":)" + zero + R"(,"timestamp":0})";
+}
+
 std::string zero_l2_json() {
     const auto zero = '"' + to_hex(BlockHash{}) + '"';
     return R"({"hash":)" + zero + R"(,"number":0,"parentHash":)" + zero +
@@ -50,13 +55,15 @@ std::string sync_status(const Node& node) {
     const auto& chain = node.chain();
     const auto l1 = l1_json(node, node.misbehaviour.hides_l1 ? 0 : chain.own_head().number.value() + 1);
     const auto unsafe = l2_json(node, node.own_head(), node.misbehaviour.unsafe_skew_s);
-    const auto safe = l2_json(node, chain.safe_head(), node.misbehaviour.safe_skew_s);
+    const auto safe = node.first_reset.lacks_safe_head()
+                          ? zero_l2_json()
+                          : l2_json(node, chain.safe_head(), node.misbehaviour.safe_skew_s);
     const auto unless_reset = [&](const std::string& block) {
         return node.resetting() ? zero_l2_json() : block;
     };
     const auto finalized = l2_json(node, chain.genesis(), 0);
     JsonObject out;
-    out.raw("current_l1", l1);
+    out.raw("current_l1", node.first_reset.runs() ? zero_l1_json() : l1);
     out.raw("current_l1_finalized", l1_json(node, 0));
     out.raw("head_l1",
             node.misbehaviour.behind_l1 ? l1_json(node, chain.own_head().number.value() + 1000) : l1);

@@ -1,5 +1,6 @@
-// The reset with which Base's node begins. It has a head when the first one has ended. But each call to its
-// sequencer before that queues another reset, and it builds only when all of them have ended.
+// The reset with which Base's node begins. Each call to its sequencer meanwhile queues another one. The node
+// shows its engine's head at once, and a safe head after the first reset. It derives, imports and builds only
+// when all have ended.
 #pragma once
 
 #include <cstdint>
@@ -12,7 +13,7 @@ class FirstReset {
 public:
     void begin(Duration takes) {
         takes_ = takes;
-        head_at_ = ends_ = now() + takes;
+        first_ends_ = ends_ = now() + takes;
         count_ = 1;
     }
     void sequencer_called() {
@@ -21,14 +22,15 @@ public:
         ++count_;
     }
 
-    [[nodiscard]] bool lacks_head() const { return now() < head_at_; }
+    [[nodiscard]] bool lacks_safe_head() const { return now() < first_ends_; }
+    [[nodiscard]] Instant ends() const { return ends_; }
     [[nodiscard]] bool runs() const { return now() < ends_; }
     /// Since the last restart, with those that wait.
     [[nodiscard]] std::uint64_t count() const { return count_; }
 
 private:
     Duration takes_{};
-    Instant head_at_{};
+    Instant first_ends_{};
     Instant ends_{};
     std::uint64_t count_{0};
 };

@@ -202,7 +202,7 @@ asio::awaitable<rpc::Answer> Node::start(BlockHash head) {
     if (!*leads && is_base()) co_return rpc::RpcError{-32002, "Node is not the conductor leader.", {}};
     if (!*leads) co_return rpc::application_error("sequencer is not the leader, aborting");
     if (active_) co_return rpc::application_error("sequencer already running");
-    if (misbehaviour.headless || first_reset.lacks_head())
+    if (misbehaviour.headless)
         co_return start_refusal("no prestate, cannot determine if sequencer start at " + to_hex(head) +
                                 " is safe");
     const auto& own = own_head();
@@ -349,7 +349,7 @@ void Node::batch_up_to(std::uint64_t stored) {
 }
 
 bool Node::resetting() const {
-    return misbehaviour.headless || first_reset.lacks_head() || now() < reset_ends_;
+    return misbehaviour.headless || now() < reset_ends_;
 }
 
 const Envelope* Node::first_dropped() const {

@@ -191,7 +191,8 @@ private:
     [[nodiscard]] Duration pace();
     [[nodiscard]] Duration build_time() const;  ///< of the next block
     void plan_next_block();
-    [[nodiscard]] bool can_work() const { return programs_run() && now() >= paused_until_; }
+    [[nodiscard]] Instant busy_until() const { return std::max(paused_until_, first_reset.ends()); }
+    [[nodiscard]] bool can_work() const { return programs_run() && now() >= busy_until(); }
     /// False if the wait has reached its limit.
     boost::asio::awaitable<bool> await_last_sealed();
     boost::asio::awaitable<void> sequence();

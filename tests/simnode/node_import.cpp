@@ -93,7 +93,7 @@ void Node::enqueue(Instant ready, Arrival arrival) {
 asio::awaitable<void> Node::import_inbox() {
     while (true) {
         const bool idle = inbox_.empty() || !programs_run();
-        const Duration wait = idle ? Duration{1h} : std::max(inbox_.begin()->first, paused_until_) - now();
+        const Duration wait = idle ? Duration{1h} : std::max(inbox_.begin()->first, busy_until()) - now();
         if (wait > 0ms) {
             inbox_wake_.expires_after(wait);
             (void)co_await inbox_wake_.async_wait(asio::as_tuple(asio::use_awaitable));

@@ -29,7 +29,7 @@ public:
 
 private:
     Outcome outcome_of(const conductor_call& call, const char* method, const std::string& params,
-                       std::string_view already) const {
+                       std::string_view already) {
         const auto answer = ask(call, method, params);
         if (answer.ok()) return Outcome::done;
         if (admin::contains(answer.why(), already)) return Outcome::already;
