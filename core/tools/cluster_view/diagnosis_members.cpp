@@ -255,15 +255,12 @@ void check_pause(Diagnosis& d, const Member& member, const Report& report) {
 }  // namespace
 
 bool check_node_obstacle(Diagnosis& d, const Member& member, Severity severity) {
-    const auto& obstacle = member.report->node_obstacle;
-    if (obstacle.empty()) return false;
+    const auto& report = *member.report;
+    if (report.node_obstacle.empty()) return false;
     if (d.has(Code::node_stuck, member.id)) return true;
-    const auto end_of_cause = obstacle.rfind("; ");
-    const auto remedy =
-        end_of_cause == std::string::npos ? "read the log of the node" : obstacle.substr(end_of_cause + 2);
     d.add(severity, Code::node_stuck, &member,
-          "The node of " + member.id + " cannot go on: " + obstacle.substr(0, end_of_cause) + ".",
-          {Action::configure, {member.id}, {}, "On " + member.id + ", " + remedy + "."}, {.causes = {remedy}});
+          "The node of " + member.id + " cannot go on: " + cause_of_obstacle(report) + ".",
+          advice_for_obstacle(member), {.causes = {remedy_of_obstacle(report)}});
     return true;
 }
 

@@ -41,6 +41,23 @@ peer_status::View view_of(const Cluster& cluster, std::span<const Member> member
 
 }  // namespace
 
+std::string cause_of_obstacle(const Report& report) {
+    return report.node_obstacle.substr(0, report.node_obstacle.rfind("; "));
+}
+
+std::string remedy_of_obstacle(const Report& report) {
+    const auto end_of_cause = report.node_obstacle.rfind("; ");
+    return end_of_cause == std::string::npos ? "read the log of the node"
+                                             : report.node_obstacle.substr(end_of_cause + 2);
+}
+
+Advice advice_for_obstacle(const Member& member) {
+    return {Action::configure,
+            {member.id},
+            {},
+            "On " + member.id + ", " + remedy_of_obstacle(*member.report) + "."};
+}
+
 std::optional<Hindrance> why_unfit(const Cluster& cluster, const Member& member) {
     const auto& id = member.id;
     if (member.locked()) return Hindrance{silence_of(member), advice_for_silence(member)};
@@ -56,6 +73,10 @@ std::optional<Hindrance> why_unfit(const Cluster& cluster, const Member& member)
     if (report.offers_rival)
         return Hindrance{"the node of " + id + " offers a rival of a stored block",
                          {Action::resync_node, {id}}};
+    // Such a node can pass its health checks for as long as its last block is young.
+    if (!report.node_obstacle.empty())
+        return Hindrance{"the node of " + id + " cannot go on: " + cause_of_obstacle(report),
+                         advice_for_obstacle(member)};
     if (report.health.empty()) return Hindrance{id + " has no health result yet", {Action::wait}};
     if (report.health == "unhealthy")
         return Hindrance{

@@ -44,4 +44,9 @@ struct Hindrance {
 /// otherwise empty. Put it before every command that resumes the member.
 [[nodiscard]] std::string before_resume(const Member& member);
 
+/// The two parts of `Report::node_obstacle`, and the second as advice.
+[[nodiscard]] std::string cause_of_obstacle(const Report& report);
+[[nodiscard]] std::string remedy_of_obstacle(const Report& report);
+[[nodiscard]] Advice advice_for_obstacle(const Member& member);
+
 }  // namespace conductor::cluster_view

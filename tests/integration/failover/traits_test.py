@@ -58,9 +58,8 @@ class Traits(PluginHostsTest):
             eventually(lambda host=host: host.call("conductor_status")["sequencing"] is None)
             self.await_block_from(*(other for other in hosts.all if other is not host))
             host.sim("program", "cl", "running")
-            eventually(lambda host=host: not host.sim("status")["resetting"])
             host.ctl("undrain")
-            self.assertEqual(host.sim("status")["resets"], 1)
+            self.assertEqual([host.sim("status")[key] for key in ("resets", "resetting")], [1, False])
             if host is hosts[1]:
                 eventually(lambda: "Nodes: base-consensus on seq-1; op-node on seq-2, seq-3" in hosts[1].ctl("status", None).text)
         self.assert_one_growing_chain()
