@@ -196,6 +196,10 @@ class Host(Machine):
         """With 0, every stop fails until the node's faults are cleared."""
         self.sim("fault", "cl", {"method": "admin_stopSequencer", "kind": "nonsense", "status": 503, "times": times})
 
+    def hide_the_nodes_name(self):
+        """The driver then takes the node for op-node."""
+        self.sim("fault", "cl", {"method": "opp2p_self", "kind": "error", "code": -32601, "text": "Method not found"})
+
     def copy_data(self):
         """Copies the directory as a snapshot of the volume would. Returns the path of the copy."""
         copy = Path(tempfile.mkdtemp(dir=self.hosts.folder)) / "copy"

@@ -39,7 +39,7 @@ class Traits(PluginHostsTest):
     def test_doctor_names_the_setting_for_a_node_that_is_not_recognised(self):
         hosts = self.make_hosts(node="base")
         for host in hosts.all[:2]:
-            host.sim("fault", "cl", {"method": "opp2p_self", "kind": "error", "code": -32601, "text": "Method not found"})
+            host.hide_the_nodes_name()
         hosts[2].set(CONTROL_STOP_SOFT_TIMEOUT="10s")
         hosts.bootstrap()
         self.assertEqual([self.is_guarded(host, "op-node") for host in hosts.all[:2]], [False, True])
@@ -58,11 +58,21 @@ class Traits(PluginHostsTest):
             eventually(lambda host=host: host.call("conductor_status")["sequencing"] is None)
             self.await_block_from(*(other for other in hosts.all if other is not host))
             host.sim("program", "cl", "running")
+            eventually(lambda host=host: host.call("conductor_status").get("nodeObstacle") or not host.sim("status")["resetting"])
             host.ctl("undrain")
             self.assertEqual([host.sim("status")[key] for key in ("resets", "resetting")], [1, False])
             if host is hosts[1]:
                 eventually(lambda: "Nodes: base-consensus on seq-1; op-node on seq-2, seq-3" in hosts[1].ctl("status", None).text)
         self.assert_one_growing_chain()
+
+    def test_undrain_waits_until_the_conductor_knows_the_state_of_its_node(self):
+        standby = self.make_hosts().bootstrap()[3]
+        standby.ctl("drain")
+        standby.sim("fault", "cl", {"method": "admin_sequencerActive", "kind": "nonsense", "status": 503})
+        eventually(lambda: standby.call("conductor_status")["sequencing"] is None)
+        self.assert_prints(standby.ctl("undrain --wait 3s", 1), "has not said whether it sequences")
+        standby.sim("clearFaults")
+        standby.ctl("undrain")
 
     def test_a_copy_of_the_kona_driver_under_another_id_protects_its_node(self):
         hosts = self.prepare(3, '[driver]\nplugin = "org.example.kona-2"\n', node="kona")

@@ -196,8 +196,12 @@ void plan_resume(Change& change, const std::string& id) {
 void plan_wait_until_fit(Change& change, const std::string& id) {
     if (change.forced()) return;
     change.step("wait until " + id + " is healthy and has the newest blocks", [&change, id] {
-        change.wait(
-            [&] { return unfit(change.cluster(), change.session.member(id)).value_or(Obstacle{}).reason; });
+        change.wait([&]() -> std::string {
+            const auto& member = change.session.member(id);
+            if (const auto obstacle = unfit(change.cluster(), member)) return obstacle->reason;
+            // After a restart, the health checks can pass before the conductor has learned the node's state.
+            return node_is_silent(member) ? "the node of " + id + " has not said whether it sequences" : "";
+        });
     });
 }
 
