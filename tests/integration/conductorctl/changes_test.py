@@ -139,7 +139,7 @@ class Changes(HostsTest):
         # The others never return: the blocks of the override survive a recovery.
         survivor.ctl("override on")
         survivor.stop()
-        self.assert_prints(survivor.ctl("recover --i-fenced-the-others"), "restart op-node", "override off")
+        self.assert_prints(survivor.ctl("recover --i-fenced-the-others"), "restart the node", "override off")
         survivor.start()
         survivor.sim("restart", 100)
         survivor.ctl("override off")

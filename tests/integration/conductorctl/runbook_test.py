@@ -162,7 +162,7 @@ class Runbook(HostsTest):
         eventually(lambda: not survivor.call("conductor_leaderOverridden"))
         survivor.stop()
         done = survivor.ctl("recover --i-fenced-the-others")
-        self.assert_prints(done, "restart op-node", "conductorctl undrain")
+        self.assert_prints(done, "restart the node", "conductorctl undrain")
         self.assertNotIn("override off", done.text)
 
     def test_the_disaster_drill_takes_five_commands(self):

@@ -18,7 +18,8 @@ VARYING = {"version", "unixMs", "term", "address", "servers", "membershipVersion
            "storedHead", "contains", "watchedMs", "settings", "events", "contacts", "successors", "overrideSinceMs", "blockTimeMs",
            "headAgeMs", "storedHeadAgeMs"}
 ADDED = {"relapseWaitMs", "loopbackPeers", "pluginFaults", "observers", "nodeObstacle", "nodeSeenMs", "exhausted", "genesis", "displaced",
-         "abandoned", "unknownKeys", "keepsUnknownKeys", "unknownLayout", "wrongHash", "missingPlugins", "wrongChain", "readers"}
+         "abandoned", "unknownKeys", "keepsUnknownKeys", "unknownLayout", "wrongHash", "missingPlugins", "wrongChain", "readers", "node",
+         "guardsCommits"}
 
 
 def answers(host):

@@ -17,9 +17,12 @@ def active(host):
 
 
 class OrdersTest(HostsTest):
-    def lose_the_majority(self, **options):
+    def lose_the_majority(self, recognised=True, **options):
         """seq-3 survives. No commit is under way when the others die."""
-        hosts = self.make_hosts(**options).bootstrap()
+        hosts = self.make_hosts(**options)
+        if not recognised:
+            hosts[3].hide_the_nodes_name()
+        hosts.bootstrap()
         hosts[1].sim("stall", True)
         eventually(lambda: hosts[3].call("conductor_status")["storedHead"]["hash"] == hosts.published()[-1]["hash"]
                    == hosts[3].call("conductor_status")["head"]["hash"])
@@ -225,7 +228,7 @@ class Commands(OrdersTest):
         self.assert_one_growing_chain()
 
     def test_an_override_without_blocks_undoes_itself(self):
-        hosts = self.lose_the_majority(node="base")
+        hosts = self.lose_the_majority(recognised=False, node="base")  # a recognised one is refused in advance
         self.assertTrue(hosts[3].kill_after("override on", 2))
         self.assert_prints(hosts[3].ctl("override on --wait 3s", 1), "no new block", "were undone", "conductorctl recover")
         self.assertFalse(overridden(hosts[3]) or hosts[3].call("conductor_paused"))
