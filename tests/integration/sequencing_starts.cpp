@@ -5,6 +5,7 @@
 #include <fstream>
 
 #include "tests/integration/plugin_host.hpp"
+#include "tests/support/patient.hpp"
 
 using namespace conductor;
 using namespace conductor::test;
@@ -282,12 +283,17 @@ TEST_CASE("running plugins are listed with their state", "[sequencing][plugins]"
     PluginHost host{"listed", "org.example.sample", "mode = \"degraded\""};
     REQUIRE(host->start_daemon());
     REQUIRE(host->logs("sequencer is healthy"));
-    const auto list = host->ask("conductor_plugins");
+    // The verdict does not wait for this check, so its first result may come later.
+    const std::string state{"sample.so\",\"state\":\"degraded, "};
+    std::string list;
+    (void)eventually(time_limit, [&] {
+        list = host->ask("conductor_plugins");
+        return list.find(state) != std::string::npos;
+    });
     INFO(list);
     CHECK(list.find("{\"instance\":\"op-node-sync\",\"id\":\"io.conductord.op-node-sync\",\"kind\":\"conductor."
                     "health-check/1\",\"version\":\"" CONDUCTOR_VERSION
                     "\",\"abi\":\"0.3\",") != std::string::npos);
-    const std::string state{"sample.so\",\"state\":\"degraded, "};
     const auto at = list.find(state);
     REQUIRE(at != std::string::npos);
     const auto took = list.find_first_not_of("0123456789", at + state.size());

@@ -27,12 +27,20 @@ class Messages(HostsTest):
         self.assertEqual("\n".join(line for line in self.lines_of(deed) if re.search("lvl=(warn|error|crit)", line)), "")
 
     def test_transfers_log_no_warning(self):
-        hosts = self.cluster()
+        """A transfer that meets a commit is rightly a warning. So each follows a block, long before the next."""
+        hosts = self.cluster(block_ms=2000)
+
+        def await_a_punctual_block():
+            for _ in range(2):  # a new leader's first block may be a late one
+                count = len(hosts.published())
+                eventually(lambda count=count: len(hosts.published()) > count)
 
         def transfer():
             for target in (2, 3, 1):
+                await_a_punctual_block()
                 hosts[1].ctl(f"transfer --to seq-{target}")
                 self.await_soundness()
+            await_a_punctual_block()
             hosts[1].call("conductor_transferLeader")
             self.await_soundness()
         self.expect_steady(elections=4)
