@@ -38,6 +38,15 @@ Duration allowance_for_ports(const Script& script) {
     return allowance;
 }
 
+// Each of these costs Base's node with either program, if it meets the sequencer while that builds a block.
+std::size_t lasting_blows(const Script& script) {
+    using enum Blow::Kind;
+    return static_cast<std::size_t>(std::ranges::count_if(script.faults, [](const Blow& blow) {
+        return blow.kind == conductor_killed || blow.kind == conductor_frozen || blow.kind == node_frozen ||
+               blow.kind == engine_frozen;
+    }));
+}
+
 }  // namespace
 
 std::string listed_difference(const Script& script, const Figures& own, const Figures& twin) {
@@ -49,7 +58,7 @@ std::string listed_difference(const Script& script, const Figures& own, const Fi
     if (own.replaced > twin.replaced) return {};
     if (own.rival_left && (unstoppable || has(script, conductor_restarted)))
         return "listed: a rival is refused";
-    if (own.stuck > twin.stuck) return {};
+    if (own.stuck > std::max(twin.stuck, lasting_blows(script))) return {};
     if (has(script, peers_lost) && allowance_for_ports(script) > small_difference)
         return "listed: lost peers beside a very slow port";
 
@@ -68,6 +77,7 @@ std::string listed_difference(const Script& script, const Figures& own, const Fi
     const bool wait_counts = waits_for_stop || (own.stopped && twin.stopped);
     const auto bound = allowance_for_ports(script) + (unanswered && wait_counts ? stop_timeout : 0s);
     if (own.gap >= twin.gap + bound || own.lag >= twin.lag + bound) return {};
+    if (own.stuck > twin.stuck) return "listed: a fault meets a block";
     if (unanswered) return "listed: an unanswered stop";
     if (std::ranges::any_of(script.backgrounds, is_bad_port)) return "listed: a slow or failing port";
     if (has(script, flapping_gate) && !has(script, node_killed)) return "listed: the pace";
