@@ -96,7 +96,8 @@ class Expiry(OrdersTest):
         survivor.ctl("undrain")
 
     def test_neither_the_call_back_of_kona_node_nor_a_repeat_lifts_the_expiry(self):
-        survivor = self.lose_the_majority(node="kona")[3]
+        # The survivor believes in such a node's dead leader for at least this timeout, and the command must wait.
+        survivor = self.lose_the_majority(node="kona", RAFT_HEARTBEAT_TIMEOUT="5s")[3]
         survivor.ctl("override on --for 1h")
         until = survivor.call("conductor_status").get("overrideUntilMs")
         self.assertIn(f"until_unix_ms {until}\n", (survivor.data / "override").read_text())

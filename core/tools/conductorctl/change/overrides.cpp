@@ -55,8 +55,9 @@ void check_override_is_needed(Change& change, const std::string& id) {
     if (!change.session.member(id).listed && change.cluster().voters() > 0)
         change.refuse(id + " is not a member, so no leader would wait for its override",
                       "conductorctl members");
-    // A survivor needs an election timeout to notice the loss.
-    change.settle([&] { return has_majority() || followed_leader(change.cluster()).empty(); });
+    // A survivor notices the loss after up to two heartbeat timeouts, and operators set those as high as 5 s.
+    change.settle([&] { return has_majority() || followed_leader(change.cluster()).empty(); },
+                  std::chrono::seconds{12});
     // A leader may appear during the watch, and arriving blocks must not lead to the advice to fence.
     if (followed_leader(change.cluster()).empty() && !has_majority()) check_no_outside_sequencer(change);
     // Half an override, which an interrupted command has left, keeps every leader from starting.
