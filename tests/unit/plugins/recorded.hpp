@@ -74,7 +74,7 @@ private:
         }
         if (call.body.starts_with('[')) return batch(call);
         const auto method = string_at(call.body, "/method");
-        // A driver asks who its node is before its first admin call. Unless a test is about that, it is
+        // A driver reads its node's name before its first admin call. Unless a test sets it, the name is
         // op-node.
         if (method == "opp2p_self" && !answers_.contains(method))
             return HttpReply{200, R"({"jsonrpc":"2.0","id":1,"result":{"userAgent":""}})"};

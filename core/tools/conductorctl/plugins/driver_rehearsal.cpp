@@ -95,7 +95,7 @@ private:
                    : "no block has come; the node must commit to rpc.addr and rpc.port, without TLS";
     }
 
-    // After a crash the daemon has a new instance. If that misses a running sequencer, nobody stops it.
+    // After a crash the daemon has a new instance, and stops only a sequencer that this instance reports.
     std::string ask_second_instance() {
         if (onlooker_ == nullptr) return not_checked("the driver allows no second instance");
         return sequencer_is(*onlooker_, true) ? ""
