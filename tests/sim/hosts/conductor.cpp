@@ -122,6 +122,7 @@ void Conductor::answer_membership(const Host& asking, const Respond<peer_status:
 }
 
 void Conductor::connection_closed(const std::string& other) {
+    if (!settings_.member.fast_failover) return;  // as in RaftLinks
     const auto& raft = raft_.raft();
     later(60ms, [this, &raft, other, term = raft.term()] {
         const auto* leader = world.at(raft.leader().address);
