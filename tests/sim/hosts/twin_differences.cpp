@@ -12,6 +12,8 @@ namespace {
 constexpr Duration small_difference = 10s;
 // A leader waits so long on purpose, because a refused commit would fork the chain or cost the node.
 constexpr Duration stop_timeout = 10s;
+// An election, the long block timeout, and the wait for a stop.
+constexpr Duration wasted_turn = 3s + 23s + stop_timeout;
 
 bool has(const Script& script, Backdrop::Kind kind) {
     return std::ranges::count(script.backgrounds, kind, &Backdrop::kind) > 0;
@@ -69,6 +71,10 @@ std::string listed_difference(const Script& script, const Figures& own, const Fi
         return "listed: a short stall";
 
     const bool waits_for_stop = script.node != NodeKind::op_node;
+    const bool frozen_then_election = (has(script, node_frozen) || has(script, engine_frozen)) &&
+                                      (has(script, conductor_killed) || has(script, host_killed));
+    if (waits_for_stop && frozen_then_election && own.gap < wasted_turn && own.lag <= twin.lag + wasted_turn)
+        return "listed: a frozen node is elected";
     const bool stalls = has(script, node_stalls) || has(script, engine_stalls);
     const bool freezes = has(script, node_frozen) || has(script, engine_frozen) || has(script, pauses);
     const bool unanswered = unstoppable || (waits_for_stop && has(script, transfer) && (stalls || freezes));
