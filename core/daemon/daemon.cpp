@@ -35,7 +35,7 @@ Daemon::Daemon(config::Settings settings, std::string version, StartContext cont
       gauge_timer_{core_},
       admission_timer_{core_},
       metrics_{std::make_shared<metrics::Metrics>(version_)},
-      payloads_{*metrics_, make_hash_check()},
+      payloads_{*metrics_, make_hash_check(), side_.next()},
       rpc_observer_{*metrics_, rpc_log_},
       commits_{committer(), rpc_observer_, commit_rules(settings_.values),
                std::bind_front(&PayloadWatch::refused, &payloads_)} {}

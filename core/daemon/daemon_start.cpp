@@ -63,6 +63,7 @@ asio::awaitable<void> Daemon::start() {
     if (const auto rpc = start_rpc(); !rpc) co_return fail(rpc.error());
     if (const auto relay = start_flashblocks(); !relay) co_return fail(relay.error());
     if (const auto metrics = start_metrics(); !metrics) co_return fail(metrics.error());
+    update_gauges();  // also without metrics, because the reports need its look at the payloads
 
     start_plugins_and_probe_node();  // in parallel with the following steps
 
@@ -156,7 +157,6 @@ Daemon::Started Daemon::start_metrics() {
     if (!port) return ErrorText{"failed to start: failed to start metrics server: " + port.error().text};
     logging::info("started metrics server",
                   {{"endpoint", "http://" + settings_.metrics.addr + ":" + std::to_string(*port)}});
-    update_gauges();
     return {};
 }
 

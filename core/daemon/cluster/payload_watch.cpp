@@ -1,5 +1,6 @@
 #include "core/daemon/cluster/payload_watch.hpp"
 
+#include <boost/asio/post.hpp>
 #include <utility>
 
 #include "core/conductor/payload/unknown_keys.hpp"
@@ -16,7 +17,8 @@ std::size_t place_of(rpc::PayloadFault fault) {
 
 }  // namespace
 
-PayloadWatch::PayloadWatch(metrics::Metrics& metrics, HashCheck* hashes) : metrics_{metrics}, hashes_{hashes} {
+PayloadWatch::PayloadWatch(metrics::Metrics& metrics, HashCheck* hashes, boost::asio::any_io_executor side)
+    : metrics_{metrics}, hashes_{hashes}, side_{std::move(side)} {
     for (const auto* result : {"right", "not_checked", "wrong_hash", "unknown_layout"}) count(result, 0);
 }
 
@@ -35,26 +37,42 @@ void PayloadWatch::refused(rpc::PayloadFault fault, const std::string& why) {
 
 void PayloadWatch::look(const chain_log::ChainLog& log) {
     // A node that is stopped no longer repeats its commit. So only a stored block ends the fault.
-    if (const auto& head = log.head_position()) {
-        const bool moved = std::exchange(head_, head->hash) != head->hash;
+    if (const auto& position = log.head_position()) {
+        const bool moved = std::exchange(head_, position->hash) != position->hash;
         const std::lock_guard lock{mutex_};
         for (auto& refusal : refusals_)
             if (!std::exchange(refusal.recent, false) && moved) refusal.why.clear();
     }
+    const auto head = log.whole_head();
+    if (head && !head->unknown_keys.empty()) name_unknown_keys(*head);
     if (hashes_ == nullptr) return;
     // An older leader drops unknown keys silently. Only the hash of what it has stored shows that.
-    if (const auto head = log.whole_head()) hashes_->check_stored(*head);
+    if (head) hashes_->check_stored(*head);
     const auto before = std::exchange(counted_, hashes_->stats());
     count("right", counted_.right - before.right);
     count("not_checked", counted_.not_checked - before.not_checked);
     count("wrong_hash", counted_.wrong - before.wrong);
 }
 
+// An unknown field may have megabytes, and parsing it would hold up Raft.
+void PayloadWatch::name_unknown_keys(const payload::Envelope& head) {
+    const std::lock_guard lock{mutex_};
+    if (naming_ || std::exchange(named_, head.hash) == head.hash) return;
+    naming_ = true;
+    boost::asio::post(side_, [this, head] {
+        auto names = payload::unknown_names(head);
+        const std::lock_guard later{mutex_};
+        unknown_names_ = std::move(names);
+        naming_ = false;
+    });
+}
+
 void PayloadWatch::fill(const chain_log::ChainLog& log, cluster_view::Report& report) const {
-    if (const auto head = log.whole_head()) report.unknown_keys = payload::unknown_names(*head);
+    const auto head = log.whole_head();
     report.keeps_unknown_keys = log.has_entry_of_head();
     if (hashes_ != nullptr) report.wrong_hash = hashes_->stats().error;
     const std::lock_guard lock{mutex_};
+    if (head && !head->unknown_keys.empty()) report.unknown_keys = unknown_names_;
     report.unknown_layout = refusals_.at(place_of(rpc::PayloadFault::unknown_layout)).why;
     if (report.wrong_hash.empty())
         report.wrong_hash = refusals_.at(place_of(rpc::PayloadFault::wrong_hash)).why;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <array>
+#include <boost/asio/any_io_executor.hpp>
 #include <mutex>
 #include <optional>
 #include <string>
@@ -18,8 +19,8 @@ namespace conductor::daemon {
 
 class PayloadWatch {
 public:
-    /// `hashes` is null if they are not checked. Both outlive this object.
-    PayloadWatch(metrics::Metrics& metrics, HashCheck* hashes);
+    /// `hashes` is null if they are not checked. Both outlive this object, and `side` ends before it.
+    PayloadWatch(metrics::Metrics& metrics, HashCheck* hashes, boost::asio::any_io_executor side);
 
     /// Any thread.
     void refused(rpc::PayloadFault fault, const std::string& why);
@@ -33,14 +34,19 @@ private:
         bool recent{false};  ///< it has happened since the last look
     };
     void count(const char* result, std::uint64_t times);
+    void name_unknown_keys(const payload::Envelope& head);
 
     metrics::Metrics& metrics_;
     HashCheck* hashes_;
+    boost::asio::any_io_executor side_;
     HashCheck::Stats counted_;
-    BlockHash head_;  ///< at the last look
+    BlockHash named_;  ///< the last head whose unknown keys were given to `side_`
+    BlockHash head_;   ///< at the last look
     LogAllowance lines_;
     mutable std::mutex mutex_;
     std::array<Refusal, 2> refusals_;  ///< by rpc::PayloadFault
+    std::vector<std::string> unknown_names_;
+    bool naming_{false};
 };
 
 }  // namespace conductor::daemon

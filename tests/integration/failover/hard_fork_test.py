@@ -117,7 +117,7 @@ class NewFields(HardForkTest):
         self.replace_a_member()
         self.reorganise()
         self.override()
-        self.assertEqual(hosts.leader().call("conductor_status")["unknownKeys"], ["blockAccessList", "slotNumber"])
+        eventually(lambda: hosts.leader().call("conductor_status")["unknownKeys"] == ["blockAccessList", "slotNumber"])
         eventually(lambda: checks(hosts.leader(), "not_checked") > 0)
         for host in hosts.all:
             self.assertNotIn("event=wrong_hash", host.log())
