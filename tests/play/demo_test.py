@@ -25,6 +25,7 @@ class Demo(Case):
         shown = self.play(ROOT / "tests/play/demo.txt", 0)
         self.assertRegex(shown, ONE_CHAIN + "$")
         self.assertNotRegex(shown, "Before:|After:")
+        self.assertNotRegex(shown.partition("No alarm is open.")[2] or "CRITICAL", "CRITICAL|Warning")
 
     def test_a_failed_command_ends_the_script(self):
         shown = self.play(self.script("kill seq-9", "echo not reached"), 1)

@@ -46,6 +46,7 @@ HELP = """\
   build l1-age-go             the SDK's check in Go, for l1-age.toml; also l1-age-rust, l1-age.cpp
   reload                      reloads all members
   blocks                      waits for new blocks, and names their producer
+  alarms                      waits until the chat has reported the end of every problem
   await COMMAND               repeats a command of the shell until it succeeds, for up to a minute
   brief on                    a successful change shows only its steps and its result, until "brief off"
   ledger                      judges whether all published blocks form one chain
@@ -53,17 +54,20 @@ Ctrl-C ends the running command. At the prompt it ends the playground, as exit d
 PROMPT = "play> "
 TABLES_AND_PLAN = re.compile(r"^Before:\n.*?^(?=\[1/)|^\nAfter:\n.*?^(?=Done:)", re.M | re.S)
 at_prompt, script_over = threading.Event(), threading.Event()
+open_alarms: set[tuple[str, str]] = set()  # by code and member
 
 
 class Chat(http.server.BaseHTTPRequestHandler):
     def do_POST(self) -> None:
         post = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        problems = {(post["code"], member) for member in post["members"] or [""]} if "code" in post else set()
         if sys.stdout.isatty() and at_prompt.is_set():  # the post takes the prompt's line, so the prompt is drawn again
             typed = readline.get_line_buffer()
             typed = "" if typed.endswith("\n") else typed  # libedit still has the previous line
             print(f"\r\x1b[K[chat] {post['text']}\n{PROMPT}{typed}", end="", flush=True)
         elif not script_over.is_set():
             sys.stdout.write(f"\r[chat] {post['text']}\n")
+        (open_alarms.update if post["kind"] == "problem_began" else open_alarms.difference_update)(problems)
         self.send_response(200)
         self.end_headers()
 
@@ -222,6 +226,10 @@ class Prompt(cmd.Cmd):
         count = len(self.hosts.ledger.blocks())
         newest = eventually(lambda: self.hosts.ledger.blocks()[count + 1:])[-1]  # one block may have been on its way
         print(f"{newest['node']} has produced block {newest['number']}.")
+
+    def do_alarms(self, _: str) -> None:
+        eventually(lambda: not open_alarms)
+        print("No alarm is open.")
 
     def do_await(self, line: str) -> None:
         deadline = time.monotonic() + AWAIT_S

@@ -122,6 +122,8 @@ cluster_view::Facts Member::current_facts() const {
     out.ready = peer_status::tristate(ports_.raft.not_ready().empty() && !loop_.stopped());
 
     out.paused = peer_status::tristate(situation.paused);
+    const auto& pause = orders_.orders().state().paused;
+    out.drained = situation.paused && pause && pause->drained;
     // The control loop learns of an override one turn later.
     const auto& record = orders_.orders().state().overridden;
     out.overridden = peer_status::tristate(situation.overridden || loop_.leader_overridden() || record);
@@ -184,8 +186,11 @@ void Member::add_cluster(cluster_view::Report& report) const {
     report.not_ready = loop_.stopped() ? "stopped" : readiness_.not_ready();
     report.address = readiness_.advertised();
     report.address_moved = !loop_.stopped() && readiness_.address_moved();
-    for (const auto& row : peers().rows)
+    auto& drained = report.drained_peers.emplace();
+    for (const auto& row : peers().rows) {
         if (!row.known && row.asked) report.unknown_peers.push_back(row.member.id.text());
+        if (row.was_drained) drained.push_back(row.member.id.text());
+    }
     if (!open_) return;
     report.refused_leader = cluster.refused_leader();
     report.displaced = sole_voter_.displaced_by().has_value();

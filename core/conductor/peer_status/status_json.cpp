@@ -102,6 +102,7 @@ std::string status_json(const Status& status) {
     if (!status.rpc_address.empty()) out.add("rpcAddress", status.rpc_address);
     if (status.genesis) out.add("genesis", nullable(status.genesis));
     if (status.guards_commits) out.add("guardsCommits", true);
+    if (status.drained) out.add("drained", true);
     if (status.founding) out.add("founding", true);
     if (status.override_since_ms != 0) out.add("overrideSinceMs", status.override_since_ms);
     if (!status.seen_overrides.empty()) out.raw("seenOverrides", seen_overrides_json(status.seen_overrides));
@@ -192,6 +193,7 @@ std::optional<Status> read_status(std::string_view text) {
     status.receives_blocks = flag("receivesBlocks") == Tristate::yes;
     status.drops_head = flag("dropsHead") == Tristate::yes;
     status.guards_commits = flag("guardsCommits") == Tristate::yes;
+    status.drained = flag("drained") == Tristate::yes;
     if (!valid || status.id.empty()) return std::nullopt;
     return status;
 }

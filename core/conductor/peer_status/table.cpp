@@ -167,6 +167,7 @@ View Table::view(Instant now) const {
         if (!record.heard) continue;
         row.age = now - *record.heard;
         row.witness = record.status.witness;
+        row.was_drained = record.status.drained;
         row.blind_to_reorganisations = !record.status.follows_reorganisations;
         row.known = known(now, record);
         if (!row.known) continue;

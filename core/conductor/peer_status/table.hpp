@@ -112,6 +112,7 @@ struct Status {
     std::optional<Head> genesis{};  ///< block 0 of its node; versions up to 0.5 do not tell
     bool abandoned{false};          ///< its node is on a branch that a reset has given up
     bool guards_commits{false};     ///< as control::Protections; versions up to 0.6 do not tell
+    bool drained{false};            ///< an operator may stop it; versions up to 0.6 do not tell
     friend bool operator==(const Status&, const Status&) = default;
 };
 
@@ -145,6 +146,7 @@ struct PeerEntry {
     Tristate in_raft{Tristate::unknown};  ///< it answers this leader in Raft; the control loop sets it
     bool log_lags{false};  ///< it lacks entries that were committed over a second ago; set with `in_raft`
     std::optional<Instant> asked_at{};  ///< `status` is no older than this
+    bool was_drained{false};            ///< by its last response, however old
 };
 
 /// The table at one moment, without this node itself, in the order of the membership.

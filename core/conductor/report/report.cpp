@@ -335,6 +335,8 @@ std::string to_json(const Report& report) {
         .add("readers", report.readers)
         .add("node", node_json(report.node))
         .add("guardsCommits", report.guards_commits)
+        .add("changedPlugins", report.changed_plugins)
+        .add("drainedPeers", report.drained_peers)
         .text();
 }
 
@@ -429,10 +431,19 @@ std::optional<Report> read_report(std::string_view text) {
     report.checks = read_checks(in["checks"]);
     report.plugin_faults = read_faults(in["pluginFaults"]);
     report.missing_plugins = read_missing(in["missingPlugins"]);
+    report.changed_plugins = strings_at(in, "changedPlugins");
+    if (in["drainedPeers"].is_array()) report.drained_peers = strings_at(in, "drainedPeers");
     report.observers = read_observers(in["observers"].raw());
     report.node = read_node(in["node"]);
     report.guards_commits = in["guardsCommits"].boolean().value_or(false);
     return report;
+}
+
+std::vector<Report> read_reports(std::string_view text) {
+    std::vector<Report> reports;
+    for (const auto& element : json::View::parse(text).elements())
+        if (auto report = read_report(element.raw())) reports.push_back(std::move(*report));
+    return reports;
 }
 
 }  // namespace conductor::cluster_view

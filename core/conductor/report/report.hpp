@@ -98,7 +98,7 @@ struct PluginFault {
     friend bool operator==(const PluginFault&, const PluginFault&) = default;
 };
 
-/// An instance whose library a start would not find, or would not accept.
+/// An instance that has not started, or whose library a start would not find or not accept.
 struct MissingPlugin {
     std::string instance{};
     std::string error{};
@@ -159,6 +159,8 @@ struct Report {
     std::vector<CheckState> checks{};
     std::vector<PluginFault> plugin_faults{};
     std::vector<MissingPlugin> missing_plugins{};
+    /// The instances that it cannot start without, and whose library on disk is not the one that runs.
+    std::vector<std::string> changed_plugins{};
     std::vector<ObserverState> observers{};
     bool paused{false};
     std::optional<Pause> pause{};
@@ -220,6 +222,8 @@ struct Report {
     std::vector<std::string> unreachable_peers{};  ///< other followers whose Raft port it cannot reach
     std::vector<std::string> unknown_peers{};      ///< members from which it gets no status
     std::vector<std::string> loopback_peers{};     ///< members whose RPC port only their own host can reach
+    /// The members that were drained when it last heard from them. Versions up to 0.6 do not tell.
+    std::optional<std::vector<std::string>> drained_peers{};
 
     /// The marks of the credentials that may read this report; nothing if everyone may.
     std::optional<std::vector<std::string>> readers{};
@@ -258,5 +262,7 @@ struct Report {
 [[nodiscard]] std::string to_json(const Report& report);
 /// Empty unless `text` is a report. Unknown keys are ignored, because a later version may add some.
 [[nodiscard]] std::optional<Report> read_report(std::string_view text);
+/// The reports in a JSON array.
+[[nodiscard]] std::vector<Report> read_reports(std::string_view text);
 
 }  // namespace conductor::cluster_view

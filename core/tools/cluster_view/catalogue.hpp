@@ -3,6 +3,7 @@
 //
 // To add a problem, give it a Code and a row, raise it in a part of the diagnosis (diagnosis_parts.hpp), and
 // list it in docs/monitoring.md#problems. tests/unit/cluster_view/catalogue_test.cpp demands all of that.
+// Its name becomes a label of the gauge `op_conductor_problem`.
 #pragma once
 
 #include <array>
@@ -43,6 +44,7 @@ enum class Code : std::uint8_t {
     locked,
     leader_unreachable,
     not_ready,
+    awaits_node,  ///< `not_ready`, while its node does not respond
     cut_off,
     log_behind,
     peer_unreachable,
@@ -60,6 +62,7 @@ enum class Code : std::uint8_t {
     gossip_missing,
     plugin_crashed,
     plugin_missing,
+    plugin_changed,
     observer_failing,
     advice_failing,
     foreign_leader,
@@ -153,6 +156,7 @@ inline constexpr auto catalogue = std::to_array<ProblemKind>({
     {Code::leader_unreachable, "leader_unreachable", Severities::warning, Same::member, Effect::link,
      Explains::own_links},
     {Code::not_ready, "not_ready", Severities::warning, Same::member, Effect::link, Explains::own_links},
+    {Code::awaits_node, "not_ready", Severities::warning, Same::health, Effect::link, Explains::own_links},
     {Code::cut_off, "cut_off", Severities::warning, Same::member, Effect::link, Explains::own_links},
     {Code::log_behind, "log_behind", Severities::warning, Same::member, Effect::link, Explains::own_links},
     {Code::peer_unreachable, "peer_unreachable", Severities::warning, Same::member, Effect::link,
@@ -174,6 +178,7 @@ inline constexpr auto catalogue = std::to_array<ProblemKind>({
     {Code::plugin_crashed, "plugin_crashed", Severities::warning, Same::member, Effect::crash,
      Explains::own_plugins},
     {Code::plugin_missing, "plugin_missing", Severities::warning},
+    {Code::plugin_changed, "plugin_changed", Severities::warning},
     {Code::observer_failing, "observer_failing", Severities::warning},
     {Code::advice_failing, "advice_failing", Severities::warning},
     // ---- membership and settings

@@ -50,8 +50,35 @@ void report_missing(Diagnosis& d, const Member& member, const MissingPlugin& plu
           {Action::configure,
            {member.id},
            {},
-           "On " + member.id + ", install the library or remove the instance, and reload."},
+           "On " + member.id + ", correct that or remove the instance, and reload."},
           {plugin.instance, {effect}});
+}
+
+// A reload has tried the new library of an instance that waits for a restart.
+void report_changed(Diagnosis& d, const Member& member, const std::string& instance) {
+    if (std::ranges::count(member.report->restart_pending, instance) != 0) return;
+    d.add(
+        Severity::warning, Code::plugin_changed, &member,
+        "The library of the plugin " + instance + " has changed on the disk of " + member.id +
+            ". If the new one does not work, the next start fails.",
+        {Action::configure,
+         {member.id},
+         {},
+         "On " + member.id + ", try the new library, and then reload: " + command_for("plugin try", instance)},
+        {instance});
+}
+
+void report_advice(Diagnosis& d, const Member& member, const CheckState& check) {
+    const bool degraded = check.verdict == "degraded";
+    if (check.gate || (!degraded && check.verdict != "unhealthy")) return;
+    if (check.broken &&
+        std::ranges::count(member.report->plugin_faults, check.name, &PluginFault::instance) != 0)
+        return;
+    d.add(Severity::warning, Code::advice_failing, &member,
+          "The check " + check.name + (degraded ? " is degraded on " : " fails on ") + member.id +
+              ", which moves no leadership: " + check.reason,
+          {Action::inspect, {member.id}, {}, command_for("health", member.id)},
+          {check.name, {degraded ? check.cause + "/degraded" : check.cause}});
 }
 
 }  // namespace
@@ -92,19 +119,10 @@ void check_plugins(Diagnosis& d) {
                        "LimitNOFILE."},
                   {.causes = {limit}});
         for (const auto& plugin : member->report->missing_plugins) report_missing(d, *member, plugin);
-        const auto& faults = member->report->plugin_faults;
-        for (const auto& fault : faults)
+        for (const auto& instance : member->report->changed_plugins) report_changed(d, *member, instance);
+        for (const auto& fault : member->report->plugin_faults)
             if (!is_gate(*member->report, fault.instance)) report_fault(d, *member, fault);
-        for (const auto& check : member->report->checks) {
-            const bool explained =
-                check.broken && std::ranges::count(faults, check.name, &PluginFault::instance) != 0;
-            if (!check.gate && check.verdict == "unhealthy" && !explained)
-                d.add(Severity::warning, Code::advice_failing, member,
-                      "The check " + check.name + " fails on " + member->id +
-                          ", which moves no leadership: " + check.reason,
-                      {Action::inspect, {member->id}, {}, command_for("health", member->id)},
-                      {check.name, {check.cause}});
-        }
+        for (const auto& check : member->report->checks) report_advice(d, *member, check);
     }
 }
 

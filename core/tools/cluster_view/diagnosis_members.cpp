@@ -141,7 +141,11 @@ void check_membership(Diagnosis& d, const Member& member, const Report& report) 
                  ? run_command({"member", "add", id, report.address})
                  : Advice{Action::configure, {id}, {}, "Give it the listed address again."});
     } else if (!report.not_ready.empty() && !d.has(Code::sole_voter_waits, id)) {
-        warn(Code::not_ready, id + " is not ready: " + report.not_ready, {.doctor = true});
+        const auto text = id + " is not ready: " + report.not_ready;
+        if (!node_is_silent(member)) return warn(Code::not_ready, text, {.doctor = true});
+        d.add(Severity::warning, Code::awaits_node, &member, text,
+              {Action::restart_node, {id}, {}, "If that does not help:", true},
+              {.causes = {CheckState::node_down}});
     } else if (d.leader != nullptr && &member != d.leader && report.leader_id.empty() && !report.overridden) {
         warn(Code::cut_off, id + " has no contact with the leader " + d.leader->id + ".",
              {Action::check_network, {id}, {}, "To find the broken link:", true});

@@ -181,6 +181,11 @@ bool is_drained(const Member& member) {
     return member.report && member.report->paused && member.report->pause && member.report->pause->drained;
 }
 
+std::optional<bool> knows_of_drain(const Member& member, const std::string& id) {
+    if (!member.report || !member.report->drained_peers) return std::nullopt;
+    return std::ranges::count(*member.report->drained_peers, id) > 0;
+}
+
 Advice advice_for_silence(const Member& member) {
     const auto& id = member.id;
     if (member.rpc.empty() && member.cause != NoReport::secret_path)

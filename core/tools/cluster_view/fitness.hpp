@@ -29,6 +29,8 @@ struct Hindrance {
 /// As a leader it follows op-conductor's table, and stops an unhealthy sequencer even without a successor.
 [[nodiscard]] bool stops_if_unhealthy(const Report& report);
 [[nodiscard]] bool is_drained(const Member& member);
+/// Whether `id` was drained when this member last heard from it. Empty if the member does not tell.
+[[nodiscard]] std::optional<bool> knows_of_drain(const Member& member, const std::string& id);
 
 /// For a member without a report.
 [[nodiscard]] Advice advice_for_silence(const Member& member);

@@ -179,10 +179,7 @@ bool is_lockout(const http::RpcFailure& failure) {
 awaitable<std::vector<Report>> query_cluster(http::Client& client, const Contact& contact, Duration timeout) {
     Calls calls{client, timeout};
     const auto all = co_await calls.ask(contact.conductor, "conductor_clusterStatus");
-    std::vector<Report> reports;
-    for (const auto& element : json::View::parse(all).elements())
-        if (auto report = read_report(element.raw())) reports.push_back(std::move(*report));
-    co_return reports;
+    co_return read_reports(all);
 }
 
 awaitable<void> query_member(http::Client& client, const Contact& contact, Duration timeout, Member& member) {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/tools/cluster_view/causes.hpp"
+#include "core/tools/cluster_view/progress.hpp"
 #include "core/tools/cluster_view/told_problem.hpp"
 
 namespace conductor::cluster_view {
@@ -12,13 +13,13 @@ namespace {
 
 // The 15 s are 6 s for the sightings, and 8 s for the turns of two members that cannot deliver.
 constexpr int sightings_to_tell = 3;  // a failover or a restart is over by then
+constexpr int sightings_of_election = 5;
 // Two looks: the member before this one may look a whole interval later, and its post needs time too.
 constexpr Duration turn = std::chrono::milliseconds{3250};
 constexpr std::ptrdiff_t most_turns = 2;
 constexpr Duration pause_after_lost_warning = std::chrono::minutes{1};
 constexpr Duration longest_calm = std::chrono::minutes{5};
 constexpr Duration relapse_memory = std::chrono::minutes{15};
-constexpr Duration usual_maintenance = std::chrono::minutes{10};
 constexpr std::size_t most_ends = 128;
 constexpr std::size_t most_causes = 32;
 
@@ -45,19 +46,48 @@ void keep_own_warnings(const std::string& self, std::vector<Problem>& problems) 
     std::erase_if(problems, [&](const Problem& problem) { return problem.critical || problem.member != self; });
 }
 
+/// Its conductor may run, and reach the observer's receiver.
+bool may_be_cut_off(const Member& member) {
+    return !member.report && !member.hangs &&
+           (member.cause == NoReport::timed_out || member.cause == NoReport::no_route);
+}
+
+// If the network has parted this member from the others and their blocks still arrive, the fault is most likely
+// its own. This hides no stopped chain, because the problem turns critical when the blocks cease.
+void soften_own_partition(const Cluster& cluster, const std::string& self, std::vector<Problem>& problems) {
+    const auto* own = cluster.find(self);
+    const auto lost = std::ranges::find(problems, Code::no_quorum, &Problem::code);
+    if (lost == problems.end() || !own->report || builds_unstored(*own->report)) return;
+    if (gets_unstored_blocks(cluster, *own) && std::ranges::all_of(cluster.members, [](const Member& member) {
+            return member.report ? !member.report->overridden : !member.voter || may_be_cut_off(member);
+        }))
+        lost->critical = false;
+}
+
+// When the majority returns to an override, it elects a leader while the blocks keep coming. That takes longer
+// than a failover, and does not count towards the short stop at the end of the override.
+bool is_election_beside_blocks(const Problem& problem) {
+    return problem.code == Code::no_leader && !problem.stopped;
+}
+
+int sightings_needed(const Problem& problem) {
+    return is_election_beside_blocks(problem) ? sightings_of_election : sightings_to_tell;
+}
+
 }  // namespace
 
 std::vector<Post> ProblemFeed::look(Instant now, std::int64_t unix_ms, const Cluster& cluster,
                                     std::vector<Problem> problems) {
-    for (const auto& member : cluster.members) {
+    for (const auto& member : cluster.members)
         if (const auto* theirs = state_of(member); theirs != nullptr && member.id != self_) learn(now, *theirs);
-        if (is_drained(member))
-            drained_.emplace(member.id, now);
-        else if (member.report)
-            drained_.erase(member.id);
+    if (is_outside(cluster, self_)) {
+        keep_own_warnings(self_, problems);
+    } else {
+        soften_own_partition(cluster, self_, problems);
+        end_for_removed_members(now, unix_ms, cluster);
     }
-    std::erase_if(drained_, [&](const auto& entry) { return cluster.find(entry.first) == nullptr; });
-    if (is_outside(cluster, self_)) keep_own_warnings(self_, problems);
+    // It has the key of its member's health, and the health checks say more.
+    std::ranges::stable_partition(problems, [](const Problem& one) { return one.code != Code::awaits_node; });
     const auto untold = note_sightings(now, cluster, problems);
 
     std::vector<Post> posts;
@@ -140,7 +170,7 @@ void ProblemFeed::open(Instant now, const ToldProblem& told) {
             seen.calm = std::min(4 * seen.calm, longest_calm);
         if (seen.told_causes.size() < most_causes)
             seen.told_causes.insert(told.causes.begin(), told.causes.end());
-        seen.untold = 0;
+        seen.untold.count = seen.election.count = 0;
         seen.last_as_told = now;
     }
     std::erase_if(state_.open, [&](const ToldProblem& one) { return one.key == told.key; });
@@ -226,20 +256,42 @@ bool ProblemFeed::may_post(Instant now, const std::string& key, bool critical) c
 
 // ---- what is due
 
-// An operator who has drained a member may restart its conductor, its node or its host.
-bool ProblemFeed::is_in_maintenance(Instant now, const Problem& problem) const {
-    const auto drained = drained_.find(problem.member);
-    return !problem.critical && drained != drained_.end() && now - drained->second < usual_maintenance;
+// A member that is cut off posts that the majority is lost, and only its own report says so. If an operator
+// removes it before it returns, the others assume that post, so that they end it.
+void ProblemFeed::end_for_removed_members(Instant now, std::int64_t unix_ms, const Cluster& cluster) {
+    for (const auto& member : cluster.members) {
+        if (member.listed && member.id != self_ && state_of(member) != nullptr) senders_[member.id] = false;
+        if (may_be_cut_off(member) && senders_.contains(member.id)) senders_[member.id] = true;
+    }
+    if (cluster.leader() == nullptr) return;
+    for (const auto& [id, was_cut_off] : std::map{senders_}) {
+        if (!is_outside(cluster, id)) continue;
+        senders_.erase(id);
+        auto assumed =
+            as_told({.critical = true,
+                     .code = Code::no_quorum,
+                     .text = printable(id) + " was out of reach, and may have reported a lost majority. "
+                                             "It is no longer a member, and the cluster has a leader.",
+                     .particulars = {.causes = {"removed"}}});
+        assumed.told_ms = std::max(unix_ms, last_step_of(assumed.key) + 1);
+        if (was_cut_off && told_of(assumed.key) == nullptr) open(now, assumed);
+    }
+}
+
+ProblemFeed::Streak& ProblemFeed::streak_of(const Problem& problem) {
+    auto& seen = sightings_.at(as_told(problem).key);
+    return is_election_beside_blocks(problem) ? seen.election : seen.untold;
 }
 
 std::vector<Problem> ProblemFeed::note_sightings(Instant now, const Cluster& cluster,
                                                  const std::vector<Problem>& problems) {
     std::vector<Problem> untold;
     std::set<std::string> keys, unchanged;
+    const auto drained = maintenance_.look(now, cluster);
     for (const auto& problem : problems) {
         const auto state = as_told(problem);
         const auto* told = told_of(state.key);
-        const bool quiet = is_in_maintenance(now, problem);
+        const bool quiet = !problem.critical && drained.contains(problem.member);
         if (told == nullptr ? quiet || problem.effect_of : quiet && told->critical) continue;
         if (!keys.insert(state.key).second) continue;
         auto& seen = sightings_[state.key];
@@ -248,9 +300,10 @@ std::vector<Problem> ProblemFeed::note_sightings(Instant now, const Cluster& clu
             unchanged.insert(state.key);
             if (quiet || !told->filtered) continue;
         }
-        if (now - std::exchange(seen.last_untold, now) >= first_calm + interval) seen.untold = 0;
-        if (seen.untold < sightings_to_tell) seen.due = now;
-        seen.untold = std::min(seen.untold + 1, sightings_to_tell);
+        auto& streak = streak_of(problem);
+        if (now - std::exchange(streak.last, now) >= first_calm + interval) streak.count = 0;
+        if (streak.count < sightings_needed(problem)) streak.due = now;
+        streak.count = std::min(streak.count + 1, sightings_needed(problem));
         untold.push_back(problem);
     }
     for (auto& told : state_.open) {
@@ -292,8 +345,9 @@ void ProblemFeed::add_beginnings(Instant now, Duration wait, const std::vector<P
         return !may_post(now, state.key, state.critical) || is_damped(now, wait, state);
     };
     for (const auto& problem : untold) {
-        const auto& seen = sightings_.at(as_told(problem).key);
-        if (seen.untold < sightings_to_tell || now < seen.due + wait || must_wait(&problem)) continue;
+        const auto& streak = streak_of(problem);
+        if (streak.count < sightings_needed(problem) || now < streak.due + wait || must_wait(&problem))
+            continue;
         auto alike = alike_of(problem, untold);
         std::erase_if(alike, must_wait);
         Post post{true, as_told(merged(alike))};

@@ -6,6 +6,7 @@
 
 #include "core/lib/base/clock.hpp"
 #include "core/tools/cluster_view/diagnosis.hpp"
+#include "core/tools/cluster_view/maintenance.hpp"
 
 namespace conductor::cluster_view {
 
@@ -42,13 +43,19 @@ public:
 private:
     static constexpr Duration first_calm = std::chrono::seconds{5};
 
+    /// Sightings of a state that the reader does not know.
+    struct Streak {
+        Instant last{};
+        int count{0};
+        Instant due{};  ///< when they became enough
+    };
+
     /// Outlasts its problem, so that a relapse is recognised.
     struct Sightings {
         Instant last{};
         Instant last_as_told{};
-        Instant last_untold{};
-        int untold{0};                        ///< sightings of a state that the reader does not know
-        Instant due{};                        ///< when these became enough
+        Streak untold{};
+        Streak election{};                    ///< in place of `untold`, while blocks come without a leader
         Duration calm{first_calm};            ///< a warning is over, or has shrunk, after so long
         std::set<std::string> told_causes{};  ///< of all its posts
         int under_way{0};                     ///< posts
@@ -69,7 +76,8 @@ private:
     [[nodiscard]] bool can_judge(const Cluster& cluster, const ToldProblem& told) const;
     [[nodiscard]] bool may_post(Instant now, const std::string& key, bool critical) const;
 
-    [[nodiscard]] bool is_in_maintenance(Instant now, const Problem& problem) const;
+    void end_for_removed_members(Instant now, std::int64_t unix_ms, const Cluster& cluster);
+    [[nodiscard]] Streak& streak_of(const Problem& problem);
     /// Returns the problems whose state the reader does not know.
     std::vector<Problem> note_sightings(Instant now, const Cluster& cluster,
                                         const std::vector<Problem>& problems);
@@ -82,7 +90,9 @@ private:
     std::string self_;
     ObserverState state_;
     std::map<std::string, Sightings> sightings_;  ///< by key
-    std::map<std::string, Instant> drained_;      ///< by member; it stays while the member is down
+    Maintenance maintenance_;
+    /// The other members that have this observer, and whether they have been cut off since their last report.
+    std::map<std::string, bool> senders_;
 };
 
 }  // namespace conductor::cluster_view

@@ -254,7 +254,13 @@ asio::awaitable<Survey> survey(http::Client& client, SurveyPlan plan) {
 }
 
 asio::awaitable<Cluster> survey_from_within(http::Client& client, SurveyPlan plan) {
-    const auto reports = co_await query_cluster(client, plan.contacts.front(), plan.timeout);
+    auto reports = co_await query_cluster(client, plan.contacts.front(), plan.timeout);
+    auto cluster = co_await survey_from_within(client, std::move(plan), std::move(reports));
+    co_return cluster;
+}
+
+asio::awaitable<Cluster> survey_from_within(http::Client& client, SurveyPlan plan,
+                                            std::vector<Report> reports) {
     auto found = co_await ask_in_rounds(client, std::move(plan), reports);
     add_relayed(found.cluster, reports);
     explain_loopback(found.cluster);

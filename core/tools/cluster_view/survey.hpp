@@ -66,5 +66,8 @@ boost::asio::awaitable<Survey> survey(http::Client& client, SurveyPlan plan);
 /// For the member of the first contact. It asks at their RPC ports only those that give no report through Raft.
 /// Its `peers.rpc` may still name members that were removed, and these get no row.
 boost::asio::awaitable<Cluster> survey_from_within(http::Client& client, SurveyPlan plan);
+/// The same, if the caller has that member's result of `conductor_clusterStatus` already.
+boost::asio::awaitable<Cluster> survey_from_within(http::Client& client, SurveyPlan plan,
+                                                   std::vector<Report> reports);
 
 }  // namespace conductor::cluster_view

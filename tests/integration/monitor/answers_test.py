@@ -19,7 +19,7 @@ VARYING = {"version", "unixMs", "term", "address", "servers", "membershipVersion
            "headAgeMs", "storedHeadAgeMs"}
 ADDED = {"relapseWaitMs", "loopbackPeers", "pluginFaults", "observers", "nodeObstacle", "nodeSeenMs", "exhausted", "genesis", "displaced",
          "abandoned", "unknownKeys", "keepsUnknownKeys", "unknownLayout", "wrongHash", "missingPlugins", "wrongChain", "readers", "node",
-         "guardsCommits"}
+         "guardsCommits", "changedPlugins", "drainedPeers", "drained"}
 
 
 def answers(host):

@@ -18,7 +18,8 @@ std::string topic_of(std::string_view code, const std::string& member, std::stri
 }
 
 std::string topic_of(const cluster_view::Problem& problem) {
-    return topic_of(name_of(problem.code), problem.member, problem.particulars.subject);
+    const bool of_node = problem.code == cluster_view::Code::awaits_node;
+    return topic_of(of_node ? "unhealthy" : name_of(problem.code), problem.member, problem.particulars.subject);
 }
 
 }  // namespace
@@ -106,7 +107,8 @@ void Chat::read(const Host& sender, const cluster_view::Post& post) {
     ++posts_;
     for (const auto& part : post.parts) {
         const auto key = text::split(part.key, '/');  // a person reads the subject in the text
-        const auto topic = topic_of(post.problem.code, part.member, key.size() > 1 ? key[1] : "");
+        const auto topic = topic_of(key[0] == "unhealthy" ? key[0] : post.problem.code, part.member,
+                                    key.size() > 1 ? key[1] : "");
         if (post.began) {
             believed_[topic] = post.problem;
             believed_[topic].member = part.member;

@@ -126,6 +126,11 @@ std::multimap<std::string, void (*)(Trio&)> faults_by_problem() {
         {"locked", [](Trio& t) { t.silent("b", NoReport::locked); }},
         {"leader_unreachable", [](Trio& t) { t.silent("a"); }},
         {"not_ready", [](Trio& t) { t['b'].not_ready = "stopped"; }},
+        {"not_ready",
+         [](Trio& t) {
+             t['b'].not_ready = "starting";
+             t['b'].sequencing.reset();
+         }},
         {"cut_off", [](Trio& t) { t['b'].leader_id.clear(); }},
         {"log_behind", [](Trio& t) { t['a'].contacts = {{"b", 1, 99}}; }},
         {"peer_unreachable", [](Trio& t) { t['b'].unreachable_peers = {"c"}; }},
@@ -146,6 +151,8 @@ std::multimap<std::string, void (*)(Trio&)> faults_by_problem() {
         {"gossip_missing", [](Trio& t) { t['b'].gossip_missing_ms = 9000; }},
         {"plugin_crashed", [](Trio& t) { t['b'].plugin_faults = {{"mine", "org.example", true}}; }},
         {"plugin_missing", [](Trio& t) { t['b'].missing_plugins = {{"mine", "no file"}}; }},
+        {"plugin_changed", [](Trio& t) { t['b'].changed_plugins = {"mine"}; }},
+        {"advice_failing", [](Trio& t) { t['b'].checks = {{"mine", false, "degraded"}}; }},
         {"observer_failing", [](Trio& t) { t['b'].plugin_faults = {{"mine", "org.example", false}}; }},
         {"advice_failing", [](Trio& t) { t['b'].checks = {{"mine", false, "unhealthy"}}; }},
         {"foreign_leader", [](Trio& t) { t['b'].refused_leader = "x"; }},
@@ -227,6 +234,22 @@ TEST_CASE("problems are merged by their causes, whatever their words", "[cluster
     CHECK(
         folded(diagnose(Trio{}.fails('b', "l1", "l1 is down").fails('c', "l2", "l2 is down").cluster)).size() ==
         2);
+}
+
+TEST_CASE("a node that has not started yet gives one post", "[cluster_view][catalogue]") {
+    Trio trio;
+    trio.fails('b', CheckState::node_down)['b'].not_ready = "starting";
+    trio['b'].sequencing.reset();
+    const auto problems = diagnose(trio.cluster);
+    REQUIRE(problems.size() == 2);
+    CHECK(as_told(problems[0]).key == as_told(problems[1]).key);
+    CHECK(says_the_same(as_told(problems[0]), as_told(problems[1])));
+}
+
+TEST_CASE("a library that waits for a restart gives one warning", "[cluster_view][catalogue]") {
+    Trio trio;
+    trio['b'].changed_plugins = trio['b'].restart_pending = {"driver"};
+    CHECK(diagnose(trio.cluster).size() == 1);
 }
 
 TEST_CASE("a second fault is no effect of the first", "[cluster_view][catalogue]") {

@@ -278,3 +278,23 @@ TEST_CASE("an upgrade from version 0.5 does not end the problem of a plugin", "[
           "a+advice_failing ");
     CHECK(all.run(7, {}) == "a-advice_failing a-advice_failing ");
 }
+
+TEST_CASE("the election and the short stop at the end of an override are not told", "[cluster_view][feed]") {
+    Feeds all;
+    const Problem election{.critical = true, .code = Code::no_leader};
+    const Problem stop{.critical = true, .code = Code::no_sequencer, .stopped = true};
+    CHECK(all.run(4, {election}).empty());
+    CHECK(all.run(2, {stop}).empty());
+    CHECK(all.run(9, {}).empty());
+    SECTION("unless the election lasts") {
+        CHECK(all.run(5, {election}) == "a+!no_leader ");
+    }
+    SECTION("or the two alternate") {
+        std::string posts;
+        for (int round = 0; round < 3; ++round) {
+            posts += all.run(1, {election});
+            posts += all.run(1, {stop});
+        }
+        CHECK(posts == "a+!no_sequencer ");
+    }
+}

@@ -162,6 +162,19 @@ void record_drain(Change& change, const std::string& id, const std::string& reas
     throw CommandError{"do not stop " + id + ": " + obstacle->reason, obstacle->fix};
 }
 
+// The operator may stop the member as soon as the command has ended. The others must know of the drain by then,
+// or they would raise an alarm.
+void announce_drain(Change& change, const std::string& id) {
+    const auto has_yet_to_hear = [&](const Member& other) {
+        return other.listed && other.id != id && knows_of_drain(other, id) == false &&
+               std::ranges::count(other.report->unknown_peers, id) == 0;
+    };
+    change.settle([&] {
+        return !change.session.member(id).report.value_or(Report{}).drained_peers ||
+               std::ranges::none_of(change.cluster().members, has_yet_to_hear);
+    });
+}
+
 void plan_draining(Change& change) {
     const auto id = change.session.chosen_id();
     const auto leader = change.leader();
@@ -178,8 +191,10 @@ void plan_draining(Change& change) {
     if (id == leader) plan_transfer(change, change.context.value("--to"));
     const bool recorded = report.paused && (!report.pause || report.pause->drained);
     if (!recorded || id == leader)
-        change.step("pause " + id + ", and check that the others are still a majority",
-                    [&change, id, reason] { record_drain(change, id, reason); });
+        change.step("pause " + id + ", and check that the others are still a majority", [&change, id, reason] {
+            record_drain(change, id, reason);
+            announce_drain(change, id);
+        });
     change.goal(id + " is drained and can be stopped. Afterwards: " + command_for("undrain", id));
 }
 
