@@ -103,6 +103,8 @@ void add_networks(config::Dependencies& deps) {
 Result<daemon::ReloadedConfig, daemon::Problems> read_again(const std::vector<std::string>& arguments,
                                                             const config::Dependencies& deps) {
     auto loaded = config::load(arguments, deps);
+    for (const auto& line : loaded.lines)
+        if (line.level == logging::Level::warn) logging::global().log(line);
     if (auto* settings = std::get_if<config::Settings>(&loaded.outcome))
         return daemon::ReloadedConfig{std::move(*settings), std::move(loaded.effective)};
     if (loaded.problems.empty()) loaded.problems.emplace_back("the arguments do not start a daemon");

@@ -69,7 +69,8 @@ struct Doubt {
 
 struct FileContents : PluginTables {
     std::vector<Doubt> doubts;
-    std::vector<Assignment> options;  ///< in the order of the files; the last one counts
+    std::vector<std::string> replaced_endpoints;  ///< each with both places
+    std::vector<Assignment> options;              ///< in the order of the files; the last one counts
     ForkOverrides forks;
     std::vector<PeerRpc> peers;
     std::vector<std::string> problems;            ///< each with file, line and column

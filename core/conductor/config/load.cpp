@@ -315,6 +315,9 @@ private:
     void log_notes() {
         for (const auto& peer : file_.peers) check_token_file(peer.token_file);
         for (const auto& endpoint : file_.endpoints) check_token_file(endpoint.token_file);
+        for (const auto& replacement : file_.replaced_endpoints)
+            warn("a later file replaces an endpoint for all plugins that use it",
+                 {{"err", replacement}, {"event", "endpoint_replaced"}});
         if (!variables_.services.empty())
             warn(
                 "ignoring the variables that Kubernetes sets for Services; enableServiceLinks: false removes "

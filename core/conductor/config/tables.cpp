@@ -173,7 +173,8 @@ void read_many(FileContents& into, std::vector<PluginInstance>& target, const st
     for (const auto* item : tables_of(into, key, node)) {
         auto instance = read_instance(into, key, *item->as<TomlTable>(), item->place);
         const auto same = std::ranges::find(target, instance.name, &PluginInstance::name);
-        if (same != target.end() && !instance.name.empty())
+        // The plugin host refuses a second advisory check or observer, because a start only leaves that out.
+        if (same != target.end() && !instance.name.empty() && key == "health" && instance.role == "gate")
             into.problems.push_back(text::concat(to_string(item->place), ": ", key, " ",
                                                  go_quote(instance.name), ": the name is taken, see ",
                                                  to_string(same->place)));
@@ -203,7 +204,13 @@ void read_endpoints(FileContents& into, const TomlNode& node) {
         endpoint.ca = reader.text("ca", false);
         endpoint.token_file = reader.text("token_file", false);
         reader.finish();
-        std::erase_if(into.endpoints, [&](const Endpoint& e) { return e.name == endpoint.name; });
+        if (const auto earlier = std::ranges::find(into.endpoints, endpoint.name, &Endpoint::name);
+            earlier != into.endpoints.end()) {
+            into.replaced_endpoints.push_back(text::concat(to_string(endpoint.place), ": endpoint ",
+                                                           go_quote(endpoint.name), " replaces that of ",
+                                                           to_string(earlier->place)));
+            into.endpoints.erase(earlier);
+        }
         into.endpoints.push_back(std::move(endpoint));
     }
 }

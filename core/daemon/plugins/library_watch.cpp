@@ -24,9 +24,16 @@ struct WatchedLibrary {
     plugin::LibraryRequest request;
     std::string instance;
     bool needed{true};
-    std::string table_file{};  ///< empty for a default, a flag or a variable
+    std::string table_file{};      ///< empty for a default, a flag or a variable
+    plugin::SharedCopy running{};  ///< null if a change does not matter
+    bool changed{false};
     std::filesystem::path file{};
     std::optional<FileStamp> stamp{};  ///< at which `file` has passed the checks of a start
+};
+
+struct Findings {
+    std::vector<cluster_view::MissingPlugin> missing;
+    std::vector<std::string> changed;
 };
 
 struct WatchedLibraries {
@@ -34,18 +41,24 @@ struct WatchedLibraries {
     std::vector<WatchedLibrary> libraries{};
 
     // The search reads every library, so it is repeated only for a file that has changed.
-    std::vector<cluster_view::MissingPlugin> look() {
-        std::vector<cluster_view::MissingPlugin> missing;
+    Findings look() {
+        Findings out;
         for (auto& library : libraries) {
             if (library.stamp && library.stamp == stamp_of(library.file)) continue;
+            library.changed = false;
             // A purged package takes its table along, and the next start does not ask for the library.
             if (!library.table_file.empty() && !stamp_of(library.table_file)) continue;
             const auto found = registry.find(library.request);
             if (found) library.file = found->file;
             library.stamp = found ? stamp_of(library.file) : std::nullopt;
-            if (!found) missing.push_back({library.instance, found.error().text, true, library.needed});
+            if (!found) out.missing.push_back({library.instance, found.error().text, true, library.needed});
+            library.changed =
+                found && library.running &&
+                (library.running->original != library.file || !library.running->equals_the_file());
         }
-        return missing;
+        for (const auto& library : libraries)
+            if (library.changed) out.changed.push_back(library.instance);
+        return out;
     }
 };
 
@@ -62,7 +75,7 @@ struct LibraryWatch::Shared {
             auto found = current->look();
             lock.lock();
             looking = false;
-            if (current == watched) missing = std::move(found);
+            if (current == watched) findings = std::move(found);
         }
     }
 
@@ -71,7 +84,7 @@ struct LibraryWatch::Shared {
     bool ended{false};
     bool looking{false};
     std::shared_ptr<WatchedLibraries> watched;  ///< only the thread uses its content
-    std::vector<cluster_view::MissingPlugin> missing;
+    Findings findings;
 };
 
 LibraryWatch::LibraryWatch()
@@ -95,20 +108,26 @@ void LibraryWatch::follow(const PluginPlan& plan) {
         WatchedLibraries{plugin::Registry{plugin::registry_settings(plan.values)}});
     for (const auto& resolved : plan.plugins) {
         const auto& request = resolved.request;
-        next->libraries.push_back({lookup_of(request), resolved.name(),
-                                   !is_dispensable(request) && !request.if_installed,
-                                   request.instance.place.file});
+        const bool needed = !is_dispensable(request) && !request.if_installed;
+        const bool ours = plugin::is_ours(resolved.loaded.bundled, request.instance.plugin);
+        next->libraries.push_back({lookup_of(request), resolved.name(), needed, request.instance.place.file,
+                                   needed && !ours ? resolved.loaded.library->copy : nullptr});
     }
     for (const auto& id : plan.values.list("plugins.profiles"))
         next->libraries.push_back({{id, CONDUCTOR_NETWORK_PROFILE, "network profile", {}, {}}, id});
     const std::lock_guard lock{shared_->mutex};
     shared_->watched = std::move(next);
-    shared_->missing.clear();
+    shared_->findings = {};
 }
 
 std::vector<cluster_view::MissingPlugin> LibraryWatch::missing() const {
     const std::lock_guard lock{shared_->mutex};
-    return shared_->missing;
+    return shared_->findings.missing;
+}
+
+std::vector<std::string> LibraryWatch::changed() const {
+    const std::lock_guard lock{shared_->mutex};
+    return shared_->findings.changed;
 }
 
 }  // namespace conductor::daemon

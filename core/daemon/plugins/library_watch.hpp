@@ -1,6 +1,6 @@
-// Notices that the library of a running plugin could no longer be loaded, as after the removal of its package.
-// The plugin goes on, so otherwise only the next start would show that. Core thread; the disk is read on a
-// thread of its own.
+// Notices that the library of a running plugin has changed or could no longer be loaded, as after an upgrade or
+// the removal of its package. The plugin goes on, so otherwise only the next start would show that. Core
+// thread; the disk is read on a thread of its own.
 #pragma once
 
 #include <memory>
@@ -24,6 +24,9 @@ public:
     void follow(const PluginPlan& plan);
     /// As of the last look, which is about a second old.
     [[nodiscard]] std::vector<cluster_view::MissingPlugin> missing() const;
+    /// The instances that a start needs, and whose file is no longer the library that runs. The bundled plugins
+    /// do not count, because one upgrade replaces them and the daemon.
+    [[nodiscard]] std::vector<std::string> changed() const;
 
 private:
     struct Shared;

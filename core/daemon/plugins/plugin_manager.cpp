@@ -83,6 +83,7 @@ Result<std::unique_ptr<PluginManager>, Problems> PluginManager::load(boost::asio
         if (resolved.request.kind == CONDUCTOR_LEADER_TRANSFER) manager->transfer_.emplace(instance);
     }
     manager->plan_ = std::move(*plan);
+    manager->purpose_ = purpose;
     if (purpose == Purpose::start) manager->library_watch_.emplace();
     manager->note_libraries();
     return manager;
@@ -148,10 +149,25 @@ std::unique_ptr<plugin::Instance> PluginManager::make(const ResolvedPlugin& reso
 
 void PluginManager::open(std::function<void(Problems)> done) {
     open_slots(slots_, [this, done = std::move(done)](Problems problems) {
+        if (purpose_ == Purpose::start && !problems.empty() && !closing_) leave_out_unopened(problems);
         for (const auto& slot : slots_)
             if (slot.queue && problems.empty() && !closing_) slot.queue->begin();
         done(std::move(problems));
     });
+}
+
+void PluginManager::leave_out_unopened(Problems& problems) {
+    Slots unopened;
+    for (auto next = slots_.begin(); next != slots_.end();) {
+        const auto slot = next++;
+        if (slot->open_error.empty() || !is_dispensable(slot->resolved.request)) continue;
+        std::erase(problems, slot->open_error);
+        plan_.do_without(slot->resolved.name(), slot->open_error);
+        unopened.splice(unopened.end(), slots_, slot);
+    }
+    checks_changed_();
+    retire(std::move(unopened));
+    note_libraries();
 }
 
 void PluginManager::open_slots(Slots& slots, std::function<void(Problems)> done) {
@@ -159,18 +175,20 @@ void PluginManager::open_slots(Slots& slots, std::function<void(Problems)> done)
     const auto problems = std::make_shared<Problems>();
     const auto opened =
         after_all(slots.size(), [problems, done = std::move(done)](bool) { done(std::move(*problems)); });
-    for (const auto& slot : slots) {
-        auto* instance = slot.instance.get();
-        instance->open(open_limit, [problems, opened, instance](const Result<void, plugin::CallError>& result) {
-            if (!result)
-                problems->push_back("plugin \"" + instance->name() + "\" (" + instance->descriptor().id +
-                                    "): " + result.error().text);
-            if (result)
-                logging::debug("plugin opened", {{"plugin", instance->name()},
-                                                 {"id", instance->descriptor().id},
-                                                 {"version", instance->descriptor().version}});
-            opened(result.has_value());
-        });
+    for (auto& slot : slots) {
+        slot.instance->open(
+            open_limit, [problems, opened, &slot](const Result<void, plugin::CallError>& result) {
+                const auto* instance = slot.instance.get();
+                if (!result)
+                    slot.open_error =
+                        problems->emplace_back("plugin \"" + instance->name() + "\" (" +
+                                               instance->descriptor().id + "): " + result.error().text);
+                if (result)
+                    logging::debug("plugin opened", {{"plugin", instance->name()},
+                                                     {"id", instance->descriptor().id},
+                                                     {"version", instance->descriptor().version}});
+                opened(result.has_value());
+            });
     }
 }
 
@@ -278,6 +296,10 @@ std::vector<cluster_view::MissingPlugin> PluginManager::missing() const {
     auto out = library_watch_ ? library_watch_->missing() : std::vector<cluster_view::MissingPlugin>{};
     for (const auto& [name, why] : plan_.missing) out.push_back({name, why});
     return out;
+}
+
+std::vector<std::string> PluginManager::changed() const {
+    return library_watch_ ? library_watch_->changed() : std::vector<std::string>{};
 }
 
 std::vector<control::CheckPlan> PluginManager::plans() const {

@@ -40,7 +40,8 @@ public:
     PluginManager(const PluginManager&) = delete;
     PluginManager& operator=(const PluginManager&) = delete;
 
-    /// Opens every instance within a time limit. `done` gets the errors.
+    /// Opens every instance within a time limit. `done` gets the errors. The start of a daemon goes on without
+    /// the advice and the observers that fail.
     void open(std::function<void(Problems)> done);
     /// Gives the observers 3 s for their last events. Then it cancels running calls and stops all
     /// instances within a time limit, the driver last. If `all_ended` is false, plugin code may still be
@@ -67,6 +68,8 @@ public:
     [[nodiscard]] plugin::LeaderTransfer* transfer() { return transfer_ ? &*transfer_ : nullptr; }
     [[nodiscard]] std::vector<cluster_view::PluginFault> faults() const;
     [[nodiscard]] std::vector<cluster_view::MissingPlugin> missing() const;
+    /// See LibraryWatch::changed().
+    [[nodiscard]] std::vector<std::string> changed() const;
     /// The files of the running libraries. Any thread may read the result.
     [[nodiscard]] std::shared_ptr<const Live<std::set<std::string>>> libraries() const { return libraries_; }
     [[nodiscard]] std::vector<control::PluginRow> rows() const;
@@ -85,6 +88,7 @@ private:
         std::unique_ptr<plugin::HealthCheck> check{};  ///< null for other kinds
         std::unique_ptr<ObserverQueue> queue{};        ///< null for other kinds
         std::string note{};                            ///< shown after the state in `conductor_plugins`
+        std::string open_error{};
     };
     using Slots = std::list<PluginSlot>;
     struct Reload;  ///< one apply_reload()
@@ -98,6 +102,8 @@ private:
     void note_libraries();
     [[nodiscard]] std::unique_ptr<plugin::Instance> make(const ResolvedPlugin& resolved, Purpose purpose) const;
     void open_slots(Slots& slots, std::function<void(Problems)> done);
+    /// Takes their errors out of `problems`.
+    void leave_out_unopened(Problems& problems);
     void close_after_observers(int waits_left, std::function<void(bool)> done);
     void close_all(std::function<void(bool)> done);
 
@@ -125,6 +131,7 @@ private:
     boost::asio::steady_timer close_timer_{core_};
     std::shared_ptr<Live<std::set<std::string>>> libraries_{std::make_shared<Live<std::set<std::string>>>()};
     std::optional<LibraryWatch> library_watch_;  ///< only in a daemon that starts
+    Purpose purpose_{Purpose::start};
     bool closing_{false};
 };
 

@@ -12,6 +12,7 @@
 #include "core/lib/runtime/logging.hpp"
 #include "core/plugin/isolation/isolated_library.hpp"
 #include "core/plugin/process/withheld_variables.hpp"
+#include "core/plugin/services/blocking_http.hpp"
 
 namespace conductor::daemon {
 
@@ -42,15 +43,8 @@ public:
     Result<PluginPlan, Problems> plan() {
         auto requests = opstack::plugin_requests(settings_);
         if (!requests) return requests.error();
-        auto endpoints = opstack::endpoints_of(settings_);
-        if (!endpoints) return endpoints.error();
         out_.profiles = settings_.plugins.profiles;
-        out_.endpoints = std::move(*endpoints);
-        for (const auto& [name, endpoint] : opstack::endpoints_of_flags(settings_))
-            out_.fixed_endpoints.insert(name);
-        for (const auto& [name, endpoint] : out_.endpoints) endpoints_.push_back(name);
-        std::erase_if(out_.endpoints, [](const auto& named) { return named.second.url.empty(); });
-        for (const auto& table : settings_.plugins.endpoints) out_.endpoint_tables.insert(table.name);
+        add_endpoints();
         out_.values = settings_.values;
         if (context_.running == nullptr) prepare_start(*requests);
         for (const auto& name : opstack::advice_in_place_of_gates(settings_))
@@ -58,17 +52,49 @@ public:
                 "advice replaces a default check, so that fault moves no leadership; to keep the gate, add a "
                 "table for it",
                 {{"check", name}, {"event", "gate_replaced"}});
-        for (const auto& request : *requests) add(request);
+        for (const auto& request : *requests) add_if_possible(request);
+        // The start tolerates an unusable endpoint only at the cost of an instance that `status` then names.
+        for (const auto& [name, why] : unusable_)
+            if ((!context_.patient || out_.missing.empty()) && std::ranges::count(problems_, why) == 0)
+                problems_.push_back(why);
         if (!problems_.empty()) return problems_;
         return std::move(out_);
     }
 
 private:
+    void add_endpoints() {
+        out_.endpoints = opstack::endpoints_of_flags(settings_);
+        for (const auto& [name, endpoint] : out_.endpoints) out_.fixed_endpoints.insert(name);
+        for (const auto& table : settings_.plugins.endpoints) {
+            const auto endpoint = opstack::endpoint_of(table);
+            const auto fault =
+                endpoint ? plugin::BlockingHttp::fault_of(table.name, *endpoint) : endpoint.error().text;
+            out_.endpoints[table.name] = fault.empty() ? *endpoint : plugin::HttpEndpoint{};
+            if (fault.empty()) out_.endpoint_tables.insert(table.name);
+            if (!fault.empty()) unusable_.emplace(table.name, fault);
+        }
+        for (const auto& [name, endpoint] : out_.endpoints) endpoints_.push_back(name);
+        std::erase_if(out_.endpoints, [](const auto& named) { return named.second.url.empty(); });
+    }
+
+    // A package can change a library, and no reload need follow. All members would then fail their next start.
+    void add_if_possible(const opstack::PluginRequest& request) {
+        const auto earlier_problems = std::ssize(problems_), earlier_plugins = std::ssize(out_.plugins);
+        add(request);
+        if (!context_.patient || !is_dispensable(request) || hung_ || std::ssize(problems_) == earlier_problems)
+            return;
+        const auto own = problems_.begin() + earlier_problems;
+        out_.do_without(request.instance.name, text::join(Problems{own, problems_.end()}, "; "));
+        problems_.erase(own, problems_.end());
+        out_.plugins.erase(out_.plugins.begin() + earlier_plugins, out_.plugins.end());
+    }
+
     /// Adds the plugin to the plan, leaves it out, or records why it cannot be used.
     void add(const opstack::PluginRequest& request) {
-        if (!names_.insert(request.instance.name).second)
+        if (const auto [owner, is_new] = names_.emplace(request.instance.name, request.instance.place); !is_new)
             problems_.push_back(plugin::to_prefix(request.instance.place) + request.subject +
-                                ": the name is taken by another instance");
+                                ": the name is taken by another instance" +
+                                (owner->second.file.empty() ? "" : ", see " + to_string(owner->second)));
         if (hung_) return;
         const auto& id = request.instance.plugin;
         // The bundled libraries belong to the running executable, also after a package has replaced them.
@@ -105,11 +131,8 @@ private:
     void not_found(const opstack::PluginRequest& request, const std::string& why) {
         const auto& name = request.instance.name;
         if (request.if_installed && !registry_.has(request.instance.plugin)) return;
-        const bool tolerated =
-            context_.patient || (context_.running && context_.running->missing.contains(name));
-        if (!tolerated || !is_dispensable(request)) return problems_.push_back(why);
-        logging::error("plugin left out", {{"err", why}, {"event", "plugin_left_out"}});
-        out_.missing.emplace(name, why);
+        const bool known = context_.running && context_.running->missing.contains(name);
+        known&& is_dispensable(request) ? out_.do_without(name, why) : problems_.push_back(why);
     }
 
     void add_to_daemon(const opstack::PluginRequest& request, const plugin::Installed& found) {
@@ -194,7 +217,9 @@ private:
         for (const auto& name : endpoints_) {
             if (!options->names_endpoint(*loaded.descriptor, name)) continue;
             if (request.fixed) out_.fixed_endpoints.insert(name);
-            if (!out_.endpoints.contains(name))
+            if (unusable_.contains(name))
+                problems_.push_back(unusable_.at(name));
+            else if (!out_.endpoints.contains(name))
                 problems_.push_back(text::concat(
                     plugin::to_prefix(request.instance.place), request.subject, " uses the endpoint ", name,
                     ", so flag ", name == "node" ? "node.rpc" : "execution.rpc", " is required"));
@@ -237,7 +262,9 @@ private:
     PluginPlan out_;
     Problems problems_;
     std::vector<std::string> endpoints_;
-    std::set<std::string> names_;  ///< unique across kinds, because logs and metrics identify instances by name
+    std::map<std::string, std::string> unusable_;  ///< why, by the name of the endpoint
+    /// Unique across kinds, because logs and metrics identify instances by name.
+    std::map<std::string, config::Place> names_;
     bool hung_{false};
 };
 
@@ -286,6 +313,11 @@ plugin::LibraryRequest lookup_of(const opstack::PluginRequest& request) {
     const auto& wanted = request.instance;
     return {wanted.plugin, request.kind, request.subject, wanted.plugin_place,
             wanted.sha256.value_or(std::string{})};
+}
+
+void PluginPlan::do_without(const std::string& name, const std::string& why) {
+    logging::error("plugin left out", {{"err", why}, {"event", "plugin_left_out"}});
+    missing.emplace(name, why);
 }
 
 const ResolvedPlugin* PluginPlan::find(const ResolvedPlugin& other) const {

@@ -21,8 +21,7 @@ using opstack::Problems;
     return request.kind == CONDUCTOR_HEALTH_CHECK && request.instance.role == "advice";
 }
 
-/// The chain does not depend on advice or on an observer, so its library must not decide whether a member
-/// starts.
+/// The chain does not depend on advice or on an observer, so it must not decide whether a member starts.
 [[nodiscard]] inline bool is_dispensable(const opstack::PluginRequest& request) {
     return is_advice(request) || request.kind == CONDUCTOR_OBSERVER;
 }
@@ -48,8 +47,10 @@ struct PluginPlan {
     /// Those of the flags, which the daemon calls too, and those of fixed plugins. Only a restart moves them.
     std::set<std::string> fixed_endpoints{};
     std::map<std::string, std::string> left_out{};  ///< the ids of plugins that crash the daemon, by instance
-    std::map<std::string, std::string> missing{};   ///< why a dispensable instance has no library, by its name
+    std::map<std::string, std::string> missing{};   ///< why a dispensable instance is left out, by its name
 
+    /// Goes on without this dispensable instance, and logs that.
+    void do_without(const std::string& name, const std::string& why);
     /// The instance with the kind and name of `other`, or null.
     [[nodiscard]] const ResolvedPlugin* find(const ResolvedPlugin& other) const;
 };

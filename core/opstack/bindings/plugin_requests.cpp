@@ -135,17 +135,25 @@ plugin::HttpEndpoints endpoints_of_flags(const config::Settings& settings) {
             {builder_endpoint, {boost_url, values.duration("rollup-boost.healthcheck-timeout")}}};
 }
 
+Result<plugin::HttpEndpoint, ErrorText> endpoint_of(const config::Endpoint& table) {
+    plugin::HttpEndpoint endpoint{.url = table.url, .timeout = table.timeout, .ca = table.ca};
+    if (table.token_file.empty()) return endpoint;
+    const auto token = config::read_token(table.token_file);
+    if (token.empty())
+        return ErrorText{plugin::to_prefix(table.place) + "endpoint \"" + table.name + "\": token_file " +
+                         table.token_file + " cannot be read or is empty"};
+    endpoint.fields.emplace_back("Authorization", "Bearer " + token);
+    return endpoint;
+}
+
 Result<plugin::HttpEndpoints, Problems> endpoints_of(const config::Settings& settings) {
     auto endpoints = endpoints_of_flags(settings);
     Problems problems;
     for (const auto& table : settings.plugins.endpoints) {
-        auto& endpoint = endpoints[table.name] = {.url = table.url, .timeout = table.timeout, .ca = table.ca};
-        if (table.token_file.empty()) continue;
-        const auto token = config::read_token(table.token_file);
-        if (token.empty())
-            problems.push_back(plugin::to_prefix(table.place) + "endpoint \"" + table.name + "\": token_file " +
-                               table.token_file + " cannot be read or is empty");
-        endpoint.fields.emplace_back("Authorization", "Bearer " + token);
+        if (auto endpoint = endpoint_of(table))
+            endpoints[table.name] = std::move(*endpoint);
+        else
+            problems.push_back(endpoint.error().text);
     }
     if (!problems.empty()) return problems;
     return endpoints;

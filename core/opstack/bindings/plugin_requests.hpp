@@ -32,6 +32,8 @@ struct PluginRequest {
 /// The endpoints that flags define. An `[endpoints.…]` table with the same name replaces one.
 [[nodiscard]] plugin::HttpEndpoints endpoints_of_flags(const config::Settings& settings);
 
+/// Reads the table's token file, and fails if that is unusable.
+[[nodiscard]] Result<plugin::HttpEndpoint, ErrorText> endpoint_of(const config::Endpoint& table);
 /// Those of the flags and of the tables. Reads the token files, and fails if one is unusable.
 [[nodiscard]] Result<plugin::HttpEndpoints, Problems> endpoints_of(const config::Settings& settings);
 

@@ -229,6 +229,11 @@ Result<std::shared_ptr<BlockingHttp>, ErrorText> BlockingHttp::make(const HttpEn
     return ErrorText{std::string{"no thread for an HTTP client: "} + error.what()};
 }
 
+std::string BlockingHttp::fault_of(const std::string& name, const HttpEndpoint& endpoint) {
+    const auto target = target_of(name, endpoint);
+    return target ? "" : target.error().text;
+}
+
 // Each client has lookups of its own, so that the hanging names of advice delay no gate and no driver.
 BlockingHttp::BlockingHttp() {
     static auto& budgets = *new std::list<LookupBudget>;  // abandoned lookups use them at any later time

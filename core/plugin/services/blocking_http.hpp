@@ -20,6 +20,8 @@ public:
 
     /// Fails with an error that names the endpoint if its URL, headers or CA file are invalid.
     [[nodiscard]] static Result<std::shared_ptr<BlockingHttp>, ErrorText> make(const HttpEndpoints& endpoints);
+    /// Why make() would fail with this endpoint; empty if it would not.
+    [[nodiscard]] static std::string fault_of(const std::string& name, const HttpEndpoint& endpoint);
     BlockingHttp();
     ~BlockingHttp() override;
 
