@@ -115,6 +115,7 @@ private:
 
     // daemon_rpc.cpp
     [[nodiscard]] Started start_rpc();
+    void gather_reports(const ReportExchange::Done& done);
     void add_conductorctl_methods();
     /// The response of `conductor_status`. Any thread; `done` runs on the core thread.
     void report(std::function<void(cluster_view::Report)> done);

@@ -144,7 +144,8 @@ Daemon::Started Daemon::start_rpc() {
                                                control_->saved_state(),
                                                [this] { return raft_node_.has_value(); },
                                                *metrics_,
-                                               {.contacts = contacts, .credentials = locks_.credentials()}});
+                                               {.contacts = contacts, .credentials = locks_.credentials()},
+                                               std::bind_front(&Daemon::gather_reports, this)});
     std::error_code ignored;
     admit_clients_after(std::filesystem::exists(settings_.raft.data_directory(), ignored) ? recovery_wait
                                                                                           : first_start_wait);
@@ -164,6 +165,15 @@ void Daemon::report(std::function<void(cluster_view::Report)> done) {
     });
 }
 
+void Daemon::gather_reports(const ReportExchange::Done& done) {
+    control_->peers([this, done](const peer_status::View& view) {
+        std::vector<ServerId> others;
+        for (const auto& row : view.rows)
+            if (row.known || !row.asked) others.push_back(row.member.id);
+        reports_.gather(std::move(others), done);
+    });
+}
+
 // `conductor_status` returns everything that conductorctl shows about one member, and `conductor_clusterStatus`
 // the same of all members that report to this one. `conductor_bootstrap` creates a cluster without a restart.
 void Daemon::add_conductorctl_methods() {
@@ -175,14 +185,7 @@ void Daemon::add_conductorctl_methods() {
                 rpc::answer_from_callback(std::bind_front(&Daemon::report, this), &cluster_view::to_json);
             return disclosed(params, caller.pass.reader(), std::move(asking), &cluster_view::report_for);
         });
-    const auto gather = [this](const ReportExchange::Done& done) {
-        control_->peers([this, done](const peer_status::View& view) {
-            std::vector<ServerId> others;
-            for (const auto& row : view.rows)
-                if (row.known || !row.asked) others.push_back(row.member.id);
-            reports_.gather(std::move(others), done);
-        });
-    };
+    const auto gather = std::bind_front(&Daemon::gather_reports, this);
     methods_.add_with_caller(
         "conductor_clusterStatus", readers, [gather](const rpc::Params& params, const rpc::Caller& caller) {
             return disclosed(params, caller.pass.reader(), rpc::answer_from_callback(gather, &as_it_is),

@@ -145,7 +145,8 @@ func Unhealthy(reason, format string, args ...any) Finding {
 	return Finding{verdict: C.CONDUCTOR_UNHEALTHY, reason: reason, detail: fmt.Sprintf(format, args...)}
 }
 
-// Degraded counts as healthy, but is shown as a warning. The arguments are those of [Unhealthy].
+// Degraded is shown as a warning. From a gate, it makes a leader hand over to a fully healthy member.
+// The arguments are those of [Unhealthy].
 func Degraded(reason, format string, args ...any) Finding {
 	return Finding{verdict: C.CONDUCTOR_DEGRADED, reason: reason, detail: fmt.Sprintf(format, args...)}
 }

@@ -71,6 +71,8 @@ constexpr std::array cases{
     BenchCase{"cost", "memory and processor of leader and followers", cost_case},
     BenchCase{"overhead", "idle memory, idle processor time and start time, against other builds",
               overhead_case},
+    BenchCase{"scraped", "idle processor time and commits with a scrape each second, against other builds",
+              scraped_case},
     BenchCase{"disk", "peak size of the data directory", disk_case},
     BenchCase{"growth", "latency, memory and restart time: long log, more members, large blocks", growth_case},
     BenchCase{"entries", "commits with 10 000 entries in the log against 100", entries_case},
@@ -83,7 +85,8 @@ int usage() {
         "usage: bench_group [CASE…] [OPTION…]\n\n"
         "  --repetitions N      number of failovers, transfers or commits in a round\n"
         "  --scale F            factor for durations, rounds and warm-up\n"
-        "  --against PROGRAM    commit, young, throughput, transfer, overhead: another build; repeatable\n"
+        "  --against PROGRAM    commit, young, throughput, transfer, overhead, scraped: another build; "
+        "repeatable\n"
         "  --programs DIR|none  commit, throughput, growth, frozen, production, transfer: the folder with\n"
         "                       op-conductor; default $CONDUCTOR_PROGRAMS\n"
         "  --samples            commit, young: print every latency, in the order of the commits\n"

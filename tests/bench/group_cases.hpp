@@ -62,6 +62,7 @@ void locked_case(const CaseOptions& options, Results& results);
 void leader_case(const CaseOptions& options, Results& results);
 void cost_case(const CaseOptions& options, Results& results);
 void overhead_case(const CaseOptions& options, Results& results);
+void scraped_case(const CaseOptions& options, Results& results);
 void disk_case(const CaseOptions& options, Results& results);
 void entries_case(const CaseOptions& options, Results& results);
 void members_case(const CaseOptions& options, Results& results);

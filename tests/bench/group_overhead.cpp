@@ -1,5 +1,6 @@
-// Compares idle memory, idle processor time and start time with those of other builds.
+// Compares idle memory, idle processor time, start time, and the cost of scrapes with those of other builds.
 #include <chrono>
+#include <cstdio>
 #include <deque>
 #include <thread>
 
@@ -25,6 +26,14 @@ std::vector<double> per_member(std::deque<Cluster>& clusters, Measure measure) {
     return means;
 }
 
+std::vector<double> idle_percent(std::deque<Cluster>& clusters, double seconds) {
+    const auto before = per_member(clusters, cpu_seconds);
+    std::this_thread::sleep_for(std::chrono::duration<double>{seconds});
+    auto percent = per_member(clusters, cpu_seconds);
+    for (std::size_t i = 0; i < percent.size(); ++i) percent[i] = 100 * (percent[i] - before[i]) / seconds;
+    return percent;
+}
+
 void compare_idle(const CaseOptions& options, Results& results) {
     ClusterPlan plan;
     plan.node_flags = {"--block-time-ms=1000"};
@@ -34,12 +43,7 @@ void compare_idle(const CaseOptions& options, Results& results) {
                     per_member(clusters, [](pid_t pid) { return memory_mb(pid, "VmRSS:"); }));
     results.compare("idle anonymous memory", "MB",
                     per_member(clusters, [](pid_t pid) { return memory_mb(pid, "RssAnon:"); }));
-    const auto seconds = 30 * options.scale;
-    const auto before = per_member(clusters, cpu_seconds);
-    std::this_thread::sleep_for(std::chrono::duration<double>{seconds});
-    auto percent = per_member(clusters, cpu_seconds);
-    for (std::size_t i = 0; i < percent.size(); ++i) percent[i] = 100 * (percent[i] - before[i]) / seconds;
-    results.compare("idle processor time", "%", percent);
+    results.compare("idle processor time", "%", idle_percent(clusters, 30 * options.scale));
 }
 
 /// Restarts a sole voter and returns the milliseconds until it leads.
@@ -68,6 +72,40 @@ void compare_start(int megabytes, const CaseOptions& options, Results& results) 
 }
 
 }  // namespace
+
+void scraped_case(const CaseOptions& options, Results& results) {
+    auto plan = short_log();
+    plan.node_flags = {"--block-time-ms=1000"};
+    plan.environment.insert({{"OP_CONDUCTOR_METRICS_ENABLED", "true"},
+                             {"OP_CONDUCTOR_METRICS_ADDR", "127.0.0.1"},
+                             {"OP_CONDUCTOR_METRICS_PORT", "0"}});
+    auto clusters = one_per_build("scraped", plan, options.against);
+    std::this_thread::sleep_for(8s);  // the members prepare their spare segments
+    const auto print_idle = [&](const char* state) {
+        const auto percent = idle_percent(clusters, 30 * options.scale);
+        for (std::size_t i = 0; i < percent.size(); ++i)
+            std::printf("idle and %s, build %zu: %.3f %%\n", state, i, percent[i]);
+        return percent.front();
+    };
+    results.add({"idle with metrics, of a core", "%", print_idle("not scraped"), 1, 0.5});
+    const std::jthread scraper{[&](const std::stop_token& stop) {
+        for (; !stop.stop_requested(); std::this_thread::sleep_for(1s))
+            for (auto& cluster : clusters)
+                for (std::size_t i = 0; i < cluster.size(); ++i)
+                    if (metrics_of(cluster.daemon(i)).empty()) fail("a scrape failed");
+    }};
+    print_idle("scraped");
+
+    const auto block = block_of(500'000);
+    std::vector<Series> commits(clusters.size());
+    for (int round = 0; round < 600 * options.scale; ++round)
+        for (std::size_t i = 0; i < clusters.size(); ++i) {
+            commits[i].all.push_back(clusters[i].commit_binary(clusters[i].leader(), block));
+            if (commits[i].all.back() < 0) fail("a commit failed");
+            rest_after(block);
+        }
+    results.compare("binary commit of 0.5 MB, scraped", "ms", medians(commits));
+}
 
 void overhead_case(const CaseOptions& options, Results& results) {
     compare_idle(options, results);

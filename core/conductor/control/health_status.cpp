@@ -86,6 +86,7 @@ HealthStatus HealthAggregator::record(Instant now, std::size_t number, const Fin
 
     const bool turns = !check.counted || fails(check.counted->status) != fails(finding.status);
     if (!turns) {
+        if (check.counted->status != finding.status) check.since = now;
         check.streak = 0;
         check.counted = finding;
         return health(now);
@@ -129,7 +130,9 @@ HealthStatus HealthAggregator::health(Instant now) const {
         if (check.role() != CheckRole::gate) continue;
         if (now < check.unreliable_until) health.unreliable = true;
         const auto state = state_of(now, check);
-        if (state.status == CheckStatus::degraded) health.degraded = true;
+        if (state.status == CheckStatus::degraded && !std::exchange(health.degraded, true) && health.healthy)
+            health.detail = "check " + check.settings.instance + " is degraded: " +
+                            (state.finding->detail.empty() ? state.finding->reason : state.finding->detail);
         if (!fails(state.status)) continue;
 
         const auto fault = state.finding ? state.finding->fault : FaultClass::hard;

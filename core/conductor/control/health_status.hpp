@@ -47,13 +47,13 @@ struct HealthStatus {
     bool healthy{true};                  ///< true before the first check, as in op-conductor
     FaultClass fault{FaultClass::hard};  ///< of the first failing gate; unused while healthy
     std::string text;                    ///< error text and metric label; empty while healthy
-    std::string detail;
-    bool only_stale{false};    ///< every failing gate is STALE: the chain has stalled
-    bool only_partial{false};  ///< every failing gate is BUILDER_PARTIAL
-    bool only_faults{false};   ///< unhealthy only because checks gave no result for too long
-    bool degraded{false};      ///< healthy, but a gate reports "degraded"
-    bool unproven{false};      ///< a gate has had no result yet
-    bool unreliable{false};    ///< a run of a gate has had no result within its `fault_cooldown`
+    std::string detail;                  ///< of the first failing gate, or else of the first degraded one
+    bool only_stale{false};              ///< every failing gate is STALE: the chain has stalled
+    bool only_partial{false};            ///< every failing gate is BUILDER_PARTIAL
+    bool only_faults{false};             ///< unhealthy only because checks gave no result for too long
+    bool degraded{false};                ///< healthy, but a gate reports "degraded"
+    bool unproven{false};                ///< a gate has had no result yet
+    bool unreliable{false};              ///< a run of a gate has had no result within its `fault_cooldown`
     /// The minimum time between two transfers that are caused by `only_faults`: the largest value among the
     /// failing gates.
     Duration fault_cooldown{};

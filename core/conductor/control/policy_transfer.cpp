@@ -308,7 +308,9 @@ void Policy::explain_hand_over() {
         const auto better = verdict_.successors.front().front().text();
         log(Level::info, "a better member is ready, handing over", "outranked", {{"peer", better}});
         const bool sound = motive == Motive::planned && !s_.health.degraded;
-        mark(sound ? Milestone::outranked : Milestone::start_given_up, better + " is the better member");
+        const auto choice = better + " is the better member";
+        mark(sound ? Milestone::outranked : Milestone::start_given_up,
+             s_.health.degraded ? choice + ", because here " + s_.health.detail : choice);
     } else {
         log(Level::debug, "entering action with status", "", {{"status", to_text(entry_)}});
     }

@@ -143,6 +143,19 @@ struct Catalogue {
                           "Seconds that one run of a health check took, by check", request_buckets};
     Gauges check_ok{registry, "op_conductor_health_check_ok",
                     "1 if the last result of a health check was healthy or degraded"};
+    Gauges check_degraded{registry, "op_conductor_health_check_degraded",
+                          "1 if the last result of a health check was degraded"};
+    Gauges member_info{registry, "op_conductor_member_info", "Always 1; the label has the id of this member"};
+    Gauges problem{registry, "op_conductor_problem",
+                   "1 for each problem that conductorctl status shows on this host, by code, severity and "
+                   "member; absent while the diagnosis is outdated"};
+    Gauges diagnosis{registry, "op_conductor_diagnosis",
+                     "1 for the state of the diagnosis behind op_conductor_problem: complete if a leader has "
+                     "responded, partial if none has, or outdated after 10 seconds"};
+    Gauges maintenance{registry, "op_conductor_maintenance",
+                       "1 for each member that an operator has drained within the last 10 minutes"};
+    Gauges can_lead{registry, "op_conductor_can_lead",
+                    "1 if this member and its node could take over; absent while the diagnosis is outdated"};
     Counters action_failures{registry, "op_conductor_action_failures_total",
                              "Failed actions of the control loop, by action and reason"};
     Counters start_failures{registry, "op_conductor_sequencer_start_failures_total",
@@ -204,9 +217,10 @@ struct Catalogue {
                            "Relay clients that were refused, by reason"};
     Counters observer_events{registry, "op_conductor_observer_events_total",
                              "Events for an observer plugin, by result: handled or lost"};
-    Gauges instance_failing{registry, "op_conductor_instance_failing",
-                            "1 while a plugin instance is failing: its process has failed recently, its "
-                            "library is missing, or it is an observer that fails to handle events"};
+    Gauges instance_failing{
+        registry, "op_conductor_instance_failing",
+        "1 while a plugin instance is failing: its process has failed recently, it has not "
+        "started, its library is missing, or it is an observer that fails to handle events"};
     Counters plugin_refusals{registry, "op_conductor_plugin_metrics_refused_total",
                              "Samples from plugins that were dropped: the name is invalid, has another type, "
                              "or exceeds the limit of 256 metrics"};

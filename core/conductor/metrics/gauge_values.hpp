@@ -2,7 +2,9 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -49,6 +51,22 @@ struct PeerRpc {
     std::string id;
     bool known{false};
     bool guessed{false};  ///< the member is not in `peers.rpc`, so its URL is derived from its Raft address
+};
+
+/// One problem of `conductorctl status`, without its free text.
+struct OpenProblem {
+    std::string code;
+    bool critical{false};
+    std::string member;
+};
+
+/// What this member has found by asking all members.
+struct DiagnosisGauges {
+    std::vector<OpenProblem> problems;
+    std::set<std::string> in_maintenance;
+    bool has_leader{false};              ///< a leader was among those that responded
+    bool can_lead{false};                ///< this member
+    std::function<bool()> is_current{};  ///< called by each scrape, on its thread
 };
 
 }  // namespace conductor::metrics

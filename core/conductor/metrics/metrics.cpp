@@ -88,9 +88,27 @@ Metrics::Metrics(const std::string& version) {
         counter->add({}, 0);
 }
 
+// The scrape itself checks the age, because the thread that renews the diagnosis may be the one that hangs.
+std::vector<prometheus::MetricFamily> Metrics::collect() {
+    const std::lock_guard lock{diagnosis_mutex_};
+    if (diagnosis_ && !diagnosis_->is_current()) diagnosis_.reset();
+    const auto found = diagnosis_.value_or(DiagnosisGauges{});
+    Gauges::Values problems;
+    for (const auto& [code, critical, member] : found.problems)
+        problems[{{"code", code}, {"severity", critical ? "critical" : "warning"}, {"member", member}}] = 1;
+    problem.replace(std::move(problems));
+    Gauges::Values drained;
+    for (const auto& member : found.in_maintenance) drained[{{"member", member}}] = 1;
+    maintenance.replace(std::move(drained));
+    const Labels state{{"state", found.has_leader ? "complete" : diagnosis_ ? "partial" : "outdated"}};
+    diagnosis.replace({{state, 1}});
+    can_lead.set(diagnosis_ ? std::optional<SampleValue>{found.can_lead} : std::nullopt);
+    return registry.Collect();
+}
+
 std::string Metrics::scrape() {
     scrapes_in_flight.set(++scraping_);
-    auto families = registry.Collect();
+    auto families = collect();
     for (auto& family : process_families()) families.push_back(std::move(family));
     auto body = exposition(std::move(families));
     scrapes_in_flight.set(--scraping_);
@@ -102,10 +120,11 @@ void Metrics::health_checked(std::string_view error) {
     health_checks.add(health_labels(error));
 }
 
-void Metrics::check_answered(std::string_view check, Duration took, bool passed) {
+void Metrics::check_answered(std::string_view check, Duration took, bool passed, bool degraded) {
     const Labels labels{{"check", std::string{check}}};
     check_time.observe(labels, took);
     check_ok.set(labels, passed);
+    check_degraded.set(labels, degraded);
 }
 
 void Metrics::state_entered(const NodeState& state) {
@@ -168,6 +187,11 @@ void Metrics::show(const std::vector<PeerRpc>& peers) {
     peer_rpc.replace(std::move(values));
 }
 
+void Metrics::show(DiagnosisGauges found) {
+    const std::lock_guard lock{diagnosis_mutex_};
+    diagnosis_ = std::move(found);
+}
+
 void Metrics::plugin_gauge(const PluginSeries& series, double value) {
     const std::lock_guard lock{plugin_mutex_};
     auto* const family = plugin_family(registry, plugin_gauges_, plugin_counters_, series);
@@ -176,7 +200,7 @@ void Metrics::plugin_gauge(const PluginSeries& series, double value) {
 }
 
 void Metrics::plugin_removed(const std::string& instance) {
-    check_ok.remove("check", instance);
+    for (auto* family : {&check_ok, &check_degraded}) family->remove("check", instance);
     const std::lock_guard lock{plugin_mutex_};
     for (auto& [name, family] : plugin_gauges_) family.remove("plugin", instance);
 }

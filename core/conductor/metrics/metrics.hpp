@@ -40,7 +40,7 @@ public:
     /// One combined health result. `error` is op-conductor's fixed text, or empty if the sequencer is healthy.
     void health_checked(std::string_view error);
     /// One result of one check.
-    void check_answered(std::string_view check, Duration took, bool passed);
+    void check_answered(std::string_view check, Duration took, bool passed, bool degraded = false);
     void state_entered(const NodeState& state);
     /// Both values become labels, so they must be fixed words, never an error text.
     void action_failed(std::string_view action, std::string_view reason);
@@ -53,6 +53,8 @@ public:
     void show(const RaftGauges& raft);
     void show(const ChainGauges& chain);
     void show(const std::vector<PeerRpc>& peers);
+    /// A scrape shows it while it is current.
+    void show(DiagnosisGauges found);
 
     // ---- plugins: `op_conductor_plugin_NAME{plugin="INSTANCE",…}`
     /// If the name is invalid, or another plugin uses it for the other type, the value is refused and counted.
@@ -62,6 +64,11 @@ public:
     void plugin_removed(const std::string& instance);
 
 private:
+    /// With the gauges of the diagnosis as they are at this moment.
+    [[nodiscard]] std::vector<prometheus::MetricFamily> collect();
+
+    std::mutex diagnosis_mutex_;
+    std::optional<DiagnosisGauges> diagnosis_;
     std::atomic<int> scraping_{0};
     std::mutex plugin_mutex_;  ///< guards the families of plugins, which are created with their first value
     std::map<std::string, Gauges> plugin_gauges_;

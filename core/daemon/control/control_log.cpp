@@ -55,11 +55,17 @@ void ControlLog::write_log(const control::Line& line) {
 void ControlLog::check_ended(const control::CheckSettings& settings, Duration took,
                              const control::Finding& found) {
     const auto& name = settings.instance;
-    const bool good =
-        found.status == control::CheckStatus::healthy || found.status == control::CheckStatus::degraded;
-    metrics_.check_answered(name, took, good);
-    if (settings.logs_itself) return;
+    const bool degraded = found.status == control::CheckStatus::degraded;
+    metrics_.check_answered(name, took, degraded || found.status == control::CheckStatus::healthy, degraded);
     auto& repeats = repeats_[name];
+    if (degraded) {
+        if (!repeats.pass(now(), "degraded " + found.reason)) return;
+        logging::warn(
+            "health check reports a degraded sequencer",
+            {{"check", name}, {"reason", found.reason}, {"detail", found.detail}, {"event", "check_degraded"}});
+        return;
+    }
+    if (settings.logs_itself) return repeats.reset();
     if (found.status == control::CheckStatus::unknown) {
         if (!repeats.pass(now(), found.detail)) return;
         logging::warn("health check gave no result",

@@ -18,6 +18,8 @@ namespace {
 // An observer may move traffic to the new leader, so its events are held only briefly.
 constexpr auto election_wait = 50ms;
 constexpr auto correction_limit = 200ms;
+// Alerts wait much longer than observers do, and each survey costs every member a report.
+constexpr auto gauges_interval = 5s;
 constexpr std::size_t most_held = 32;
 constexpr std::size_t most_saved_bytes = std::size_t{60} << 10U;
 
@@ -25,9 +27,10 @@ std::int64_t unix_ms() {
     return wall_clock().time_since_epoch() / 1ms;
 }
 
-asio::awaitable<void> survey_into(http::Client& client, cluster_view::SurveyPlan plan,
+asio::awaitable<void> survey_into(http::Client& client, cluster_view::SurveyPlan plan, std::string gathered,
                                   rpc::Pending<cluster_view::Cluster> result) {
-    auto cluster = co_await survey_from_within(client, std::move(plan));
+    auto reports = cluster_view::read_reports(gathered);
+    auto cluster = co_await survey_from_within(client, std::move(plan), std::move(reports));
     result.give(std::move(cluster));
 }
 
@@ -36,12 +39,15 @@ asio::awaitable<void> survey_into(http::Client& client, cluster_view::SurveyPlan
 Announcer::Announcer(Dependencies deps)
     : deps_{std::move(deps)}, saved_{deps_.saved.read(member::saved_name::problems).value_or("[]")} {
     deps_.history.on_event([this] { asio::post(deps_.core, [this] { take_events(); }); });
+    if (deps_.settings.values.flag("metrics.enabled"))
+        gauges_.emplace(deps_.metrics, deps_.settings.raft.server_id);
     tasks_.spawn(deps_.core, watch());
 }
 
 void Announcer::fill(cluster_view::Report& report) const {
     report.plugin_faults = deps_.plugins.faults();
     report.missing_plugins = deps_.plugins.missing();
+    report.changed_plugins = deps_.plugins.changed();
     for (const auto& [name, feed] : feeds_) report.observers.push_back(feed->state());
 }
 
@@ -54,8 +60,12 @@ asio::awaitable<void> Announcer::stop() {
 asio::awaitable<cluster_view::Cluster> Announcer::survey(Duration timeout) {
     auto plan = deps_.survey;
     plan.timeout = timeout;
+    const rpc::Pending<std::string> reports{deps_.core};
+    deps_.gather([reports](std::string all) { reports.give(std::move(all)); });
+    auto in_time = co_await within(timeout, reports.wait());
+    auto gathered = in_time ? std::move(*in_time).value_or("") : "";
     const rpc::Pending<cluster_view::Cluster> result{deps_.core};
-    if (!tasks_.spawn(deps_.side, survey_into(client_, std::move(plan), result)))
+    if (!tasks_.spawn(deps_.side, survey_into(client_, std::move(plan), std::move(gathered), result)))
         co_return cluster_view::Cluster{};
     auto cluster = co_await result.wait();
     co_return std::move(cluster).value_or(cluster_view::Cluster{});
@@ -93,15 +103,19 @@ void Announcer::tell(const cluster_view::Event& event) {
 // ---- problems
 
 asio::awaitable<void> Announcer::watch() {
-    for (auto began = now();;) {
+    for (Instant began = now(), surveyed{};;) {
         // A silent member makes a survey slow, and must not delay its own problem.
         co_await pause_for(std::max<Duration>(began + cluster_view::ProblemFeed::interval - now(), 100ms));
         began = now();
         note_faults();
         renew_feeds();
-        if (feeds_.empty()) continue;
+        if (feeds_.empty() && (!gauges_ || began - surveyed < gauges_interval)) continue;
+        surveyed = began;
         const auto cluster = co_await survey(1s);
-        if (!cluster.members.empty()) tell_problems(cluster);
+        if (cluster.members.empty()) continue;
+        const auto problems = diagnose(cluster);
+        if (gauges_) gauges_->show(began, cluster, problems);
+        if (!feeds_.empty()) tell_problems(cluster, problems);
     }
 }
 
@@ -134,10 +148,10 @@ void Announcer::note_faults() {
     deps_.metrics.instance_failing.replace(std::move(failing));
 }
 
-void Announcer::tell_problems(const cluster_view::Cluster& cluster) {
+void Announcer::tell_problems(const cluster_view::Cluster& cluster,
+                              const std::vector<cluster_view::Problem>& problems) {
     const auto* own = cluster.find(deps_.settings.raft.server_id);
     const auto term = own != nullptr && own->report ? own->report->term.value_or(0) : 0;
-    const auto problems = diagnose(cluster);
     for (const auto& [observer, feed] : feeds_)
         for (const auto& due : feed->look(now(), unix_ms(), cluster, problems)) post(observer, due, term);
     save();

@@ -1,12 +1,14 @@
 // Decides what the observers are told: this member's events, and the beginnings and ends of the problems of
 // `status` (docs/plugins.md#observers). For both it surveys the cluster as the status page does, on a thread of
-// low priority. Without observers it asks nobody. Core thread.
+// low priority, and it passes each diagnosis on to the metrics. Without observers and metrics it sends no
+// request. Core thread.
 #pragma once
 
 #include <deque>
 
 #include "core/conductor/member/leadership_history.hpp"
 #include "core/conductor/member/ports.hpp"
+#include "core/daemon/cluster/problem_gauges.hpp"
 #include "core/daemon/plugins/plugin_manager.hpp"
 #include "core/lib/runtime/task_group.hpp"
 #include "core/tools/cluster_view/problem_feed.hpp"
@@ -27,6 +29,8 @@ public:
         std::function<bool()> log_is_open;
         metrics::Metrics& metrics;
         cluster_view::SurveyPlan survey;
+        /// Gives the result of this member's `conductor_clusterStatus`.
+        std::function<void(std::function<void(std::string)>)> gather;
     };
 
     explicit Announcer(Dependencies deps);
@@ -45,7 +49,8 @@ private:
     boost::asio::awaitable<void> watch();
     void note_faults();
     void renew_feeds();
-    void tell_problems(const cluster_view::Cluster& cluster);
+    void tell_problems(const cluster_view::Cluster& cluster,
+                       const std::vector<cluster_view::Problem>& problems);
     void post(const std::string& observer, const cluster_view::Post& post, std::uint64_t term);
     void save();
 
@@ -55,6 +60,7 @@ private:
     std::map<std::string, std::shared_ptr<cluster_view::ProblemFeed>> feeds_;  ///< by observer
     std::string saved_;  ///< the feeds, as they were last saved
     std::set<std::string> crashed_;
+    std::optional<ProblemGauges> gauges_;  ///< empty without `metrics.enabled`
     bool stopped_{false};
     TaskGroup tasks_;
 };

@@ -51,7 +51,7 @@ impl Finding {
         Self::new(abi::HEALTHY, Reason(""), String::new())
     }
 
-    /// Counts as healthy, but is shown as a warning.
+    /// Shown as a warning. From a gate, it makes a leader hand over to a fully healthy member.
     pub fn degraded(reason: Reason, detail: impl Into<String>) -> Self {
         Self::new(abi::DEGRADED, reason, detail.into())
     }

@@ -55,6 +55,19 @@ TEST_CASE("a float is spelled as Go spells it", "[metrics]") {
     CHECK(go_float(value) == text);
 }
 
+TEST_CASE("a scrape shows no problem of an outdated diagnosis", "[metrics]") {
+    Metrics metrics{"v1"};
+    bool current = true;
+    const std::string shown = R"(op_conductor_problem{code="paused",member="seq-2",severity="warning"} 1)";
+    metrics.show(DiagnosisGauges{{{"paused", false, "seq-2"}}, {"seq-2"}, true, true, [&] { return current; }});
+    CHECK_THAT(metrics.scrape(), Catch::Contains(shown) && Catch::Contains(R"(diagnosis{state="complete"} 1)"));
+    current = false;
+    CHECK_THAT(metrics.scrape(), Catch::Contains(R"(diagnosis{state="outdated"} 1)") &&
+                                     !Catch::Contains(shown) &&
+                                     !Catch::Contains("\nop_conductor_maintenance") &&
+                                     !Catch::Contains("\nop_conductor_can_lead"));
+}
+
 TEST_CASE("counters are at zero before their first event", "[metrics]") {
     Metrics metrics{"v1"};
     rpc::RpcObserver no_op;

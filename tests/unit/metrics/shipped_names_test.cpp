@@ -16,7 +16,8 @@ std::string file_of(const std::string& path) {
 
 std::set<std::string> names_in(const std::string& text) {
     std::set<std::string> out;
-    for (const auto& name : conductor::pattern::matches(text, "op_conductor_[a-z0-9_]+")) out.insert(name.text);
+    for (const auto& name : conductor::pattern::matches(text, ":?op_conductor_[a-z0-9_]+"))
+        if (!name.text.starts_with(':')) out.insert(name.text);  // that is the result of a recording rule
     return out;
 }
 

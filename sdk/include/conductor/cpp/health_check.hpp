@@ -19,7 +19,7 @@ struct Finding {
         f.verdict = CONDUCTOR_HEALTHY;
         return f;
     }
-    /// Counts as healthy, but is shown as a warning.
+    /// Shown as a warning. From a gate, it makes a leader hand over to a fully healthy member.
     static Finding degraded(std::string reason, std::string detail) {
         return {CONDUCTOR_DEGRADED, CONDUCTOR_HARD, std::move(reason), std::move(detail)};
     }

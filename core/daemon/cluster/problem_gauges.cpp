@@ -1,0 +1,35 @@
+#include "core/daemon/cluster/problem_gauges.hpp"
+
+#include <utility>
+
+#include "core/lib/runtime/clock.hpp"
+
+namespace conductor::daemon {
+
+namespace {
+
+// The next survey begins within 6 s, and takes up to 4 s if members are silent.
+constexpr Duration diagnosis_lifetime = std::chrono::seconds{10};
+
+}  // namespace
+
+ProblemGauges::ProblemGauges(metrics::Metrics& metrics, std::string self)
+    : metrics_{metrics}, self_{std::move(self)} {
+    metrics_.member_info.set({{"member", self_}}, 1);
+}
+
+void ProblemGauges::show(Instant asked_at, const cluster_view::Cluster& cluster,
+                         const std::vector<cluster_view::Problem>& problems) {
+    const auto* own = cluster.find(self_);
+    metrics::DiagnosisGauges found{
+        .problems = {},
+        .in_maintenance = maintenance_.look(asked_at, cluster),
+        .has_leader = !cluster.leaders().empty(),
+        .can_lead = own != nullptr && !why_not_leader(cluster, *own) && !node_is_silent(*own),
+        .is_current = [asked_at] { return now() - asked_at <= diagnosis_lifetime; }};
+    for (const auto& problem : problems)
+        found.problems.push_back({std::string{name_of(problem.code)}, problem.critical, problem.member});
+    metrics_.show(std::move(found));
+}
+
+}  // namespace conductor::daemon
