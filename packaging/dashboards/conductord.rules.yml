@@ -2,9 +2,29 @@
 # The thresholds suit block times up to 2 s and the default limits.
 # A failed scrape removes all series of its target. Rules that must fire when all conductors are down therefore
 # start from the jobs that have had a conductor in the last 7 days.
+# The annotation `manual` names a section of the manual. The package has the pages of docs/ in /usr/share/doc/conductord.
+# Prometheus evaluates a group in order, and later rules read the results of earlier ones. So keep them in one group.
 groups:
   - name: conductord
     rules:
+      # A member that is cut off sees a lost majority. So if any member reaches a leader, only such members count.
+      - record: cluster:op_conductor_problem:max
+        expr: >-
+          max by (job, code, severity, member) (
+          op_conductor_problem and on (job, instance) op_conductor_diagnosis{state="complete"}
+          or op_conductor_problem unless on (job) op_conductor_diagnosis{state="complete"})
+      # The member behind each target, also while that is down.
+      - record: instance:op_conductor_member_info:last
+        expr: >-
+          topk by (job, instance) (1, max by (job, instance, member) (
+          op_conductor_member_info or on (job, instance) last_over_time(op_conductor_member_info[1d])))
+      - record: member:op_conductor_maintenance:max
+        expr: max by (job, member) (op_conductor_maintenance)
+      - record: instance:op_conductor_maintenance:max
+        expr: instance:op_conductor_member_info:last and on (job, member) member:op_conductor_maintenance:max
+      - record: peer:op_conductor_maintenance:max
+        expr: max by (job, peer) (label_replace(member:op_conductor_maintenance:max, "peer", "$1", "member", "(.*)"))
+
       - alert: NoActiveSequencer
         expr: >-
           (count by (job) (last_over_time(op_conductor_up[7d])) unless on (job) op_conductor_active == 1)
@@ -13,12 +33,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'No sequencer of the cluster {{ $labels.job }} produces blocks'
+          manual: 'docs/recovery.md#the-leader-does-not-start-its-sequencer'
       - alert: TwoActiveSequencers
         expr: sum by (job) (op_conductor_active) > 1
         for: 10s
         labels: {severity: critical}
         annotations:
           summary: 'Two conductors of {{ $labels.job }} report an active sequencer'
+          manual: 'docs/recovery.md#a-fork'
       - alert: NoLeader
         expr: >-
           (count by (job) (last_over_time(op_conductor_up[7d])) unless on (job) op_conductor_leader == 1)
@@ -27,73 +49,92 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'The cluster {{ $labels.job }} has no leader'
+          manual: 'docs/recovery.md#a-majority-is-down'
       - alert: ConductorDown
         # The operator chooses the job's name, so a conductor is any target that has served op_conductor_up.
         expr: >-
-          (up == 0 and on (job, instance) last_over_time(op_conductor_up[7d]))
-          or op_conductor_up == 0
+          (up == 0 and on (job, instance) last_over_time(op_conductor_up[7d]) or op_conductor_up == 0)
+          unless on (job, instance) instance:op_conductor_maintenance:max
           or absent(last_over_time(op_conductor_up[7d]))
         for: 30s
         labels: {severity: warning}
         annotations:
           summary: 'A conductor is not up: {{ $labels.instance }}'
+          manual: 'docs/errors.md#the-daemon-does-not-start'
       - alert: SequencerUnhealthy
-        expr: op_conductor_healthy == 0
+        expr: op_conductor_healthy == 0 unless on (job, instance) instance:op_conductor_maintenance:max
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: 'The sequencer of {{ $labels.instance }} is not healthy'
+          manual: 'docs/monitoring.md#health-errors'
       - alert: AdviceCheckFails
-        expr: op_conductor_health_check_ok == 0 and ignoring (check) op_conductor_healthy == 1
+        expr: >-
+          op_conductor_health_check_ok == 0 and ignoring (check) op_conductor_healthy == 1
+          unless on (job, instance) instance:op_conductor_maintenance:max
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: 'The check {{ $labels.check }} fails on {{ $labels.instance }}, whose sequencer still counts as healthy'
+          manual: 'docs/plugins.md#verdicts'
       - alert: PluginFails
-        expr: op_conductor_instance_failing == 1
+        expr: op_conductor_instance_failing == 1 unless on (job, instance) instance:op_conductor_maintenance:max
         for: 30s
         labels: {severity: warning}
         annotations:
-          summary: 'The plugin {{ $labels.plugin }} on {{ $labels.instance }} is missing, crashes, hangs or cannot deliver its events'
+          summary: 'The plugin {{ $labels.plugin }} on {{ $labels.instance }} is missing, cannot start, crashes, hangs or cannot deliver its events'
+          manual: 'docs/plugins.md#isolation'
       - alert: ObserverLosesEvents
         expr: increase(op_conductor_observer_events_total{result="lost"}[15m]) > 0
         labels: {severity: warning}
         annotations:
           summary: 'The observer {{ $labels.observer }} on {{ $labels.instance }} has missed events'
+          manual: 'docs/plugins.md#observers'
       - alert: SequencerStartWedged
         expr: op_conductor_start_wedged == 1
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.instance }} leads and cannot start its sequencer'
+          manual: 'docs/recovery.md#the-leader-does-not-start-its-sequencer'
       - alert: ConductorPausedForLong
         expr: op_conductor_paused == 1
         for: 1h
         labels: {severity: info}
         annotations:
           summary: '{{ $labels.instance }} has been paused for an hour'
+          manual: 'docs/everyday.md#pause-and-resume'
       - alert: LeadershipOverridden
         expr: op_conductor_overridden == 1
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: 'Leadership is overridden at {{ $labels.instance }}'
+          manual: 'docs/recovery.md#when-the-others-are-back'
       - alert: UnsafeHeadOld
-        expr: min by (job) (op_conductor_unsafe_head_age_seconds) > 20
+        # Only the bundled check reports the age. The problems need no plugin, and they count as one here, because
+        # their code and member change while the members take turns on a stopped chain.
+        expr: >-
+          min by (job) (op_conductor_unsafe_head_age_seconds) > 20
+          or max by (job) (cluster:op_conductor_problem:max{code=~"no_leader|no_sequencer|chain_stalled"})
+          unless on (job) ALERTS{alertstate="firing", alertname=~"NoLeader|NoActiveSequencer"}
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: 'The newest unsafe block is older than 20 s on every member of {{ $labels.job }}'
+          summary: 'No member of {{ $labels.job }} has had a new unsafe block for more than 20 s; run conductorctl status'
+          manual: 'docs/monitoring.md#problems'
       - alert: PeerUnknown
-        expr: op_conductor_peer_rpc_known == 0
+        expr: op_conductor_peer_rpc_known == 0 unless on (job, peer) peer:op_conductor_maintenance:max
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} gets no status from {{ $labels.peer }}'
+          manual: 'docs/install.md#ports'
       - alert: LeadershipCircles
         expr: sum by (job) (increase(op_conductor_leader_transfers_count[10m])) > 5
         labels: {severity: warning}
         annotations:
           summary: 'Leadership of {{ $labels.job }} was transferred more than 5 times in 10 minutes'
+          manual: 'docs/failover.md#read-a-failover-in-the-log'
       - alert: CommitsSlow
         expr: >-
           histogram_quantile(0.99, sum by (job, le) (rate(op_conductor_commit_duration_seconds_bucket[5m])))
@@ -102,57 +143,72 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'One commit in a hundred of {{ $labels.job }} takes more than 250 ms or half a block time'
+          manual: 'docs/limits.md#slow-disks-and-long-links'
       - alert: MemberUnreachable
-        expr: op_conductor_raft_last_contact_seconds > 15 and on (job, instance) op_conductor_leader == 1
+        expr: >-
+          op_conductor_raft_last_contact_seconds > 15 and on (job, instance) op_conductor_leader == 1
+          unless on (job, peer) peer:op_conductor_maintenance:max
         for: 15s
         labels: {severity: warning}
         annotations:
           summary: 'The leader {{ $labels.instance }} has no contact with {{ $labels.peer }}'
+          manual: 'docs/recovery.md#a-partition'
       - alert: ConductorNotReady
-        expr: op_conductor_ready == 0
+        expr: op_conductor_ready == 0 unless on (job, instance) instance:op_conductor_maintenance:max
         for: 2m
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} is not ready; run conductorctl status'
+          manual: 'docs/monitoring.md#problems'
       - alert: PausedLeaderNotSequencing
         expr: op_conductor_leader == 1 and op_conductor_paused == 1 and op_conductor_active == 0
         for: 30s
         labels: {severity: critical}
         annotations:
           summary: 'The leader {{ $labels.instance }} is paused and produces no blocks; run conductorctl resume --all'
+          manual: 'docs/everyday.md#pause-and-resume'
       - alert: NoStandby
-        expr: count by (job) (op_conductor_leader == 0) unless count by (job) (op_conductor_leader == 0 and op_conductor_paused == 0 and op_conductor_healthy == 1 unless op_conductor_witness == 1)
+        expr: >-
+          count by (job) (op_conductor_leader == 0)
+          unless count by (job) (op_conductor_leader == 0 and op_conductor_paused == 0 and op_conductor_healthy == 1
+          unless op_conductor_witness == 1 unless op_conductor_can_lead == 0)
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: 'Every follower of {{ $labels.job }} is paused, unhealthy or a witness, so none can take over'
+          summary: 'Every follower of {{ $labels.job }} is paused, unhealthy, stuck or a witness, so none can take over'
+          manual: 'docs/failover.md#why-a-member-leads'
       - alert: WitnessLeads
         expr: op_conductor_leader == 1 and op_conductor_witness == 1
         for: 15s
         labels: {severity: critical}
         annotations:
           summary: 'The witness {{ $labels.instance }} leads, and no member with a node takes over'
+          manual: 'docs/failover.md#why-a-member-leads'
       - alert: BlocksNotStored
         expr: op_conductor_unstored_publishing == 1
         labels: {severity: critical}
         annotations:
           summary: 'The node of {{ $labels.instance }} publishes blocks without storing them; restart the node'
+          manual: 'docs/recovery.md#when-the-others-are-back'
       - alert: ReplicatedHeadLost
         expr: op_conductor_stranded == 1
         for: 10s
         labels: {severity: critical}
         annotations:
           summary: 'No node has the replicated head, and the leader {{ $labels.instance }} cannot go on; run conductorctl status'
+          manual: 'docs/recovery.md#no-node-has-the-replicated-head'
       - alert: PayloadLayoutUnknown
         expr: increase(op_conductor_payload_checks_total{result="unknown_layout"}[15m]) > 0
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.instance }} cannot decode a block; after a hard fork, make the nodes commit in JSON, or upgrade conductord'
+          manual: 'docs/upgrade.md#before-a-hard-fork'
       - alert: BlockHashWrong
         expr: increase(op_conductor_payload_checks_total{result="wrong_hash"}[15m]) > 0
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.instance }} has found a block with a wrong hash, which may stop a failover; run conductorctl status'
+          manual: 'docs/upgrade.md#before-a-hard-fork'
       - alert: ChainReorganised
         # The counter has the cause, and the gauge gives the alert its value.
         expr: >-
@@ -161,18 +217,21 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'L1 has {{ $labels.cause }} stored blocks, and {{ $labels.instance }} has given up {{ $value }} of them; run conductorctl log'
+          manual: 'docs/recovery.md#a-reorganisation-of-l1'
       - alert: StorageAlmostFull
         expr: op_conductor_storage_free_bytes < 0.1 * op_conductor_storage_log_bytes or op_conductor_storage_free_bytes < 16 * 2^20
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: 'The volume of the Raft log of {{ $labels.instance }} is almost full'
+          manual: 'docs/recovery.md#disk'
       - alert: LeaderForwardsNothing
         expr: rate(op_conductor_ws_messages_total{result="forwarded"}[2m]) == 0 and on (job, instance) (op_conductor_leader == 1 or op_conductor_overridden == 1)
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: 'The leader {{ $labels.instance }} forwards no flashblocks'
+          manual: 'docs/flashblocks.md#the-builder'
       # A certificate with a short life is renewed late, so both limits are also a part of its lifetime.
       - alert: CertificateExpiresSoon
         expr: >-
@@ -181,6 +240,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The {{ $labels.certificate }} certificate of {{ $labels.instance }} expires soon; renew it'
+          manual: 'docs/security.md#renew-a-certificate'
       - alert: CertificateStopsMember
         expr: >-
           (op_conductor_tls_certificate_expiry_timestamp_seconds - time() < 7 * 86400
@@ -189,21 +249,78 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'The {{ $labels.certificate }} certificate of {{ $labels.instance }} is about to expire, and the member then loses its cluster'
+          manual: 'docs/security.md#renew-a-certificate'
       - alert: ReloadRefused
         expr: op_conductor_reload_refused == 1
         for: 2m
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} has refused a reload or renewed files; run conductorctl status'
+          manual: 'docs/everyday.md#reload'
       - alert: RestartPending
         expr: op_conductor_restart_pending == 1
         for: 30m
         labels: {severity: warning}
         annotations:
           summary: 'A change on {{ $labels.instance }} waits for a restart; run conductorctl status'
+          manual: 'docs/everyday.md#rolling-restart'
       - alert: LockModesDiffer
         expr: count by (job, option) (count by (job, option, mode) (op_conductor_lock_mode)) > 1
         for: 1h
         labels: {severity: warning}
         annotations:
           summary: 'The members of {{ $labels.job }} differ in {{ $labels.option }}; run conductorctl doctor'
+          manual: 'docs/security.md#require-and-enforce'
+      - alert: DiagnosisOutdated
+        expr: op_conductor_diagnosis{state="outdated"}
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} no longer diagnoses its cluster; its host may be overloaded'
+          manual: 'docs/monitoring.md#alerts-on-problems'
+
+      # The last two alerts take every problem of `conductorctl status` that no alert above has taken. Each line with
+      # `unless` pairs problems with the alerts that say the same. It holds only while such an alert is active.
+      - alert: CriticalProblem
+        # It waits longer than the alerts that it yields to, and only those that fire count.
+        expr: >-
+          cluster:op_conductor_problem:max{severity="critical", code!~"no_leader|no_sequencer|chain_stalled"}
+          unless (cluster:op_conductor_problem:max{code=~"no_response|no_cluster|no_quorum|locked_out|vote_held|founder_displaced|sole_voter_waits|majority_moved"} and on (job) ALERTS{alertstate="firing", alertname="NoLeader"})
+          unless (cluster:op_conductor_problem:max{code=~"leader_paused|all_paused|other_sequencer|override_held|node_stuck|head_lost"} and on (job) ALERTS{alertstate="firing", alertname=~"NoActiveSequencer|UnsafeHeadOld|ReplicatedHeadLost"})
+          unless (cluster:op_conductor_problem:max{code="two_sequencers"} and on (job) ALERTS{alertstate="firing", alertname="TwoActiveSequencers"})
+          unless (cluster:op_conductor_problem:max{code="unstored_blocks"} and on (job) ALERTS{alertstate="firing", alertname="BlocksNotStored"})
+          unless (cluster:op_conductor_problem:max{code="unknown_layout"} and on (job) ALERTS{alertstate="firing", alertname="PayloadLayoutUnknown"})
+          unless (cluster:op_conductor_problem:max{code="wrong_hash"} and on (job) ALERTS{alertstate="firing", alertname="BlockHashWrong"})
+          unless (cluster:op_conductor_problem:max{code="certificate_expired"} and on (job) ALERTS{alertstate="firing", alertname="CertificateStopsMember"})
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: 'The cluster {{ $labels.job }} has the critical problem {{ $labels.code }}{{ with $labels.member }} on {{ . }}{{ end }}; run conductorctl status'
+          manual: 'docs/monitoring.md#problems'
+      - record: member:op_conductor_alerts:max
+        expr: >-
+          max by (job, alertname, member) (
+          ALERTS{alertname!="MemberUnreachable", code=""} * on (job, instance) group_left (member) instance:op_conductor_member_info:last
+          or label_replace(ALERTS{alertname="MemberUnreachable"}, "member", "$1", "peer", "(.*)"))
+      - alert: ClusterWarning
+        # A pending alert counts too, because some of them wait for minutes on purpose.
+        expr: >-
+          cluster:op_conductor_problem:max{severity="warning"}
+          unless on (job, member) member:op_conductor_maintenance:max
+          unless (cluster:op_conductor_problem:max{code=~"unreachable|leader_unreachable|no_address|cut_off"} and on (job, member) member:op_conductor_alerts:max{alertname=~"ConductorDown|MemberUnreachable"})
+          unless (cluster:op_conductor_problem:max{code="peer_unknown"} and on (job, member) member:op_conductor_alerts:max{alertname="PeerUnknown"})
+          unless (cluster:op_conductor_problem:max{code="not_ready"} and on (job, member) member:op_conductor_alerts:max{alertname="ConductorNotReady"})
+          unless (cluster:op_conductor_problem:max{code=~"unhealthy|node_silent"} and on (job, member) member:op_conductor_alerts:max{alertname="SequencerUnhealthy"})
+          unless (cluster:op_conductor_problem:max{code="advice_failing"} and on (job, member) member:op_conductor_alerts:max{alertname="AdviceCheckFails"})
+          unless (cluster:op_conductor_problem:max{code=~"plugin_crashed|plugin_missing|observer_failing"} and on (job, member) member:op_conductor_alerts:max{alertname="PluginFails"})
+          unless (cluster:op_conductor_problem:max{code="overridden"} and on (job, member) member:op_conductor_alerts:max{alertname="LeadershipOverridden"})
+          unless (cluster:op_conductor_problem:max{code="reload_refused"} and on (job, member) member:op_conductor_alerts:max{alertname="ReloadRefused"})
+          unless (cluster:op_conductor_problem:max{code="restart_pending"} and on (job, member) member:op_conductor_alerts:max{alertname="RestartPending"})
+          unless (cluster:op_conductor_problem:max{code="relay_without_builder"} and on (job, member) member:op_conductor_alerts:max{alertname="LeaderForwardsNothing"})
+          unless (cluster:op_conductor_problem:max{code="all_paused"} and on (job) ALERTS{alertname="NoStandby"})
+          unless (cluster:op_conductor_problem:max{code="certificate_expired"} and on (job) ALERTS{alertname="CertificateExpiresSoon"})
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The cluster {{ $labels.job }} has the problem {{ $labels.code }}{{ with $labels.member }} on {{ . }}{{ end }}; run conductorctl status'
+          manual: 'docs/monitoring.md#problems'

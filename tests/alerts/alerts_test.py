@@ -20,6 +20,21 @@ def series(name, instance, before, after, labels="", job="pods"):
     return {"series": f'{name}{{job="{job}",instance="{instance}"{labels}}}', "values": f"{before}x19 {later}"}
 
 
+def diagnosis(states):
+    """`states` has the members whose diagnosis is not complete after the change."""
+    return [series("op_conductor_member_info", member, 1, None if states.get(member) == "down" else 1, f',member="seq-{member}"') for member in "abc"] + [
+        series("op_conductor_diagnosis", member, 1, None if member in states else 1, ',state="complete"') for member in "abc"] + [
+        begins("op_conductor_diagnosis", member, f',state="{state}"') for member, state in states.items() if state != "down"]
+
+
+def begins(name, instance, labels):
+    return series(name, instance, 0, 0, labels) | {"values": "_x20 1x120"}
+
+
+def problem(code, severity="warning", member="", seen_by="a"):
+    return begins("op_conductor_problem", seen_by, f',code="{code}",severity="{severity}",member="{member}"')
+
+
 class Alerts(unittest.TestCase):
     def expect(self, changes, alerts, minutes=(6, 30), extra=(), texts=()):
         """`alerts` are names, with `@instance` if the alert has one. Member a leads at first.
@@ -31,12 +46,13 @@ class Alerts(unittest.TestCase):
             scrapes += [series(f"op_conductor_{name}", member, before[name], after[name]) for name in before]
         firing = [{"labels": f'{{alertname="{name}"' + (f',instance="{member}"}}' if member else "}"), "value": 1}
                   for name, _, member in (alert.partition("@") for alert in alerts)]
-        checks = [{"expr": 'count by (alertname, instance) (ALERTS{alertstate="firing"})', "eval_time": f"{minute}m",
+        checks = [{"expr": 'count by (alertname, instance) (ALERTS{alertstate="firing"})', "eval_time": f"{round(60 * minute)}s",
                    "exp_samples": firing if minute > 5 else []} for minute in (4, *minutes)]
+        self.evaluate({"input_series": scrapes, "promql_expr_test": checks, "alert_rule_test": list(texts)})
+
+    def evaluate(self, case):
         with tempfile.NamedTemporaryFile("w") as file:
-            json.dump({"rule_files": [str(RULES)], "evaluation_interval": "15s",
-                       "tests": [{"interval": "15s", "input_series": scrapes, "promql_expr_test": checks,
-                                  "alert_rule_test": list(texts)}]}, file)
+            json.dump({"rule_files": [str(RULES)], "evaluation_interval": "15s", "tests": [{"interval": "15s", **case}]}, file)
             file.flush()
             done = subprocess.run(["promtool", "test", "rules", file.name], capture_output=True, text=True, timeout=120)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
@@ -63,6 +79,57 @@ class Alerts(unittest.TestCase):
         self.assertEqual((job["multi"], job["includeAll"]), (False, False))
         for expression in (target["expr"] for panel in dashboard["panels"] for target in panel.get("targets", [])):
             self.assertEqual(expression.count("op_conductor_"), expression.count('{job=~"$job"'), expression)
+
+    def test_each_code_of_the_catalogue_reaches_one_alert_of_its_severity_without_any_other_gauge(self):
+        catalogue = (RULES.parents[2] / "core/tools/cluster_view/catalogue.hpp").read_text()
+        kinds = re.findall(r'{Code::\w+,\s+"(\w+)",\s+Severities::(\w+)', catalogue)
+        self.assertEqual(len(kinds), catalogue.count("{Code::"))
+        wanted = sorted({(code, severity) for code, allowed in kinds for severity in ("warning", "critical") if allowed in (severity, "both")})
+        scrapes = [series(f"op_conductor_{name}", "a", 1, 1, job=f"{code}/{severity}") for code, severity in wanted for name in ("up", "leader", "active")]
+        scrapes += [series("op_conductor_problem", "a", 1, 1, f',code="{code}",severity="{severity}"', f"{code}/{severity}") for code, severity in wanted]
+        firing = [{"labels": f'{{job="{code}/{severity}",severity="{severity}"}}', "value": 1} for code, severity in wanted]
+        self.evaluate({"input_series": scrapes, "promql_expr_test": [
+            {"expr": 'count by (job, severity) (ALERTS{alertstate="firing"})', "eval_time": "1m15s", "exp_samples": firing}]})
+
+    def test_a_problem_pages_only_if_no_other_alert_says_the_same(self):
+        sick = [*diagnosis({}), problem("unhealthy", member="seq-b")]
+        self.expect({"b": {"healthy": 0}}, ["SequencerUnhealthy@b"], minutes=[7], extra=sick)
+        self.expect({"c": {"healthy": 0}}, ["SequencerUnhealthy@c", "ClusterWarning"], minutes=[7], extra=sick)
+        self.expect({"c": DEAD}, ["ConductorDown@c"], minutes=[7, 30], extra=[*diagnosis({"c": "down"}), problem("unreachable", member="seq-c")])
+        for code in ("no_quorum", "no_leader"):
+            self.expect({"a": FOLLOWER}, ["NoLeader", "NoActiveSequencer"], minutes=[5.75, 7], extra=[problem(code, "critical")])
+
+    def test_a_chain_on_which_the_members_take_turns_has_stopped(self):
+        turns = [problem("chain_stalled", "critical", member) | {"values": "_x20" + values * 60} for member, values in (("seq-a", " 1 stale"), ("seq-b", " stale 1"))]
+        self.expect({}, ["UnsafeHeadOld"], extra=turns)
+
+    def test_a_member_that_is_cut_off_counts_only_if_no_member_reaches_a_leader(self):
+        lost = problem("no_quorum", "critical", seen_by="c")
+        self.expect({}, [], minutes=[7], extra=[*diagnosis({"c": "partial"}), lost])
+        self.expect({}, ["CriticalProblem"], minutes=[7], extra=[*diagnosis(dict.fromkeys("abc", "partial")), lost])
+        self.expect({}, ["DiagnosisOutdated@c"], minutes=[8], extra=diagnosis({"c": "outdated"}))
+
+    def test_a_drained_member_may_be_down_while_its_maintenance_lasts(self):
+        down = [*diagnosis({"c": "down"}), problem("unreachable", member="seq-c"),
+                series("op_conductor_raft_last_contact_seconds", "a", 0, "1+15", ',peer="seq-c"'), series("op_conductor_peer_rpc_known", "a", 1, 0, ',peer="seq-c"'),
+                series("op_conductor_maintenance", "a", 0, 0, ',member="seq-c"') | {"values": "_x20 1x39 stale"}]
+        self.expect({"c": DEAD}, [], minutes=[6, 14], extra=down)
+        self.expect({"c": DEAD}, ["ConductorDown@c", "MemberUnreachable@a"], minutes=[17], extra=down)
+
+    def test_a_stuck_node_is_no_standby(self):
+        self.expect({}, ["NoStandby"], minutes=[11], extra=[series("op_conductor_can_lead", member, 1, 0) for member in "bc"])
+
+    def test_each_alert_names_a_section_of_the_manual(self):
+        sections = re.findall(r"manual: '(.*)#(.*)'", RULES.read_text())
+        self.assertEqual(len(sections), RULES.read_text().count("- alert:"))
+        for page, anchor in sections:
+            headings = re.findall(r"^#+ (.*)", (RULES.parents[2] / page).read_text(), re.M)
+            self.assertIn(anchor, [re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") for heading in headings], page)
+
+    def test_the_dashboard_begins_with_the_open_problems(self):
+        panels = json.loads(RULES.with_name("conductord.json").read_text())["panels"]
+        (first,) = (panel for panel in panels if panel["gridPos"]["y"] == 0)
+        self.assertIn("op_conductor_problem{", first["targets"][0]["expr"])
 
     def test_a_dead_member_is_named_within_a_minute(self):
         self.expect({"c": DEAD}, ["ConductorDown@c"])
@@ -106,7 +173,8 @@ class Alerts(unittest.TestCase):
         followed += [series("op_conductor_reorganisations_total", member, 0, int((member, cause) == ("a", "dropped")), f',cause="{cause}"')
                      for member in "abc" for cause in ("dropped", "replaced")]
         alert = {"exp_labels": {"severity": "warning", "job": "pods", "instance": "a", "cause": "dropped"},
-                 "exp_annotations": {"summary": "L1 has dropped stored blocks, and a has given up 4 of them; run conductorctl log"}}
+                 "exp_annotations": {"summary": "L1 has dropped stored blocks, and a has given up 4 of them; run conductorctl log",
+                                     "manual": "docs/recovery.md#a-reorganisation-of-l1"}}
         self.expect({}, ["ChainReorganised@a"], minutes=[6, 14], extra=followed,
                     texts=[{"eval_time": "6m", "alertname": "ChainReorganised", "exp_alerts": [alert]}])
         self.expect({}, [], minutes=[16], extra=followed)

@@ -1,5 +1,5 @@
 """Three conductors without any bundled plugin, beside nodes with a REST API. The driver has only the required functions."""
-# ctest: COST 100
+# ctest: COST 160
 import json
 import shutil
 import tempfile
@@ -12,13 +12,13 @@ from rig import hosts as rig_hosts
 from rig.harness import install
 from rig.hosts import PRODUCT, eventually, run_tool
 from rig.outside import build_plugins
-from rig.plugin_hosts import PluginHostsTest
+from rig.prometheus import AlertsTest
 from rig.rest_node import DRIVER, RestNode
 
 UNSAFE_INTERVAL = 5
 
 
-class RestCluster(PluginHostsTest):
+class RestCluster(AlertsTest):
     @classmethod
     def setUpClass(cls):
         folder = Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="conductor-rest-")))
@@ -112,6 +112,11 @@ class RestCluster(PluginHostsTest):
         self.await_block_from(behind)
         self.assert_one_growing_chain()
         self.assertNotIn("op-node", "".join(host.log() for host in hosts.all))
+
+    def test_each_single_fault_fires_an_alert_and_its_repair_ends_it(self):
+        self.make_cluster().bootstrap()
+        self.start_prometheus()
+        self.try_single_faults()
 
     def test_node_rpc_may_name_the_rest_api_and_an_idle_chain_keeps_its_leader(self):
         hosts = self.make_cluster(tables='network.profile = "example-devnet"\nplugins.profiles = ["org.example.devnet"]\n')

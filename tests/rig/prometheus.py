@@ -1,0 +1,77 @@
+"""A real Prometheus with the packaged alert rules, whose waits are shortened."""
+import json
+import re
+import shutil
+from typing import Any
+
+from rig.case import Program
+from rig.harness import ROOT, fetch, until
+from rig.hosts import Host, eventually
+from rig.plugin_hosts import PluginHostsTest
+
+RULES = ROOT / "packaging/dashboards/conductord.rules.yml"
+# These two look back for minutes, so no repair ends them within a test.
+OF_THE_PAST = ("LeadershipCircles", "CommitsSlow")
+
+
+class AlertsTest(PluginHostsTest):
+    def start_prometheus(self, faster: int = 10) -> None:
+        def shortened(wait: re.Match[str]) -> str:
+            return f"for: {int(wait[1]) * {'s': 1000, 'm': 60_000, 'h': 3_600_000}[wait[2]] // faster}ms"
+        (self.work / "rules.yml").write_text(re.sub(r"for: (\d+)([smh])", shortened, RULES.read_text()))
+        targets = [f"{host.ip}:{self.metrics_port}" for host in self.hosts.all]
+        (self.work / "prometheus.yml").write_text(json.dumps({
+            "global": {"scrape_interval": "1s", "scrape_timeout": "1s", "evaluation_interval": "1s"}, "rule_files": ["rules.yml"],
+            "scrape_configs": [{"job_name": "ours", "static_configs": [{"targets": targets}]}]}))
+        self.prometheus_port = self.port()
+        Program(self, "prometheus", shutil.which("prometheus"), f"--config.file={self.work}/prometheus.yml",
+                f"--storage.tsdb.path={self.work}/series", f"--web.listen-address=127.0.0.1:{self.prometheus_port}")
+        until(lambda: len(self.query("op_conductor_up")) == len(targets), 90, (OSError, ValueError))
+        self.await_quiet()
+
+    def query(self, name: str) -> list[dict[str, Any]]:
+        return [series["metric"] for series in json.loads(fetch(self.prometheus_port, f"/api/v1/query?query={name}"))["data"]["result"]]
+
+    def alerts(self, severity: str = "", state: str = "firing") -> list[str]:
+        return sorted(alert["alertname"] for alert in self.query("ALERTS") if state in ("", alert["alertstate"])
+                      and severity in ("", alert["severity"]) and alert["alertname"] not in OF_THE_PAST)
+
+    def await_quiet(self) -> None:
+        eventually(lambda: self.hosts[1].ctl("status", None).returncode == 0 and not self.alerts(state=""))
+
+    def assert_fires(self, asked: Host, severity: str, *codes: str) -> list[str]:
+        """`status` shows one of these problems, and an alert of that severity fires. Returns the alerts of that severity."""
+        def shown() -> bool:
+            problems = json.loads(asked.ctl("status --output json", None).stdout)["problems"]
+            return any(problem["code"] in codes and problem["severity"] == severity for problem in problems)
+        eventually(shown)
+        return list(eventually(lambda: self.alerts(severity)))
+
+    def try_single_faults(self) -> None:
+        leader, first, second = self.hosts.roles()
+        first.kill()
+        self.assertEqual(self.assert_fires(leader, "warning", "unreachable"), ["ConductorDown"])
+        first.start()
+        self.await_quiet()
+
+        leader, first, second = self.hosts.roles()
+        for host in (first, second):
+            host.sim("program", "cl", "dead")
+        self.assert_fires(leader, "warning", "unhealthy", "node_silent")
+        eventually(lambda: "NoStandby" in self.alerts(state=""))
+        for host in (first, second):
+            host.sim("program", "cl", "running")
+        self.await_quiet()
+
+        leader, first, _ = self.hosts.roles()
+        first.call("conductor_pause")
+        self.assertEqual(self.assert_fires(leader, "warning", "paused"), ["ClusterWarning"])
+        first.call("conductor_resume")
+        self.await_quiet()
+
+        for host in self.hosts.all:
+            host.sim("stall", True)
+        self.assertNotIn("CriticalProblem", self.assert_fires(leader, "critical", "chain_stalled"))
+        for host in self.hosts.all:
+            host.sim("stall", False)
+        self.await_quiet()
