@@ -6,6 +6,7 @@ It needs root and systemd-nspawn. The nodes and the chat run outside the contain
 import json
 import re
 import shutil
+import subprocess
 import sys
 import tempfile
 import time
@@ -50,7 +51,7 @@ class UnderSystemd(PluginHostsTest):
         page = (ROOT / "sdk/README.md").read_text().split("\n## Package it\n")[1]
         of_source, of_library = re.findall(r"```cmake\n(.*?)```", page, re.S)[:2]
         shutil.copytree(root / "usr/share/conductor-sdk/examples", root / "srv/driver")
-        (root / "srv/driver/CMakeLists.txt").write_text(of_source.replace(" CONFIG wallet.toml", "").replace("wallet.cpp", "rest_driver.cpp").replace("wallet", "rest"))
+        (root / "srv/driver/CMakeLists.txt").write_text(of_source.replace("wallet.cpp", "rest_driver.cpp").replace("wallet", "rest"))
         (root / "srv/Go/CMakeLists.txt").write_text(of_library.replace("l1-age.so", "l1-age.so CONFIG l1.toml"))
         (root / "srv/Go/l1.toml").write_text(l1_tables(GO.plugin, "http://127.0.0.1:9", "advice"))
         (cls.template / "srv/own").mkdir()
@@ -82,6 +83,10 @@ class UnderSystemd(PluginHostsTest):
         self.assert_one_growing_chain()
         self.assertRegex(members[0].shell("conductorctl config"), r"healthcheck.unsafe-interval +all +profile +12 +\(from the block time 2s")
         self.assertIn("survives the loss of 1", members[1].shell("conductorctl status"))
+        rpm = next(PACKAGES.glob("*/conductord-[0-9]*.rpm"))
+        before_removal = subprocess.check_output(["rpm", "-qp", "--queryformat", "%{PREUN}", rpm], text=True)
+        for remaining, state in ((1, "enabled"), (0, "disabled")):
+            self.assertEqual(members[2].shell(f"set -- {remaining}\n{before_removal}\nsystemctl is-enabled conductord || true"), state + "\n")
 
     def test_a_packaged_driver_runs_a_rest_node_and_removed_advice_prevents_no_boot(self):
         hosts = self.make_hosts(block_ms=1000, network=True, patient=False)
@@ -108,6 +113,9 @@ class UnderSystemd(PluginHostsTest):
 
         for member in members:
             self.assertIn("l1-age", member.shell("dpkg -i /srv/own/Go.deb >&2; systemctl reload conductord; conductorctl health || true"))
+            member.shell("cd /etc/conductord/conf.d; echo '# edited' >> l1.toml; apt-get remove -y l1-age; systemctl reload conductord")
+            self.assertNotIn("l1-age", member.shell("conductorctl plugin list"))
+            member.shell("dpkg -i /srv/own/Go.deb; cd /etc/conductord/conf.d; grep edited l1.toml; mv l1.toml ours.toml; systemctl reload conductord")
             member.shell("apt-get remove -y l1-age")
         self.assertIn("would lack a plugin", self.problem(hosts.laptop, "plugin_missing")["text"])
         for member, host in zip(members, hosts.all, strict=True):

@@ -5,13 +5,15 @@ import shutil
 import subprocess
 import unittest
 
-from rig.case import Case
 from rig.harness import BIN, ROOT
+from rig.hosts import eventually
 from rig.outside import CMAKE, run
-from rig.plugin_hosts import TUTORIALS
+from rig.plugin_hosts import TUTORIALS, PluginHostsTest, balance
+from rig.servers import Server
 
 PAGE = (ROOT / "sdk/README.md").read_text().split("\n## Package it\n")[1].split("\n## ")[0]
 OF_SOURCE, OF_LIBRARY = re.findall(r"```cmake\n(.*?)```", PAGE, re.S)
+NETWORK_FILES = dict(re.findall(r"```toml\n# /etc/conductord/(\S+)\n(.*?)```", (ROOT / "docs/plugins.md").read_text(), re.S))
 COMMANDS = re.search(r"```shell\n(.*?)```", PAGE, re.S)[1]
 
 
@@ -20,7 +22,7 @@ def output(*command):
 
 
 @unittest.skipUnless(shutil.which("dpkg-deb") and shutil.which("rpmbuild"), "dpkg-deb or rpmbuild is not installed")
-class Packages(Case):
+class Packages(PluginHostsTest):
     def packages_of(self, cmake_lists, files):
         run(CMAKE, "--install", BIN.parent, "--component", "sdk", "--prefix", self.work / "sdk")
         for name, content in (files | {"CMakeLists.txt": cmake_lists.encode()}).items():
@@ -31,20 +33,39 @@ class Packages(Case):
         (deb,), (rpm,) = (list(self.work.glob(f"build/*.{ending}")) for ending in ("deb", "rpm"))
         self.assertIn("conductord-plugin-abi-0 (>= 0.3)", output("dpkg-deb", "--field", deb, "Depends"))
         self.assertIn("conductord-plugin-abi-0 >= 0.3", output("rpm", "-qp", "--requires", rpm))
+        if shutil.which("lintian"):
+            run("lintian", "--fail-on", "error", "--allow-root", deb)
         self.assertEqual(set(re.findall(r"^(\S+ \S+)", output("dpkg-deb", "--contents", deb), re.M)), {"drwxr-xr-x root/root", "-rw-r--r-- root/root"})
         return deb, rpm
 
-    def test_a_check_with_its_table(self):
+    def test_the_package_of_a_check_works_with_the_files_of_each_network(self):
         deb, rpm = self.packages_of(OF_SOURCE, {"wallet.cpp": TUTORIALS["wallet"][0].encode(), "wallet.toml": TUTORIALS["wallet"][1].encode()})
-        files = ["/etc/conductord/conf.d/wallet.toml", "/usr/lib/conductord/plugins/wallet.so"]
-        self.assertEqual(re.findall(r"^-.* \.(/\S+)$", output("dpkg-deb", "--contents", deb), re.M), files)
+        self.assertEqual(output("rpm", "-qpl", rpm), "/usr/lib/conductord/plugins/wallet.so\n")
+        host = self.prepare(1, PEERS_RPC="")[1]
+        run("dpkg-deb", "--extract", deb, self.work / "root")
+        self.install(self.work / "root/usr/lib/conductord/plugins/wallet.so")
+        for file in self.work.glob("root/etc/conductord/conf.d/*"):
+            shutil.copy(file, host.folder / "conf.d")
+        (host.folder / "conductord.toml").rename(host.folder / "conf.d/trust.toml")
+        (host.folder / "conf.d/disk.toml").write_text(NETWORK_FILES["conf.d/disk.toml"].replace("/var/lib/conductord", str(host.folder)))
+        l1 = Server(self, balance(5))
+        for name, verdict in (("mainnet.toml", "unhealthy"), ("testnet.toml", "healthy")):
+            (host.folder / name).write_text(re.sub(r"http://\w+\.example\.org:8545", l1.url, NETWORK_FILES[name]))
+            host.set(CONFIG=str(host.folder / name))
+            host.start()
+            eventually(lambda verdict=verdict: self.check(host, "wallet")["verdict"] == verdict)
+            self.assertNotRegex(host.log(), "plugin_left_out|endpoint_replaced")
+            host.stop()
+        host.start()
+        self.assertRegex(self.reload(host, f'[endpoints.l1]\nurl = "{l1.url}/other"\n'), "drop-in.toml:1.*l1.*testnet.toml:3.*event=endpoint_replaced")
+
+    def test_a_library_that_another_tool_has_built_with_its_table(self):
+        deb, rpm = self.packages_of(OF_LIBRARY.replace("l1-age.so", "l1-age.so CONFIG l1.toml"),
+                                    {"l1-age.so": (BIN.parent / "lib/conductord/plugins/health-disk.so").read_bytes(), "l1.toml": b""})
+        files = ["/etc/conductord/conf.d/l1.toml", "/usr/lib/conductord/plugins/l1-age.so"]
+        self.assertEqual(re.findall(r"^-.* \.(/(?!usr/share/)\S+)$", output("dpkg-deb", "--contents", deb), re.M), files)
         self.assertEqual(output("rpm", "-qpl", rpm).split(), files)
         self.assertEqual((output("dpkg-deb", "--info", deb, "conffiles").split(), output("rpm", "-qpc", rpm).split()), (files[:1], files[:1]))
-
-    def test_a_library_that_another_tool_has_built(self):
-        deb, rpm = self.packages_of(OF_LIBRARY, {"l1-age.so": (BIN.parent / "lib/conductord/plugins/health-disk.so").read_bytes()})
-        self.assertIn(" ./usr/lib/conductord/plugins/l1-age.so\n", output("dpkg-deb", "--contents", deb))
-        self.assertEqual(output("rpm", "-qpl", rpm), "/usr/lib/conductord/plugins/l1-age.so\n")
 
 
 if __name__ == "__main__":
