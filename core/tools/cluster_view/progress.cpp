@@ -47,7 +47,8 @@ std::optional<std::int64_t> newest_block_age_ms(const Cluster& cluster) {
     for (const auto& member : cluster.members) {
         if (!member.listed || !member.report) continue;
         age = younger(age, member.report->stored_head_age_ms);
-        if (member.report->sequencing == true && builds_unstored(*member.report))
+        if ((member.report->sequencing == true || above_the_log(*member.report)) &&
+            builds_unstored(*member.report))
             age = younger(age, member.report->head_age_ms);
     }
     return age;

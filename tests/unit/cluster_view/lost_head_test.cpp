@@ -173,6 +173,8 @@ TEST_CASE_METHOD(Standstill, "blocks above the log count as produced only under 
     leader().overridden = true;
     CHECK(production_text(cluster, chain_state(cluster, diagnose(cluster))) ==
           "Blocks are being produced. The newest came 0.8 s ago.");
+    leader().sequencing = false;
+    CHECK_THAT(production_text(cluster, ChainState::stopped), Catch::EndsWith("came 0.8 s ago."));
 }
 
 TEST_CASE_METHOD(Standstill, "one node that has left is sent to its L1 endpoint", "[lost_head]") {
