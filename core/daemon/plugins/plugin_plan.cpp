@@ -245,10 +245,10 @@ private:
     // ten minutes. Only the driver is indispensable.
     void leave_out(const opstack::PluginRequest& request) {
         const auto text = plugin::to_prefix(request.instance.plugin_place) + request.subject + ": plugin \"" +
-                          request.instance.plugin +
-                          "\" crashed the daemon twice within ten minutes and is left out";
-        if (request.kind == CONDUCTOR_SEQUENCER_DRIVER) return problems_.push_back(text);
-        logging::error("plugin left out", {{"err", text}, {"event", "plugin_left_out"}});
+                          request.instance.plugin + "\" crashed the daemon twice within ten minutes";
+        if (request.kind == CONDUCTOR_SEQUENCER_DRIVER)
+            return problems_.push_back(text + ", and the daemon cannot start without its driver");
+        logging::error("plugin left out", {{"err", text + " and is left out"}, {"event", "plugin_left_out"}});
         out_.left_out.emplace(request.instance.name, request.instance.plugin);
     }
 

@@ -225,10 +225,10 @@ std::string describe(const Event& event) {
     const auto verb = verbs.find(event.kind);
     auto text = event.member + " " + (verb == verbs.end() ? event.kind : std::string{verb->second});
     if (!event.reason.empty()) text += ": " + event.reason;
+    if (!event.by.empty()) text += " (by " + event.by + ")";
     if (!event.choice.empty())
         text += (event.target.empty() ? "; it let Raft choose" : "; it chose " + event.target) + ", because " +
                 event.choice;
-    if (!event.by.empty()) text += " (by " + event.by + ")";
     return printable(text);
 }
 

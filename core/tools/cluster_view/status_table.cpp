@@ -52,11 +52,13 @@ std::vector<Cell> node_cells(const Cluster& cluster, const Member& member) {
 }  // namespace
 
 std::string production_text(const Cluster& cluster, ChainState state) {
-    std::string text = "It is unknown whether blocks are being produced.";
+    std::string text =
+        "No responding member reports that it produces blocks, but the chain may still be running.";
     if (state == ChainState::running) text = "Blocks are being produced.";
     if (state == ChainState::stopped) text = "No blocks are being produced.";
     const auto age = newest_block_age_ms(cluster);
-    return age ? text + " The newest came " + age_text(*age) + " ago." : text;
+    const auto* newest = state == ChainState::unknown ? " The newest known block came " : " The newest came ";
+    return age ? text + newest + age_text(*age) + " ago." : text;
 }
 
 std::vector<std::string> status_headings() {

@@ -162,7 +162,7 @@ class Status(HostsTest):
         transfers = [event for event in self.assert_shape("log", leader.ctl("log -o json"))["events"] if event["kind"] == "transfer"]
         self.assertEqual([(event["target"], event["choice"]) for event in transfers[-2:]],
                          [(host.id, f"{paused.id} is paused") for host in (fit, leader)])
-        self.assert_prints(leader.ctl("log"), f"; it chose {leader.id}, because {paused.id} is paused")
+        self.assert_prints(leader.ctl("log"), f"; it chose {leader.id}, because {paused.id} is paused", f"); it chose {fit.id}, because")
 
 
 if __name__ == "__main__":
