@@ -51,8 +51,7 @@ std::vector<Command> inspect_commands() {
          "The source is default, profile, file, variable or flag. Marks a value that overrides the network's "
          "profile, "
          "differs among the members, or waits for a restart. Secrets are masked. Exits with 3 if a member does "
-         "not "
-         "tell its options.",
+         "not report its options.",
          {{"ID", Value::member, "", "The members. Default: all.", Count::any}}},
         {"members",
          show_members,
@@ -83,7 +82,7 @@ std::vector<Command> inspect_commands() {
 
 std::vector<Command> everyday_commands() {
     const auto all = flag_option("--all", "Every member.");
-    const Parameter to{"--to", Value::member, "ID", "The next leader. Default: the fittest voter."};
+    const Parameter to{"--to", Value::member, "ID", "The next leader. Default: the best-ranked voter."};
     return {
         {"transfer",
          transfer,
@@ -107,8 +106,8 @@ std::vector<Command> everyday_commands() {
         {"drain",
          drain,
          "Prepare a member for a restart or for maintenance",
-         "Transfers leadership away and pauses the member. Refuses if the other voters are no majority without "
-         "it.",
+         "Transfers leadership away and pauses the member. Refuses if the other voters do not form a majority "
+         "without it.",
          {optional_id(),
           to,
           {"--reason", Value::text, "TEXT",
@@ -157,7 +156,7 @@ std::vector<Command> member_commands() {
         {"bootstrap",
          bootstrap,
          "Form a running cluster from started conductors",
-         "Founds the cluster, starts the sequencer, adds the other members and resumes all. Without a file, "
+         "Creates the cluster, starts the sequencer, adds the other members and resumes all. Without a file, "
          "the members are those of --rpc or of the local peers.rpc. A second run changes nothing, and an "
          "interrupted run can be repeated.",
          {file, flag_option("--standby", "Start no sequencer, and leave all members paused.")},
@@ -228,8 +227,8 @@ std::vector<Command> emergency_commands() {
          override_on,
          "Produce blocks on one member without a majority",
          "Pauses the member, overrides leadership on its conductor and its node, and starts its sequencer. "
-         "Its blocks are not replicated. If another sequencer runs, the chain forks. If no block follows, the "
-         "override is undone.",
+         "Its blocks are not replicated. If another sequencer runs (split brain), the chain forks. If no block "
+         "follows, the override is undone.",
          {optional_id(),
           {"--for", Value::duration, "TIME",
            "After this time the conductor stops the sequencer and ends the override. Default: a running "
@@ -239,31 +238,31 @@ std::vector<Command> emergency_commands() {
          is_change},
         {"override off",
          override_off,
-         "End an override and hand the chain back to the leader",
+         "End an override and let the leader produce blocks again",
          "The member stays paused, because the node forgets its override only when it restarts.",
          {{"ID", Value::member, "", "The member. Default: the overridden one."}},
          is_change},
         {"reset-head",
          reset_head,
          "Make the leader's newest block the replicated head",
-         "For a chain that stands because no node has the replicated head. The replicated blocks that the "
-         "leader's node lacks are given up. In any other state it needs rpc.enable-admin on the leader, unless "
-         "its node is stopped on another branch.",
+         "For a chain that has stalled because no node has the replicated head. The replicated blocks that the "
+         "leader's node lacks are discarded. In any other state it needs rpc.enable-admin on the leader, "
+         "unless its node is stopped on another branch.",
          {{"HASH", Value::text, "",
            "The newest block of the leader's node, as conductorctl status has named it."}},
          is_change},
         {"waive-peer-check",
          waive_peer_check,
          "Let the leader start without the reports of other voters",
-         "Lasts until the next successful start, and releases the overrides of silent members. Make sure that "
-         "no silent member sequences or has newer blocks.",
+         "Lasts until the next successful start, and releases the overrides of unreachable members. Make sure "
+         "that no unreachable member sequences or has newer blocks.",
          {},
          is_change},
         {"recover",
          recover,
          "Make one survivor a cluster of its own, offline",
-         "For a majority that is gone for good. Run it on the survivor while its conductord is stopped. Keeps "
-         "every stored block. Refuses while any old member responds, and lists the machines that must be "
+         "For a majority that is permanently lost. Run it on the survivor while its conductord is stopped. "
+         "Keeps every stored block. Refuses while any old member responds, and lists the machines that must be "
          "fenced.",
          {{"--data-dir", Value::file, "DIR",
            "The survivor's raft.storage.dir. Default: from the local configuration."},
@@ -271,7 +270,7 @@ std::vector<Command> emergency_commands() {
            "The survivor's raft.server.id. Default: from the local configuration."},
           {"--address", Value::text, "HOST:PORT", "Its Raft address from now on. Default: unchanged."},
           flag_option("--i-fenced-the-others", "Confirm that the listed machines cannot come back."),
-          flag_option("--force", "Go on although the log may lack blocks."),
+          flag_option("--force", "Continue although the log may lack blocks."),
           dry_run_option()}},
     };
 }
@@ -280,18 +279,17 @@ std::vector<Command> security_commands() {
     return {
         {"secure init",
          secure_init,
-         "Write the certificates and tokens that lock a cluster",
-         "Writes an authority, a token for each role, a client certificate for the operator, and one folder "
-         "for "
-         "each member. Changes no member, and replaces no file: a second run adds only what is missing. Exits "
-         "with 3 if an existing file no longer fits.",
+         "Write certificates and tokens for mTLS and authentication",
+         "Writes a certificate authority (CA), a token for each role, a client certificate for the operator, "
+         "and one folder for each member. Changes no member, and replaces no file: a second run adds only what "
+         "is missing. Exits with 3 if an existing file is outdated.",
          {required_argument("DIR", Value::file, "The folder for all files. Keep it secret."),
           {"ID=HOST", Value::text, "",
            "A member, and a name or address of its host. Repeat the id for a further one. Default: the members "
            "of the running cluster, of the cluster file or of the local peers.rpc.",
            Count::any},
           {"--replaces", Value::file, "DIR",
-           "The folder of the authority that the new one replaces. Its tokens are kept."}}},
+           "To rotate the CA: the folder of the old CA. Its tokens are kept."}}},
     };
 }
 
@@ -389,7 +387,7 @@ const std::vector<Parameter>& global_options() {
         {"--network", Value::text, "NAME", "The network to use if the cluster file has several.",
          Count::optional, "", "CONDUCTORCTL_NETWORK"},
         {"--cert", Value::file, "FILE",
-         "PEM file of the authorities for https and for the members' TLS. Replaces cert_path and the local "
+         "PEM file of the CA certificates for https and for the members' TLS. Replaces cert_path and the local "
          "tls.ca.",
          Count::optional, "", "CONDUCTOR_CERT"},
         {"--token-file", Value::file, "FILE",
@@ -418,7 +416,7 @@ const std::vector<Parameter>& change_options() {
     static const std::vector<Parameter> table{
         yes_option(),
         dry_run_option(),
-        flag_option("--force", "Go on although a safety check fails."),
+        flag_option("--force", "Continue although a safety check fails."),
         {"--wait", Value::duration, "TIME", "Time for each step to take effect.", Count::optional, "1m"},
     };
     return table;
