@@ -1,5 +1,5 @@
 // The daemon applies its certificates and credentials, and tells `conductor_diagnostics` about them
-// (docs/design/process.md#locks).
+// (docs/design/process.md#tls-and-token-authentication).
 #include <utility>
 
 #include "core/daemon/daemon.hpp"

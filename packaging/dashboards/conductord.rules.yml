@@ -176,14 +176,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'Every follower of {{ $labels.job }} is paused, unhealthy, stuck or a witness, so none can take over'
-          manual: 'docs/failover.md#why-a-member-leads'
+          manual: 'docs/failover.md#how-the-leader-is-chosen'
       - alert: WitnessLeads
         expr: op_conductor_leader == 1 and op_conductor_witness == 1
         for: 15s
         labels: {severity: critical}
         annotations:
           summary: 'The witness {{ $labels.instance }} leads, and no member with a node takes over'
-          manual: 'docs/failover.md#why-a-member-leads'
+          manual: 'docs/failover.md#how-the-leader-is-chosen'
       - alert: BlocksNotStored
         expr: op_conductor_unstored_publishing == 1
         labels: {severity: critical}

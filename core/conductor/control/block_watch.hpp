@@ -1,5 +1,5 @@
-// Notices that a leader's blocks do not come, or reach no other node (docs/design/control-loop.md#turns).
-// All times are of the steady clock. Pure.
+// Notices that a leader's blocks do not come, or reach no other node
+// (docs/design/control-loop.md#block-timeout). All times are of the steady clock. Pure.
 #pragma once
 
 #include <algorithm>

@@ -1,6 +1,6 @@
-// Keeps a standby's node at the replicated head (docs/design/control-loop.md#a-standby-is-ready). If gossip
-// does not deliver a block, it is posted from the log. This class decides when, and knows how far the node
-// lags. Pure: the policy makes the calls and passes their results in.
+// Keeps a standby's node at the replicated head (docs/design/control-loop.md#keeping-a-standby-ready). If
+// gossip does not deliver a block, it is posted from the log. This class decides when, and knows how far the
+// node lags. Pure: the policy makes the calls and passes their results in.
 #pragma once
 
 #include <deque>

@@ -1,5 +1,5 @@
-// Notices that a leader's blocks fall ever further behind the clock (docs/design/control-loop.md#turns). One
-// object serves one term. Pure.
+// Notices that a leader's blocks fall ever further behind the clock
+// (docs/design/control-loop.md#block-timeout). One object serves one term. Pure.
 #pragma once
 
 #include <cstdint>

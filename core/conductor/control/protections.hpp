@@ -1,5 +1,5 @@
 // The one place that turns the traits of a node, and what its operator has set, into the rules that protect it
-// (docs/nodes.md#what-each-node-gets). Pure.
+// (docs/nodes.md#node-detection-and-protections). Pure.
 #pragma once
 
 #include <optional>

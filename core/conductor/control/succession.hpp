@@ -1,5 +1,5 @@
-// Decides whether a leader hands over, and to whom (docs/design/control-loop.md#who-leads). A leader produces
-// until a better member is ready. If no block comes, the members take turns. Pure.
+// Decides whether a leader hands over, and to whom (docs/design/control-loop.md#choosing-the-leader). A leader
+// produces until a better member is ready. If no block comes, the members take turns. Pure.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // A member founds a cluster, and notices if an earlier one still lists it
-// (docs/design/identity.md#an-emptied-founder).
+// (docs/design/identity.md#a-bootstrap-member-that-lost-its-data).
 #include "core/conductor/member/member.hpp"
 #include "core/conductor/member/saved_state.hpp"
 #include "core/lib/raft/consensus/describe.hpp"

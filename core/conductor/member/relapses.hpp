@@ -1,6 +1,6 @@
 // For how long the `priority` of a member that has failed as leader moves no leader
-// (docs/design/control-loop.md#relapses). It follows from the saved history, so a crash does not end the wait.
-// Pure.
+// (docs/design/control-loop.md#priority-backoff). It follows from the saved history, so a crash does not end
+// the wait. Pure.
 #pragma once
 
 #include "core/conductor/report/report.hpp"

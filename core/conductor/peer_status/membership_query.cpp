@@ -71,7 +71,8 @@ asio::awaitable<void> MembershipQuery::ask_one(Contact contact, std::size_t inde
         answers_[index].answer = *answer;
         read_voters(answers_[index], self_);
     }
-    // This order matters to two members that bootstrap at once (docs/design/identity.md#two-founders).
+    // This order matters to two members that bootstrap at once
+    // (docs/design/identity.md#two-members-bootstrap-at-once).
     if (answers_[index].membership != MembershipAnswer::silent) {
         auto second_call = contact.query("conductor_peerStatus", limit_, membership_limit);
         const auto told = co_await rpc_.call(std::move(second_call));

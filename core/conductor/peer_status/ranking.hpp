@@ -1,6 +1,6 @@
-// Who may lead, why not, and in which order (docs/design/control-loop.md#who-leads). A failover, a shutdown,
-// the end of an override, an operator's transfer and conductorctl all take their successor from candidates().
-// Pure.
+// Who may lead, why not, and in which order (docs/design/control-loop.md#choosing-the-leader). A failover, a
+// shutdown, the end of an override, an operator's transfer and conductorctl all take their successor from
+// candidates(). Pure.
 #pragma once
 
 #include <compare>

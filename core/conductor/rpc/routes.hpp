@@ -29,7 +29,7 @@ struct RouteOptions {
     auth::LivePolicy auth;
     tls::LivePolicy tls;
     std::shared_ptr<auth::CallerBook> callers;
-    /// The side threads (docs/design/load.md#processor-time). Without one, its work stays on the network
+    /// The side threads (docs/design/load.md#cpu-time). Without one, its work stays on the network
     /// thread.
     boost::asio::any_io_executor for_odd_commits, for_large_calls, for_answers;
 };

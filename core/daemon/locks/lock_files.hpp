@@ -1,5 +1,6 @@
-// Reads and checks the files that `tls.*` and `auth.*` name (docs/design/process.md#locks). The start, a
-// reload, a renewal and `--check-config` share these rules. Blocks on the disk; any thread.
+// Reads and checks the files that `tls.*` and `auth.*` name
+// (docs/design/process.md#tls-and-token-authentication). The start, a reload, a renewal and `--check-config`
+// share these rules. Blocks on the disk; any thread.
 #pragma once
 
 #include <map>

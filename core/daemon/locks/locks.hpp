@@ -1,6 +1,6 @@
-// The certificates, credentials and modes that are in effect (docs/design/process.md#locks). The ports and the
-// calls to other members share these values, so one apply() reaches them all. Core thread; the shared values
-// may be used on any thread.
+// The certificates, credentials and modes that are in effect
+// (docs/design/process.md#tls-and-token-authentication). The ports and the calls to other members share these
+// values, so one apply() reaches them all. Core thread; the shared values may be used on any thread.
 #pragma once
 
 #include <boost/asio/io_context.hpp>

@@ -1,6 +1,6 @@
-// Notices changed certificate and credential files without a signal (docs/design/process.md#locks). It reads
-// only the files of the options in effect, so a renewal never changes a mode. Core thread; the files are read
-// on a thread of its own.
+// Notices changed certificate and credential files without a signal
+// (docs/design/process.md#tls-and-token-authentication). It reads only the files of the options in effect, so a
+// renewal never changes a mode. Core thread; the files are read on a thread of its own.
 #pragma once
 
 #include <boost/asio/io_context.hpp>

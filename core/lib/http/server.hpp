@@ -2,7 +2,7 @@
 // read, write and idle timeouts. An HttpHandler supplies the routes. Every wait and buffer has a limit.
 //
 // A connection stays on one thread, except that its first accepted commit moves it into the lane
-// (docs/design/load.md#the-lane). The server's functions may be called from any thread.
+// (docs/design/load.md#a-dedicated-thread-for-commits). The server's functions may be called from any thread.
 #pragma once
 
 #include <boost/asio/any_io_executor.hpp>

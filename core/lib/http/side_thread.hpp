@@ -1,5 +1,5 @@
 // A thread for work that would hold up a network thread, with a limit on the work that it has at once
-// (docs/design/load.md#processor-time). Any thread.
+// (docs/design/load.md#cpu-time). Any thread.
 #pragma once
 
 #include <boost/asio/any_io_executor.hpp>

@@ -2,9 +2,9 @@
 // the file name. Directories are searched in order, and only requested libraries are loaded. Used at the start
 // and at a reload; blocks on the disk.
 //
-// core/daemon/plugins decides which plugins are requested. docs/plugins.md#finding-and-trusting lists the
-// checks. A plugin that passes them is still not loaded if the configuration does not name it, or if it
-// has crashed twice (crash.hpp).
+// core/daemon/plugins decides which plugins are requested. docs/plugins.md#search-path-and-file-permissions
+// lists the checks. A plugin that passes them is still not loaded if the configuration does not name it, or if
+// it has crashed twice (crash.hpp).
 #pragma once
 
 #include <filesystem>

@@ -98,17 +98,17 @@ class Page(AdoptionTest):
         return ""
 
     def go_back(self):
-        self.follow("Go back", slice(1))
+        self.follow("Roll back", slice(1))
         if self.old in self.members:
             drop_conductor(self.old)
         eventually(lambda: head(self.old)["hash"] == self.last_hash)
-        self.follow("Go back", slice(1, None))
+        self.follow("Roll back", slice(1, None))
         self.assert_one_growing_chain()
         self.assertEqual(self.hosts.active(), [self.old])
 
     def test_every_section_with_commands_is_followed(self):
         self.assertEqual([title for title, blocks in sections("adoption.md").items() if blocks],
-                         ["Three new hosts take over", "The sequencer becomes the first member", "Go back"])
+                         ["Three new hosts take over", "The sequencer becomes the first member", "Roll back"])
 
     def test_three_new_hosts_take_over_and_give_the_chain_back(self):
         hosts = self.running_chain()

@@ -116,7 +116,7 @@ class Runbook(HostsTest):
         hosts = self.make_hosts(RPC_ENABLE_ADMIN="true")
         self.follow("Bootstrap")
         self.follow("Look at the cluster")
-        self.follow("Hand over")
+        self.follow("Transfer leadership")
         before = self.status(hosts[1])
         self.assertEqual(before["leader"], "seq-1")
         steady = self.expect_steady(elections=2)

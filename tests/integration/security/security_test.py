@@ -208,15 +208,15 @@ class Security(HostsTest):
         self.assertEqual({term for term, *_ in handed_over[3]}, {before[3][0][0] + 4})
         self.follow("Require and enforce")
         old, valid = self.token("batcher"), []
-        self.follow("Renew a token", lambda: valid.append(
+        self.follow("Rotate a token", lambda: valid.append(
             [self.permits(self.leader, "optimism_syncStatus", token) for token in (old, self.token("batcher"))]))
         self.assertEqual(valid, [[True, True], [False, True]])
         self.follow("Renew a certificate")
         for host in self.hosts.all:
             self.assert_shows(host, f"locks/hosts/{host.id}/member.pem")
-        self.follow("Trust both")
-        self.follow("Show the new certificates")
-        self.follow("Drop the old authority")
+        self.follow("Trust both CAs")
+        self.follow("Install the new certificates")
+        self.follow("Remove the old CA")
         self.follow("With openssl")
         self.assert_shows(self.hosts[1], "member.pem")
         self.assertEqual(self.unfollowed, [])

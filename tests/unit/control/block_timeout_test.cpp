@@ -1,4 +1,4 @@
-// The rules of `control.block-timeout` (docs/design/control-loop.md#turns), and those of a witness.
+// The rules of `control.block-timeout` (docs/design/control-loop.md#block-timeout), and those of a witness.
 #include "tests/unit/control/support.hpp"
 
 using namespace conductor;

@@ -1,4 +1,4 @@
-// A standby keeps its node at the replicated head (docs/design/control-loop.md#a-standby-is-ready).
+// A standby keeps its node at the replicated head (docs/design/control-loop.md#keeping-a-standby-ready).
 #include "tests/unit/control/start_attempt.hpp"
 
 using namespace conductor;

@@ -1,4 +1,4 @@
-// What the policy does for a node with traits (docs/nodes.md#what-each-node-gets).
+// What the policy does for a node with traits (docs/nodes.md#node-detection-and-protections).
 #include "tests/unit/control/support.hpp"
 
 using namespace conductor;

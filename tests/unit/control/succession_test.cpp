@@ -1,4 +1,4 @@
-// Whether a leader hands over, and to whom (docs/design/control-loop.md#who-leads).
+// Whether a leader hands over, and to whom (docs/design/control-loop.md#choosing-the-leader).
 #include "core/conductor/control/succession.hpp"
 
 #include "tests/unit/control/support.hpp"

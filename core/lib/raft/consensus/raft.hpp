@@ -273,8 +273,8 @@ public:
     static constexpr Duration longest_sleep = std::chrono::milliseconds{250};
     /// Names the other members that run conductord with this node's `lease_timeout`. If they include the leader
     /// and all other voters, a silent leader is replaced soon after its lease has expired. See
-    /// docs/design/raft.md#silent-leader. A leader among `spared` gets the full election timeout, even if its
-    /// process has ended. This is a setting and causes no output.
+    /// docs/design/raft.md#unresponsive-leader. A leader among `spared` gets the full election timeout, even if
+    /// its process has ended. This is a setting and causes no output.
     void set_fast_failover_peers(std::set<ServerId> peers, std::set<ServerId> spared = {});
     /// The usual time between two proposals; empty if there is none. A leader whose entries are frequent waits
     /// less for a commit that is stuck (docs/design/raft.md#leader-that-cannot-commit).

@@ -1,6 +1,6 @@
 // The part of `override off` that passes the chain from the overridden node to another one
-// (docs/design/overrides.md#passing-the-chain-on). The blocks of an override are in no log, so only gossip can
-// bring them to a successor.
+// (docs/design/overrides.md#continuing-the-chain-after-an-override). The blocks of an override are in no log,
+// so only gossip can bring them to a successor.
 #include <algorithm>
 
 #include "core/lib/base/json_view.hpp"

@@ -1,5 +1,5 @@
-// The check `locks` (docs/doctor.md#locks): which ports are open to whom, and whom the next step to
-// `tls.mode=require` or `auth.mode=enforce` would lock out. Pure.
+// The check `locks` (docs/doctor.md#tls-and-token-authentication): which ports are open to whom, and whom the
+// next step to `tls.mode=require` or `auth.mode=enforce` would lock out. Pure.
 #include <algorithm>
 #include <set>
 

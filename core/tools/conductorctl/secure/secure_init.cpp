@@ -1,5 +1,5 @@
-// `secure init`: writes the files that lock a cluster (docs/security.md#lock-a-running-cluster). It changes no
-// member.
+// `secure init`: writes the files that lock a cluster
+// (docs/security.md#enable-mtls-and-tokens-on-a-running-cluster). It changes no member.
 #include <algorithm>
 #include <array>
 #include <map>

@@ -1,4 +1,5 @@
-// Elections after a short silence, where all voters are conductord. See docs/design/raft.md#silent-leader.
+// Elections after a short silence, where all voters are conductord. See
+// docs/design/raft.md#unresponsive-leader.
 #include "fixtures.hpp"
 
 using namespace conductor;
