@@ -154,13 +154,13 @@ const char* shortcoming(const Candidate& member, const Candidate& chosen) {
     const auto& rank = member.rank;
     if (member.order() >= chosen.order())
         return member.row->status.gave_up_in > chosen.row->status.gave_up_in
-                   ? "has had its turn"
+                   ? "has recently given up leadership"
                    : "has not shown that it can take over now";
     if (rank.continuation == Continuation::unknown) return "does not report the state of its node";
     if (rank.continuation != chosen.rank.continuation)
         return rank.continuation == Continuation::behind ? "is behind" : "cannot continue the chain";
     if (rank.passes != chosen.rank.passes) return "fails a health check";
-    if (rank.trusted != chosen.rank.trusted) return "has had its turn";
+    if (rank.trusted != chosen.rank.trusted) return "has recently given up leadership";
     if (rank.complete != chosen.rank.complete) return "is degraded";
     return member.rested != chosen.rested ? "has lately failed as leader" : "has a lower priority";
 }
