@@ -1,5 +1,6 @@
 #include "core/conductor/control/reminders.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/lib/base/text.hpp"
@@ -11,6 +12,8 @@ namespace {
 constexpr Duration reminder_period = std::chrono::minutes{1};
 /// Elections, transfers and a resume of all members pass through the same states for a moment.
 constexpr Duration settling_time = std::chrono::seconds{3};
+/// An operator who has drained a member knows for so long that it is paused.
+constexpr Duration maintenance_time = std::chrono::minutes{10};
 
 LogField block_field(const char* key, const std::optional<peer_status::Head>& head) {
     return head ? LogField{key, head->number.value()} : LogField{key, nullptr};
@@ -94,11 +97,15 @@ std::vector<Line> Reminders::check(Instant now, const Situation& situation, cons
                                "all voters that respond are paused, none will start a sequencer",
                                "all_paused",
                                {fix_field("conductorctl resume --all")}});
+    const bool only_drained = std::ranges::all_of(s.peers.rows, [](const auto& row) {
+        return !row.member.voter || row.status.paused != peer_status::Tristate::yes || row.status.drained;
+    });
     if (s.leads && !s.paused && !paused_voters.empty())
-        remind(settling_time, {Level::warn,
-                               "a paused voter cannot take over if this leader fails",
-                               "voter_paused",
-                               {fix_field("conductorctl resume " + paused_voters)}});
+        remind(only_drained ? maintenance_time : settling_time,
+               {Level::warn,
+                "a paused voter cannot take over if this leader fails",
+                "voter_paused",
+                {fix_field("conductorctl resume " + paused_voters)}});
 
     if (s.sequencing() && s.paused && s.in_cluster && (s.started_by != StartedBy::loop || !s.leads))
         remind({}, {Level::warn,
