@@ -175,6 +175,15 @@ void announce_drain(Change& change, const std::string& id) {
     });
 }
 
+// Such a leader may get healthy only by new blocks, and while it is paused it neither repairs nor starts its
+// node.
+bool keeps_chain_stopped(const Cluster& cluster, const Member& member) {
+    const auto& report = member.report;
+    return report && report->leader && report->health == "unhealthy" && report->sequencing == false &&
+           report->not_ready.empty() && report->node_obstacle.empty() && !cluster.forked(member) &&
+           active_sequencers(cluster).empty();
+}
+
 void plan_draining(Change& change) {
     const auto id = change.session.chosen_id();
     const auto leader = change.leader();
@@ -342,7 +351,7 @@ int undrain(const Context& context) {
         check_end_of_standby(change);
         check_resume(change, member);
         if (change.forced()) (void)change.report(member.id);
-        plan_wait_until_fit(change, member.id);
+        if (!keeps_chain_stopped(change.cluster(), member)) plan_wait_until_fit(change, member.id);
         plan_resume(change, member.id);
         if (member.report && member.report->leader) plan_wait_for_blocks(change);
     });
