@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "conductor.hpp"
 #include "core/lib/base/text.hpp"
 
 namespace conductor::sim::hosts {
@@ -43,6 +44,14 @@ void Chat::watch_during(const std::function<void()>& story) {
 bool Chat::is_connected(const Host& host) const {
     return std::ranges::any_of(
         hosts_, [&](const Host* other) { return other != &host && host.world.reaches(host, other); });
+}
+
+// A member that sees no majority is then on the wrong side of a partition.
+bool Chat::a_leader_produces() const {
+    return std::ranges::any_of(hosts_, [](const Host* host) {
+        return host->awake() && host->conductor->is_elected() && host->node.active() &&
+               host->world.schedule.now() - host->world.chains.front().published_at() < 3s;
+    });
 }
 
 // As the daemon's Announcer and ObserverQueue.
@@ -130,7 +139,8 @@ Chat::Gaps Chat::untold(const Sight& sight) const {
         if ((problem.effect_of && !of_node) || (!problem.critical && drained_.contains(problem.member)))
             continue;
         const auto known = believed_.find(topic);
-        if (known == believed_.end() || known->second.critical != problem.critical)
+        const bool warning_suffices = problem.code == cluster_view::Code::no_quorum && a_leader_produces();
+        if (known == believed_.end() || (known->second.critical != problem.critical && !warning_suffices))
             gaps.insert(text::concat("lacks the ", problem.critical ? "critical problem " : "warning ", topic));
         else if (problem.stopped && !known->second.text.starts_with("The chain has stopped") &&
                  beginnings_.at(topic) == 1)

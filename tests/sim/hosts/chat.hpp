@@ -27,6 +27,7 @@ private:
 
     void watch(Host& host, const bool& over);
     [[nodiscard]] bool is_connected(const Host& host) const;
+    [[nodiscard]] bool a_leader_produces() const;
     void read(const Host& sender, const cluster_view::Post& post);
     [[nodiscard]] Gaps untold(const Sight& sight) const;
     [[nodiscard]] Gaps misread_override(const Sight& sight) const;
