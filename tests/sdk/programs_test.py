@@ -163,7 +163,7 @@ class Programs(PluginHostsTest):
         eventually(lambda: self.check(host, "mine")["verdict"] == "healthy")
         self.assertRegex(self.instances(host)["other"], "^healthy")
         host.stop()
-        (host.folder / "conf.d/drop-in.toml").write_text(faulty("no-such-bug"))
+        (host.folder / "conf.d/drop-in.toml").write_text(faulty("no-such-bug", "gate"))
         self.assertIn("no-such-bug", host.start(refused=True))
 
     def test_a_reload_takes_a_changed_library_beside_a_plugin(self):

@@ -183,11 +183,11 @@ class Rust(PluginHostsTest):
         host = self.with_library(self.probe)
         host.stop()
         drop_in = host.folder / "conf.d/drop-in.toml"
-        drop_in.write_text(probe("refuse"))
+        drop_in.write_text(probe("refuse").replace('"advice"', '"gate"'))  # the daemon would start without an advisory check
         host.launch()
         self.assertNotEqual(host.daemon.wait(60), 0)
         self.assertIn("the author refuses", host.log())
-        drop_in.write_text(probe("fail"))
+        drop_in.write_text(probe("fail").replace('"advice"', '"gate"'))
         host.start()
         self.await_log(host, "invalid digit found in string")
 
