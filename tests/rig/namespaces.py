@@ -116,9 +116,13 @@ class Router:
 
     def forget_connections(self, port: int) -> set[tuple[str, int]]:
         """Drops the packets of the open connections to `port`, as a restarted firewall does, and returns them. New ones work."""
+        # A firewall forgets all at once. If one connection worked longer than another, the daemon would rightly keep it.
+        everything = [f"ipproto tcp {end} {port} blackhole" for end in ("sport", "dport")]
+        ip(*(f"rule add {rule}" for rule in everything))
         forgotten = self.connections(port)
         self.add_rules({f"{side} {address} ipproto tcp {end} {own_port} blackhole"
                         for address, own_port in forgotten for side, end in (("from", "sport"), ("to", "dport"))})
+        ip(*(f"rule delete {rule}" for rule in everything))
         return forgotten
 
     def drop_large(self, source: str, targets: list[str]) -> None:
