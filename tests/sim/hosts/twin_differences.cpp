@@ -59,7 +59,7 @@ std::string listed_difference(const Script& script, const Figures& own, const Fi
         return "listed: kona-node cannot be stopped";
     if (own.replaced > twin.replaced) return {};
     if (own.rival_left && (unstoppable || has(script, conductor_restarted)))
-        return "listed: a rival is refused";
+        return "listed: a conflicting block is refused";
     if (own.stuck > std::max(twin.stuck, lasting_blows(script))) return {};
     if (has(script, peers_lost) && allowance_for_ports(script) > small_difference)
         return "listed: lost peers beside a very slow port";
@@ -83,11 +83,11 @@ std::string listed_difference(const Script& script, const Figures& own, const Fi
     const bool wait_counts = waits_for_stop || (own.stopped && twin.stopped);
     const auto bound = allowance_for_ports(script) + (unanswered && wait_counts ? stop_timeout : 0s);
     if (own.gap >= twin.gap + bound || own.lag >= twin.lag + bound) return {};
-    if (own.stuck > twin.stuck) return "listed: a fault meets a block";
+    if (own.stuck > twin.stuck) return "listed: a fault during a block";
     if (unanswered) return "listed: an unanswered stop";
     if (std::ranges::any_of(script.backgrounds, is_bad_port)) return "listed: a slow or failing port";
-    if (has(script, flapping_gate) && !has(script, node_killed)) return "listed: the pace";
-    if (!waits_for_stop && stalls) return "listed: a wrong guess";
+    if (has(script, flapping_gate) && !has(script, node_killed)) return "listed: the rate limit";
+    if (!waits_for_stop && stalls) return "listed: a false suspicion";
     if (fails_over_early) return "listed: a short stall";
     const bool coincide = script.faults.size() == 2 && script.faults.front().at == script.faults.back().at;
     if (coincide && has(script, slow_block)) return "listed: a slow block after a failover";
