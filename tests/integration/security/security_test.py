@@ -26,6 +26,7 @@ PARTS = re.split(r"^#{2,} (.*)\n", (ROOT / "docs/security.md").read_text(), flag
 SECTIONS = dict(zip(PARTS[1::2], PARTS[2::2], strict=True))
 BLOCKS = {title: blocks for title, body in SECTIONS.items() if (blocks := re.findall(r"```console\n(.*?)```", body, re.S))}
 SHELL = 'set -e -o pipefail; sudo() { "$@"; }; scp() { cp "${@/#laptop:/$LAPTOP/}"; }; '
+CURL_UNTRUSTED = 60  # curl's exit code for a certificate of an unknown CA
 
 OPERATOR_ONLY = [f"conductor_{name}" for name in (
     "pause", "resume", "stop", "overrideLeader", "addServerAsVoter", "addServerAsNonvoter", "demoteVoter", "removeServer", "transferLeader",
@@ -189,6 +190,12 @@ class Security(HostsTest):
     def laptop_tool(self, line, code):
         return run_tool(line, code, cwd=self.laptop)
 
+    def check_new_certificates(self):
+        """The exit code of the page's curl command for each member."""
+        line = re.search(r"`(curl .*?)`", SECTIONS["Install the new certificates"])[1]
+        return [subprocess.run(line.replace("10.0.0.1:8547", f"{host.ip}:{self.hosts.rpc_port}").split(), cwd=self.laptop, env=ENVIRONMENT,
+                               capture_output=True, timeout=40, check=False).returncode for host in self.hosts.all]
+
     def test_the_page_locks_a_running_cluster_and_replaces_its_authority(self):
         self.assert_one_growing_chain()
         self.assertTrue(raft_responds(self.leader))
@@ -215,7 +222,9 @@ class Security(HostsTest):
         for host in self.hosts.all:
             self.assert_shows(host, f"locks/hosts/{host.id}/member.pem")
         self.follow("Trust both CAs")
+        self.assertEqual(self.check_new_certificates(), [CURL_UNTRUSTED] * 3)
         self.follow("Install the new certificates")
+        self.assertEqual(self.check_new_certificates(), [0] * 3)
         self.follow("Remove the old CA")
         self.follow("With openssl")
         self.assert_shows(self.hosts[1], "member.pem")
