@@ -20,7 +20,7 @@ constexpr Option conductord_table[]{
     Option("beta.extra-networks", Type::boolean, "false", "Accepted for compatibility.",
            {.no_effect = "all networks are known"}),
     Option("check-config", Type::boolean, "false",
-           "Check the configuration, print every problem and exit: with 0 if it is valid, else with 1.",
+           "Check the configuration, print the problems found and exit: with 0 if it is valid, else with 1.",
            {.has_variable = false, .in_file = false}),
     Option("commit.check-hash", Type::choice, "async",
            "Verify the block hash of each payload. async: after the commit, and report a mismatch. sync: "

@@ -302,7 +302,7 @@ std::vector<Command> plugin_commands() {
     const auto network = required_argument("NETWORK", Value::text, "A name from profile list.");
     return {
         {"plugin list", plugin_list, "List the installed plugins and their state",
-         "Reads the notes of the libraries and runs none of their code. If the daemon does not use a plugin or "
+         "Reads the metadata of each library and runs none of its code. If the daemon does not use a plugin or "
          "does not respond, the state is \"installed\"."},
         {"plugin inspect",
          plugin_inspect,
@@ -313,7 +313,7 @@ std::vector<Command> plugin_commands() {
         {"plugin validate",
          plugin_validate,
          "Run the conformance suite on a library",
-         "Checks each plugin in a child process: its note, its responses to invalid ids and options, 1000 "
+         "Checks each plugin in a child process: its metadata, its responses to invalid ids and options, 1000 "
          "instances without memory growth, deadline and cancellation within 50 ms while no node responds, and "
          "no thread, descriptor or signal handler left behind.",
          {library,
@@ -339,13 +339,14 @@ std::vector<Command> plugin_commands() {
         {"profile create",
          profile_create,
          "Write the profile of a chain from its rollup.json",
-         "The profile has only facts. The daemon derives the health limits from its block time.",
+         "The profile has only chain parameters. The daemon derives the health check thresholds from the block "
+         "time.",
          {required_argument("NETWORK", Value::text, "The name for the network."),
           required_argument("SOURCE", Value::file, "The chain's rollup.json, or the URL of a running op-node."),
           {"--to", Value::file, "DIR", "The folder for the file.", Count::optional,
            "/etc/conductord/networks.d"},
           flag_option("--force", "Replace a file of that name.")}},
-        {"profile show", profile_show, "Show the facts and limits of a network", "", {network}},
+        {"profile show", profile_show, "Show the parameters and thresholds of a network", "", {network}},
         {"profile diff",
          profile_diff,
          "Compare two networks, or one with the defaults",
