@@ -19,6 +19,9 @@ from rig.harness import ROOT, reserve_port, until
 
 TOUR = re.search(r"```text\n(play> .*?)```", (ROOT / "docs/cluster.md").read_text(), re.S)[1]
 PLAY = [sys.executable, "-Bu", ROOT / "tests/play/play.py", "--port"]
+ANSWER_S = 90
+# With an empty cache, Go compiles its standard library in 30 s of processor time, and a test may get less than a quarter of a core.
+BUILD_S = 600
 
 
 def session_is_empty(session):
@@ -41,7 +44,7 @@ class Playground(unittest.TestCase):
         self.process.stdin.write(command + "\n")
         for line in ("play> ", *expected):
             pattern = ".*".join(map(re.escape, line.split("…")))
-            until(lambda pattern=pattern: re.search(pattern, self.output()[earlier:]), 90)
+            until(lambda pattern=pattern: re.search(pattern, self.output()[earlier:]), BUILD_S if command.startswith("build ") else ANSWER_S)
         return self.output()[earlier:]
 
     def interrupt(self):
