@@ -22,6 +22,8 @@ PLAY = [sys.executable, "-Bu", ROOT / "tests/play/play.py", "--port"]
 ANSWER_S = 90
 # With an empty cache, Go compiles its standard library in 30 s of processor time, and a test may get less than a quarter of a core.
 BUILD_S = 600
+# These two problems are reported only if `revive` or `reload` comes some seconds late, so the machine's speed decides.
+TRANSIENT = re.compile("seq-1 does not respond|The library of the plugin synced has changed")
 
 
 def session_is_empty(session):
@@ -47,6 +49,9 @@ class Playground(unittest.TestCase):
             until(lambda pattern=pattern: re.search(pattern, self.output()[earlier:]), BUILD_S if command.startswith("build ") else ANSWER_S)
         return self.output()[earlier:]
 
+    def problem_posts(self):
+        return re.findall(r"\[chat\] ((?:Warning|CRITICAL|This problem).*)", self.output())
+
     def interrupt(self):
         os.killpg(self.process.pid, signal.SIGINT)
         self.assertEqual(self.process.wait(30), 0)
@@ -58,13 +63,18 @@ class Playground(unittest.TestCase):
         self.addCleanup(browser.quit)
         self.start("--patient")
         browser.get(re.search(r"Status page: (\S+)", self.output())[1])
+        # A slow bootstrap raises true warnings. After the kill, the next leader may report their end again.
+        self.type("blocks")
+        self.type("alarms", "No alarm is open.")
+        earlier = self.problem_posts()
+        ended = [post for post in earlier if post.startswith("This problem has ended")]
         for step in TOUR.split("play> ")[1:]:
             self.type(*step.splitlines())
             if step.startswith("kill"):
                 until(lambda: "seq-1 was lost as leader" in browser.execute_script("return document.body.innerText"))
         time.sleep(10)  # a further post would have come by then
-        posts = re.findall(r"\[chat\] ((?:Warning|CRITICAL|This problem).*)", self.output())
-        self.assertEqual(len([post for post in posts if "seq-1 does not respond" not in post]), 2, posts)
+        posts = self.problem_posts()[len(earlier):]
+        self.assertEqual(len([post for post in posts if post not in ended and not TRANSIENT.search(post)]), 2, posts)
         self.type("conductorctl log", "seq-… has a failing plugin")
         self.assertNotIn("not healthy: other", self.output())
         steps = re.findall(r"\+(\d+) ms\s*(.*)", browser.execute_script("return document.querySelector('ol').innerText"))
@@ -127,7 +137,7 @@ class Playground(unittest.TestCase):
             self.type(f"conductorctl plugin try org.example.{plugin} --set l1=execution", f"org.example.{plugin} … healthy")
         self.type("cp l1-age.toml conf.d/")
         self.type("reload")
-        self.type("sleep 2; conductorctl plugin list", "org.example.l1-age-go … healthy")
+        self.type("await conductorctl plugin list | grep 'l1-age-go .* healthy'", "org.example.l1-age-go … healthy")
         self.interrupt()
 
     def test_a_taken_port_is_named(self):
