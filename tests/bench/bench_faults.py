@@ -14,6 +14,7 @@ from pathlib import Path
 import common_faults
 import pair_faults
 import plugin_faults
+from rig.case import save_logs
 from rig.hosts import Hosts, eventually
 
 BLOCK_MS = 200
@@ -133,9 +134,16 @@ def measure(kind, name, fault, op_conductor=None):
         ended = time.time()
         scene.leader.node.send_signal(signal.SIGCONT)
         times = [began, *(moment for moment in scene.blocks(producers) if began < moment < ended), ended]
-        if not op_conductor and (violations := scene.hosts.ledger.violations()):
+        gap = max(later - first for first, later in zip(times, times[1:], strict=False))
+        if op_conductor:
+            return gap
+        violations = scene.hosts.ledger.violations()
+        if violations or gap > LIMITS[kind][0]:
+            logs = {host.id: host.log() for host in scene.hosts.all} | {"ledger": scene.hosts.ledger.text()}
+            print(f"{name}: the logs are in {save_logs(f'faults-{began:.3f}', logs)}", file=sys.stderr)
+        if violations:
             raise SystemExit(f"{name}: {violations[0]}")
-        return max(later - first for first, later in zip(times, times[1:], strict=False))
+        return gap
 
 
 def gap_text(gap):
