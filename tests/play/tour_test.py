@@ -22,8 +22,8 @@ PLAY = [sys.executable, "-Bu", ROOT / "tests/play/play.py", "--port"]
 ANSWER_S = 90
 # With an empty cache, Go compiles its standard library in 30 s of processor time, and a test may get less than a quarter of a core.
 BUILD_S = 600
-# These two problems are reported only if `revive` or `reload` comes some seconds late, so the machine's speed decides.
-TRANSIENT = re.compile("seq-1 does not respond|The library of the plugin synced has changed")
+# A problem is posted after three diagnoses, which are 2 s apart. So a state that ends sooner than this must cause no post.
+UNREPORTED_S = 3
 
 
 def session_is_empty(session):
@@ -44,10 +44,16 @@ class Playground(unittest.TestCase):
     def type(self, command, *expected):
         earlier = len(self.output())
         self.process.stdin.write(command + "\n")
-        for line in ("play> ", *expected):
-            pattern = ".*".join(map(re.escape, line.split("…")))
-            until(lambda pattern=pattern: re.search(pattern, self.output()[earlier:]), BUILD_S if command.startswith("build ") else ANSWER_S)
+        self.expect(("play> ", *expected), earlier, BUILD_S if command.startswith("build ") else ANSWER_S)
         return self.output()[earlier:]
+
+    def expect(self, lines, offset, seconds=ANSWER_S):
+        for line in lines:
+            pattern = ".*".join(map(re.escape, line.split("…")))
+            until(lambda pattern=pattern: re.search(pattern, self.output()[offset:]), seconds)
+
+    def age(self, name):
+        return time.time() - (self.folder / name).stat().st_mtime
 
     def problem_posts(self):
         return re.findall(r"\[chat\] ((?:Warning|CRITICAL|This problem).*)", self.output())
@@ -63,18 +69,23 @@ class Playground(unittest.TestCase):
         self.addCleanup(browser.quit)
         self.start("--patient")
         browser.get(re.search(r"Status page: (\S+)", self.output())[1])
-        # A slow bootstrap raises true warnings. After the kill, the next leader may report their end again.
+        # A bootstrap outlasts UNREPORTED_S, so it can raise true warnings. After the kill, the next leader may report their end again.
         self.type("blocks")
         self.type("alarms", "No alarm is open.")
         earlier = self.problem_posts()
-        ended = [post for post in earlier if post.startswith("This problem has ended")]
+        excused = ["seq-1 does not respond", *(post for post in earlier if post.startswith("This problem has ended"))]
         for step in TOUR.split("play> ")[1:]:
-            self.type(*step.splitlines())
+            command, *expected = step.splitlines()
+            offset = len(self.output())
+            self.type(command)
+            if command == "reload" and self.age("plugins/synced.so") >= UNREPORTED_S:
+                excused.append("The library of the plugin synced has changed")
+            self.expect(expected, offset)
             if step.startswith("kill"):
                 until(lambda: "seq-1 was lost as leader" in browser.execute_script("return document.body.innerText"))
         time.sleep(10)  # a further post would have come by then
         posts = self.problem_posts()[len(earlier):]
-        self.assertEqual(len([post for post in posts if post not in ended and not TRANSIENT.search(post)]), 2, posts)
+        self.assertEqual(len([post for post in posts if not any(text in post for text in excused)]), 2, posts)
         self.type("conductorctl log", "seq-… has a failing plugin")
         self.assertNotIn("not healthy: other", self.output())
         steps = re.findall(r"\+(\d+) ms\s*(.*)", browser.execute_script("return document.querySelector('ol').innerText"))
