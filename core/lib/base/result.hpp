@@ -3,7 +3,21 @@
 #pragma once
 
 #include <boost/system/result.hpp>
+#include <cstdlib>
 #include <string>
+
+namespace boost {
+
+// Since Boost 1.91, `*` and `->` call this if a result holds an error; older versions fail an assertion. Both
+// mean a bug of the caller. Argument-dependent lookup finds it through the location, whatever the type of the
+// error.
+template <class E>
+[[noreturn]] void throw_exception_from_error(const E&, const source_location&) {
+    BOOST_ASSERT_MSG(false, "the result holds an error");
+    std::abort();
+}
+
+}  // namespace boost
 
 namespace conductor {
 
