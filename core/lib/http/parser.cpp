@@ -2,6 +2,7 @@
 
 #include <boost/asio/buffer.hpp>
 #include <boost/beast/http/basic_parser.hpp>
+#include <boost/version.hpp>
 
 #include "core/lib/base/text.hpp"
 
@@ -20,6 +21,7 @@ struct Parser<IsRequest>::Beast final : beast_http::basic_parser<IsRequest> {
     std::string_view piece;
     std::uint64_t body_bytes{0};
     std::uint64_t framing_bytes{0};
+    std::size_t framing_since_data{0};
 
     void on_request_impl(beast_http::verb, Text method, Text target, int version, Error&) override {
         head.method = std::string_view{method};
@@ -32,6 +34,9 @@ struct Parser<IsRequest>::Beast final : beast_http::basic_parser<IsRequest> {
         auto& field = head.fields[text::lower(name)];
         if (++field.count == 1) field.value = std::string_view{value};
     }
+#if BOOST_VERSION >= 109000
+    void on_trailer_field_impl(beast_http::field, Text, Text, Error&) override {}
+#endif
     std::size_t on_body_impl(Text data, Error&) override {
         piece = data;
         return data.size();
@@ -75,17 +80,19 @@ std::string_view Parser<IsRequest>::take_body(std::string_view& input) {
     beast.piece = {};
     while (progress() == Progress::more && !input.empty() && beast.piece.empty()) {
         const auto used = beast.put(boost::asio::const_buffer{input.data(), input.size()}, beast.failure);
-        if (beast.failure == beast_http::error::need_more && input.size() <= max_chunk_header) {
-            beast.failure.clear();
-            break;
-        }
+        // Since Boost 1.87, Beast can consume a part of the last chunk and still ask for more.
+        const bool incomplete = beast.failure == beast_http::error::need_more;
+        if (incomplete) beast.failure.clear();
         input.remove_prefix(used);
         const auto framing = used - beast.piece.size();
         beast.body_bytes += beast.piece.size();
         beast.framing_bytes += framing;
+        beast.framing_since_data = beast.piece.empty() ? beast.framing_since_data + framing : 0;
+        const auto chunk_header = beast.framing_since_data + (incomplete ? input.size() : 0);
         // Only requests are limited in total, because a server may stream its response in tiny chunks.
         const bool excessive = IsRequest && beast.framing_bytes > free_framing + 2 * beast.body_bytes;
-        if (framing > max_chunk_header || excessive) beast.failure = beast_http::error::bad_chunk;
+        if (chunk_header > max_chunk_header || excessive) beast.failure = beast_http::error::bad_chunk;
+        if (incomplete) break;
     }
     return beast.piece;
 }

@@ -47,6 +47,9 @@ TEST_CASE("a chunked body is decoded however the input is split", "[rpc][chunked
     CHECK(out.rest == "next");
     CHECK(unchunk("0\r\n\r\n", step).status == http::Progress::done);
     CHECK(unchunk("0\r\nEndless: " + std::string(5000, 'x'), step).status == http::Progress::malformed);
+    std::string trailers;
+    for (int i = 0; i < 1000; ++i) trailers += "A: b\r\n";
+    CHECK(unchunk("0\r\n" + trailers + "\r\n", step).status == http::Progress::malformed);
 }
 
 TEST_CASE("malformed chunk framing is rejected", "[rpc][chunked]") {
