@@ -287,9 +287,12 @@ TEST_CASE("two crashes within ten minutes leave a plugin out at the next start",
 TEST_CASE("an unwritable mark file is reported at the start", "[plugin][crash]") {
     const TemporaryDirectory directory;
     const auto mark = directory.write("file", "") / "crashes";
-    const auto result = install_crash_handler(mark);
-    REQUIRE_FALSE(result);
-    CHECK(result.error().text == mark.string() + ": Not a directory");
+    // The handler keeps its standard error for good, so the children of later cases must not inherit it.
+    const auto ended = in_child([&] {
+        if (const auto result = install_crash_handler(mark); !result)
+            std::fputs(result.error().text.c_str(), stderr);
+    });
+    CHECK(ended.last_line == mark.string() + ": Not a directory");
 }
 
 TEST_CASE("without a crash, neither the mark file nor its directory is created", "[plugin][crash]") {
