@@ -19,6 +19,7 @@
 #include <utility>
 
 #include "core/lib/runtime/deadline.hpp"
+#include "core/lib/runtime/loopback.hpp"
 
 namespace conductor {
 
@@ -57,7 +58,9 @@ private:
 std::pair<error_code, Endpoints> look_up(const std::string& host, std::uint16_t port) {
     addrinfo hints{};
     hints.ai_socktype = SOCK_STREAM;
-    hints.ai_flags = AI_ADDRCONFIG;
+    // The flag drops a family in which the host has no address, whose error would hide a refusal. It does not
+    // count loopback addresses, so on a host with only IPv6 it would drop 127.0.0.1.
+    hints.ai_flags = is_loopback_host(text::lower(host)) ? 0 : AI_ADDRCONFIG;
     addrinfo* found = nullptr;
     const auto code = getaddrinfo(host.c_str(), nullptr, &hints, &found);
     if (code == EAI_AGAIN) return {asio::error::host_not_found_try_again, {}};
