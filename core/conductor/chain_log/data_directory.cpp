@@ -14,7 +14,7 @@ Result<DataDirectory, ErrorText> DataDirectory::open(const std::string& path) {
     struct stat vote{};
     if (::stat((path + "/vote").c_str(), &vote) == 0 && vote.st_uid != ::geteuid())
         return ErrorText{path + " belongs to another user; run this command with: sudo -u '#" +
-                         std::to_string(vote.st_uid) + "'"};
+                         std::to_string(vote.st_uid) + "', or in a container with that --user"};
     static storage::PosixFiles files;
     storage::StoreOptions options;
     options.directory = path;

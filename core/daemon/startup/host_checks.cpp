@@ -6,7 +6,7 @@
 #include <cstdio>
 #include <filesystem>
 
-#include "core/conductor/config/service_sandbox.hpp"
+#include "core/conductor/config/remedies.hpp"
 #include "core/conductor/config/validate.hpp"
 #include "core/daemon/cluster/peer_watch.hpp"
 #include "core/daemon/cluster/raft_port.hpp"
@@ -44,11 +44,12 @@ bool is_private(const boost::asio::ip::address& address) {
            (bytes[0] == 100 && bytes[1] / 64 == 1);
 }
 
-// This check runs outside the unit, and a container has none. So another directory is no problem, only a note.
+// This check runs outside the unit, and perhaps without the container's volume. So another directory is no
+// problem, only a note.
 void note_sandbox(const std::filesystem::path& storage) {
     const auto directory = (storage / "").lexically_normal().string();
     if (directory.starts_with(text::concat(config::packaged_storage, "/"))) return;
-    std::fprintf(stderr, "note: %s\n", config::sandbox_advice(storage.string()).c_str());
+    std::fprintf(stderr, "note: %s\n", config::storage_advice(storage.string()).c_str());
 }
 
 // Many plugins check their options only when they are created. No check runs, and no observer gets an event.

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <boost/asio/post.hpp>
 
-#include "core/conductor/config/service_sandbox.hpp"
+#include "core/conductor/config/remedies.hpp"
 #include "core/lib/raft/storage/directory.hpp"
 #include "core/lib/raft/storage/identity_file.hpp"
 #include "core/lib/raft/storage/volume.hpp"
@@ -22,7 +22,7 @@ namespace {
 StoreOpener::Opened with_remedy(StoreOpener::Opened store, const std::filesystem::path& directory) {
     if (store || store.error().code != storage::StoreErrc::not_permitted) return store;
     auto error = store.error();
-    error.text += "; " + config::sandbox_advice(directory.parent_path().string());
+    error.text += "; " + config::storage_advice(directory.parent_path().string());
     return error;
 }
 

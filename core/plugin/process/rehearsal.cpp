@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "core/conductor/config/load.hpp"
-#include "core/conductor/config/service_sandbox.hpp"
+#include "core/conductor/config/remedies.hpp"
 #include "core/plugin/process/withheld_variables.hpp"
 
 namespace conductor::plugin {

@@ -115,8 +115,8 @@ void check_plugins(Diagnosis& d) {
                    {member->id},
                    {},
                    "On " + member->id +
-                       ", find what uses them up (systemctl status conductord), or raise TasksMax or "
-                       "LimitNOFILE."},
+                       ", find what uses them up, or raise the limit: TasksMax or LimitNOFILE under systemd, "
+                       "pids or nofile in a container."},
                   {.causes = {limit}});
         for (const auto& plugin : member->report->missing_plugins) report_missing(d, *member, plugin);
         for (const auto& instance : member->report->changed_plugins) report_changed(d, *member, instance);

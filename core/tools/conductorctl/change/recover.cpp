@@ -5,6 +5,7 @@
 #include <ostream>
 
 #include "core/conductor/chain_log/data_directory.hpp"
+#include "core/conductor/config/remedies.hpp"
 #include "core/lib/base/json_view.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/plugin/process/account.hpp"
@@ -22,7 +23,7 @@ using OldMembers = std::vector<consensus::Server>;
 std::filesystem::path survivor_directory(const Context& context, const config::LocalDaemon& local) {
     const auto& raft = local.settings.raft;
     std::filesystem::path base = context.has("--data-dir") ? context.value("--data-dir") : raft.storage_dir;
-    if (base.empty()) base = "/var/lib/conductord";  // as in the systemd unit
+    if (base.empty()) base = config::packaged_storage;
     std::error_code ignored;
     if (std::filesystem::is_regular_file(base / "vote", ignored))
         return std::filesystem::absolute(base / "vote").lexically_normal().parent_path();
@@ -30,7 +31,8 @@ std::filesystem::path survivor_directory(const Context& context, const config::L
     if (id.empty())
         throw CommandError{
             "the survivor's id is unknown" + (local.problems.empty() ? "" : ": " + local.problems.front()),
-            "Run this with sudo on the survivor's host, or give --data-dir DIR and --id ID.", exit_usage};
+            "Run this " + config::remedies().beside_daemon + ", or give --data-dir DIR and --id ID.",
+            exit_usage};
     return base / id;
 }
 
@@ -164,16 +166,17 @@ json::Object describe_recovery(const Context& context, const chain_log::Director
 
 std::string steps_after_recovery(const std::filesystem::path& directory) {
     const std::string restart = "  (restart the node)\n";
-    std::string out = "  sudo systemctl start conductord\n";
+    const auto tool = "  " + config::remedies().sudo + "conductorctl ";
+    auto out = "  " + config::remedies().start + "\n";
     std::error_code ignored;
     if (std::filesystem::exists(directory / "override", ignored)) {
-        out += restart + "  sudo conductorctl override off\n  sudo conductorctl undrain\n";
+        out += restart + tool + "override off\n" + tool + "undrain\n";
     } else if (std::filesystem::exists(directory / "override-ended", ignored)) {
-        out += restart + "  sudo conductorctl undrain\n";
+        out += restart + tool + "undrain\n";
     } else if (std::filesystem::exists(directory / "paused", ignored)) {
-        out += "  sudo conductorctl resume\n";
+        out += tool + "resume\n";
     }
-    return out + "  sudo conductorctl member add ID RAFT_ADDRESS    (for each new, empty member)";
+    return out + tool + "member add ID RAFT_ADDRESS    (for each new, empty member)";
 }
 
 }  // namespace
@@ -187,7 +190,7 @@ int recover(const Context& context) {
     auto directory = chain_log::DataDirectory::open(path);
     if (!directory)
         throw CommandError{directory.error().text,
-                           "Run this on the survivor's host, after: sudo systemctl stop conductord"};
+                           "Run this on the survivor's host, after: " + config::remedies().stop};
 
     if (const auto identity = directory->identity_of(ServerId{id}); !identity)
         throw CommandError{"refused: " + identity.error().text};

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "core/conductor/config/load.hpp"
+#include "core/conductor/config/remedies.hpp"
 #include "core/lib/auth/policy.hpp"
 #include "core/lib/base/masked_path.hpp"
 #include "core/lib/base/text.hpp"
@@ -116,7 +117,7 @@ std::string hint_for(const CredentialSearch& search) {
         out = search.setting("auth.file") +
               " has no token with the role operator. Add one, or give --token-file FILE.";
     } else {
-        out = "Run the command with sudo on a member's host, or give --token-file FILE.";
+        out = "Run the command " + config::remedies().beside_daemon + ", or give --token-file FILE.";
     }
     if (!search.own.tls.trust) out += " For TLS, give the cluster's authority with --cert FILE.";
     if (!search.given && search.local && !search.local->problems.empty())

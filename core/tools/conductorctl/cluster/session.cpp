@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/conductor/config/load.hpp"
+#include "core/conductor/config/remedies.hpp"
 #include "core/lib/base/go_text.hpp"
 #include "core/lib/base/masked_url.hpp"
 #include "core/lib/base/text.hpp"
@@ -387,7 +388,8 @@ CommandError Session::explain(const http::Endpoint& endpoint, const std::string&
         return CommandError{prefix + "this is op-conductor, which has no " + method};
     return CommandError{
         prefix + "the daemon does not serve " + method,
-        std::string{context_.command == "reload" ? "On its host run: systemctl reload conductord. Or: " : ""} +
+        (context_.command == "reload" ? "Send it SIGHUP. Where it runs: " + config::remedies().reload + ". Or: "
+                                      : "") +
             "Set OP_CONDUCTOR_RPC_ENABLE_ADMIN=true on this member and restart it."};
 }
 

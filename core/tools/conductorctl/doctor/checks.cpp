@@ -5,8 +5,8 @@
 #include <set>
 
 #include "core/conductor/config/derived_limits.hpp"
+#include "core/conductor/config/remedies.hpp"
 #include "core/conductor/config/rollup_config.hpp"
-#include "core/conductor/config/service_sandbox.hpp"
 #include "core/lib/base/go_duration.hpp"
 #include "core/lib/base/json_view.hpp"
 #include "core/lib/base/text.hpp"
@@ -120,9 +120,9 @@ private:
             if (problem.code == cluster_view::Code::wrong_chain) continue;  // check_network() has the details
             begin("cluster", problem.member);
             add(problem.critical ? Grade::error : Grade::warning, problem.text,
-                problem.needs_doctor
-                    ? "Fix the other findings first. If there are none, read the log: journalctl -u conductord"
-                    : problem.fix);
+                problem.needs_doctor ? "Fix the other findings first. If there are none, read the log: " +
+                                           config::remedies().read_log
+                                     : problem.fix);
         }
         for (const auto& [id, facts] : facts_) {
             begin("cluster", id);
@@ -271,7 +271,7 @@ private:
                 "The disk of " + id_ + " " + speed + ". Each block waits for the flushes of a majority.",
                 "Put raft.storage.dir of " + id_ +
                     " on a local SSD that the execution client does not use. For a new directory DIR, " +
-                    config::sandbox_advice("DIR") + ".");
+                    config::storage_advice("DIR") + ".");
         otherwise_ok(speed + ", " + size_text(available) + " free");
     }
 

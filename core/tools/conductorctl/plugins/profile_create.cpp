@@ -6,6 +6,7 @@
 #include <fstream>
 #include <ostream>
 
+#include "core/conductor/config/remedies.hpp"
 #include "core/conductor/config/rollup_config.hpp"
 #include "core/conductor/config/rollup_keys.hpp"
 #include "core/lib/base/go_text.hpp"
@@ -131,7 +132,7 @@ void write_profile(const std::filesystem::path& file, const std::string& profile
     std::error_code ignored;
     std::filesystem::remove(draft, ignored);
     throw CommandError{"cannot write " + file.string() + ": " + error.message(),
-                       "Run this with sudo, or name another folder with --to."};
+                       "Run this " + config::remedies().as_root + ", or name another folder with --to."};
 }
 
 }  // namespace

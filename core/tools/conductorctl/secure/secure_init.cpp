@@ -8,6 +8,7 @@
 #include <set>
 
 #include "core/conductor/config/load.hpp"
+#include "core/conductor/config/remedies.hpp"
 #include "core/lib/base/go_text.hpp"
 #include "core/lib/base/masked_url.hpp"
 #include "core/lib/base/text.hpp"
@@ -24,7 +25,7 @@ namespace {
 constexpr std::array token_roles{"node", "batcher", "monitor", "member", "operator"};
 
 constexpr auto host_settings =
-    R"(# Belongs into /etc/conductord/conf.d/. Apply a change with: systemctl reload conductord
+    R"(# Belongs into /etc/conductord/conf.d/. Apply a change with SIGHUP, or: systemctl reload conductord
 [tls]
 mode = "prefer"
 ca = "/etc/conductord/security/ca.pem"
@@ -228,6 +229,10 @@ std::string install_advice(const std::filesystem::path& hosts, const std::vector
     for (const auto* name : {"ca.pem", "member.pem", "member.key", "auth"})
         if (was_written(name)) files += text::concat(" ", name);
     if (files.empty()) return "No host needs a new file.\n";
+    if (config::in_container())
+        return "Mount each member's folder at /etc/conductord/security, readable by the container's user. Put "
+               "its security.toml into /etc/conductord/conf.d unless one is there, and run in the container: " +
+               config::remedies().reload + "\n";
     auto advice =
         "Copy each written folder to its host, and run in it:\n"
         "  sudo install -D -m 640 -g conductord -t /etc/conductord/security" +

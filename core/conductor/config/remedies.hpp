@@ -1,0 +1,57 @@
+// The parts of a remedy that differ between the packaged systemd unit and a container. They describe the place
+// where the calling process runs. Any thread.
+#pragma once
+
+#include <unistd.h>
+
+#include <cstdlib>
+#include <string>
+
+namespace conductor::config {
+
+inline constexpr const char* packaged_storage = "/var/lib/conductord";
+
+/// The image and podman set the first variable. A file such as /.dockerenv would mislead in a container that
+/// runs systemd, whose services inherit neither variable.
+[[nodiscard]] inline bool in_container() {
+    return std::getenv("container") != nullptr || std::getenv("KUBERNETES_SERVICE_HOST") != nullptr;
+}
+
+/// How the daemon gets to write to a data directory. In lower case, without a full stop.
+[[nodiscard]] inline std::string storage_advice(const std::string& directory) {
+    if (!in_container())
+        return "the daemon's user must own " + directory + ", and outside " + packaged_storage +
+               " the systemd unit needs ReadWritePaths=" + directory +
+               " (systemctl edit conductord; see install.md#another-volume)";
+    const auto user = std::to_string(::geteuid()), group = std::to_string(::getegid());
+    return directory + " must be on a volume to which uid " + user + " can write: run chown -R " + user + ":" +
+           group + " on the volume, or set fsGroup: " + group + " in Kubernetes (see container.md#volume)";
+}
+
+struct Remedies {
+    std::string sudo;                 ///< the prefix of a command that reads the daemon's files
+    std::string beside_daemon;        ///< where to run such a command
+    std::string as_root;              ///< how to run a command that writes the configuration
+    std::string start, stop, reload;  ///< a command, or a step in brackets
+    std::string read_log;
+};
+
+[[nodiscard]] inline Remedies remedies() {
+    if (in_container())
+        return {.sudo = "",
+                .beside_daemon = "in a container with the member's variables and volumes",
+                .as_root = "as root (--user 0) on a writable volume",
+                .start = "(start the member's container)",
+                .stop = "(stop the member's container)",
+                .reload = "kill -HUP 1",
+                .read_log = "docker logs, or kubectl logs"};
+    return {.sudo = "sudo ",
+            .beside_daemon = "with sudo on the member's host",
+            .as_root = "with sudo",
+            .start = "sudo systemctl start conductord",
+            .stop = "sudo systemctl stop conductord",
+            .reload = "sudo systemctl reload conductord",
+            .read_log = "journalctl -u conductord"};
+}
+
+}  // namespace conductor::config
