@@ -29,15 +29,23 @@ class Stall(NamedTuple):
 
 
 class Elections(NamedTuple):
-    won: int
+    times: list
     allowed: int
 
     def __str__(self):
-        return f"there were {self.won} elections, and the test allows {self.allowed}"
+        return f"there were {len(self.times)} elections, and the test allows {self.allowed}"
 
     def cause(self, stalls, lease_s):
-        """One stall must end the lease. Half of it can, since it runs from the last heartbeat and a probe misses a stall's start."""
-        return max((stall for stall in stalls if stall.seconds >= lease_s / 2), key=lambda stall: stall.seconds, default=None)
+        """Each election beyond the allowed ones needs a stall shortly before it.
+
+        That stall must end the lease. Half of it can, since it runs from the last heartbeat and a probe misses a stall's start.
+        The election then follows within two election timeouts, which are at most four leases, and the time for the votes.
+        """
+        def before(moment):
+            return next((stall for stall in stalls if stall.seconds >= lease_s / 2
+                         and stall.ended - stall.seconds + lease_s / 2 <= moment <= stall.ended + 4 * lease_s + 1), None)
+        causes = list(filter(None, map(before, self.times)))
+        return causes[0] if len(causes) >= len(self.times) - self.allowed else None
 
 
 class Gap(NamedTuple):
@@ -71,17 +79,23 @@ def explain(disturbances, stalls, lease_s):
 class StallMeter:
     """Measures how late a thread wakes, how long 30 ms of computing wait for a core, and how long the flush of a byte takes."""
 
-    def __init__(self, folder):
+    def __init__(self, folder, poll):
+        """Calls `poll` five times a second."""
+        self.poll = poll
         self.stalls = []
         self.over = threading.Event()
         self.file = os.open(folder / "stall-meter", os.O_WRONLY | os.O_CREAT)
-        self.threads = [threading.Thread(target=target) for target in (self.sleep, self.compute, self.flush)]
+        self.threads = [threading.Thread(target=target) for target in (self.sleep, self.compute, self.flush, self.keep_polling)]
         for thread in self.threads:
             thread.start()
 
     def note(self, part, seconds):
         if seconds >= PERIOD_S:
             self.stalls.append(Stall(part, time.time(), seconds))
+
+    def keep_polling(self):
+        while not self.over.wait(4 * PERIOD_S):
+            self.poll()
 
     def sleep(self):
         last = time.monotonic()
@@ -123,12 +137,20 @@ class Watch:
         self.case, self.elections, self.gap_s = case, elections, gap_s
         self.began = time.time()
         self.earlier = None if elections is None else case.elections_won()
-        self.meter = StallMeter(case.work)
+        self.election_times = {}  # by number; the logs have only whole seconds
+        self.meter = StallMeter(case.work, self.note_elections)
         case.addCleanup(self.meter.stop)
 
+    def note_elections(self):
+        if self.elections is not None:
+            with contextlib.suppress(UnicodeDecodeError):  # a line that is half written
+                for number in range(self.earlier, self.case.elections_won()):
+                    self.election_times.setdefault(number, time.time())
+
     def disturbances(self):
-        if self.elections is not None and (count := self.case.elections_won() - self.earlier) > self.elections:
-            yield Elections(count, self.elections)
+        self.note_elections()
+        if len(self.election_times) > (self.elections or 0):
+            yield Elections(list(self.election_times.values()), self.elections)
         if self.gap_s is not None:
             times = sorted([self.began, time.time(), *(moment for moment in self.case.block_times() if moment > self.began)])
             yield from (Gap(first, later, self.gap_s) for first, later in itertools.pairwise(times) if later - first >= self.gap_s)

@@ -39,8 +39,13 @@ def lose_a_block(case):
 class Explanations(unittest.TestCase):
     def test_an_election_needs_one_stall_of_half_the_lease(self):
         for lease_s, short, long in ((0.5, 0.2, 0.3), (2, 0.9, 1.1)):
-            self.assertFalse(explain([Elections(1, 0)], [Stall("machine", ended, short) for ended in range(10)], lease_s))
-            self.assertTrue(explain([Elections(1, 0)], [Stall("machine", 1, long)], lease_s))
+            self.assertFalse(explain([Elections([2], 0)], [Stall("machine", ended, short) for ended in range(10)], lease_s))
+            self.assertTrue(explain([Elections([2], 0)], [Stall("machine", 1, long)], lease_s))
+
+    def test_each_needless_election_needs_a_stall_shortly_before_it(self):
+        for times, allowed, explained in (([101], 0, True), ([97], 0, False), ([120], 0, False), ([101, 120], 0, False), ([101, 120], 1, True)):
+            with self.subTest(times):
+                self.assertEqual(bool(explain([Elections(times, allowed)], [Stall("disk", 100, 2)], 2)), explained)
 
     def test_a_gap_needs_stalls_that_cover_its_excess(self):
         for name, stalls, explained in (
@@ -60,8 +65,8 @@ class Explanations(unittest.TestCase):
 
     def test_each_disturbance_needs_a_cause_and_no_other_failure_has_one(self):
         stalls = [Stall("machine", 103, 2)]
-        self.assertTrue(explain([Elections(1, 0), Gap(100, 105, 4)], stalls, 2))
-        self.assertFalse(explain([Elections(1, 0), Gap(100, 105, 4), Gap(200, 204, 4)], stalls, 2))
+        self.assertTrue(explain([Elections([104], 0), Gap(100, 105, 4)], stalls, 2))
+        self.assertFalse(explain([Elections([104], 0), Gap(100, 105, 4), Gap(200, 204, 4)], stalls, 2))
         self.assertFalse(explain([], stalls, 2))
 
 

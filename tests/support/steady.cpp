@@ -23,9 +23,11 @@ struct Stalls {
     std::chrono::milliseconds disk{0};
 };
 
-/// Measures the longest stalls from its construction until finish().
+/// Measures the stalls from its construction until finish().
 class StallMeter {
 public:
+    using Clock = std::chrono::steady_clock;
+
     StallMeter() : file_{::open((work_.path() / "probe").c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600)} {
         if (file_ < 0) throw std::system_error{errno, std::generic_category(), "cannot create the disk probe"};
         sleeper_ = std::thread{[this, since = Clock::now()] { watch_machine(since); }};
@@ -40,16 +42,29 @@ public:
     StallMeter& operator=(const StallMeter&) = delete;
 
     /// Waits for a stall that is still in progress, so that it counts.
-    Stalls finish() {
-        join();
-        return {std::max(longest_.machine, wait_for_cores_), longest_.disk};
+    void finish() { join(); }
+
+    /// The longest stalls shortly before a case has noticed a disruption. Call finish() first.
+    [[nodiscard]] Stalls before(Clock::time_point noticed) const {
+        return {std::max(longest(machine_, noticed), longest(cores_, noticed)), longest(disk_, noticed)};
     }
 
 private:
-    using Clock = std::chrono::steady_clock;
+    struct Stall {
+        Clock::time_point began, ended;
+    };
 
-    static void raise_to(std::chrono::milliseconds& longest, Clock::duration took) {
-        longest = std::max(longest, std::chrono::duration_cast<std::chrono::milliseconds>(took));
+    static void note(std::vector<Stall>& stalls, Clock::duration took) {
+        if (const auto now = Clock::now(); took >= 10ms) stalls.push_back({now - took, now});
+    }
+
+    static std::chrono::milliseconds longest(const std::vector<Stall>& stalls, Clock::time_point noticed) {
+        constexpr auto shortly = 15s;  // two patient election timeouts, and the case's wait until it looks
+        Clock::duration most{0};
+        for (const auto& stall : stalls)
+            if (stall.ended + shortly >= noticed)
+                most = std::max(most, std::min(stall.ended, noticed) - stall.began);
+        return std::chrono::duration_cast<std::chrono::milliseconds>(most);
     }
 
     void watch_machine(Clock::time_point since) {
@@ -57,7 +72,7 @@ private:
         do {
             std::this_thread::sleep_for(nap);
             const auto now = Clock::now();
-            raise_to(longest_.machine, now - since - nap);
+            note(machine_, now - since - nap);
             since = now;
         } while (!ending_.load());
     }
@@ -76,7 +91,7 @@ private:
             if (since < next) continue;
             for (const auto until = thread_time() + work; thread_time() < until;) {
             }
-            raise_to(wait_for_cores_, Clock::now() - since - work);
+            note(cores_, Clock::now() - since - work);
             next = Clock::now() + 1s;
         }
     }
@@ -84,8 +99,7 @@ private:
     void watch_disk() {
         while (!ending_.load()) {
             const auto since = Clock::now();
-            if (::pwrite(file_, "x", 1, 0) == 1 && ::fsync(file_) == 0)
-                raise_to(longest_.disk, Clock::now() - since);
+            if (::pwrite(file_, "x", 1, 0) == 1 && ::fsync(file_) == 0) note(disk_, Clock::now() - since);
             std::this_thread::sleep_for(50ms);
         }
     }
@@ -98,8 +112,7 @@ private:
 
     TempDir work_{"stall-meter"};
     int file_;
-    Stalls longest_;  ///< each thread writes one member
-    std::chrono::milliseconds wait_for_cores_{0};
+    std::vector<Stall> machine_, cores_, disk_;  ///< each thread writes one
     std::atomic<bool> ending_{false};
     std::thread sleeper_, computer_, flusher_;
 };
@@ -116,6 +129,7 @@ std::string describe(const Steady& steady, const Stalls& stalls, std::chrono::mi
 
 void Steady::expect(bool holds, const std::string& detail, std::source_location where) {
     if (holds) return;
+    if (disruptions_.empty()) noticed_ = std::chrono::steady_clock::now();
     const auto place =
         std::filesystem::path{where.file_name()}.filename().string() + ":" + std::to_string(where.line()) + ":";
     if (std::ranges::any_of(disruptions_, [&](const auto& known) { return known.starts_with(place); })) return;
@@ -137,8 +151,9 @@ void run_steady(std::chrono::milliseconds stall, const std::function<void(Steady
         Steady steady;
         StallMeter meter;
         attempt(steady);
-        const auto stalls = meter.finish();
+        meter.finish();
         if (steady.disruptions().empty()) return;
+        const auto stalls = meter.before(steady.noticed());
         const auto needed = std::max(stall, steady.excess());
         const auto text = describe(steady, stalls, needed);
         if (std::max(stalls.machine, stalls.disk) < needed) throw std::runtime_error{"no long stall: " + text};

@@ -1,5 +1,5 @@
 // Runs a test case that forbids an election or a gap. A stall of the machine or its disk can cause either one
-// in a correct program. So the case is repeated, but only if a stall was measured meanwhile that is long
+// in a correct program. So the case is repeated, but only if a stall was measured shortly before that is long
 // enough to explain it. One thread.
 #pragma once
 
@@ -31,8 +31,11 @@ public:
     [[nodiscard]] std::chrono::milliseconds excess() const noexcept { return excess_; }
     /// One line for each place whose expectation has failed.
     [[nodiscard]] const std::vector<std::string>& disruptions() const noexcept { return disruptions_; }
+    /// When the first expectation has failed. The later ones may follow from it.
+    [[nodiscard]] std::chrono::steady_clock::time_point noticed() const noexcept { return noticed_; }
 
 private:
+    std::chrono::steady_clock::time_point noticed_;
     std::vector<std::string> disruptions_;
     std::chrono::milliseconds excess_{0};
 };
