@@ -1,9 +1,10 @@
 """A cluster with slow disks and long links.
 
-With CONDUCTOR_SLOW=1 it is at the bounds of docs/limits.md#slow-disks-and-long-links, with the default time limits. It must
-then run alone: a handshake has 350 ms to spare, and the packets pass through a thread of the test. Otherwise it has a margin
+It has the default timeouts, and runs alone because the packets pass through a thread of the test. With CONDUCTOR_SLOW=1 it is
+at the bounds of docs/limits.md#slow-disks-and-long-links, where a handshake has 350 ms to spare. Otherwise it has a margin
 for stalls of the machine. SLOW_FLUSH_MS, SLOW_ROUND_TRIP_MS and SLOW_TLS (off or prefer) set other figures.
 """
+# ctest: RUN_SERIAL ON
 import os
 import re
 import time
@@ -21,7 +22,7 @@ TLS = os.environ.get("SLOW_TLS", "prefer")
 
 class SlowTest(HostsTest):
     def start_hosts(self):
-        hosts = self.make_hosts(3, block_ms=2000 if FLUSH_MS > 150 else 1000, network=True, patient=not SLOW)
+        hosts = self.make_hosts(3, block_ms=2000 if FLUSH_MS > 150 else 1000, network=True, patient=False)
         move_apart(hosts, ROUND_TRIP_MS / 1000)
         authority = Authority(hosts.folder / "certificates")
         disks = []
@@ -47,10 +48,12 @@ class SlowTest(HostsTest):
         for host in hosts.all:
             eventually(lambda host=host: all(peer["protocol"] for peer in host.call("conductor_peers")))
 
+        steady = self.expect_steady(elections=1)
         first = hosts.leader()
         second = next(host for host in hosts.all if host is not first)
         first.ctl(f"transfer --to {second.id}")
         self.await_block_from(second)
+        steady.end()
 
         self.assertEqual(self.tls_failures(), [])
         second.kill()
