@@ -58,6 +58,28 @@ add_dependencies(python_tests shipped simnode ledger disk_faults name_server wal
 set(program_of_source ${PROJECT_BINARY_DIR}/program_of_source.txt)
 file(WRITE ${program_of_source} "")
 
+# A compiler beside a cluster can cause an election, so the tests with real processes wait for these: the fixture
+# NAME_build of each script that builds in setUpClass (rig/prebuilt.py), and the tests whose subject is a build. Those
+# have `# ctest: COMPILES`, and start at most one member.
+set(compiling_tests sdk interop_build)
+file(GLOB_RECURSE scripts CONFIGURE_DEPENDS *_test.py)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${scripts})
+foreach(script IN LISTS scripts)
+  string(REGEX REPLACE ".*/([^/]+)/([^/]+)_test.py$" "\\1_\\2" name "${script}")
+  file(READ ${script} text)
+  if(text MATCHES "# ctest: COMPILES")
+    list(APPEND compiling_tests ${name})
+  elseif(text MATCHES "def setUpClass.*(build_[a-z_]+|built_once)\\(")
+    list(APPEND compiling_tests ${name}_build)
+  endif()
+endforeach()
+
+function(conductor_after_builds test)
+  if(NOT test IN_LIST compiling_tests)
+    set_tests_properties(${test} PROPERTIES DEPENDS "${compiling_tests}" FIXTURES_REQUIRED ${test}_build)
+  endif()
+endfunction()
+
 # conductor_test(NAME [COMPUTES] [ROOT] SOURCES a.cpp … LINK targets … [LABELS …]): the program test_NAME, one
 # ctest, by default with the label `unit`. Its own sources are not optimised, since that takes longer than they run, unless it COMPUTES for seconds.
 # Its sources are compiled as one unit, since reading Catch2 and Asio costs more than compiling a test; so names in
@@ -80,6 +102,7 @@ function(conductor_test name)
   if(arg_ROOT)
     add_test(NAME ${name}_root COMMAND test_${name} "[root]")
     set_tests_properties(${name}_root PROPERTIES TIMEOUT 900 LABELS integration)
+    conductor_after_builds(${name}_root)
     add_dependencies(integration_tests test_${name})
   endif()
   if(NOT arg_LABELS)
@@ -88,6 +111,9 @@ function(conductor_test name)
   add_dependencies(${arg_LABELS}_tests test_${name})
   # The timeout only ends a hang. It is long because a machine may be slow or busy.
   set_tests_properties(${name} PROPERTIES TIMEOUT 900 LABELS "${arg_LABELS}")
+  if(arg_LABELS MATCHES "cluster|integration")
+    conductor_after_builds(${name})
+  endif()
   if(arg_COMPUTES)
     set_tests_properties(${name} PROPERTIES PROCESSORS 4)  # a whole core: ./dev runs four tests on each
   endif()
@@ -106,8 +132,6 @@ set_tests_properties(no_file_is_forgotten PROPERTIES LABELS unit)
 
 # Each FOLDER/NAME_test.py is the test FOLDER_NAME, with the label `integration`. A line `# ctest: PROPERTY VALUE…` in the
 # file sets other properties. With `# ctest: STAGE NAME`, only that stage of .ci/full runs the file.
-file(GLOB_RECURSE scripts CONFIGURE_DEPENDS *_test.py)
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${scripts})
 foreach(script IN LISTS scripts)
   string(REGEX REPLACE ".*/([^/]+)/([^/]+)_test.py$" "\\1_\\2" name "${script}")
   file(STRINGS ${script} properties REGEX "^# ctest: " LIMIT_COUNT 1)
@@ -117,7 +141,15 @@ foreach(script IN LISTS scripts)
     continue()
   endif()
   add_test(NAME ${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run ${script} -v)
-  set_tests_properties(${name} PROPERTIES TIMEOUT 900 LABELS integration
+  conductor_after_builds(${name})
+  list(REMOVE_ITEM properties COMPILES)
+  set(fixture)
+  if(${name}_build IN_LIST compiling_tests)
+    set(fixture ${name}_build)
+    add_test(NAME ${fixture} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run ${CMAKE_CURRENT_SOURCE_DIR}/rig/prebuilt.py ${script})
+    set_tests_properties(${fixture} PROPERTIES FIXTURES_SETUP ${fixture})
+  endif()
+  set_tests_properties(${name} ${fixture} PROPERTIES TIMEOUT 900 LABELS integration
     ENVIRONMENT "CONDUCTOR_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};CMAKE=${CMAKE_COMMAND}")
   if(properties)
     set_tests_properties(${name} PROPERTIES ${properties})

@@ -14,16 +14,24 @@ import time
 import unittest
 from pathlib import Path
 
+from play import copy_l1_checks
 from rig.browser import start_browser
 from rig.harness import ROOT, reserve_port, until
+from rig.outside import run
+from rig.prebuilt import built_once
 
 TOUR = re.search(r"```text\n(play> .*?)```", (ROOT / "docs/cluster.md").read_text(), re.S)[1]
 PLAY = [sys.executable, "-Bu", ROOT / "tests/play/play.py", "--port"]
 ANSWER_S = 90
-# With an empty cache, Go compiles its standard library in 30 s of processor time, and a test may get less than a quarter of a core.
-BUILD_S = 600
-# A problem is posted after three diagnoses, which are 2 s apart. So a state that ends sooner than this must cause no post.
-UNREPORTED_S = 3
+CHANGED, FAILS = "The library of the plugin synced has changed", "The plugin synced "
+
+
+def compile_dependencies(folder):
+    """Fills Go's cache and the Rust project's target, so that the playground compiles only the checks themselves."""
+    copy_l1_checks(folder)
+    run("go", "build", "-buildmode=c-shared", "-o", "unused.so", cwd=folder / "l1-age-go")
+    run("cargo", "build", "--release", "--target-dir", "target", cwd=folder / "l1-age-rust")
+    return folder / "l1-age-rust/target"
 
 
 def session_is_empty(session):
@@ -31,6 +39,11 @@ def session_is_empty(session):
 
 
 class Playground(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        if shutil.which("go") and shutil.which("cargo"):
+            cls.rust_target = built_once("playground", compile_dependencies)
+
     def start(self, *options):
         file = self.enterContext(tempfile.NamedTemporaryFile("a"))
         self.output = Path(file.name).read_text
@@ -44,16 +57,13 @@ class Playground(unittest.TestCase):
     def type(self, command, *expected):
         earlier = len(self.output())
         self.process.stdin.write(command + "\n")
-        self.expect(("play> ", *expected), earlier, BUILD_S if command.startswith("build ") else ANSWER_S)
+        self.expect(("play> ", *expected), earlier)
         return self.output()[earlier:]
 
     def expect(self, lines, offset, seconds=ANSWER_S):
         for line in lines:
             pattern = ".*".join(map(re.escape, line.split("…")))
             until(lambda pattern=pattern: re.search(pattern, self.output()[offset:]), seconds)
-
-    def age(self, name):
-        return time.time() - (self.folder / name).stat().st_mtime
 
     def problem_posts(self):
         return re.findall(r"\[chat\] ((?:Warning|CRITICAL|This problem).*)", self.output())
@@ -69,7 +79,7 @@ class Playground(unittest.TestCase):
         self.addCleanup(browser.quit)
         self.start("--patient")
         browser.get(re.search(r"Status page: (\S+)", self.output())[1])
-        # A bootstrap outlasts UNREPORTED_S, so it can raise true warnings. After the kill, the next leader may report their end again.
+        # A bootstrap takes some seconds, so it can raise true warnings. After the kill, the next leader may report their end again.
         self.type("blocks")
         self.type("alarms", "No alarm is open.")
         earlier = self.problem_posts()
@@ -78,14 +88,15 @@ class Playground(unittest.TestCase):
             command, *expected = step.splitlines()
             offset = len(self.output())
             self.type(command)
-            if command == "reload" and self.age("plugins/synced.so") >= UNREPORTED_S:
-                excused.append("The library of the plugin synced has changed")
+            if command.startswith("build") and (self.folder / "conf.d/synced.toml").exists():
+                self.expect([f"[chat] Warning: {CHANGED}"], offset)  # as a slow reader, so that the posts do not depend on speed
             self.expect(expected, offset)
             if step.startswith("kill"):
                 until(lambda: "seq-1 was lost as leader" in browser.execute_script("return document.body.innerText"))
         time.sleep(10)  # a further post would have come by then
         posts = self.problem_posts()[len(earlier):]
-        self.assertEqual(len([post for post in posts if not any(text in post for text in excused)]), 2, posts)
+        named = [re.sub(f"({CHANGED}|{FAILS}).*", r"\1", post) for post in posts if not any(text in post for text in excused)]
+        self.assertCountEqual(named, [f"{kind}: {text}" for text in (CHANGED, FAILS, CHANGED) for kind in ("Warning", "This problem has ended")], posts)
         self.type("conductorctl log", "seq-… has a failing plugin")
         self.assertNotIn("not healthy: other", self.output())
         steps = re.findall(r"\+(\d+) ms\s*(.*)", browser.execute_script("return document.querySelector('ol').innerText"))
@@ -143,6 +154,7 @@ class Playground(unittest.TestCase):
     @unittest.skipIf("TSAN_OPTIONS" in os.environ, "TSan cannot see how the Go runtime orders its threads")
     def test_checks_in_three_languages_are_built_and_run(self):
         self.start("--patient")
+        shutil.copytree(self.rust_target, self.folder / "l1-age-rust/target")
         for source, plugin in (("l1-age-go", "l1-age-go"), ("l1-age-rust", "l1-age-rust"), ("l1-age.cpp", "l1-age")):
             self.type(f"build {source}")
             self.type(f"conductorctl plugin try org.example.{plugin} --set l1=execution", f"org.example.{plugin} … healthy")

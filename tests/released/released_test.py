@@ -10,6 +10,7 @@ import json
 import os
 import re
 import socket
+import shutil
 import subprocess
 import tempfile
 import time
@@ -71,10 +72,7 @@ class Released(unittest.TestCase):
             (sdk / "plugins").mkdir(parents=True)
             unpack(record / "sdk-sources.tar.gz", sdk)
             for source in EXAMPLES:
-                compiler = ["gcc"] if source.endswith(".c") else ["g++", "-std=c++17", "-fno-gnu-unique"]
-                subprocess.run([*compiler, "-shared", "-fPIC", "-fvisibility=hidden", "-Iinclude", f"examples/{source}",
-                                "-Wl,-z,now,-z,relro,-z,nodelete,--version-script=plugin.map",
-                                "-o", f"plugins/{Path(source).stem}.so"], cwd=sdk, check=True)
+                shutil.copy(build_released_example(record.name, source), sdk / "plugins")
 
     def start(self, *command):
         process = subprocess.Popen([str(word) for word in command], env=SANITIZERS, stdout=subprocess.DEVNULL)

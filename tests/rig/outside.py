@@ -5,13 +5,14 @@ import subprocess
 from pathlib import Path
 
 from rig.harness import BIN, ROOT
+from rig.prebuilt import built_once
 
 SOURCES = ROOT / "tests/sdk/plugins"
 CMAKE = os.environ.get("CMAKE", "cmake")
 
 
-def run(*command, env=None):
-    done = subprocess.run(command, env=env, capture_output=True, text=True, timeout=600, check=False)
+def run(*command, env=None, cwd=None):
+    done = subprocess.run(command, env=env, cwd=cwd, capture_output=True, text=True, timeout=600, check=False)
     assert done.returncode == 0, done.stdout + done.stderr
 
 
@@ -25,9 +26,19 @@ def cached_below(folder):
 
 def build_plugins(folder, examples=(), own=()):
     """Builds sources of the SDK's examples, and of tests/sdk/plugins or with absolute paths, and returns the directory of the libraries."""
-    folder = Path(folder).resolve()
+    inputs = examples, sorted((Path(name).name, (SOURCES / name).read_text()) for name in own)
+    built = built_once(inputs, lambda empty: compile_plugins(empty, examples, own))
+    return shutil.copytree(built, Path(folder).resolve() / "prefix/lib/conductord/plugins")
+
+
+def install_sdk(prefix):
+    run(CMAKE, "--install", BIN.parent, "--component", "sdk", "--prefix", prefix)
+    return prefix / "share/conductor-sdk"
+
+
+def compile_plugins(folder, examples, own):
     sdk, project, build, prefix = (folder / name for name in ("sdk", "project", "build", "prefix"))
-    run(CMAKE, "--install", BIN.parent, "--component", "sdk", "--prefix", sdk)
+    install_sdk(sdk)
     project.mkdir()
     lines = ["cmake_minimum_required(VERSION 3.16)", "project(outside LANGUAGES CXX)", "find_package(Conductor REQUIRED)"]
     for source in [sdk / "share/conductor-sdk/examples" / name for name in examples] + [SOURCES / name for name in own]:
@@ -38,3 +49,18 @@ def build_plugins(folder, examples=(), own=()):
     run(CMAKE, "--build", build, env=cached_below(folder))
     run(CMAKE, "--install", build, "--component", "plugins", "--prefix", prefix)
     return prefix / "lib/conductord/plugins"
+
+
+def build_released_example(version, source):
+    """Builds an example with the SDK of a released version, and returns the library."""
+    archive, library = ROOT / "tests/released" / version / "sdk-sources.tar.gz", f"{Path(source).stem}.so"
+
+    def build(folder):
+        run("tar", "xf", archive, cwd=folder)
+        (folder / "out").mkdir()
+        compiler = ["gcc"] if source.endswith(".c") else ["g++", "-std=c++17", "-fno-gnu-unique"]
+        run(shutil.which("ccache") or "env", *compiler, "-c", "-fPIC", "-fvisibility=hidden", "-Iinclude", f"examples/{source}", "-o", "plugin.o",
+            cwd=folder, env=cached_below(folder))
+        run(*compiler, "-shared", "plugin.o", "-Wl,-z,now,-z,relro,-z,nodelete,--version-script=plugin.map", "-o", f"out/{library}", cwd=folder)
+        return folder / "out"
+    return built_once((archive.read_bytes(), source), build) / library

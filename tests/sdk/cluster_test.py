@@ -4,6 +4,8 @@ The driver is the only way to such a node. Each step is judged at the nodes, and
 """
 # ctest: LABELS cluster COST 70
 import json
+import shutil
+import tempfile
 import unittest
 
 from lab_node import LabNode
@@ -35,8 +37,13 @@ def height(member):
 
 
 class ForeignNodes(HostsTest):
+    @classmethod
+    def setUpClass(cls):
+        folder = cls.enterClassContext(tempfile.TemporaryDirectory())
+        cls.built = build_plugins(folder, ["devnet.cpp", "preferred.cpp"], ["lab_driver.cpp", "lab_check.cpp"])
+
     def setUp(self):
-        plugins = build_plugins(self.work, ["devnet.cpp", "preferred.cpp"], ["lab_driver.cpp", "lab_check.cpp"])
+        plugins = shutil.copytree(self.built, self.work / "plugins")
         self.members = self.make_hosts().all
         for member in self.members:
             # The node of seq-2 claims another chain, which only the profile can reveal.

@@ -1,4 +1,5 @@
 """Mistakes in the declarations of a C++ plugin do not compile, and each correct spelling does."""
+# ctest: COMPILES
 import shutil
 import subprocess
 import tempfile

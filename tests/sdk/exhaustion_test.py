@@ -14,6 +14,10 @@ from programs_test import script
 
 
 class Exhaustion(PluginHostsTest):
+    @classmethod
+    def setUpClass(cls):
+        cls.built = build_faulty(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="conductor-exhaustion-")))
+
     def cluster(self, count=3, tables="", **variables):
         """Root has no limit of tasks, so there each daemon runs as a user of its own."""
         hosts = self.prepare(count, tables, **variables)
@@ -111,7 +115,7 @@ class Exhaustion(PluginHostsTest):
     @unittest.skipIf(os.getuid() != 0, "it needs a user that has no other tasks")
     def test_advice_is_ended_before_it_takes_the_last_task_from_a_gate(self):
         host = self.cluster(1, PEERS_RPC="")[1]
-        self.install(build_faulty(self.enterContext(tempfile.TemporaryDirectory(prefix="conductor-exhaustion-"))) / "faulty.so")
+        self.install(self.built / "faulty.so")
         host.wrapper = ["prlimit", "--nproc=150", *host.wrapper]
         (host.folder / "conf.d/drop-in.toml").write_text(
             faulty("zombies", keys=QUICK) + script(host, "gate", "true | true", "gate").replace("options", 'hold_for = "5s"\noptions'))

@@ -1,5 +1,5 @@
 """Checks and observers in Go, built as a third party does, in real daemons. GO names another go command."""
-# ctest: COST 150
+# ctest: COMPILES COST 150
 import os
 import re
 import shutil

@@ -10,9 +10,23 @@ from pathlib import Path
 from rig.harness import ROOT
 from rig.hosts import PRODUCT, eventually, run_tool
 from rig.languages import GO, RUST, l1_block, l1_tables
-from rig.outside import build_plugins
+from rig.outside import build_plugins, install_sdk
 from rig.plugin_hosts import PluginHostsTest
+from rig.prebuilt import built_once
 from rig.servers import Server
+
+
+def build_by_the_page(language):
+    def build(empty):
+        sdk = install_sdk(empty / "sdk")
+        (folder := empty / "project").mkdir()
+        done = subprocess.run(["bash", "-ec", language.commands().replace("/usr/share/conductor-sdk", str(sdk))], cwd=folder,
+                              env=os.environ | {"PATH": f"{PRODUCT}:{os.environ['PATH']}", "CONDUCTORCTL_ENV_FILE": "/dev/null"},
+                              capture_output=True, text=True, timeout=600, check=False)
+        assert done.returncode == 0 and "\nvalid\n" in done.stdout, done.stdout + done.stderr
+        (folder / "output").write_text(done.stdout)
+        return folder
+    return built_once((language.name, (PRODUCT / "conductorctl").stat().st_mtime), build)
 
 
 @unittest.skipIf("TSAN_OPTIONS" in os.environ, "TSan cannot see how the Go runtime orders its threads")
@@ -21,23 +35,18 @@ class Languages(PluginHostsTest):
     def setUpClass(cls):
         cls.folder = Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="conductor-languages-")))
         cls.built = build_plugins(cls.folder, examples=["l1_age.cpp"])
-        cls.sdk = cls.folder / "sdk/share/conductor-sdk"
+        cls.projects = {tool: build_by_the_page(language) for language, tool in ((GO, "go"), (RUST, "cargo")) if shutil.which(tool)}
 
     def follow_the_page(self, language, tool):
         if not shutil.which(tool):
             self.skipTest(f"{tool} is not installed")
-        folder = self.folder / tool
-        folder.mkdir()
-        done = subprocess.run(["bash", "-ec", language.commands().replace("/usr/share/conductor-sdk", str(self.sdk))], cwd=folder,
-                              env=os.environ | {"PATH": f"{PRODUCT}:{os.environ['PATH']}", "CONDUCTORCTL_ENV_FILE": "/dev/null"},
-                              capture_output=True, text=True, timeout=600, check=False)
-        self.assertEqual((done.returncode, "\nvalid\n" in done.stdout), (0, True), done.stdout + done.stderr)
+        folder = self.projects[tool]
         example = ROOT / "sdk" / language.name.lower() / "examples/l1-age" / language.source
         self.assertEqual((folder / language.source).read_text(), example.read_text())
         test = example.with_name(language.test)
         self.assertEqual((folder / language.source).with_name(language.test).read_text(), test.read_text())
         self.assertLessEqual(len(test.read_text().splitlines()), 20)
-        self.assertRegex(done.stdout, r"(?m)^(PASS|test result: ok. 1 passed)")
+        self.assertRegex((folder / "output").read_text(), r"(?m)^(PASS|test result: ok. 1 passed)")
         self.assert_moves_leadership(example, folder / language.library, language.plugin)
 
     def assert_moves_leadership(self, source, library, plugin):

@@ -1,4 +1,5 @@
 """`cpack` makes a deb and an rpm of a plugin by the commands of the SDK's page. tests/packaging installs such a deb."""
+# ctest: COMPILES
 import os
 import re
 import shutil

@@ -1,5 +1,5 @@
 """Checks and observers in Rust, built outside the tree without a registry, in real daemons."""
-# ctest: COST 150
+# ctest: COMPILES COST 150
 import os
 import re
 import shutil

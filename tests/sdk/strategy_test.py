@@ -1,20 +1,20 @@
 """A transfer strategy of ABI 0.1 can leave a member out."""
 # ctest: COST 60
-import subprocess
 import unittest
 
-from rig.harness import ROOT
 from rig.hosts import eventually
+from rig.outside import build_released_example
 from rig.plugin_hosts import PluginHostsTest
 
 
 class Omission(PluginHostsTest):
+    @classmethod
+    def setUpClass(cls):
+        cls.library = build_released_example("0.1", "preferred.cpp")
+
     def test_the_omitted_member_leads_only_if_no_other_can(self):
         hosts = self.prepare(3, '[transfer]\nplugin = "org.example.preferred"\noptions = { order = ["seq-1", "seq-3"] }\n')
-        subprocess.run(["tar", "xf", ROOT / "tests/released/0.1/sdk-sources.tar.gz"], cwd=hosts.folder, check=True)
-        subprocess.run(["g++", "-std=c++17", "-fno-gnu-unique", "-shared", "-fPIC", "-fvisibility=hidden", "-Iinclude", "examples/preferred.cpp",
-                        "-Wl,-z,now,-z,relro,-z,nodelete,--version-script=plugin.map", "-o", self.libraries / "preferred.so"],
-                       cwd=hosts.folder, check=True)
+        self.install(self.library)
         hosts[2].set(PRIORITY="10")
         hosts.bootstrap()
         steady = self.expect_steady()
