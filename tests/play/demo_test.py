@@ -24,7 +24,7 @@ class Demo(Case):
     def test_the_demo_ends_with_one_chain(self):
         shown = self.play(ROOT / "tests/play/demo.txt", 0)
         self.assertRegex(shown, ONE_CHAIN + "$")
-        self.assertNotRegex(shown, "Before:|After:")
+        self.assertNotRegex(shown, r"Before:|After:|brief on|await|\$\?|--dry-run")
         self.assertNotRegex(shown.partition("No alarm is open.")[2] or "CRITICAL", "CRITICAL|Warning")
 
     def test_a_failed_command_ends_the_script(self):

@@ -47,7 +47,7 @@ HELP = """\
   reload                      reloads all members
   blocks                      waits for new blocks, and names their producer
   alarms                      waits until the chat has reported the end of every problem
-  await COMMAND               repeats a command of the shell until it succeeds, for up to a minute
+  await [CODE] COMMAND        repeats a command of the shell until it exits with 0 or CODE, for up to a minute
   brief on                    a successful change shows only its steps and its result, until "brief off"
   ledger                      judges whether all published blocks form one chain
 Ctrl-C ends the running command. At the prompt it ends the playground, as exit does. Only files that you edited are kept."""
@@ -159,6 +159,7 @@ class Prompt(cmd.Cmd):
         self.failed = False
         self.forked = False
         self.brief = False
+        self.hidden = False
 
     def preloop(self) -> None:
         at_prompt.set()
@@ -196,12 +197,21 @@ class Prompt(cmd.Cmd):
         self.brief = words == "on"
 
     def play(self, script: Path) -> bool:
-        """Types each line that is no comment, and stops at the first one that fails. The ledger has the last word."""
+        """Types each line that is no comment, and stops at the first one that fails. The ledger has the last word.
+
+        The reader sees neither `await` nor a line that begins with @, unless that line fails.
+        """
         self.use_rawinput = False
         for line in script.read_text().splitlines():
-            is_command = line.strip() and not line.startswith("#")
-            print(PROMPT + line if is_command else line)
-            if is_command and (self.onecmd(line) or self.failed):
+            if not line.strip() or line.startswith("#"):
+                print(line)
+                continue
+            self.hidden = line.startswith("@")
+            if not self.hidden:
+                print(PROMPT + re.sub(r"^await (\d+ )?", "", line))
+            if self.onecmd(line.removeprefix("@")) or self.failed:
+                if self.hidden:
+                    print(PROMPT + line[1:])
                 break
         script_over.set()
         completed = not self.failed
@@ -232,11 +242,14 @@ class Prompt(cmd.Cmd):
         print("No alarm is open.")
 
     def do_await(self, line: str) -> None:
+        first, _, rest = line.partition(" ")
+        code, line = (int(first), rest) if first.isdecimal() else (0, line)
         deadline = time.monotonic() + AWAIT_S
-        while (done := self.shell(line, subprocess.PIPE)).returncode > 0 and time.monotonic() < deadline:
+        while 0 <= (done := self.shell(line, subprocess.PIPE)).returncode != code and time.monotonic() < deadline:
             time.sleep(0.2)
-        print(done.stdout, end="")
-        self.failed = done.returncode != 0
+        self.failed = done.returncode != code
+        if self.failed or not self.hidden:
+            print(done.stdout, end="")
 
     def do_ledger(self, _: str) -> None:
         violations = self.hosts.ledger.violations()
@@ -297,7 +310,10 @@ class Prompt(cmd.Cmd):
                 return self.default(f"cd {shlex.quote(source)} && {command} && echo built {library}")
         if not path.is_file():
             raise ValueError(f'"{source}" is no file. Try: build synced.cpp')
-        self.default(shlex.join(["g++", "-std=c++17", "-shared", "-fPIC", "-fvisibility=hidden", "-fno-gnu-unique", f"-I{ROOT}/sdk/include", source,
+        compiler = shlex.split(os.environ.get("CXX") or "c++")
+        if "clang" not in subprocess.run([*compiler, "--version"], capture_output=True, text=True, check=False).stdout:
+            compiler.append("-fno-gnu-unique")
+        self.default(shlex.join([*compiler, "-std=c++17", "-shared", "-fPIC", "-fvisibility=hidden", f"-I{ROOT}/sdk/include", source,
                                  f"-Wl,-z,now,-z,relro,-z,nodelete,--version-script={ROOT}/sdk/plugin.map", "-o", f"plugins/{path.stem}.so"]) + f" && echo built {library}")
 
     def do_reload(self, _: str) -> None:
