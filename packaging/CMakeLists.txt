@@ -8,7 +8,7 @@ add_custom_target(shipped DEPENDS conductord conductorctl ${CONDUCTOR_BUNDLED_PL
 
 install(TARGETS conductord RUNTIME DESTINATION bin COMPONENT daemon)
 install(FILES systemd/conductord.service DESTINATION lib/systemd/system COMPONENT daemon)
-install(PROGRAMS systemd/reload DESTINATION share/conductord COMPONENT daemon)
+install(PROGRAMS systemd/reload container/entrypoint DESTINATION share/conductord COMPONENT daemon)
 install(FILES systemd/conductord.conf DESTINATION lib/sysusers.d COMPONENT daemon)
 install(FILES systemd/10-conductord.conf DESTINATION lib/sysctl.d COMPONENT daemon)
 install(FILES man/conductord.8 DESTINATION share/man/man8 COMPONENT daemon)

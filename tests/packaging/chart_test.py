@@ -1,6 +1,6 @@
 """The container image and the Helm chart: chart_test.py PACKAGES. Needs root, helm, kubectl, etcd and Kubernetes' servers.
 
-The test follows the Containerfile in a bare Debian, and runs the chart on a real control plane with kubelet.py.
+The test builds the image, and runs the chart on a real control plane with kubelet.py.
 """
 # ctest: STAGE chart
 import base64
@@ -19,6 +19,7 @@ from pathlib import Path
 
 import yaml
 from control_plane import ControlPlane, run
+from image import build_image
 from kubelet import PATH, SUBNET, Kubelet
 from rig.harness import BIN, ROOT, rpc, until
 from rig.ledger import Ledger
@@ -40,23 +41,6 @@ CHECKS = {"config": faulty("none", "gate") + '[[health]]\nname = "script"\nplugi
 def render(values):
     text = run("helm", "template", "seq", CHART, "-f", "-", input=values if isinstance(values, str) else json.dumps(values))
     return {(item["kind"], item["metadata"]["name"]): item for item in yaml.safe_load_all(text) if item}
-
-
-def build_image(root):
-    """Returns the instructions that take effect at the start."""
-    run(ROOT / "tests/packaging/bare-debian", "12", root)
-    instructions = {}
-    for line in (ROOT / "packaging/container/Containerfile").read_text().replace("\\\n", "").splitlines():
-        word, _, rest = line.partition(" ")
-        instructions[word] = rest
-        if word == "COPY":
-            *patterns, target = rest.split()
-            (folder := root / target[1:]).mkdir()
-            for pattern in patterns:
-                shutil.copy(next(PACKAGES.glob(pattern)), folder)
-        elif word == "RUN":
-            run("chroot", root, "sh", "-c", rest, env={"PATH": PATH, "DEBIAN_FRONTEND": "noninteractive"})
-    return instructions
 
 
 class Rendering(unittest.TestCase):
@@ -107,7 +91,7 @@ class Cluster(SteadyCase):
     def setUp(self):
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
         root = self.folder / "root"
-        image = build_image(root)
+        image = build_image(PACKAGES, root)
         shutil.copy(build_plugins(self.folder, own=["faulty.cpp"]) / "faulty.so", root / "usr/local/lib/conductord/plugins")
         run("chroot", root, "apt-get", "update", env={"PATH": PATH})
         run("chroot", root, "apt-get", "install", "-y", "--no-install-recommends", "haproxy", env={"PATH": PATH})  # in place of its image

@@ -6,7 +6,6 @@ its pod. A shared /etc/hosts and a server for HAProxy's queries are the DNS. A n
 import base64
 import contextlib
 import dataclasses
-import json
 import os
 import re
 import shlex
@@ -183,17 +182,17 @@ class Kubelet:
                 self.name(host, address)
             self.serve_names()
         container, = spec["containers"]
-        variables = {"PATH": PATH}
+        variables = dict(entry.split("=", 1) for entry in self.image["Env"])
         for entry in container.get("env", []):
             variables[entry["name"]] = re.sub(r"\$\((\w+)\)", lambda match: variables[match[1]], entry.get("value", name))
         user = "{runAsUser}:{runAsGroup}".format(**spec["securityContext"])
-        assert user == self.image["USER"]
+        assert user == self.image["User"]
         folders = self.mounts(pod)
         steps = [["mount", "--bind", "-o", "ro", root, root], ["mount", "-t", "proc", "proc", root / "proc"],
                  ["mount", "--bind", "/dev/null", root / "dev/null"]]
         steps += [["mount", "--bind", "-o", "ro" if mount.get("readOnly") else "rw", folders[mount["name"]], f"{root}{mount['mountPath']}"]
                   for mount in container.get("volumeMounts", [])]
-        steps += [["exec", "chroot", f"--userspec={user}", root, *container.get("command", json.loads(self.image["ENTRYPOINT"])),
+        steps += [["exec", "chroot", f"--userspec={user}", root, *container.get("command", self.image["Entrypoint"]),
                    *container.get("args", [])]]
         script = "\n".join(shlex.join(map(str, step)) for step in steps)
         with self.router.attach(address)():
