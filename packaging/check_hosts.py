@@ -43,7 +43,7 @@ def unmet_dependencies(deb: Path) -> Iterator[str]:
 
 
 def unmet_needs(tree: Path, libraries: str, symbols: dict[str, str]) -> Iterator[str]:
-    files = [file for file in sorted(tree.rglob("*")) if file.is_file() and file.read_bytes().startswith(b"\x7fELF")]
+    files = [file for file in sorted(tree.rglob("*")) if file.is_file() and file.suffix != ".debug" and file.read_bytes().startswith(b"\x7fELF")]
     bundled = {file.name for file in files}
     for file in files:
         report = output("readelf", "--dynamic", "--version-info", "--wide", file)
