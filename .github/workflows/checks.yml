@@ -37,6 +37,8 @@ jobs:
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0
+      - if: endsWith(matrix.command, ' newest')
+        uses: mamba-org/setup-micromamba@v2
       - id: cache
         uses: actions/cache/restore@v4
         with:
