@@ -17,7 +17,7 @@ public:
             conductor::list_of(conductor::option_string("paths", nullptr, "any path on each file system")))),
         conductor::live(conductor::option_bytes("min_free", "10GiB", "unhealthy below this")),
         conductor::live(
-            conductor::option_bytes("warn_free", "0B", "degraded, which counts as healthy, below this")),
+            conductor::option_bytes("warn_free", "0B", "degraded, which can move leadership, below this")),
         conductor::option_minimum("min_inodes", "0")};
     static constexpr std::array<const char*, 5> reasons{"disk.low", "disk.inodes", "disk.warn",
                                                         "disk.unreadable", nullptr};

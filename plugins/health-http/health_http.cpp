@@ -18,7 +18,7 @@ public:
         conductor::live(conductor::list_of(
             conductor::option_integer("healthy", "200", 100, 599, "status codes that mean healthy"))),
         conductor::live(conductor::list_of(conductor::option_integer(
-            "degraded", nullptr, 100, 599, "status codes that mean degraded, which counts as healthy"))),
+            "degraded", nullptr, 100, 599, "status codes that mean degraded, which can move leadership"))),
         conductor::live(conductor::option_string("contains", "", "text that the body must contain"))};
     static constexpr std::array<const char*, 5> reasons{"http.down", "http.status", "http.body",
                                                         "http.degraded", nullptr};

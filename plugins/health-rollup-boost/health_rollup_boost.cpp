@@ -69,7 +69,7 @@ private:
             host_.log(CONDUCTOR_LOG_DEBUG, "Rollup boost partial unhealthiness failure tolerated",
                       {{"currentValue", std::to_string(tolerance_.count())},
                        {"limit", std::to_string(tolerance_.limit())}});
-            return Finding::degraded("boost.partial", "the builder is down, tolerated");
+            return Finding::healthy();  // a degraded leader would transfer leadership
         }
         host_.log(CONDUCTOR_LOG_ERROR,
                   "Rollup boost is partial failure, builder is down but fallback execution client is up",

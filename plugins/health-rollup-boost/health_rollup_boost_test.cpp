@@ -96,22 +96,21 @@ TEST_CASE("rollup-boost that does not listen is unreachable", "[plugins][health-
     check_unreachable(boost, "connect: connection refused");
 }
 
-TEST_CASE("partial failures are degraded up to the tolerance limit, and unhealthy above it",
+TEST_CASE("partial failures are healthy up to the tolerance limit, and unhealthy above it",
           "[plugins][health-rollup-boost]") {
     Boost boost{"standard", {raw("tolerance_limit", std::int64_t{2}), raw("tolerance_interval", "10s")}};
     boost.nodes.page("/healthz", {206, ""});
     auto finding = boost.at(100);
-    CHECK(finding.status == CheckStatus::degraded);
-    CHECK(finding.reason == "boost.partial");
+    CHECK(finding.status == CheckStatus::healthy);
     CHECK(boost.last_logged() == "Rollup boost partial unhealthiness failure tolerated");
     CHECK(boost.world.log->lines.back().level == LogLevel::debug);
     CHECK(boost.world.log->lines.back().pairs == std::vector<LogPair>{{"currentValue", "1"}, {"limit", "2"}});
-    CHECK(boost.at(109).status == CheckStatus::degraded);
+    CHECK(boost.at(109).status == CheckStatus::healthy);
     CHECK(boost.at(109).status == CheckStatus::unhealthy);
     // The first failure has left the window of 10 s, the second has not.
-    CHECK(boost.at(110).status == CheckStatus::degraded);
+    CHECK(boost.at(110).status == CheckStatus::healthy);
     CHECK(boost.at(111).status == CheckStatus::unhealthy);
-    CHECK(boost.at(119).status == CheckStatus::degraded);
+    CHECK(boost.at(119).status == CheckStatus::healthy);
 }
 
 TEST_CASE("the window slides, so a burst of failures is tolerated only up to the limit",
