@@ -33,6 +33,17 @@ void BlockWatch::begin_anew(Instant now) {
     begun_anew_ = true;
 }
 
+// The node may have stood still too, and the end of the turn would discard its heavy block. But a turn that
+// began anew would let a short stall keep a dead sequencer for much longer.
+bool BlockWatch::stalled(Instant now, Duration late) {
+    // The stall may have begun a second before the timer was due, and the node repeats a failed commit after
+    // another.
+    if (!std::exchange(begun_anew_, true)) late += std::chrono::seconds{2};
+    worked_at_ = std::min(now, worked_at_ + late);
+    block_begun_at_ = std::min(now, block_begun_at_ + late);
+    return expected_since_ && now > next_block_at() + std::chrono::seconds{1};
+}
+
 void BlockWatch::block_stored(Instant now, BlockNumber number, std::uint64_t timestamp_s, bool own) {
     block_time_.block_stored(number.value(), timestamp_s);
     const auto took = now - std::exchange(block_begun_at_, now);

@@ -44,9 +44,11 @@ public:
     void set_others(std::size_t count) { others_ = count; }
     /// The node has taken a posted block or offered a new one.
     void node_worked(Instant now) { worked_at_ = now; }
-    /// The node has started, or this process did not run. That counts once for each block and each turn, or a
+    /// The node has started. That counts once for each block and each turn, or a
     /// node that keeps restarting would keep leadership.
     void begin_anew(Instant now);
+    /// This process has not run for `late`. Returns whether that has extended the wait for a late block.
+    bool stalled(Instant now, Duration late);
     /// `own`: this member has produced it, and goes on leading.
     void block_stored(Instant now, BlockNumber number, std::uint64_t timestamp_s, bool own);
     /// Ends the turn. If this member goes on leading, its next one begins.

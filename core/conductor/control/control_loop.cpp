@@ -192,7 +192,12 @@ void ControlLoop::turn() {
     if (deps_.leader_contact) policy_.set_leader_contact(deps_.leader_contact().value_or(Instant::min()));
     if (deps_.contacts) policy_.set_contacts(deps_.contacts());
     const auto now = deps_.core.now();
-    if (shows_stall(now, alarm_at_)) policy_.conductor_stalled(now);
+    if (shows_stall(now, alarm_at_) && policy_.conductor_stalled(now, now - alarm_at_))
+        deps_.observer.write_log(
+            {Level::info,
+             "the conductor has not run for a while, so its node gets more time for the block",
+             "conductor_stalled",
+             {{"late", go_duration(std::chrono::floor<std::chrono::milliseconds>(now - alarm_at_))}}});
     if (!after_commit_.empty() && now >= commit_awaited_until_) end_commit_wait(false);
     if (!finished_ && scheduler_.next_deadline(now) <= now) carry_out(scheduler_.wake(now, deps_.core.wall()));
     for (auto& event : std::exchange(inbox_, {})) {

@@ -163,8 +163,8 @@ public:
     void block_offered(Instant at, BlockNumber number);
     /// Reports any commit, also one that is refused at once.
     void commit_offered() { poll_.commit_offered(); }
-    /// Reports that this process has not run for a while, which is not the node's fault either.
-    void conductor_stalled(Instant now) { watch_.begin_anew(now); }
+    /// See BlockWatch::stalled().
+    bool conductor_stalled(Instant now, Duration late) { return watch_.stalled(now, late); }
     /// See BlockWatch::set_stall_limit().
     void set_stall_limit(Duration limit) { watch_.set_stall_limit(limit); }
 
