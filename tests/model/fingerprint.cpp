@@ -125,7 +125,6 @@ std::string SequencerStart::fingerprint(Instant now) const {
         head(node_);
         text += number(posting_.value());
     }
-    if (too_large_) text += "L" + number(too_large_->value());
     if (phase_ == Phase::inserting) text += std::to_string((insert_until_ - now).count());
     return text;
 }

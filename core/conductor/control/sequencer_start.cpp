@@ -91,7 +91,6 @@ StartStep SequencerStart::waited() {
 void SequencerStart::reset() {
     phase_ = Phase::idle;
     warned_unknown_ = false;
-    too_large_.reset();
 }
 
 // Confirms leadership and the replicated head by a read-index request. This is repeated after every repair,
@@ -226,8 +225,6 @@ StartAction SequencerStart::from_empty(const StartInputs& inputs) {
 StartAction SequencerStart::repair_gap() {
     const auto next = node_.number.next();
     const bool in_log = postable_from_ && *postable_from_ <= next;
-    if (too_large_ == next)
-        return refuse({.why = StartRefusal::post_too_large, .text = mismatch, .alarm = true});
     if (settings_.repairs && settings_.posts_gaps ? in_log : next == replicated_->number)
         return post_next(next);
     return refuse({.why = StartRefusal::behind, .text = mismatch});
@@ -250,8 +247,7 @@ StartAction SequencerStart::posted(Instant now, const Answer& answer, const Star
             return refuse({.why = StartRefusal::payload_corrupt, .text = failed->text, .alarm = true});
         if (failed->kind != FailureKind::refused)
             return refuse({.why = StartRefusal::post_failed, .text = failed->text});
-        too_large_ = posting_;
-        return repair_gap();
+        return refuse({.why = StartRefusal::post_too_large, .text = mismatch, .alarm = true});
     }
     // op-conductor starts at once, although the node usually refuses because the payload is not its head yet.
     if (!settings_.repairs) return start(inputs, *replicated_);

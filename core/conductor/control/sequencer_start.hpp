@@ -164,7 +164,6 @@ private:
     Head unstored_;  ///< the newest block of an override, on the node of `overrider_`
     ServerId overrider_;
     BlockNumber posting_;
-    std::optional<BlockNumber> too_large_;  ///< the node has refused it in this term, and would again
     Instant insert_until_{};
     Instant asked_at_{};  ///< for the head; a slow answer does not show what the node has imported meanwhile
     bool warned_unknown_{false};  ///< in this term

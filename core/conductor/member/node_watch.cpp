@@ -138,7 +138,9 @@ void NodeWatch::read_genesis() {
     if (tries == 0) return;
     deps_.node.read_block(BlockNumber{}, [this, tries](const control::Answer& answer) {
         if (const auto* block = std::get_if<control::HeadIs>(&answer)) genesis_ = block->head;
-        if (!genesis_) genesis_tries_ = tries - 1;
+        // Only a node that has pruned the block uses up a try.
+        if (const auto* failed = std::get_if<control::Failed>(&answer))
+            genesis_tries_ = failed->kind == control::FailureKind::not_found ? tries - 1 : tries;
     });
 }
 

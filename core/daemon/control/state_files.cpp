@@ -36,7 +36,7 @@ storage::FileResult<void> write_setting(storage::FileSystem& files, const std::s
 struct StateFiles::Writer {
     Writer(storage::FileSystem& used, std::string path) : files{used}, directory{std::move(path)} {}
     void write_pending();
-    void write(const std::string& name, const std::optional<std::string>& text) const;
+    [[nodiscard]] bool write(const std::string& name, const std::optional<std::string>& text) const;
 
     storage::FileSystem& files;
     const std::string directory;
@@ -87,27 +87,32 @@ bool StateFiles::idle() const {
 
 void StateFiles::Writer::write_pending() {
     std::unique_lock lock{mutex};
+    // The callers save only a change, so a write that has met a full disk is repeated here.
+    decltype(pending) failed;
     while (true) {
         writing = !pending.empty();
-        woken.wait(lock, [this] { return !pending.empty() || ended; });
-        if (pending.empty()) return;
-        const auto batch = std::exchange(pending, {});
+        woken.wait_for(lock, std::chrono::seconds{30}, [this] { return !pending.empty() || ended; });
+        if (pending.empty() && ended) return;
+        auto batch = std::exchange(pending, {});
+        batch.merge(std::exchange(failed, {}));
+        writing = !batch.empty();
         lock.unlock();
         for (const bool exists : {true, false})
             for (const auto& [name, text] : batch)
-                if (text.has_value() == exists) write(name, text);
+                if (text.has_value() == exists && !write(name, text)) failed.emplace(name, text);
         lock.lock();
     }
 }
 
-void StateFiles::Writer::write(const std::string& name, const std::optional<std::string>& text) const {
+bool StateFiles::Writer::write(const std::string& name, const std::optional<std::string>& text) const {
     auto result = text ? write_setting(files, directory, name, *text) : files.unlink(directory + "/" + name);
-    if (!text && !result && result.error().code == ENOENT) return;
+    if (!text && !result && result.error().code == ENOENT) return true;
     if (!text && result) result = files.sync_directory(directory);
-    if (result) return;
+    if (result) return true;
     logging::error(text ? "cannot save the operator's setting, a restart will lose it"
                         : "cannot remove the operator's setting, a restart will restore it",
                    {{"order", name}, {"err", storage::to_string(result.error())}, {"event", "order_not_kept"}});
+    return false;
 }
 
 }  // namespace conductor::daemon

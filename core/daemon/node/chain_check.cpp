@@ -56,7 +56,7 @@ asio::awaitable<void> ChainCheck::run() {
         take("node", report.node);
         if (report.execution && !facts_.empty()) take("execution", *report.execution);
         compare(changed);
-        if (report.not_offered || (facts_.empty() && !latest_.empty())) break;
+        if ((report.not_offered && latest_["node"].empty()) || (facts_.empty() && !latest_.empty())) break;
         co_await pause_for(chain_interval);
     }
 }

@@ -41,7 +41,7 @@ std::string ObserverQueue::trouble() const {
 
 std::string ObserverQueue::failure() const {
     if (next_retry_ != Duration::zero()) return error_;
-    return last_loss_ && now() - last_loss_->at < limits_.loss_counts_for ? last_loss_->error : "";
+    return last_loss_ && now() < last_loss_->until ? last_loss_->error : "";
 }
 
 void ObserverQueue::send_after(Duration pause) {
@@ -55,7 +55,7 @@ void ObserverQueue::drop_outdated() {
     while (!waiting_.empty() && waiting_.front().receipt.outdated && waiting_.front().receipt.outdated()) {
         // The observer still counts as failing.
         if (std::exchange(next_retry_, {}) != Duration::zero())
-            last_loss_ = {waiting_.front().event.kind, error_, now()};
+            last_loss_ = {waiting_.front().event.kind, error_, now() + limits_.outage_counts_for};
         settle(0, Delivery::failed);
     }
 }
@@ -90,7 +90,9 @@ void ObserverQueue::sent(const Result<conductor_status, plugin::CallError>& outc
             last_loss_.reset();
         settle(0, *outcome == CONDUCTOR_ALREADY ? Delivery::filtered : Delivery::done);
     } else if (!may_pass(outcome.error()) || now() - waiting_.front().since >= limits_.retried_for) {
-        last_loss_ = {waiting_.front().event.kind, error_, now()};
+        last_loss_ = {
+            waiting_.front().event.kind, error_,
+            now() + (may_pass(outcome.error()) ? limits_.outage_counts_for : limits_.loss_counts_for)};
         lose(0, error_);
     } else {
         if (next_retry_ == Duration::zero())

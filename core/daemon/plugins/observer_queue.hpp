@@ -22,6 +22,8 @@ struct ObserverLimits {
     Duration longest_retry{std::chrono::seconds{10}};
     Duration retried_for{std::chrono::minutes{5}};  ///< from the arrival of the event
     Duration loss_counts_for{std::chrono::hours{1}};
+    /// For an error that may pass. No later event need come to show that the receiver is back.
+    Duration outage_counts_for{std::chrono::seconds{30}};
 };
 
 /// For an event whose sender wants to know its fate. Both functions are optional.
@@ -64,7 +66,7 @@ private:
     struct Loss {
         std::string kind;
         std::string error;
-        Instant at;
+        Instant until;
     };
 
     void drop_outdated();

@@ -116,6 +116,9 @@ TEST_CASE("a payload too large to post waits for gossip with the alarm on where 
     attempt.fail(FailureKind::refused, "413 Request Entity Too Large");
     CHECK(attempt.refusal().why == StartRefusal::post_too_large);
     CHECK(attempt.refusal().alarm);
+    attempt.compare(block(10), block(9));
+    REQUIRE(attempt.asks<PostPayload>());  // an operator may have raised the limit of a proxy
+    attempt.fail(FailureKind::refused, "413 Request Entity Too Large");
     attempt.compare(block(10), block(10));
     CHECK(attempt.start_head() == block(10).hash);
 }

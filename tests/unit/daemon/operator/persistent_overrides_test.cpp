@@ -381,6 +381,9 @@ TEST_CASE("an override that cannot be saved takes effect, with an error in the l
     CHECK(faulty.injected() == 1);
     CHECK(capture.contains("a restart will lose it"));
     CHECK_FALSE(fixture.saved().overridden.has_value());
+    files_of_overrides.store("other", "");  // any write repeats the failed one at once
+    while (!files_of_overrides.idle()) std::this_thread::yield();
+    CHECK(fixture.saved().overridden.has_value());
 }
 
 TEST_CASE("requests that save nothing are passed on", "[daemon][overrides]") {
