@@ -175,7 +175,7 @@ TEST_CASE("a leader reports a node that publishes without committing, until the 
     REQUIRE(host.start_daemon());
     REQUIRE(host.returns("conductor_paused", "true"));
     REQUIRE(start_by_hand(host.node()));
-    CHECK(logs_event(host.daemon(), "active_while_paused"));
+    CHECK(eventually(std::chrono::minutes{2}, [&] { return host.logged("active_while_paused") > 0; }));
     REQUIRE(host.ask("conductor_resume") == "null");
     REQUIRE(logs_event(host.daemon(), "publishes_unstored"));
     CHECK(report_of(host.daemon()).publishes_unstored);

@@ -143,6 +143,7 @@ HealthStatus HealthAggregator::health(Instant now) const {
         if (!std::exchange(health.healthy, false)) continue;  // the first failing gate gives the text
 
         health.fault = fault;
+        health.gate = check.settings.instance;
         if (state.finding) {
             health.text = error_text(fault, check.settings.names_reason ? state.finding->reason : "");
             health.detail = state.finding->detail;

@@ -57,6 +57,7 @@ struct HealthStatus {
     /// The minimum time between two transfers that are caused by `only_faults`: the largest value among the
     /// failing gates.
     Duration fault_cooldown{};
+    std::string gate{};  ///< the name of the first failing gate
     friend bool operator==(const HealthStatus&, const HealthStatus&) = default;
 };
 

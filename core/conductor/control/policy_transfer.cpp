@@ -305,8 +305,11 @@ void Policy::explain_hand_over() {
     } else if (reign_.start_failure && !s_.health.healthy) {
         mark(Milestone::start_given_up, reign_.start_failure->text);
     } else if (s_.health.healthy) {
-        const auto better = verdict_.successors.front().front().text();
-        log(Level::info, "a better member is ready, handing over", "outranked", {{"peer", better}});
+        // The transfer strategy chooses among these later.
+        std::string better;
+        for (const auto& id : verdict_.successors.front()) better += (better.empty() ? "" : " or ") + id.text();
+        log(Level::info, "a better member is ready, handing over", "outranked",
+            {{"peer", verdict_.successors.front().front().text()}});
         const bool sound = motive == Motive::planned && !s_.health.degraded;
         const auto choice = better + " is the better member";
         mark(sound ? Milestone::outranked : Milestone::start_given_up,

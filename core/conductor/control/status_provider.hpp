@@ -44,7 +44,7 @@ struct PluginRow {
     std::string version;
     std::string abi;    ///< of the library, `0.1`
     std::string path;   ///< of the library
-    std::string state;  ///< `healthy, 3 ms` for a check with a result, `working`, or why it is out of service
+    std::string state;  ///< `healthy, 3 ms` for a check with a result, `working`, or why it fails
     std::string note;   ///< a remark on its configuration, appended to `state`; usually empty
 };
 

@@ -14,7 +14,10 @@ constexpr std::size_t longest_reason = 400;
 // The text is one of op-conductor's, and says nothing about a check that has no result.
 std::string health_reason(const control::HealthStatus& health) {
     if (health.only_faults) return health.detail;
-    return health.detail.empty() ? health.text : health.text + ": " + health.detail;
+    // A script's long output must not cut the name of its check off.
+    const auto detail = health.detail.substr(0, longest_reason / 2);
+    return health.text + (detail.empty() ? "" : ": " + detail) +
+           (health.gate.empty() ? "" : " (check " + health.gate + ")");
 }
 
 // The sequencer may be healthy again by the time that it has stopped.

@@ -53,6 +53,16 @@ TEST_CASE("a leader gives way to a preferred member after a commit, or after 3 s
     CHECK(leader.field("a better member is ready, handing over", "peer") == "seq-2");
 }
 
+TEST_CASE("the reason for a transfer names all equal successors", "[control][planned]") {
+    SteadyLeader leader;
+    auto one = peer(peer_b), other = peer(peer_c);
+    one.status.priority = other.status.priority = 1;
+    leader.see({one, other});
+    leader.pass(31s);
+    CHECK(std::ranges::any_of(
+        leader.lines, [](const auto& line) { return line.cause == "seq-1 or seq-2 is the better member"; }));
+}
+
 TEST_CASE("a leader that fails a gate waits for no commit", "[control][planned]") {
     SteadyLeader leader;
     leader.report_health(unhealthy_status(FaultClass::hard));

@@ -61,6 +61,7 @@ TEST_CASE("a paused leader warns about an active node only if it has not started
     member.situation.started_by = StartedBy::loop;
     CHECK(member.during(2min, "active_while_paused").empty());
     member.situation.started_by = GENERATE(StartedBy::unknown, StartedBy::other);
+    CHECK(member.during(55s, "active_while_paused").empty());  // a bootstrap
     CHECK(member.during(2min, "active_while_paused").size() == 2);
 }
 
