@@ -8,6 +8,12 @@ namespace conductor::cluster_view {
 
 namespace {
 
+json::Object object_of(const std::map<std::string, std::string>& texts) {
+    json::Object out;
+    for (const auto& [key, text] : texts) out.add(key, text);
+    return out;
+}
+
 std::string block_json(const std::optional<Block>& block) {
     if (!block) return "null";
     return json::Object{}.add("number", block->number).add("hash", block->hash).text();
@@ -110,6 +116,7 @@ json::Array faults_json(const std::vector<PluginFault>& faults) {
                     .add("instance", fault.instance)
                     .add("plugin", fault.plugin)
                     .add("crashed", fault.crashed)
+                    .add("hangs", fault.hangs)
                     .add("error", fault.error));
     return out;
 }
@@ -137,7 +144,8 @@ std::vector<PluginFault> read_faults(const json::View& faults) {
     std::vector<PluginFault> out;
     for (const auto& fault : faults.elements())
         out.push_back({string_at(fault, "instance"), string_at(fault, "plugin"),
-                       fault["crashed"].boolean() == true, string_at(fault, "error")});
+                       fault["crashed"].boolean() == true, string_at(fault, "error"),
+                       fault["hangs"].boolean() == true});
     return out;
 }
 
@@ -254,8 +262,6 @@ std::string to_json(const Report& report) {
                         .add("address", server.address)
                         .add("voter", server.voter)
                         .add("rpc", server.rpc));
-    json::Object settings;
-    for (const auto& [name, value] : report.settings) settings.add(name, value);
     json::Array contacts;
     for (const auto& contact : report.contacts)
         contacts.add(json::Object{}.add("id", contact.id).add("ageMs", contact.age_ms).add("lag", contact.lag));
@@ -302,7 +308,7 @@ std::string to_json(const Report& report) {
         .add("headAgeMs", report.head_age_ms)
         .add("storedHeadAgeMs", report.stored_head_age_ms)
         .add("watchedMs", report.watched_ms)
-        .add("settings", settings)
+        .add("settings", object_of(report.settings))
         .raw("events", events_json(report.events))
         .add("blockTimeMs", report.block_time_ms)
         .add("continues", report.continues)
@@ -326,6 +332,7 @@ std::string to_json(const Report& report) {
         .raw("observers", observers_json(report.observers))
         .add("relapseWaitMs", report.relapse_wait_ms)
         .add("loopbackPeers", report.loopback_peers)
+        .add("configuredPeers", object_of(report.configured_peers))
         .add("unknownKeys", report.unknown_keys)
         .add("keepsUnknownKeys", report.keeps_unknown_keys)
         .add("unknownLayout", report.unknown_layout)
@@ -415,6 +422,8 @@ std::optional<Report> read_report(std::string_view text) {
     report.unreachable_peers = strings_at(in, "unreachablePeers");
     report.unknown_peers = strings_at(in, "unknownPeers");
     report.relapse_wait_ms = in["relapseWaitMs"].i64();
+    for (const auto& [id, url] : in["configuredPeers"].members())
+        report.configured_peers[id] = url.string().value_or("");
     report.loopback_peers = strings_at(in, "loopbackPeers");
     report.unknown_keys = strings_at(in, "unknownKeys");
     report.keeps_unknown_keys = in["keepsUnknownKeys"].boolean();

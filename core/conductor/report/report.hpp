@@ -16,6 +16,9 @@
 namespace conductor::cluster_view {
 
 /// One server of the Raft configuration.
+/// The value of `Report::not_ready` while the node says that it uses no conductor.
+inline constexpr const char* conductor_not_enabled = "starting: its node has no conductor enabled";
+
 struct Server {
     std::string id{};
     std::string address{};  ///< host:port of its Raft port
@@ -95,6 +98,7 @@ struct PluginFault {
     std::string plugin{};  ///< its id
     bool crashed{false};   ///< its process has failed lately; otherwise it is an observer whose events fail
     std::string error{};
+    bool hangs{false};  ///< with `crashed`: it runs inside the daemon, and a call has not returned
     friend bool operator==(const PluginFault&, const PluginFault&) = default;
 };
 
@@ -222,6 +226,7 @@ struct Report {
     std::vector<std::string> unreachable_peers{};  ///< other followers whose Raft port it cannot reach
     std::vector<std::string> unknown_peers{};      ///< members from which it gets no status
     std::vector<std::string> loopback_peers{};     ///< members whose RPC port only their own host can reach
+    std::map<std::string, std::string> configured_peers{};  ///< the other URLs of `peers.rpc` by id, masked
     /// The members that were drained when it last heard from them. Versions up to 0.6 do not tell.
     std::optional<std::vector<std::string>> drained_peers{};
 

@@ -82,6 +82,10 @@ void ControlRuntime::report(std::function<void(cluster_view::Report)> done) {
             state.wrong_chain = chain_.wrong_chain();
             state.unreachable_peers = links_.unreachable();
             state.loopback_peers = peers_.book().on_loopback(raft_.membership().servers);
+            for (const auto& peer : peers_.book().listed())
+                state.configured_peers[peer.member.id.text()] = http::Endpoint{peer.url, peer.trust}.shown();
+            if (probe_ && !probe_succeeded_ && !probe_->waits_for().empty())
+                state.not_ready = probe_->waits_for();
             done(std::move(state));
         });
     });
@@ -99,7 +103,7 @@ void ControlRuntime::plugins(std::function<void(std::vector<control::PluginRow>)
     boost::asio::post(deps_.core, [this, done = std::move(done)] { done(plugin_rows()); });
 }
 
-// A working check shows its health status. A check that is out of service shows the reason.
+// A working check shows its health status. A check that hangs or crashes shows the reason.
 std::vector<control::PluginRow> ControlRuntime::plugin_rows() const {
     auto rows = deps_.plugins.rows();
     for (const auto& report : member_.loop().health_report())

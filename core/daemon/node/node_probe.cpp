@@ -1,5 +1,6 @@
 #include "core/daemon/node/node_probe.hpp"
 
+#include "core/conductor/report/report.hpp"
 #include "core/lib/base/check.hpp"
 #include "core/lib/runtime/logging.hpp"
 
@@ -36,6 +37,7 @@ void NodeProbe::attempt() {
 void NodeProbe::answered(const control::Answer& answer) {
     if (const auto* enabled = std::get_if<control::ActiveIs>(&answer)) {
         if (enabled->active) return done_({});
+        waits_for_ = cluster_view::conductor_not_enabled;
         if (disabled_responses_ == 0)
             logging::warn("conductor is not enabled on sequencer, waiting",
                           {{"fix",
@@ -49,6 +51,7 @@ void NodeProbe::answered(const control::Answer& answer) {
     const auto* failed = std::get_if<control::Failed>(&answer);
     CONDUCTOR_CHECK(failed != nullptr);
     if (failed->kind == control::FailureKind::unsupported) return done_({true, {}});
+    waits_for_ = "starting: it waits for its node: " + failed->text;
     if (failed->kind == control::FailureKind::remote_error && is_spared_()) attempts_ %= attempts_per_minute;
     if (attempts_ >= max_attempts)
         return done_({false, "failed to connect to sequencer: operation failed permanently after " +

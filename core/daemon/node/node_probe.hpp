@@ -30,6 +30,9 @@ public:
     NodeProbe(const NodeProbe&) = delete;
     NodeProbe& operator=(const NodeProbe&) = delete;
 
+    /// What the last attempt has found, as for `Report::not_ready`. Empty before the first result.
+    [[nodiscard]] const std::string& waits_for() const { return waits_for_; }
+
 private:
     void attempt();
     void retry_later();
@@ -40,6 +43,7 @@ private:
     Ask ask_;
     std::function<void(Outcome)> done_;
     std::function<bool()> is_spared_;
+    std::string waits_for_;
     int attempts_{0};            ///< since the last response
     int disabled_responses_{0};  ///< responses "no conductor enabled" since the last warning
     std::shared_ptr<NodeProbe*> self_;

@@ -78,6 +78,9 @@ bool Diagnosis::has(Code code, std::string_view member) const {
 void Diagnosis::add(Severity severity, Code code, const Member* member, const std::string& text, Advice advice,
                     Particulars particulars) {
     const bool stopped = severity == Severity::stopped;
+    if (advice.action == Action::restart_node && advice.members.size() == 1)
+        if (const auto* owner = cluster.find(advice.members.front()))
+            advice = advice_for_known_cause(*owner).value_or(advice);
     advice.node = cluster.node_name(advice.members);
     Problem problem{.critical = severity != Severity::warning,
                     .code = code,

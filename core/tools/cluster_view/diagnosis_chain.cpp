@@ -158,7 +158,10 @@ Advice advice_for_start(const Diagnosis& d) {
 }
 
 Advice resume_everyone(const Diagnosis& d) {
-    auto advice = run_command({"resume", "--all"});
+    // A bootstrap has ended early, and a resume would add no member.
+    const auto& own = *d.leader->report;
+    const bool unfinished = own.servers.size() == 1 && !own.stored_head && !own.configured_peers.empty();
+    auto advice = unfinished ? run_command({"bootstrap"}) : run_command({"resume", "--all"});
     for (const auto* member : d.responding) {
         if (member->report->overridden) return advice_for_override(d, *member);
         // Another operator's maintenance goes on.
@@ -224,6 +227,11 @@ void check_production(Diagnosis& d, const Member& producer) {
         if (report.overridden && d.leader != nullptr) return advice_for_override(d, producer);
         return report.paused && !report.overridden ? advice_for_paused_leader(d) : otherwise;
     };
+    if (report.not_ready == conductor_not_enabled)
+        return d.add(Severity::critical, Code::unstored_blocks, &producer,
+                     "The node of " + id +
+                         " publishes blocks without storing them, because it has no conductor enabled.",
+                     {Action::restart_node, {id}});
     if (report.publishes_unstored)
         d.add(Severity::critical, Code::unstored_blocks, &producer,
               "The node of " + id + " publishes blocks without storing them, because it is still overridden.",

@@ -23,15 +23,18 @@ bool is_gate(const Report& report, const std::string& instance) {
 void report_fault(Diagnosis& d, const Member& member, const PluginFault& fault) {
     const auto& id = member.id;
     const auto what = fault.instance + " (" + fault.plugin + ") fails on " + id + ": " + fault.error;
-    if (fault.crashed)
-        d.add(
-            Severity::warning, Code::plugin_crashed, &member, "The plugin " + what,
-            {Action::configure,
-             {id},
-             {},
-             "On " + id +
-                 ", copy a corrected library or program over the old one or remove the instance, and reload."},
-            {fault.instance});
+    if (fault.hangs)
+        d.add(Severity::warning, Code::plugin_crashed, &member, "The plugin " + what,
+              {Action::restart_conductor, {id}}, {fault.instance});
+    else if (fault.crashed)
+        d.add(Severity::warning, Code::plugin_crashed, &member, "The plugin " + what,
+              {Action::configure,
+               {id},
+               {},
+               "On " + id +
+                   ", if it keeps failing, copy a corrected library or program over the old one or remove the "
+                   "instance, and reload."},
+              {fault.instance});
     else
         d.add(Severity::warning, Code::observer_failing, &member, "The observer " + what,
               {Action::configure,
@@ -102,7 +105,7 @@ void check_certificates(Diagnosis& d) {
 void check_crashed_gates(Diagnosis& d) {
     for (const auto* member : d.responding)
         for (const auto& fault : member->report->plugin_faults)
-            if (is_gate(*member->report, fault.instance)) report_fault(d, *member, fault);
+            if (fault.hangs || is_gate(*member->report, fault.instance)) report_fault(d, *member, fault);
 }
 
 void check_plugins(Diagnosis& d) {
@@ -121,7 +124,7 @@ void check_plugins(Diagnosis& d) {
         for (const auto& plugin : member->report->missing_plugins) report_missing(d, *member, plugin);
         for (const auto& instance : member->report->changed_plugins) report_changed(d, *member, instance);
         for (const auto& fault : member->report->plugin_faults)
-            if (!is_gate(*member->report, fault.instance)) report_fault(d, *member, fault);
+            if (!fault.hangs && !is_gate(*member->report, fault.instance)) report_fault(d, *member, fault);
         for (const auto& check : member->report->checks) report_advice(d, *member, check);
     }
 }

@@ -118,7 +118,9 @@ void check_membership(Diagnosis& d, const Member& member, const Report& report) 
               "correct "
               "the Raft address that leads it here."});
     if (loopback_fault(d.cluster, member)) return;  // check_addresses() has the remedy
-    if (!member.listed) {
+    if (report.not_ready == conductor_not_enabled) {
+        warn(Code::not_ready, id + " is not ready: " + report.not_ready, {Action::restart_node, {id}});
+    } else if (!member.listed) {
         // An operator may have removed it on purpose.
         if (d.cluster.voters() > 0 && !report.leader)
             warn(Code::not_a_member, id + " is not a member of the cluster.",

@@ -64,7 +64,9 @@ std::optional<Hindrance> why_unfit(const Cluster& cluster, const Member& member)
     if (!member.report) return Hindrance{id + " does not respond: " + member.error, advice_for_silence(member)};
     const auto& report = *member.report;
     const Advice ask_doctor{.doctor = true};
-    if (!report.not_ready.empty()) return Hindrance{id + " is not ready: " + report.not_ready, ask_doctor};
+    if (!report.not_ready.empty())
+        return Hindrance{id + " is not ready: " + report.not_ready,
+                         advice_for_known_cause(member).value_or(ask_doctor)};
     if (follows_growing_branch(cluster, member))
         return Hindrance{"the node of " + id + " is on another branch, and gets new blocks there",
                          {Action::decide, {id}, {}, "Two sequencers may run. Find the one that it follows."}};
@@ -228,6 +230,24 @@ Advice advice_for_silence(const Member& member) {
         default:
             return {Action::start_conductor, {id}};
     }
+}
+
+std::optional<Advice> advice_for_known_cause(const Member& member) {
+    if (!member.report) return std::nullopt;
+    const auto& report = *member.report;
+    if (report.not_ready == conductor_not_enabled)
+        return Advice{
+            Action::configure,
+            {member.id},
+            {},
+            "On " + member.id +
+                ", restart the node with its conductor enabled, as with OP_NODE_CONDUCTOR_ENABLED=true and "
+                "OP_NODE_CONDUCTOR_RPC. If it sequences, follow adoption.md."};
+    const auto driver = report.settings.find("driver");
+    for (const auto& fault : report.plugin_faults)
+        if (fault.hangs && driver != report.settings.end() && fault.plugin == driver->second)
+            return Advice{Action::restart_conductor, {member.id}};
+    return std::nullopt;
 }
 
 Advice advice_for_health(const Member& member) {

@@ -50,5 +50,7 @@ struct Hindrance {
 [[nodiscard]] std::string cause_of_obstacle(const Report& report);
 [[nodiscard]] std::string remedy_of_obstacle(const Report& report);
 [[nodiscard]] Advice advice_for_obstacle(const Member& member);
+/// For a member whose node only looks broken, so that a plain restart of it would not help.
+[[nodiscard]] std::optional<Advice> advice_for_known_cause(const Member& member);
 
 }  // namespace conductor::cluster_view

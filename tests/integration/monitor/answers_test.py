@@ -17,7 +17,7 @@ AS_RECORDED = {"RAFT_HEARTBEAT_TIMEOUT": "5s", "RAFT_ELECTION_TIMEOUT": "5s", "R
 VARYING = {"version", "unixMs", "term", "address", "servers", "membershipVersion", "clusterId", "healthReason", "checks", "pause", "head",
            "storedHead", "contains", "watchedMs", "settings", "events", "contacts", "successors", "overrideSinceMs", "blockTimeMs",
            "headAgeMs", "storedHeadAgeMs"}
-ADDED = {"relapseWaitMs", "loopbackPeers", "pluginFaults", "observers", "nodeObstacle", "nodeSeenMs", "exhausted", "genesis", "displaced",
+ADDED = {"relapseWaitMs", "loopbackPeers", "configuredPeers", "pluginFaults", "observers", "nodeObstacle", "nodeSeenMs", "exhausted", "genesis", "displaced",
          "abandoned", "unknownKeys", "keepsUnknownKeys", "unknownLayout", "wrongHash", "missingPlugins", "wrongChain", "readers", "node",
          "guardsCommits", "changedPlugins", "drainedPeers", "drained"}
 
