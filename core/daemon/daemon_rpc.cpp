@@ -16,6 +16,7 @@
 #include "core/opstack/bindings/node_endpoints.hpp"
 #include "core/opstack/bindings/proxy_log.hpp"
 #include "core/tools/cluster_view/disclosure.hpp"
+#include "core/tools/cluster_view/failed_diagnosis.hpp"
 
 namespace conductor::daemon {
 
@@ -35,6 +36,16 @@ std::vector<cluster_view::Contact> page_contacts(const config::Settings& setting
         contacts.push_back({peer.member.id.text(), {peer.url, peer.trust, peer.access}});
     }
     return contacts;
+}
+
+boost::asio::awaitable<std::string> page_or_error(cluster_view::LivePage& page, auth::Reader reader) {
+    try {
+        co_return co_await page.html(std::move(reader));
+    } catch (const std::exception& error) {
+        cluster_view::log_failed_diagnosis(error);
+    }
+    co_return std::string{
+        "<!doctype html><title>conductord</title><p>The diagnosis has failed; see this member's log."};
 }
 
 constexpr std::size_t uncounted_answer = std::size_t{64} << 10U;
@@ -119,7 +130,7 @@ Daemon::Started Daemon::start_rpc() {
     options.tls = locks_.tls();
     options.callers = locks_.callers();
     if (settings_.values.flag("rpc.status-page"))
-        options.status_page = [this](auth::Reader reader) { return page_->html(std::move(reader)); };
+        options.status_page = [this](auth::Reader reader) { return page_or_error(*page_, std::move(reader)); };
     routes_.emplace(rpc::Routes::Parts{methods_, commits_, member.readiness(), loop, rpc_observer_},
                     std::move(options));
     logging::info("starting JSON-RPC server");

@@ -6,6 +6,7 @@
 #include "core/conductor/rpc/pending.hpp"
 #include "core/lib/runtime/clock.hpp"
 #include "core/lib/runtime/deadline.hpp"
+#include "core/tools/cluster_view/failed_diagnosis.hpp"
 #include "core/tools/cluster_view/history.hpp"
 
 namespace conductor::daemon {
@@ -29,8 +30,13 @@ std::int64_t unix_ms() {
 
 asio::awaitable<void> survey_into(http::Client& client, cluster_view::SurveyPlan plan, std::string gathered,
                                   rpc::Pending<cluster_view::Cluster> result) {
-    auto reports = cluster_view::read_reports(gathered);
-    auto cluster = co_await survey_from_within(client, std::move(plan), std::move(reports));
+    cluster_view::Cluster cluster;
+    try {
+        auto reports = cluster_view::read_reports(gathered);
+        cluster = co_await survey_from_within(client, std::move(plan), std::move(reports));
+    } catch (const std::exception& error) {
+        cluster_view::log_failed_diagnosis(error);
+    }
     result.give(std::move(cluster));
 }
 
@@ -90,8 +96,13 @@ void Announcer::take_events() {
 asio::awaitable<void> Announcer::correct_and_tell() {
     co_await pause_for(election_wait);
     const auto cluster = co_await survey(correction_limit);
-    for (const auto& event : std::exchange(held_, {}))
-        if (const auto known = corrected(cluster, event)) tell(*known);
+    for (const auto& event : std::exchange(held_, {})) {
+        try {
+            if (const auto known = corrected(cluster, event)) tell(*known);
+        } catch (const std::exception& error) {
+            cluster_view::log_failed_diagnosis(error);
+        }
+    }
 }
 
 void Announcer::tell(const cluster_view::Event& event) {
@@ -113,9 +124,13 @@ asio::awaitable<void> Announcer::watch() {
         surveyed = began;
         const auto cluster = co_await survey(1s);
         if (cluster.members.empty()) continue;
-        const auto problems = diagnose(cluster);
-        if (gauges_) gauges_->show(began, cluster, problems);
-        if (!feeds_.empty()) tell_problems(cluster, problems);
+        try {
+            const auto problems = diagnose(cluster);
+            if (gauges_) gauges_->show(began, cluster, problems);
+            if (!feeds_.empty()) tell_problems(cluster, problems);
+        } catch (const std::exception& error) {
+            cluster_view::log_failed_diagnosis(error);
+        }
     }
 }
 
@@ -142,7 +157,13 @@ void Announcer::note_faults() {
         failing[{{"plugin", fault.instance}}] = true;
         if (!fault.crashed) continue;
         crashed_.insert(fault.instance);
-        if (!known.contains(fault.instance))
+        if (known.contains(fault.instance)) continue;
+        if (fault.hangs)
+            logging::error("plugin hangs", {{"plugin", fault.instance},
+                                            {"id", fault.plugin},
+                                            {"err", fault.error},
+                                            {"event", "plugin_hangs"}});
+        else
             deps_.history.plugin_crashed(fault.instance + " (" + fault.plugin + "): " + fault.error);
     }
     deps_.metrics.instance_failing.replace(std::move(failing));
