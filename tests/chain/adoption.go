@@ -35,8 +35,11 @@ func runAdoptions(s settings) bool {
 			c.finalCheck()
 		}) == ""
 	}
-	newHosts, firstMember := passes((*Adoption).byNewHosts, withOutsider), passes((*Adoption).asFirstMember)
-	return newHosts && firstMember
+	passed := passes((*Adoption).byNewHosts, withOutsider)
+	for _, headSearch := range []time.Duration{0, 20 * time.Second} {
+		passed = passes(func(a *Adoption) { a.asFirstMember(headSearch) }) && passed
+	}
+	return passed
 }
 
 // oldSequencer is the host that begins a chain with loneSequencer: the outsider, or else the first member.
@@ -83,13 +86,21 @@ func (a *Adoption) byNewHosts() {
 // maxGapWithRestart is no promise of the manual, because op-node's own start is a part of that gap.
 const maxGapWithRestart = 15 * time.Second
 
-func (a *Adoption) asFirstMember() {
+// asFirstMember keeps the restarted op-node from finding its head for `headSearch`, as on a large chain.
+func (a *Adoption) asFirstMember(headSearch time.Duration) {
 	for _, h := range a.others(a.old) {
 		h.startConductor(false)
 	}
-	a.handOver("the sequencer becomes the first member", maxGapWithRestart, a.old, func(string) {
+	a.handOver("the sequencer becomes the first member", maxGapWithRestart+headSearch, a.old, func(string) {
 		a.old.alone = false
+		a.old.toEngine.cut(readHead, `"finalized"`)
+		time.AfterFunc(headSearch, a.old.toEngine.restore)
 		a.restartOldNode()
+		if head := mustCall[struct {
+			Unsafe struct{ Number uint64 } `json:"unsafe_l2"`
+		}](a.old.nodeURL(), "optimism_syncStatus"); headSearch > 0 && head.Unsafe.Number != 0 {
+			fail("op-node has found its head at once")
+		}
 		a.old.startConductor(false)
 		a.old.ctl(a.withMembers("bootstrap --yes"))
 		a.user.target.Store(nil)

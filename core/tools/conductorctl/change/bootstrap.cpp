@@ -148,7 +148,20 @@ void plan_wait_for_healthy_leader(Change& change, const std::string& id) {
     });
 }
 
+void check_nodes_use_conductors(Change& change) {
+    const auto lacks_it = [](const Member& member) {
+        return member.report && member.report->not_ready == cluster_view::conductor_not_enabled;
+    };
+    // A conductor asks its node every 5 s, and that node may just have been restarted.
+    change.settle([&] { return std::ranges::none_of(change.cluster().members, lacks_it); },
+                  std::chrono::seconds{6});
+    for (const auto& member : change.cluster().members)
+        if (const auto obstacle = lacks_it(member) ? unfit(change.cluster(), member) : std::nullopt)
+            change.refuse(obstacle->reason, obstacle->fix);
+}
+
 void plan_bootstrap(Change& change) {
+    if (bootstrap_is_unfinished(change)) check_nodes_use_conductors(change);
     check_single_founder(change.cluster());
     const bool standby = change.context.has("--standby");
     // A resume starts a sequencer too. And the founder is chosen by its head, so the last blocks must be there.
@@ -201,6 +214,9 @@ std::string still_starting(const Cluster& cluster) {
             member.cause == cluster_view::NoReport::other_id || member.foreign || member.locked())
             return {};  // a wrong address or credential: waiting is useless
         if (!member.report) return member.id + " does not respond at " + member.rpc + ": " + member.error;
+        const auto& not_ready = member.report->not_ready;
+        if (not_ready == cluster_view::conductor_not_enabled) continue;  // the plan refuses that
+        if (not_ready.starts_with("starting: ")) return member.id + " is " + not_ready;
         if (member.conductord && (!member.report->sequencing ||
                                   (!member.report->head && !member.is_witness()) || member.address.empty()))
             return "the node of " + member.id + " has not responded to its conductor yet";
@@ -214,7 +230,11 @@ std::string still_starting(const Cluster& cluster) {
 int bootstrap(const Context& context) {
     Change change{context};
     change.session.include_local_peers();
-    if (!context.has("--dry-run")) change.wait([&] { return still_starting(change.cluster()); });
+    change.wait([&] {
+        // With --force, a single address asks for a cluster of one.
+        if (!change.forced() && change.cluster().voters() < 3) change.session.include_reported_peers();
+        return context.has("--dry-run") ? "" : still_starting(change.cluster());
+    });
     return change.run(plan_bootstrap);
 }
 

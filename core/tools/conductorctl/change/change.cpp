@@ -5,13 +5,13 @@
 
 #include "core/lib/base/go_duration.hpp"
 #include "core/lib/base/text.hpp"
+#include "core/tools/cluster_view/progress.hpp"
 #include "core/tools/conductorctl/show/status.hpp"
 
 namespace conductor::conductorctl {
 namespace {
 
 constexpr std::chrono::milliseconds poll_interval{100};
-constexpr std::chrono::seconds election_time{15};
 constexpr std::chrono::seconds first_progress_line{3};
 constexpr std::chrono::seconds progress_interval{10};
 
@@ -32,6 +32,18 @@ bool awaits_first_health_result(const Member& member) {
 
 bool elects(const Cluster& cluster) {
     return cluster.leaders().empty() && cluster.electors() >= cluster.quorum();
+}
+
+std::string state_of_chain(const Cluster& cluster) {
+    bool all_respond = true;
+    for (const auto& member : cluster.members) {
+        const auto& report = member.report;
+        if (report && (report->receives_blocks || (report->sequencing == true && !stands_still(*report))))
+            return "The chain is running.";
+        all_respond = all_respond && report && (report->head || report->witness);
+    }
+    return all_respond ? "The chain has stopped."
+                       : "The chain has stopped, unless a silent node produces blocks.";
 }
 
 }  // namespace
@@ -104,8 +116,7 @@ std::string Change::plan_after_election(const std::function<void(Change&)>& plan
         if (error.code != exit_no_leader || !elects(cluster())) throw;
     }
     print("Waiting for an election.\n");
-    settle([this] { return !elects(cluster()); },
-           std::min<Duration>(election_time, context.duration("--wait")));
+    settle([this] { return !elects(cluster()); }, context.duration("--wait"));
     return plan(planner);
 }
 
@@ -181,8 +192,9 @@ void Change::poll(const Pending& pending) {
     auto next_line = start + first_progress_line;
     for (auto reason = pending(); !reason.empty(); reason = pending()) {
         if (session.now() - start >= limit)
-            throw CommandError{"gave up after " + go_duration(limit) + ": " + reason,
-                               "Repeat the command to continue, if needed with a longer --wait."};
+            throw CommandError{
+                "gave up after " + go_duration(limit) + ": " + reason,
+                state_of_chain(cluster()) + " Repeat the command to continue, if needed with a longer --wait."};
         if (session.now() >= next_line) {
             print("      waiting: " + cluster_view::printable(reason) + '\n');
             next_line = session.now() + progress_interval;

@@ -174,6 +174,7 @@ void await_overridden_block(Change& change, const std::string& id) {
 
 void plan_override_on(Change& change) {
     const auto id = change.session.chosen_id();
+    if (change.cluster().electors() < change.cluster().quorum()) await_node(change, id);
     const auto report = change.report(id);
     if (report.witness)
         throw CommandError{"refused: " + id + " is a witness, and has no node", "conductorctl status"};

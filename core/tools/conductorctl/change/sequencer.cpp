@@ -31,6 +31,50 @@ std::string head_hash(Change& change, const std::string& id) {
     return *hash;
 }
 
+/// Why the node may still be starting; empty after a success. Throws if no wait can help.
+std::string passing_error(const Change& change, const std::string& id, const Response& response) {
+    if (response) return {};
+    if (is_unknown_method(response) || response.error().data == json::quote("declined") ||
+        cluster_view::is_lockout(response.error()))
+        check_node_response(change, id, response);
+    return change.cluster().node_name({id}) + " of " + id + ": " + response.error().message;
+}
+
+// The plan's checks are as old as the waits since then, and a start that they no longer allow forks the chain.
+std::string why_not_start(Change& change, const std::string& id) {
+    const auto gets_blocks = [](const Member& member) {
+        return member.report && member.report->receives_blocks;
+    };
+    if (std::ranges::any_of(change.cluster().members, gets_blocks)) change.nodes_watched = false;
+    check_no_outside_sequencer(change);
+    for (const auto& other : change.cluster().members) {
+        if (other.id == id || !other.report) continue;
+        if (other.report->overridden) return other.id + " is overridden";
+        if (other.report->sequencing != true) continue;
+        // The report may be older than this command's own stop.
+        const auto active = change.session.call_node(other.id, "admin_sequencerActive");
+        if (!active || *active != "false") return "the sequencer of " + other.id + " is active";
+    }
+    if (change.report(id).sequencing == true) return {};
+    return stale_head(change.cluster(), change.session.member(id)).value_or(Obstacle{}).reason;
+}
+
+/// Returns why the sequencer has not started. Its node must be at block `least` or above.
+std::string try_start(Change& change, const std::string& id, std::uint64_t least) {
+    const auto status = change.session.call_node(id, "optimism_syncStatus");
+    if (!status) return passing_error(change, id, status);
+    const auto head = json::View::parse(*status)["unsafe_l2"];
+    const auto hash = head["hash"].string();
+    if (!hash || head["number"].u64().value_or(least) < least)
+        return "the node of " + id + " has not found its head yet";
+    auto started = change.session.call_node(id, "admin_startSequencer", *hash);
+    // Only a node that is called past a driver rejects the hash: that of op-conductor or conductord 0.1.
+    if (!started && started.error().code == invalid_params_code)
+        started = change.session.call_node(id, "admin_startSequencer");
+    if (!started && started.error().message.find("already") != std::string::npos) return {};
+    return passing_error(change, id, started);
+}
+
 void check_all_paused(Change& change) {
     std::vector<std::string> ids;
     for (const auto& member : change.cluster().members)
@@ -76,6 +120,7 @@ void check_no_override(Change& change, const std::string& id) {
 
 void plan_starting(Change& change) {
     const auto id = change.context.has("ID") ? change.context.value("ID") : settled_leader(change);
+    await_node(change, id);
     const auto report = fresh_report(change, id);
     change.goal("the sequencer of " + id + " is active.");
     if (report.sequencing == true) return;
@@ -153,6 +198,13 @@ Report fresh_report(Change& change, const std::string& id) {
     return report;
 }
 
+void await_node(Change& change, const std::string& id) {
+    if (change.context.has("--dry-run") || !node_is_silent(change.session.member(id))) return;
+    change.poll(
+        [&] { return passing_error(change, id, change.session.call_node(id, "admin_sequencerActive")); });
+    change.session.refresh();
+}
+
 void require_node(const Change& change, const std::string& id) {
     if (!change.session.member(id).conductord && !change.session.contact(id).node)
         throw CommandError{id + " runs op-conductor, which does not pass calls on to its op-node",
@@ -171,16 +223,23 @@ void check_start(Change& change, const std::string& id) {
 }
 
 void start_sequencer(Change& change, const std::string& id) {
-    Response started;
-    // A new leader's lease, and op-node's sync status, can take a moment.
-    change.settle([&] {
-        started = change.session.call_node(id, "admin_startSequencer", head_hash(change, id));
-        // Only a node that is called past a driver rejects the hash: that of op-conductor or conductord 0.1.
-        if (!started && started.error().code == invalid_params_code)
-            started = change.session.call_node(id, "admin_startSequencer");
-        return started.has_value() || started.error().message.find("already") != std::string::npos;
+    bool repeats = false, overridden = false;
+    change.wait([&]() -> std::string {
+        const auto report = change.session.member(id).report;
+        const bool again = std::exchange(repeats, true);
+        if (!report) return id + " does not respond";
+        // The node keeps its own override, but no leader would wait for its blocks.
+        if (overridden && (!report->overridden || report->override_ending))
+            throw CommandError{"the override of " + id + " has ended before its node could start",
+                               "conductorctl status"};
+        overridden = report->overridden;
+        // Under an override the caller has checked a moment ago, and the member's own last blocks would look
+        // foreign.
+        if (change.forced() || (overridden && !again)) return try_start(change, id, 0);
+        if (auto reason = why_not_start(change, id); !reason.empty()) return reason;
+        // A node that searches its head may show an older block than its engine has.
+        return try_start(change, id, again && report->head ? report->head->number : 0);
     });
-    check_node_response(change, id, started, "already");
     change.wait(id, [](const Report& report) { return report.sequencing == true; }, "does not sequence");
 }
 

@@ -26,6 +26,9 @@ void transfer_leadership(Change& change, const std::string& target);
 /// The member's report, with `sequencing` from the node itself: the conductor's value can be one
 /// `healthcheck.interval` old. Replaces the reports.
 Report fresh_report(Change& change, const std::string& id);
+/// Waits for a node that does not respond yet, at most `--wait`. Replaces the reports.
+void await_node(Change& change, const std::string& id);
+/// Tries for `--wait`, and repeats the checks of check_start() meanwhile.
 void start_sequencer(Change& change, const std::string& id);
 /// Returns the hash of the last block.
 std::string stop_sequencer(Change& change, const std::string& id);

@@ -140,6 +140,20 @@ void Session::include_local_peers() {
         if (std::ranges::count(given_, id, &Contact::id) == 0) include(peer);
 }
 
+void Session::include_reported_peers() {
+    const auto* named = given_.size() == 1 && file_.path.empty() ? cluster().find(given_.front().id) : nullptr;
+    if (named == nullptr || !named->report) return;
+    for (const auto& [id, url] : named->report->configured_peers) {
+        auto endpoint = http::read_endpoint(url, "");
+        if (!endpoint || url.ends_with(url_mask))
+            throw CommandError{"the URL of " + id + " in peers.rpc has a path, which may be secret",
+                               cluster_view::secret_path_remedy};
+        if (endpoint->trust && trust_) endpoint->trust = trust_;
+        include({id, credentials_.for_discovered(std::move(*endpoint), id)});
+    }
+    refresh();
+}
+
 std::optional<Contact> Session::known_contact(const std::string& id) const {
     if (const auto found = std::ranges::find(given_, id, &Contact::id); found != given_.end()) return *found;
     if (const auto found = known_.find(id); found != known_.end()) return found->second;

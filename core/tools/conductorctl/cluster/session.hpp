@@ -67,6 +67,8 @@ public:
     void include(const Contact& wanted);
     /// Includes all conductors of the local `peers.rpc`.
     void include_local_peers();
+    /// If `--rpc` has named one member, adds the members of its `peers.rpc`, and replaces the reports.
+    void include_reported_peers();
     /// Asks one conductor without including it.
     [[nodiscard]] Member probe(const Contact& wanted);
 
