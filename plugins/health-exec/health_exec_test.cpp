@@ -92,8 +92,7 @@ TEST_CASE("a program that hangs is killed in time, with everything that it has s
     const auto finding = hangs.judge(500ms);
     CHECK(check_failed(finding));
     CHECK(finding.detail.find("did not end in time and was killed") != std::string::npos);
-    CHECK_FALSE(hangs.instance->out_of_service());
-    CHECK(hangs.instance->abandoned() == 0);
+    CHECK_FALSE(hangs.instance->busy());
     CHECK(ended_soon(std::stoi(content(pid_file))));
 }
 

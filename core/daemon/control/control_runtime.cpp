@@ -122,6 +122,7 @@ void ControlRuntime::open(chain_log::ChainLog& raft_node, raft_node::IdentityGua
 void ControlRuntime::tick() {
     if (stopping_) return;
     clock_.after(std::chrono::seconds{1}, [this] { tick(); });
+    deps_.plugins.start_late_instances();
     if (raft_.runs()) check_links();
 }
 

@@ -89,8 +89,6 @@ control::Failed failure_of(const plugin::CallError& error) {
             return {FailureKind::timed_out, "context deadline exceeded"};
         case CallOutcome::busy:
             return {FailureKind::timed_out, "an earlier call to the driver still hangs"};
-        case CallOutcome::out_of_service:
-            return {FailureKind::other, "the driver is out of service: too many of its calls hung"};
         case CallOutcome::stopped:
             return {FailureKind::other, "the driver is being stopped"};
         case CallOutcome::no_thread:

@@ -33,8 +33,9 @@ void watch_for_crashes(const std::filesystem::path& marks) {
     (void)plugin::install_crash_handler({});
 }
 
-std::string process_failure(const plugin::Instance& instance) {
-    return instance.remote() == nullptr ? "" : instance.remote()->failure();
+std::string failure_of_instance(const plugin::Instance& instance) {
+    if (instance.remote() != nullptr) return instance.remote()->failure();
+    return instance.hangs() ? "a call hangs; unless it returns, only a restart of the conductor ends it" : "";
 }
 
 /// Returns a callback. After `count` calls it calls `done` with true if all arguments were true.
@@ -152,6 +153,7 @@ void PluginManager::open(std::function<void(Problems)> done) {
         if (purpose_ == Purpose::start && !problems.empty() && !closing_) leave_out_unopened(problems);
         for (const auto& slot : slots_)
             if (slot.queue && problems.empty() && !closing_) slot.queue->begin();
+        opened_ = true;
         done(std::move(problems));
     });
 }
@@ -268,9 +270,8 @@ std::vector<control::PluginRow> PluginManager::rows() const {
                                library.path.string(),
                                control::PluginRow::working,
                                slot.note};
-        if (instance.out_of_service())
-            row.state = "out of service: " + std::to_string(instance.abandoned()) + " calls abandoned";
-        if (const auto failure = process_failure(instance); !failure.empty()) row.state = "failing: " + failure;
+        if (const auto failure = failure_of_instance(instance); !failure.empty())
+            row.state = "failing: " + failure;
         if (const auto trouble = slot.queue ? slot.queue->trouble() : ""; !trouble.empty())
             row.state += "; " + trouble;
         out.push_back(std::move(row));
@@ -281,10 +282,11 @@ std::vector<control::PluginRow> PluginManager::rows() const {
 std::vector<cluster_view::PluginFault> PluginManager::faults() const {
     std::vector<cluster_view::PluginFault> out;
     for (const auto& slot : slots_) {
-        const auto crash = process_failure(*slot.instance);
+        const auto crash = failure_of_instance(*slot.instance);
         const auto error = crash.empty() && slot.queue ? slot.queue->failure() : crash;
         if (!error.empty())
-            out.push_back({slot.resolved.name(), slot.instance->descriptor().id, !crash.empty(), error});
+            out.push_back({slot.resolved.name(), slot.instance->descriptor().id, !crash.empty(), error,
+                           !crash.empty() && slot.instance->remote() == nullptr});
     }
     // A strategy that has crashed the daemon has no instance.
     for (const auto& [name, id] : plan_.left_out)

@@ -53,6 +53,8 @@ public:
     /// Applies a reloaded plan (docs/plugins.md#reload). Call after open(), one at a time. `done` is called
     /// once, unless close() comes first.
     void apply_reload(PluginPlan plan, std::function<void(control::ReloadReport)> done);
+    /// Starts the instances whose library has failed its first load, and is loaded now. Call it regularly.
+    void start_late_instances();
     /// `changed` must stop the use of the earlier checks(), which may be destroyed after it.
     void on_checks_changed(std::function<void()> changed) { checks_changed_ = std::move(changed); }
 
@@ -132,6 +134,7 @@ private:
     std::shared_ptr<Live<std::set<std::string>>> libraries_{std::make_shared<Live<std::set<std::string>>>()};
     std::optional<LibraryWatch> library_watch_;  ///< only in a daemon that starts
     Purpose purpose_{Purpose::start};
+    bool opened_{false};
     bool closing_{false};
 };
 

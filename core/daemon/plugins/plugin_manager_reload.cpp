@@ -1,9 +1,12 @@
 // How a reload changes the instances (docs/plugins.md#reload). The new checks and observers start first. Only
 // if all of them have started does anything else change.
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
+#include "core/daemon/plugins/check_plan.hpp"
 #include "core/daemon/plugins/plugin_manager.hpp"
+#include "core/lib/base/text.hpp"
 #include "core/lib/runtime/logging.hpp"
 
 namespace conductor::daemon {
@@ -120,6 +123,39 @@ void PluginManager::retire(Slots slots) {
             if (std::ranges::none_of(slots_, same_name)) gauges_->remove(instance->name());
             end_replacement(replacements_, *instance, stopped);
         });
+    }
+}
+
+// A reload could do this too, but it would also apply whatever an operator has edited meanwhile.
+void PluginManager::start_late_instances() {
+    for (auto& slot : slots_) {
+        auto& resolved = slot.resolved;
+        auto& loaded = resolved.loaded;
+        if (!opened_ || closing_ || !resolved.awaits_load || loaded.remote->described() == nullptr) continue;
+        const auto& wanted = resolved.request.instance;
+        resolved.awaits_load = false;
+        loaded.library = loaded.remote->described();
+        loaded.descriptor =
+            &*std::ranges::find(loaded.library->plugins, wanted.plugin, &plugin::Descriptor::id);
+        const auto names = std::views::keys(plan_.endpoints);
+        auto options =
+            plugin::check_options(resolved.request.subject, wanted.place, *loaded.descriptor,
+                                  wanted.options.entries, std::vector<std::string>{names.begin(), names.end()});
+        if (!options) {
+            plan_.do_without(wanted.name, text::join(options.error(), "; "));
+            continue;
+        }
+        resolved.options = std::move(*options);
+        resolved.check = plan_of(wanted, loaded, plan_.values);
+        Slots unused;
+        slot.instance->swap(
+            *unused.emplace_back(PluginSlot{resolved, make(resolved, Purpose::start)}).instance);
+        slot.instance->open(RebuildLimits{}.open, [this, name = wanted.name](const auto& opened) {
+            if (!opened && !closing_) plan_.do_without(name, name + ": " + opened.error().text);
+        });
+        retire(std::move(unused));
+        configure(slot);
+        checks_changed_();
     }
 }
 

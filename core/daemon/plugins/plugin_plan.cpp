@@ -163,7 +163,8 @@ private:
         const auto text = refusal + (isolated.refusal.empty() ? isolated.remote->failure() : isolated.refusal);
         if (!context_.patient || (gates && !isolated.refusal.empty())) return problems_.push_back(text);
         logging::error("plugin left out", {{"err", text}, {"event", "plugin_left_out"}});
-        out_.plugins.push_back({request, loaded, {}, plan_of(request.instance, loaded, settings_.values)});
+        out_.plugins.push_back(
+            {request, loaded, {}, plan_of(request.instance, loaded, settings_.values), false, true});
     }
 
     // A process that fails is not used again, so that corrected options need not wait for its pause.
@@ -172,7 +173,7 @@ private:
         if (context_.running != nullptr)
             for (const auto& earlier : context_.running->plugins)
                 if (const auto& loaded = earlier.loaded;
-                    loaded.remote && is_gate(earlier.request) == launch.gates &&
+                    loaded.remote && !earlier.awaits_load && is_gate(earlier.request) == launch.gates &&
                     loaded.remote->failure().empty() && loaded.library->copy->same_as(*launch.library) &&
                     !loaded.remote->is_outdated())
                     return {loaded.library, loaded.remote};

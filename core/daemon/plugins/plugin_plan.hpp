@@ -34,6 +34,7 @@ struct ResolvedPlugin {
     plugin::OptionValues options;
     control::CheckPlan check{};  ///< only for a health check
     bool file_changed{false};    ///< its library is in the daemon, so the new file waits for a restart
+    bool awaits_load{false};     ///< no process has loaded its library yet, so `options` is empty
 
     [[nodiscard]] const std::string& name() const { return request.instance.name; }
 };

@@ -24,8 +24,7 @@ public:
     RebuildSteps(boost::asio::io_context& core, Rebuild rebuild) : Rebuild{std::move(rebuild)}, timer_{core} {}
 
     void run() {
-        if (slot.out_of_service() && slot.remote() == nullptr)
-            return end("it is out of service until a restart");
+        if (slot.hangs()) return end("its previous call is still running");
         if (slot.descriptor().single) return between_calls([this] { stop_old_first(); });
         open(make_new, [this](const Opened& opened) {
             if (!opened) return end(opened.error().text);

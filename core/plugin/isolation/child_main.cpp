@@ -89,10 +89,9 @@ private:
         ports.log = forwarder;
         ports.metrics = forwarder;
         const LoadedPlugin loaded{&library_, &*std::ranges::find(library_.plugins, create.id, &Descriptor::id)};
-        // No instance goes out of service here. The daemon ends a process that hangs.
-        const auto instance = instances_[request.instance] = std::make_shared<Instance>(
-            InstanceSpec{create.name, loaded, create.options}, ports, deadlines_,
-            std::bind_front(&Guests::post, this), WorkerLimits{.abandoned_in_row = UINT_MAX});
+        const auto instance = instances_[request.instance] =
+            std::make_shared<Instance>(InstanceSpec{create.name, loaded, create.options}, ports, deadlines_,
+                                       std::bind_front(&Guests::post, this));
         instance->open(time_left(request), [instance, call = request.call](const auto& opened) {
             answer(instance, returned_of(call, opened));
         });

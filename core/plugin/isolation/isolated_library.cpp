@@ -97,16 +97,35 @@ public:
     conductor_status create(HostServices& services, const conductor_call& call, bool patient,
                             const conductor_plugin** out) override {
         auto proxy = std::make_unique<Proxy>(supervisor_, services);
-        const auto status = proxy->create(call, patient);
+        const auto status = is_described_ ? proxy->create(call, patient) : CONDUCTOR_OK;
         if (status >= 0) *out = &proxy.release()->table;
         return status;
     }
     [[nodiscard]] std::string failure() const override { return supervisor_->failure(); }
     [[nodiscard]] bool is_outdated() const override { return supervisor_->is_outdated(); }
 
-    Library library;
+    // The notes have passed the daemon's checks, so they count, whatever the process claims.
+    const Library* described() override {
+        if (is_described_) return &described_;
+        const auto all = supervisor_->descriptors();
+        if (all->empty()) return nullptr;
+        described_ = by_notes;
+        for (auto& descriptor : described_.plugins) {
+            const auto told = std::ranges::find(*all, descriptor.id, &Descriptor::id);
+            if (told == all->end()) continue;
+            const auto noted = std::exchange(descriptor, *told);
+            descriptor.kind = noted.kind;
+            descriptor.version = noted.version;
+        }
+        is_described_ = true;
+        return &described_;
+    }
+
+    Library by_notes;
 
 private:
+    Library described_;
+    std::atomic<bool> is_described_{false};
     std::shared_ptr<Supervisor> supervisor_;
 };
 
@@ -121,19 +140,15 @@ Isolated isolate(const Launch& launch, const std::vector<Note>& notes, std::shar
     const auto described = supervisor->await_description();
     const auto refusal = described ? sanitize_text(described->error) : "";
 
-    remote->library = {launch.library->original, nullptr, {}, launch.library, abi_of(notes.front())};
-    // The notes have passed the daemon's checks, so they count, whatever the process claims.
+    remote->by_notes = {launch.library->original, nullptr, {}, launch.library, abi_of(notes.front())};
     for (const auto& note : notes) {
-        auto& descriptor = remote->library.plugins.emplace_back();
-        if (described)
-            if (const auto told = std::ranges::find(described->plugins, note.id, &Descriptor::id);
-                told != described->plugins.end())
-                descriptor = *told;
+        auto& descriptor = remote->by_notes.plugins.emplace_back();
         descriptor.id = note.id;
         descriptor.kind = note.kind;
         descriptor.version = note.version;
     }
-    return {&remote->library, remote, described && refusal.empty(), refusal};
+    const auto* library = remote->described();
+    return {library != nullptr ? library : &remote->by_notes, remote, library != nullptr, refusal};
 }
 
 }  // namespace conductor::plugin::isolation

@@ -123,7 +123,7 @@ Returned Supervisor::call(InstanceNumber instance, Request::Body body, const con
     const bool busy =
         std::ranges::any_of(calls_, [&](const auto& one) { return one.second->instance == instance; });
     if (std::holds_alternative<Stop>(body)) {
-        guest.wanted = false;
+        if (!std::exchange(guest.wanted, false)) return {};
     } else if (!guest.refusal.empty()) {
         if (!busy && channel_ >= 0) begin_create(instance);
         return {0, CONDUCTOR_UNREACHABLE, guest.refusal};
@@ -302,13 +302,14 @@ bool Supervisor::note_failure(const Ending& ending) {
             guests_.at(open->instance).suspect = true;
         ::eventfd_write(open->ended.get(), 1);
     }
-    if (!ever_described_) {
+    const bool first = pause_ == pause_.zero() && descriptors()->empty();
+    pause_ = std::clamp(2 * pause_, first_pause, longest_pause);
+    if (first) {  // the caller of await_description() reports it, and may give up
         if (!ending.backtrace.empty())
             log(LogLevel::error, "plugin has crashed while it was loaded", {{"backtrace", ending.backtrace}});
-        description_.set_value(ErrorText{failure()});
+        if (!std::exchange(answered_, true)) description_.set_value(ErrorText{failure()});
     }
-    if (finished_ || !ever_described_) return false;
-    pause_ = std::clamp(2 * pause_, first_pause, longest_pause);
+    if (finished_ || first) return !finished_;
     std::vector<LogPair> pairs{{"err", failure()}, {"pause", go_duration(pause_)}, {"event", "plugin_crashed"}};
     if (!ending.backtrace.empty()) pairs.emplace_back("backtrace", ending.backtrace);
     log(LogLevel::error, "plugin has failed, and is started again", pairs);
@@ -320,11 +321,11 @@ bool Supervisor::note_failure(const Ending& ending) {
 void Supervisor::take(Life& life, const Described& described) {
     if (channel_ >= 0) return life.end_for("described its library twice");
     const auto fault = described.error.empty() ? "" : "cannot load it: " + sanitize_text(described.error);
-    if (!std::exchange(ever_described_, true)) {
-        finished_ = finished_ || !fault.empty();
-        if (!fault.empty()) failure_.set("its process " + fault);
-        description_.set_value(described);
+    if (descriptors()->empty()) {
+        failure_.set(fault.empty() ? "" : "its process " + fault);
+        if (fault.empty()) descriptors_.set(described.plugins);
     }
+    if (!std::exchange(answered_, true)) description_.set_value(described);
     if (!fault.empty()) return life.end_for(fault);
     channel_ = life.process.channel();
     for (const auto& [number, guest] : guests_)
@@ -395,7 +396,7 @@ void Supervisor::take_line(Life& life, std::string_view line) {
     if (life.line_credit == 0) return;
     --life.line_credit;
     auto clean = sanitize_text(line);
-    for (const auto& [number, guest] : guests_) clean = sanitize_text(clean, guest.services->secrets());
+    for (const auto& [number, guest] : guests_) clean = guest.services->clean(clean);
     log(LogLevel::info, "output of a plugin", {{"text", clean}});
 }
 

@@ -18,7 +18,7 @@ public:
     /// `id` names the library in the log.
     Supervisor(Launch launch, std::string id, std::shared_ptr<PluginLog> log);
 
-    /// The work of its thread. It returns after finish(), or if the first process does not load the library.
+    /// The work of its thread. It returns after finish().
     void run();
     /// Does not wait for the thread, which makes no further use of the log.
     void finish();
@@ -33,6 +33,10 @@ public:
     [[nodiscard]] Returned call(InstanceNumber instance, Request::Body body, const conductor_call& frame);
     void remove(InstanceNumber instance);
 
+    /// Empty until a process has loaded the library.
+    [[nodiscard]] std::shared_ptr<const std::vector<Descriptor>> descriptors() const {
+        return descriptors_.get();
+    }
     [[nodiscard]] std::string failure() const { return *failure_.get(); }
     [[nodiscard]] bool is_outdated() const { return any_replaced(*linked_.get(), launch_.library->original); }
 
@@ -92,11 +96,12 @@ private:
     /// The core thread reads it, and must not wait for the mutex while a line is logged.
     Live<std::string> failure_;
     Live<LinkedFiles> linked_;
+    Live<std::vector<Descriptor>> descriptors_;
 
     std::mutex mutex_;
     bool finished_{false};
-    bool ever_described_{false};
-    int channel_{-1};  ///< while a process has the library loaded
+    bool answered_{false};  ///< `description_` has its value
+    int channel_{-1};       ///< while a process has the library loaded
     std::string unsent_;
     std::uint64_t last_number_{0};
     std::map<InstanceNumber, Guest> guests_;

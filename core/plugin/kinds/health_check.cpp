@@ -30,8 +30,7 @@ control::Finding unknown_finding(std::string detail) {
     return out;
 }
 
-control::Finding finding_of(const FindingBuffer& answer, const Descriptor& descriptor,
-                            const std::vector<std::string>& secrets) {
+control::Finding finding_of(const FindingBuffer& answer, const HostServices& services) {
     const auto& raw = answer.finding;
     if (raw.verdict > CONDUCTOR_DEGRADED)
         return unknown_finding("malformed: verdict " + std::to_string(raw.verdict));
@@ -40,9 +39,10 @@ control::Finding finding_of(const FindingBuffer& answer, const Descriptor& descr
     if (raw.fault_class <= CONDUCTOR_BUILDER_DOWN)
         out.fault = static_cast<control::FaultClass>(raw.fault_class);
     out.since_unix = std::chrono::nanoseconds{raw.since_unix_ns};
-    out.detail = sanitize_text(answer.detail.text(), secrets);
+    out.detail = services.clean(answer.detail.text());
     if (out.status != control::CheckStatus::healthy)
-        out.reason = answer.reason.cut() ? "other" : descriptor.reason_or_other(answer.reason.text());
+        out.reason =
+            answer.reason.cut() ? "other" : services.descriptor().reason_or_other(answer.reason.text());
     return out;
 }
 
@@ -50,15 +50,13 @@ control::Finding finding_of(const FindingBuffer& answer, const Descriptor& descr
 
 void HealthCheck::judge(Duration limit, std::function<void(std::optional<control::Finding>)> done) {
     if (held_) return done(std::nullopt);
-    // Both live as long as the job that calls back.
-    const auto& descriptor = instance_.descriptor();
-    const auto& secrets = instance_.secrets();
+    const auto& services = instance_.services();  // it lives as long as the job that calls back
     instance_.call<conductor_health_check>(
         "judge", limit, std::make_shared<FindingBuffer>(),
         [](const conductor_health_check& table, void* self, const conductor_call& call, FindingBuffer& answer) {
             return table.judge(self, &call, &answer.finding);
         },
-        [&](const FindingBuffer& answer, conductor_status) { return finding_of(answer, descriptor, secrets); },
+        [&](const FindingBuffer& answer, conductor_status) { return finding_of(answer, services); },
         [done = std::move(done)](Result<control::Finding, CallError> finding) {
             if (finding) return done(std::move(*finding));
             if (finding.error().outcome == CallOutcome::busy) return done(std::nullopt);

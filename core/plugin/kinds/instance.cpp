@@ -1,5 +1,6 @@
 #include "core/plugin/kinds/instance.hpp"
 
+#include <algorithm>
 #include <exception>
 #include <mutex>
 #include <utility>
@@ -191,8 +192,12 @@ void Instance::swap(Instance& other) noexcept {
     std::swap(closing_, other.closing_);
 }
 
+bool Instance::hangs() const {
+    return worker_->hangs() ||
+           std::ranges::any_of(query_workers_, [](const auto& one) { return one && one->hangs(); });
+}
+
 void Instance::submit(std::shared_ptr<Job> job, QueryLane lane) {
-    job->counts_in_row = !lane;
     if (!lane || !concurrent_queries()) return worker_->submit(std::move(job));
     query_workers_.at(*lane)->submit(std::move(job));
 }

@@ -74,9 +74,7 @@ public:
     [[nodiscard]] const std::string& name() const noexcept { return state_->services->name(); }
     [[nodiscard]] const Descriptor& descriptor() const noexcept { return state_->services->descriptor(); }
     [[nodiscard]] const Library* library() const noexcept { return state_->plugin.library; }
-    [[nodiscard]] const std::vector<std::string>& secrets() const noexcept {
-        return state_->services->secrets();
-    }
+    [[nodiscard]] const HostServices& services() const noexcept { return *state_->services; }
     /// True while the plugin is open and accepts queries next to its other calls.
     [[nodiscard]] bool concurrent_queries() const { return state_->concurrent_queries && !closing_; }
     /// Null if the plugin runs in this process.
@@ -84,8 +82,8 @@ public:
     /// See RpcClient.
     [[nodiscard]] SteadyTime server_free_at() const { return state_->services->server_free_at(); }
     [[nodiscard]] bool busy() const { return worker_->busy(); }
-    [[nodiscard]] bool out_of_service() const { return worker_->out_of_service(); }
-    [[nodiscard]] std::uint64_t abandoned() const { return worker_->abandoned(); }
+    /// Whether a call hangs on any of its threads.
+    [[nodiscard]] bool hangs() const;
 
     /// For the `work` of a call: the plugin's table with this id, beside that of its kind. Null if it has none.
     [[nodiscard]] std::function<const void*()> further_table(const char* id) const;
@@ -163,8 +161,7 @@ public:
         CallError error{outcome, CONDUCTOR_TIMED_OUT, to_text(outcome)};
         if (outcome == CallOutcome::finished) {
             error.status = status_;
-            error.text = threw_ ? "an exception left the plugin"
-                                : sanitize_text(frame.error_text(), state_->services->secrets());
+            error.text = threw_ ? "an exception left the plugin" : state_->services->clean(frame.error_text());
             if (error.text.empty()) error.text = std::string{"failed: "} + status_name(status_);
         }
         (*done)(error.status, &error);

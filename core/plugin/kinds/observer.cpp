@@ -80,9 +80,8 @@ void observe(Instance& instance, const ObservedEvent& event, Instance::Limit lim
 
 bool may_pass(const CallError& error) {
     // A call that did not end by itself has the status TIMED_OUT.
-    return error.outcome != CallOutcome::out_of_service &&
-           (error.status == CONDUCTOR_UNREACHABLE || error.status == CONDUCTOR_REMOTE_ERROR ||
-            error.status == CONDUCTOR_TIMED_OUT || error.status == CONDUCTOR_CANCELLED);
+    return error.status == CONDUCTOR_UNREACHABLE || error.status == CONDUCTOR_REMOTE_ERROR ||
+           error.status == CONDUCTOR_TIMED_OUT || error.status == CONDUCTOR_CANCELLED;
 }
 
 }  // namespace conductor::plugin

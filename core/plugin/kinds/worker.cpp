@@ -45,8 +45,6 @@ const char* to_text(CallOutcome outcome) noexcept {
             return "no answer in time";
         case CallOutcome::busy:
             return "its previous call is still running";
-        case CallOutcome::out_of_service:
-            return "out of service until a restart: too many of its calls did not return";
         case CallOutcome::stopped:
             return "stopped";
         case CallOutcome::no_thread:
@@ -72,9 +70,6 @@ struct WorkerState {
     TimerThread::Time alarm_at{TimerThread::never};
     bool closing{false};    ///< the PluginWorker is being destroyed
     bool finishing{false};  ///< finish() has submitted the final call
-    bool out_of_service{false};
-    unsigned abandoned_in_row{0};
-    std::uint64_t abandoned{0};
 
     // Posts the outcome of `job`. Returns false if an outcome was posted before.
     bool settle(const std::shared_ptr<Job>& job, CallOutcome outcome) const {
@@ -93,22 +88,13 @@ struct WorkerState {
         return alarm_at;
     }
     // Returns the time of the next check. At the deadline the call is reported as late before the plugin is
-    // cancelled, so that the plugin's reaction cannot count as a result. After the grace period it is
-    // abandoned.
+    // cancelled, so that the plugin's reaction cannot count as a result.
     TimerThread::Time check_deadline(const std::shared_ptr<Job>& job) {
         const auto now = std::chrono::steady_clock::now();
         const auto deadline = job->frame.deadline();
         if (now < deadline) return deadline;
         (void)settle(job, CallOutcome::late);
         job->frame.cancel();
-        if (job != running) return TimerThread::never;  // not started: the plugin is not at fault
-        if (now < deadline + limits.grace) return deadline + limits.grace;
-        if (!std::exchange(job->abandoned_, true)) {
-            ++abandoned;
-            if (job->counts_in_row && ++abandoned_in_row >= limits.abandoned_in_row) out_of_service = true;
-        }
-        if (now < deadline + limits.stuck) return deadline + limits.stuck;
-        out_of_service = true;
         return TimerThread::never;
     }
 
@@ -133,7 +119,7 @@ struct WorkerState {
             if (!pending)
                 for (auto& free : std::exchange(waiters, {})) post(std::move(free));
             // `running` is cleared first, so that the callback can submit the next call.
-            if (settle(job, CallOutcome::finished) && job->counts_in_row) abandoned_in_row = 0;
+            (void)settle(job, CallOutcome::finished);
             changed.notify_all();
             lock.unlock();
             if (wanted) restore_handlers(label, job->call_name);  // does not delay the result
@@ -175,7 +161,6 @@ PluginWorker::~PluginWorker() {
 void PluginWorker::submit(std::shared_ptr<Job> job) {
     std::unique_lock lock{state_->mutex};
     if (state_->finishing) return (void)state_->settle(job, CallOutcome::stopped);
-    if (state_->out_of_service) return (void)state_->settle(job, CallOutcome::out_of_service);
     if (state_->running || state_->pending) return (void)state_->settle(job, CallOutcome::busy);
     enqueue(std::move(job), std::move(lock));
 }
@@ -221,14 +206,10 @@ bool PluginWorker::busy() const {
     return state_->running || state_->pending;
 }
 
-bool PluginWorker::out_of_service() const {
+bool PluginWorker::hangs() const {
     const std::scoped_lock lock{state_->mutex};
-    return state_->out_of_service;
-}
-
-std::uint64_t PluginWorker::abandoned() const {
-    const std::scoped_lock lock{state_->mutex};
-    return state_->abandoned;
+    return state_->running &&
+           std::chrono::steady_clock::now() - state_->limits.stuck > state_->running->frame.deadline();
 }
 
 }  // namespace conductor::plugin

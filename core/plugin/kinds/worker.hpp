@@ -1,7 +1,7 @@
 // The worker thread of one plugin instance. It runs one call at a time, each with a deadline. The core thread
 // submits a call and gets a callback without waiting. A late call is cancelled and its result is dropped; the
-// job owns all data that the call may still use. Threads are never killed. After repeated hangs the worker goes
-// out of service (docs/design/plugin-contract.md#time-limits).
+// job owns all data that the call may still use. Threads are never killed. Once a call has returned, however
+// late, the worker serves the next one (docs/design/plugin-contract.md#time-limits).
 #pragma once
 
 #include <conductor/plugin.h>
@@ -46,12 +46,11 @@ private:
 
 /// How a call ended.
 enum class CallOutcome : std::uint8_t {
-    finished,        ///< returned in time
-    late,            ///< cancelled at its deadline; a later result is dropped
-    busy,            ///< not started: the previous call is still running
-    out_of_service,  ///< not started: the worker accepts no more calls
-    stopped,         ///< not started or abandoned: the worker is shutting down
-    no_thread,       ///< not started: the worker could not get a thread
+    finished,   ///< returned in time
+    late,       ///< cancelled at its deadline; a later result is dropped
+    busy,       ///< not started: the previous call is still running
+    stopped,    ///< not started or abandoned: the worker is shutting down
+    no_thread,  ///< not started: the worker could not get a thread
 };
 [[nodiscard]] const char* to_text(CallOutcome outcome) noexcept;
 
@@ -68,24 +67,19 @@ public:
 
     CallFrame frame;
     const char* call_name;  ///< name of the call, a constant
-    /// False for a status query. Its limit is short, and missing it must not cost the ability to stop the node.
-    bool counts_in_row{true};
 
 private:
     friend struct WorkerState;
     std::atomic<bool> settled_{false};  ///< the thread that sets it delivers the outcome
-    bool abandoned_{false};             ///< already counted as abandoned
 };
 
 struct WorkerState;
 
 struct WorkerLimits {
-    /// A call that returns within this time after its deadline is late, but does not count as abandoned.
+    /// The destructor waits so long for a cancelled call.
     std::chrono::milliseconds grace{50};
-    /// After this many abandoned calls in a row, the worker goes out of service.
-    unsigned abandoned_in_row{3};
-    /// If one call is still running this long after its deadline, the worker goes out of service.
-    std::chrono::nanoseconds stuck{std::chrono::seconds{60}};
+    /// A call that still runs so long after its deadline is reported as hanging.
+    std::chrono::nanoseconds stuck{std::chrono::seconds{5}};
 };
 
 class PluginWorker {
@@ -99,7 +93,7 @@ public:
 
     /// From any thread. `job` is delivered exactly once.
     void submit(std::shared_ptr<Job> job);
-    /// Submits the final call, even if the worker is out of service. Cancels the running call and starts `job`
+    /// Submits the final call. Cancels the running call and starts `job`
     /// when that has returned; the wait counts towards the job's deadline. Later calls are rejected.
     void finish(std::shared_ptr<Job> job);
     /// Posts `free` once when no call is running, before the result of the current call. If that call hangs,
@@ -108,9 +102,8 @@ public:
     /// Cancels the running call. Its result is still delivered.
     void cancel();
     [[nodiscard]] bool busy() const;
-    [[nodiscard]] bool out_of_service() const;
-    /// Calls abandoned so far.
-    [[nodiscard]] std::uint64_t abandoned() const;
+    /// See WorkerLimits::stuck.
+    [[nodiscard]] bool hangs() const;
 
 private:
     void enqueue(std::shared_ptr<Job> job, std::unique_lock<std::mutex> lock);

@@ -52,6 +52,9 @@ public:
     /// again.
     virtual conductor_status create(HostServices& services, const conductor_call& call, bool patient,
                                     const conductor_plugin** out) = 0;
+    /// The library with its descriptors; null until a process has loaded it. An instance that was created
+    /// before this has first returned it never runs. One thread at a time.
+    [[nodiscard]] virtual const Library* described() = 0;
     /// How the process has failed. Empty if it has run well for a while.
     [[nodiscard]] virtual std::string failure() const = 0;
     /// Whether another library that the process has loaded was replaced since. Blocks on the disk.

@@ -97,6 +97,7 @@ Woken wait(int done, int cancel_fd, SteadyTime deadline) {
 struct HttpTarget {
     HttpEndpoint endpoint;
     std::shared_ptr<const TlsTrust> trust;  ///< null for http://
+    http::Url secrets;                      ///< the URL, with the credentials that are sent
 };
 
 Result<http::Url, ErrorText> url_of(const std::string& text) {
@@ -140,14 +141,17 @@ Result<HttpTarget, ErrorText> target_of(const std::string& name, const HttpEndpo
     if (!parsed) return ErrorText{table + ": " + parsed.error().text};
     if (!parsed->trust && !endpoint.ca.empty())
         return ErrorText{table + ".ca: the url is http, so there is no certificate to verify"};
-    return HttpTarget{endpoint, parsed->trust};
+    auto secrets = parsed->url;
+    for (const auto& [field, value] : endpoint.fields)
+        if (field == "Authorization") secrets.authorization = value;
+    return HttpTarget{endpoint, parsed->trust, secrets};
 }
 
 // Cleans what a plugin may quote in an error. A result must reach the plugin unchanged, also beside an error in
 // a batch.
-void hide_secrets(HttpReply& reply, std::string_view method, const http::Url& url) {
+void clean_errors(HttpReply& reply, bool json_rpc, const http::Url& url) {
     const bool accepted = reply.status >= 200 && reply.status <= 299;
-    if (accepted && method == "GET") return;
+    if (accepted && !json_rpc) return;
     const auto has_result = [](const json::View& one) {
         return one["error"].is_null() && one["result"].exists();
     };
@@ -270,6 +274,17 @@ std::uint64_t BlockingHttp::renewals() const {
     return worker_->renewals;
 }
 
+void BlockingHttp::hide_secrets(std::string& text, const std::function<bool(std::string_view)>& chosen) const {
+    // A long text may have been cut within a secret, which without_secrets() finds before a last quotation
+    // mark.
+    const bool may_be_cut = text.size() >= 60 && !text.ends_with('"');
+    if (may_be_cut) text += '"';
+    const std::lock_guard lock{worker_->mutex};
+    for (const auto& [name, target] : worker_->targets)
+        if (chosen(name)) text = http::without_secrets(std::move(text), target.secrets);
+    if (may_be_cut) text.pop_back();
+}
+
 Result<HttpReply, HttpError> BlockingHttp::post(const HttpCall& call) {
     return exchange("POST", call);
 }
@@ -305,8 +320,7 @@ Result<HttpReply, HttpError> BlockingHttp::exchange(std::string_view method, con
     request.trust = target->trust;
     if (method == "GET") request.repeat = http::Repeat::once;
     auto reply = worker_->send(std::move(request), call.cancel_fd, until);
-    for (const auto& [name, value] : target->endpoint.fields)
-        if (name == "Authorization") url->authorization = value;
+    url->authorization = target->secrets.authorization;
     if (!reply) {
         auto error = reply.error();
         if (error.text.ends_with('"'))
@@ -314,7 +328,8 @@ Result<HttpReply, HttpError> BlockingHttp::exchange(std::string_view method, con
         return error;
     }
     // Most URLs have no secret, and a block is too large to be scanned without need.
-    if (url->target != "/" || !url->authorization.empty()) hide_secrets(*reply, method, *url);
+    if (url->target != "/" || !url->authorization.empty())
+        clean_errors(*reply, call.json_rpc && method == "POST", *url);
     return reply;
 }
 

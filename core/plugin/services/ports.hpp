@@ -8,6 +8,7 @@
 #include <atomic>
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -73,6 +74,7 @@ struct HttpCall {
     SteadyTime deadline{SteadyTime::max()};  ///< max: only the endpoint's timeout applies
     int cancel_fd{-1};                       ///< poll() only: readable once the call is cancelled
     std::size_t limit{0};                    ///< maximum size of the response body in bytes
+    bool json_rpc{true};                     ///< a response with a status of success may still hold errors
 };
 
 struct HttpReply {
@@ -101,6 +103,9 @@ public:
     [[nodiscard]] virtual HttpEndpoints endpoints() const { return {}; }
     /// Grows whenever the endpoints may have changed.
     [[nodiscard]] virtual std::uint64_t renewals() const { return 0; }
+    /// Masks what is secret in the URLs and credentials of the endpoints whose name is `chosen`.
+    virtual void hide_secrets(std::string& /*text*/,
+                              const std::function<bool(std::string_view)>& /*chosen*/) const {}
     virtual Result<HttpReply, HttpError> post(const HttpCall&) {
         return HttpError{HttpError::Kind::no_endpoint, "there are no endpoints yet"};
     }

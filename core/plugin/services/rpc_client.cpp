@@ -95,6 +95,7 @@ RpcReply RpcClient::batch(HttpCall target, std::span<const conductor_ask> asks, 
 RpcReply RpcClient::fetch(HttpCall target, std::string_view path, std::optional<std::string_view> json,
                           std::int32_t& http_status) {
     target.path = path;
+    target.json_rpc = false;
     target.body = json.value_or("");
     auto reply = json ? http_.post(target) : http_.get(target);
     if (!reply) return failed(reply.error());

@@ -51,7 +51,7 @@ struct ServiceTables {
         std::uint64_t dropped_before = 0;
         if (!services.may_log(dropped_before)) return;
         const auto cleaned = [&services](conductor_text text, std::size_t bound) {
-            return sanitize_text(as_view(text).substr(0, bound), services.secrets());
+            return services.clean(as_view(text).substr(0, bound));
         };
         std::vector<LogPair> flat;
         flat.reserve(std::min(count, pairs_limit) + 1);
@@ -212,6 +212,13 @@ void HostServices::begin_stop() noexcept {
     if (stop_fd_ >= 0) ::eventfd_write(stop_fd_, 1);
 }
 
+std::string HostServices::clean(std::string_view text) const {
+    auto out = sanitize_text(text, options_.secrets);
+    ports_.http->hide_secrets(
+        out, [this](std::string_view name) { return options_.names_endpoint(descriptor_, name); });
+    return out;
+}
+
 bool HostServices::may_log(std::uint64_t& dropped_before) {
     const auto now = ports_.clock->monotonic_ns();
     const std::scoped_lock lock{mutex_};
@@ -237,7 +244,7 @@ const MetricSpec* HostServices::declared(const char* name, bool counter) const {
 MetricSeries HostServices::series(const MetricSpec& spec, std::string_view label_value) {
     MetricSeries out{name_, spec.name, spec.summary, spec.label, {}};
     if (spec.label.empty()) return out;
-    const auto value = sanitize_text(label_value.substr(0, reason_bound), secrets());
+    const auto value = clean(label_value.substr(0, reason_bound));
     const std::scoped_lock lock{mutex_};
     auto& seen = label_values_[spec.name];  // never shrinks, so `out` may point into it
     out.label_value = "other";

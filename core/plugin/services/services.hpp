@@ -33,7 +33,8 @@ public:
 
     [[nodiscard]] const Descriptor& descriptor() const noexcept { return descriptor_; }
     [[nodiscard]] const std::string& name() const noexcept { return name_; }
-    [[nodiscard]] const std::vector<std::string>& secrets() const noexcept { return options_.secrets; }
+    /// Makes a text of the plugin printable, without the secrets of its options and of its endpoints.
+    [[nodiscard]] std::string clean(std::string_view text) const;
     [[nodiscard]] const OptionValues& options() const noexcept { return options_; }
     [[nodiscard]] const Ports& ports() const noexcept { return ports_; }
     [[nodiscard]] std::atomic<SteadyTime>& server_free_at() noexcept { return rpc_.server_free_at; }

@@ -120,10 +120,10 @@ TEST_CASE("the worker keeps no callback that has been called", "[plugin][health]
 
 TEST_CASE("a check that polls cancel_fd returns at its deadline", "[plugin][health]") {
     PluginHostFixture world;
-    const auto instance = world.sample("wait", {}, {.grace = 1s, .abandoned_in_row = 1});
+    const auto instance = world.sample("wait", {}, {.grace = 1s, .stuck = 1s});
     CHECK(check_failed(world.judge(*instance, 200ms)));
     while (instance->busy()) std::this_thread::sleep_for(1ms);
-    CHECK(instance->abandoned() == 0);
+    CHECK(!instance->hangs());
     world.close(*instance);
 }
 

@@ -30,7 +30,7 @@ struct WorkerFixture {
     FakeCoreThread core;
     std::shared_ptr<TimerThread> timer = std::make_shared<TimerThread>();
 
-    std::unique_ptr<PluginWorker> worker(WorkerLimits limits = {}) {
+    std::unique_ptr<PluginWorker> worker(WorkerLimits limits = {.stuck = 50ms}) {
         return std::make_unique<PluginWorker>(timer, core.post(),
                                               CrashLabel{"test", "org.example.test", "/test.so"}, limits);
     }
@@ -113,11 +113,11 @@ TEST_CASE("a worker has one thread, even if calls arrive while it hangs", "[plug
         before = now;
     }
     const auto gate = std::make_shared<Gate>();
-    auto worker = fixture.worker({.grace = 1ms});
+    auto worker = fixture.worker({.grace = 1ms, .stuck = 1ms});
     CHECK(threads() == before + 1);
     (void)fixture.begin(*worker, 500ms, [gate](TestJob&) { gate->wait(); });
     for (int i = 0; i < 100; ++i) (void)fixture.submit(*worker, 1ms, [](TestJob&) {});
-    while (worker->abandoned() == 0) std::this_thread::sleep_for(1ms);
+    while (!worker->hangs()) std::this_thread::sleep_for(1ms);
     CHECK(threads() == before + 1);
     worker.reset();
     CHECK(threads() == before + 1);  // the thread is detached and still in its call
@@ -165,71 +165,44 @@ TEST_CASE("at the deadline the descriptor becomes readable and cancelled() retur
     CHECK(cancelled == 1);
 }
 
-TEST_CASE("a call that honours its cancellation does not count as abandoned", "[plugin][worker]") {
+TEST_CASE("a call that honours its cancellation does not count as hanging", "[plugin][worker]") {
     WorkerFixture fixture;
-    const auto worker = fixture.worker({.grace = 200ms, .abandoned_in_row = 1});
+    const auto worker = fixture.worker({.grace = 200ms, .stuck = 200ms});
     const auto job = fixture.begin(*worker, 10ms, [](TestJob& self) {
         pollfd fd{self.frame.cancel_fd, POLLIN, 0};
         (void)::poll(&fd, 1, 5000);
     });
     CHECK(fixture.outcome(job) == CallOutcome::late);
     std::this_thread::sleep_for(250ms);
-    CHECK_FALSE(worker->out_of_service());
-    CHECK(worker->abandoned() == 0);
+    CHECK_FALSE(worker->hangs());
 }
 
-TEST_CASE("three abandoned calls in a row put the instance out of service", "[plugin][worker]") {
+TEST_CASE("a worker serves the next call, however late and however often calls have returned",
+          "[plugin][worker]") {
     WorkerFixture fixture;
-    const auto worker = fixture.worker({.grace = 5ms});
-    for (int i = 0; i < 3; ++i) {
-        CHECK_FALSE(worker->out_of_service());
+    const auto worker = fixture.worker({.stuck = 30ms});
+    for (int i = 0; i < 5; ++i) {
         Gate gate;
-        const auto job = fixture.begin(*worker, 5ms, [&](TestJob&) { gate.wait(); });
-        CHECK(fixture.outcome(job) == CallOutcome::late);
-        const auto before = static_cast<std::uint64_t>(i);
-        while (worker->abandoned() == before) std::this_thread::sleep_for(1ms);
+        CHECK(fixture.outcome(fixture.begin(*worker, 5ms, [&](TestJob&) { gate.wait(); })) ==
+              CallOutcome::late);
+        while (!worker->hangs()) std::this_thread::sleep_for(1ms);
+        CHECK(fixture.outcome(fixture.submit(*worker, 5s, [](TestJob&) {})) == CallOutcome::busy);
         gate.open = true;
         while (worker->busy()) std::this_thread::sleep_for(1ms);
+        CHECK_FALSE(worker->hangs());
     }
-    CHECK(worker->out_of_service());
-    CHECK(fixture.outcome(fixture.submit(*worker, 5s, [](TestJob&) { FAIL("must not run"); })) ==
-          CallOutcome::out_of_service);
-}
-
-TEST_CASE("a call in time between abandoned ones keeps the instance in service", "[plugin][worker]") {
-    WorkerFixture fixture;
-    const auto worker = fixture.worker({.grace = 5ms, .abandoned_in_row = 2});
-    for (std::uint64_t i = 0; i < 3; ++i) {
-        Gate gate;
-        (void)fixture.begin(*worker, 5ms, [&](TestJob&) { gate.wait(); });
-        while (worker->abandoned() == i) std::this_thread::sleep_for(1ms);
-        gate.open = true;
-        while (worker->busy()) std::this_thread::sleep_for(1ms);
-        CHECK(fixture.outcome(fixture.submit(*worker, 5s, [](TestJob&) {})) == CallOutcome::finished);
-    }
-    CHECK_FALSE(worker->out_of_service());
-}
-
-TEST_CASE("a single call that is stuck for too long puts the instance out of service", "[plugin][worker]") {
-    WorkerFixture fixture;
-    Gate gate;
-    const auto worker = fixture.worker({.grace = 5ms, .abandoned_in_row = 100, .stuck = 30ms});
-    (void)fixture.begin(*worker, 5ms, [&](TestJob&) { gate.wait(); });
-    while (!worker->out_of_service()) std::this_thread::sleep_for(1ms);
-    CHECK(worker->abandoned() == 1);
-    gate.open = true;
-    while (worker->busy()) std::this_thread::sleep_for(1ms);
+    CHECK(fixture.outcome(fixture.submit(*worker, 5s, [](TestJob&) {})) == CallOutcome::finished);
 }
 
 TEST_CASE("each call has its own deadline, regardless of earlier calls", "[plugin][worker]") {
     WorkerFixture fixture;
-    const auto worker = fixture.worker({.grace = 5ms, .abandoned_in_row = 100});
+    const auto worker = fixture.worker({.grace = 5ms, .stuck = 5ms});
     // A distant alarm, then a nearer one, then a distant one that expires.
     CHECK(fixture.outcome(fixture.submit(*worker, 300ms, [](TestJob&) {})) == CallOutcome::finished);
     Gate gate;
     const auto late = fixture.begin(*worker, 10ms, [&](TestJob&) { gate.wait(); });
     CHECK(fixture.outcome(late) == CallOutcome::late);
-    while (worker->abandoned() == 0) std::this_thread::sleep_for(1ms);
+    while (!worker->hangs()) std::this_thread::sleep_for(1ms);
     gate.open = true;
     while (worker->busy()) std::this_thread::sleep_for(1ms);
     Gate last;
@@ -312,18 +285,17 @@ TEST_CASE("the final call times out if the running one hangs", "[plugin][worker]
     CHECK(fixture.outcome(last) == CallOutcome::late);
     CHECK(stuck->delivered == 0);
     std::this_thread::sleep_for(50ms);
-    CHECK(worker->abandoned() == 0);  // the final call never started, so it does not count
     worker.reset();
     CHECK(fixture.outcome(stuck) == CallOutcome::stopped);
     gate->open = true;
 }
 
-TEST_CASE("the final call runs on a worker that is out of service", "[plugin][worker]") {
+TEST_CASE("the final call runs on a worker whose call has hung", "[plugin][worker]") {
     WorkerFixture fixture;
     Gate gate;
-    const auto worker = fixture.worker({.grace = 5ms, .abandoned_in_row = 1});
+    const auto worker = fixture.worker({.grace = 5ms, .stuck = 5ms});
     (void)fixture.begin(*worker, 5ms, [&](TestJob&) { gate.wait(); });
-    while (!worker->out_of_service()) std::this_thread::sleep_for(1ms);
+    while (!worker->hangs()) std::this_thread::sleep_for(1ms);
     gate.open = true;
     const auto last = std::make_shared<TestJob>(5s, [](TestJob&) {});
     worker->finish(last);

@@ -163,7 +163,7 @@ TEST_CASE("each call outcome maps to a failure kind", "[daemon][node]") {
     CHECK(failure_of({CallOutcome::late, CONDUCTOR_TIMED_OUT, "late"}).text == "context deadline exceeded");
     CHECK(failure_of({CallOutcome::late, CONDUCTOR_TIMED_OUT, "late"}).kind == FailureKind::timed_out);
     CHECK(failure_of({CallOutcome::busy, CONDUCTOR_TIMED_OUT, "busy"}).kind == FailureKind::timed_out);
-    CHECK(failure_of({CallOutcome::out_of_service, CONDUCTOR_TIMED_OUT, ""}).kind == FailureKind::other);
+    CHECK(failure_of({CallOutcome::no_thread, CONDUCTOR_TIMED_OUT, ""}).kind == FailureKind::other);
     CHECK(failure_of({CallOutcome::finished, CONDUCTOR_REFUSED, "no"}).kind == FailureKind::refused);
     CHECK(failure_of({CallOutcome::finished, CONDUCTOR_NOT_FOUND, "no"}).kind == FailureKind::not_found);
     CHECK(failure_of({CallOutcome::finished, CONDUCTOR_UNSUPPORTED, "no"}).kind == FailureKind::unsupported);

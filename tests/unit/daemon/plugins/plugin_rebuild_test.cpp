@@ -155,11 +155,11 @@ TEST_CASE("an instance with a hanging call is not replaced", "[daemon][reload]")
     std::filesystem::remove(fixture.release);
 }
 
-TEST_CASE("an instance that is out of service is not replaced", "[daemon][reload]") {
-    SlotFixture fixture{sample, "hang", {.grace = 1ms, .abandoned_in_row = 1}};
+TEST_CASE("an instance whose call hangs is not replaced", "[daemon][reload]") {
+    SlotFixture fixture{sample, "hang", {.grace = 1ms, .stuck = 1ms}};
     CHECK(fixture.judge(200ms)->status == control::CheckStatus::unknown);
-    CHECK(fixture.until([&] { return fixture.slot().out_of_service(); }));
-    CHECK(fixture.rebuild("hang", "healthy") == "it is out of service until a restart");
+    CHECK(fixture.until([&] { return fixture.slot().hangs(); }));
+    CHECK(fixture.rebuild("hang", "healthy") == "its previous call is still running");
     std::ofstream{fixture.release} << "";
     CHECK(fixture.until([&] { return !fixture.slot().busy(); }));
     std::filesystem::remove(fixture.release);
