@@ -193,6 +193,29 @@ TEST_CASE("a drained member may be down for ten minutes", "[cluster_view][feed]"
     CHECK(all.run(20, {gone}) == "a+unreachable ");
 }
 
+TEST_CASE("no restart renews the ten minutes of a drained member", "[cluster_view][feed]") {
+    using namespace std::chrono_literals;
+    const Instant start{1h};
+    Cluster cluster;
+    for (const auto* id : {"a", "b", "c"}) {
+        auto& member = cluster.members.emplace_back();
+        member.id = id;
+        member.report.emplace().drained_peers = std::vector<std::string>{"b"};
+    }
+    auto& drained = cluster.members[1].report;
+    drained->paused = true;
+    drained->pause = Pause{.since_ms = 0, .drained = true};
+    drained->unix_ms = 9 * 60'000;
+    Maintenance restarted;
+    CHECK(restarted.look(start, cluster).contains("b"));
+    CHECK(restarted.look(start + 1min, cluster).empty());
+
+    drained.reset();
+    CHECK(Maintenance{}.look(start, cluster).contains("b"));
+    cluster.members[0].report->drained_peers->clear();
+    CHECK(Maintenance{}.look(start, cluster).empty());
+}
+
 TEST_CASE("a warning that turns critical and back is told within 15 s, however often", "[cluster_view][feed]") {
     Feeds all;
     const std::string poster = GENERATE("a", "c");
