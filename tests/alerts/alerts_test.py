@@ -35,7 +35,7 @@ def problem(code, severity="warning", member="", seen_by="a"):
     return begins("op_conductor_problem", seen_by, f',code="{code}",severity="{severity}",member="{member}"')
 
 
-class Alerts(unittest.TestCase):
+class RulesTest(unittest.TestCase):
     def expect(self, changes, alerts, minutes=(6, 30), extra=(), texts=()):
         """`alerts` are names, with `@instance` if the alert has one. Member a leads at first.
         `texts` are entries of promtool's `alert_rule_test`."""
@@ -57,6 +57,8 @@ class Alerts(unittest.TestCase):
             done = subprocess.run(["promtool", "test", "rules", file.name], capture_output=True, text=True, timeout=120)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
+
+class Alerts(RulesTest):
     def test_a_second_cluster_neither_hides_nor_raises_an_alert(self):
         def testnet(before, after):
             return [series(name, member, value, after.get(name, value), job="testnet")
@@ -172,7 +174,7 @@ class Alerts(unittest.TestCase):
         followed = [series("op_conductor_reorganisation_depth", member, 0, 4 * (member == "a")) for member in "abc"]
         followed += [series("op_conductor_reorganisations_total", member, 0, int((member, cause) == ("a", "dropped")), f',cause="{cause}"')
                      for member in "abc" for cause in ("dropped", "replaced")]
-        alert = {"exp_labels": {"severity": "warning", "job": "pods", "instance": "a", "cause": "dropped"},
+        alert = {"exp_labels": {"severity": "warning", "job": "pods", "instance": "a", "member": "a", "cause": "dropped"},
                  "exp_annotations": {"summary": "L1 has dropped stored blocks, and a has given up 4 of them; run conductorctl log",
                                      "manual": "docs/recovery.md#a-reorganisation-of-l1"}}
         self.expect({}, ["ChainReorganised@a"], minutes=[6, 14], extra=followed,
@@ -182,8 +184,8 @@ class Alerts(unittest.TestCase):
     def test_commits_are_slow_sooner_if_blocks_are_fast(self):
         def commits_of_150_ms(per_scrape):
             name, rising = "op_conductor_commit_duration_seconds", f"0+{per_scrape}x140"
-            return [{"series": f'{name}_bucket{{le="0.1"}}', "values": "0x140"},
-                    *({"series": f'{name}_bucket{{le="{limit}"}}', "values": rising} for limit in ("0.25", "+Inf"))]
+            return [{"series": f'{name}_bucket{{job="pods",le="0.1"}}', "values": "0x140"},
+                    *({"series": f'{name}_bucket{{job="pods",le="{limit}"}}', "values": rising} for limit in ("0.25", "+Inf"))]
         self.expect({}, [], extra=commits_of_150_ms(7))
         self.expect({}, ["CommitsSlow"], minutes=[12], extra=commits_of_150_ms(75))
 
@@ -208,7 +210,7 @@ class Alerts(unittest.TestCase):
                     for member, days in (("a", 31), ("b", 29), ("c", 6), ("d", 6))]
         modes = [series("op_conductor_lock_mode", member, 1, 1, f',option="tls.mode",mode="{mode}"')
                  for member, mode in (("a", "require"), ("b", "require"), ("c", "require"), ("d", "prefer"))]
-        self.expect({}, [*(f"CertificateExpiresSoon@{m}" for m in "bcd"), "CertificateStopsMember@c"], extra=expiries + modes)
+        self.expect({}, [*(f"CertificateExpiresSoon@{m}" for m in "bcd"), "CertificateStopsMember@c"], extra=[*expiries, *modes, *(series(name, "d", 1, 1) for name in ("up", "op_conductor_up"))])
 
     def test_a_short_life_shortens_the_notice(self):
         hour, kind = 3600, ',certificate="member"'

@@ -16,13 +16,17 @@ OF_THE_PAST = ("LeadershipCircles", "CommitsSlow")
 
 class AlertsTest(PluginHostsTest):
     def start_prometheus(self, faster: int = 10) -> None:
+        targets = [f"{host.ip}:{self.metrics_port}" for host in self.hosts.all]
+        self.scrape({"ours": [{"targets": targets}]}, faster)
+
+    def scrape(self, jobs: dict[str, list[dict[str, Any]]], faster: int, **settings: Any) -> None:
         def shortened(wait: re.Match[str]) -> str:
             return f"for: {int(wait[1]) * {'s': 1000, 'm': 60_000, 'h': 3_600_000}[wait[2]] // faster}ms"
         (self.work / "rules.yml").write_text(re.sub(r"for: (\d+)([smh])", shortened, RULES.read_text()))
-        targets = [f"{host.ip}:{self.metrics_port}" for host in self.hosts.all]
+        targets = [target for groups in jobs.values() for group in groups for target in group["targets"]]
         (self.work / "prometheus.yml").write_text(json.dumps({
             "global": {"scrape_interval": "1s", "scrape_timeout": "1s", "evaluation_interval": "1s"}, "rule_files": ["rules.yml"],
-            "scrape_configs": [{"job_name": "ours", "static_configs": [{"targets": targets}]}]}))
+            "scrape_configs": [{"job_name": job, "static_configs": groups} for job, groups in jobs.items()], **settings}))
         self.prometheus_port = self.port()
         Program(self, "prometheus", shutil.which("prometheus"), f"--config.file={self.work}/prometheus.yml",
                 f"--storage.tsdb.path={self.work}/series", f"--web.listen-address=127.0.0.1:{self.prometheus_port}")
