@@ -114,7 +114,9 @@ func (s *Testbed) run(steps func(*Cluster)) string {
 		}
 		if !s.loneSequencer {
 			cluster.bootstrap()
-			cluster.load()
+			if !s.sharedPools {
+				cluster.load()
+			}
 		}
 		steps(cluster)
 	})

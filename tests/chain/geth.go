@@ -44,7 +44,7 @@ func (h *Host) peerPortOption() string {
 
 func (h *Host) gethArguments() []string {
 	return []string{h.peerPortOption(), "--networkid=901", "--nodiscover", smallCache, "--syncmode=full", "--gcmode=archive",
-		"--rollup.disabletxpoolgossip=true"}
+		fmt.Sprintf("--rollup.disabletxpoolgossip=%t", !h.testbed.sharedPools || h.testbed.onlyCase == withoutGossip)}
 }
 
 // rewindGeth makes the block of an accepted fork choice the head. op-geth itself keeps its head if that block is an ancestor.

@@ -71,14 +71,15 @@ const (
 	partOutages         = "outages"
 	partKona            = "kona"
 	partAdoption        = "adoption"
+	partTransactions    = "transactions"
 	partBase            = "base"
 	partReorganisations = "reorganisations"
 )
 
 func (s *settings) selectPart(only string) {
 	part, name, named := strings.Cut(only, ":")
-	parts := []string{partRestarts, partOverrides, partOutages, partKona, partAdoption, partBase, partReorganisations}
-	cases := map[string][]string{partBase: comparedOnBase, partReorganisations: reorganisationNames()}
+	parts := []string{partRestarts, partOverrides, partOutages, partKona, partAdoption, partTransactions, partBase, partReorganisations}
+	cases := map[string][]string{partBase: comparedOnBase, partReorganisations: reorganisationNames(), partTransactions: {withoutGossip}}
 	if part != "" && !slices.Contains(parts, part) || named && !slices.Contains(cases[part], name) {
 		quit(exitUsage, "--only wants %s, %s:CONDUCTOR with %s, or %s:NAME with one of %s", strings.Join(parts, ", "),
 			partBase, strings.Join(cases[partBase], " or "), partReorganisations, strings.Join(cases[partReorganisations], ", "))
@@ -88,7 +89,7 @@ func (s *settings) selectPart(only string) {
 	case partOverrides, partOutages, partKona:
 		exclude("--only "+part, "members", "become", "restarts")
 		s.members = s.become
-	case partAdoption, partBase:
+	case partAdoption, partTransactions, partBase:
 		exclude("--only "+part, "members", "become", "restarts", "locked")
 	case partReorganisations:
 		exclude("--only reorganisations", "restarts")

@@ -15,6 +15,7 @@ type Setup struct {
 	standbyFlags   []string            // further flags of every op-node but the first
 	engineFlags    map[string][]string // further flags, by engine
 	unpeered       bool                // the engines do not know each other
+	sharedPools    bool                // the engines gossip transactions, and the steps send their own
 	noBatcher      bool
 	nodesMayExit   bool
 	rewinding      bool             // an engine gives up its later blocks as soon as a fork choice names an ancestor of its head

@@ -1,0 +1,142 @@
+package main
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+)
+
+// Transactions pass through the proxy files of config/ while the leader changes (docs/traffic.md).
+
+const (
+	proxyd        = "proxyd"
+	withoutGossip = "no-gossip" // this case must fail
+	longestAnswer = 2 * time.Second
+)
+
+func runTransactions(s settings) bool {
+	if slices.Contains(s.become, opConductor) || s.locked {
+		report("no transactions beside op-conductor or with --locked")
+		return true
+	}
+	s.members, s.engine = s.become, opGeth
+	setup := packagedSetup
+	setup.blockTime, setup.column, setup.sharedPools = comparedBlockTime, columnReadme, true
+	return onNewChain(s, setup, func(c *Cluster) {
+		c.awaitPresent()
+		c.sendThrough("haproxy.cfg", "/usr/sbin/haproxy", "-db", "-f")
+		if isProgram(s.programs, proxyd) {
+			c.sendThrough("proxyd.toml", c.testbed.program(proxyd))
+		} else {
+			report("proxyd.toml is not tested, because the folder has no proxyd")
+		}
+		c.finalCheck()
+	}) == ""
+}
+
+// localProxyFile changes only the addresses of that file.
+func (c *Cluster) localProxyFile(name string, port int) string {
+	text, err := os.ReadFile("config/" + name)
+	if err != nil {
+		fail("%v", err)
+	}
+	places := []string{"10.0.0.10:8545", address(port), "10.0.0.10:8547", address(c.testbed.port()),
+		"10.0.0.10", "127.0.0.1", "rpc_port = 8545", fmt.Sprint("rpc_port = ", port)}
+	for i, h := range c.hosts {
+		ip := fmt.Sprint("10.0.0.", i+1)
+		places = append(places, ip+":8545", address(h.engineRPC), ip+":8547", fmt.Sprint(h.ip, ":", h.rpcPort),
+			ip+" port 8547", fmt.Sprint(h.ip, " port ", h.rpcPort))
+	}
+	c.testbed.writeText(name, strings.NewReplacer(places...).Replace(string(text)))
+	return c.testbed.path(name)
+}
+
+func (c *Cluster) sendThrough(file, program string, flags ...string) {
+	port := c.testbed.port()
+	proxy := c.testbed.start(file, program, []string{}, append(flags, c.localProxyFile(file, port))...)
+	defer proxy.kill()
+	c.testbed.await(file, timeLimit, func() bool { return answers(url(port), "eth_chainId") })
+	for _, event := range []struct {
+		name      string
+		losesHost bool
+		strike    func(*Host)
+	}{
+		{"a transfer", false, func(h *Host) { h.callConductor("transferLeader") }},
+		{"a killed conductor", false, func(h *Host) { h.conductor.kill() }},
+		{"a silent host", true, func(h *Host) { h.signalAll(syscall.SIGSTOP) }},
+	} {
+		leader, survivors := c.sequencer(), c.hosts
+		if event.losesHost {
+			survivors = c.others(leader)
+		}
+		nonce := mustCall[quantity](leader.engineURL(), "eth_getTransactionCount", "0x"+signer, "latest")
+		done := make(chan Sent, 1)
+		go func() { done <- send(url(port), uint64(nonce)) }()
+		c.testbed.watch(3 * time.Second)
+		event.strike(leader)
+		c.judge(file+", "+event.name, <-done, c.leaderOtherThan(leader), survivors)
+		c.step("  all members are back", func() {
+			leader.signalAll(syscall.SIGCONT)
+			c.revive(leader)
+		})
+	}
+}
+
+func (h *Host) signalAll(what syscall.Signal) {
+	for _, p := range h.everything() {
+		p.signal(what)
+	}
+}
+
+// Sent is what one sender has seen.
+type Sent struct {
+	accepted []string
+	longest  time.Duration
+	err      error
+}
+
+// send sends each transaction once, ten a second.
+func send(proxy string, nonce uint64) (sent Sent) {
+	for i := range uint64(100) {
+		signed, began := transaction(nonce+i, 100), time.Now()
+		_, err := try[string](timeLimit, proxy, "eth_sendRawTransaction", signed)
+		sent.longest = max(sent.longest, time.Since(began))
+		if err != nil && err.Error() != "already known" {
+			sent.err = err
+			break
+		}
+		sent.accepted = append(sent.accepted, signed)
+		time.Sleep(100 * time.Millisecond)
+	}
+	return sent
+}
+
+// judge sends again only what no surviving engine knows, because all later nonces wait for it.
+func (c *Cluster) judge(what string, sent Sent, leader *Host, survivors []*Host) {
+	if sent.err != nil || sent.longest > longestAnswer {
+		fail("%s: the sender has waited %v, and its last error is: %v", what, sent.longest, sent.err)
+	}
+	has := func(h *Host, method, signed string) bool {
+		result, err := try[any](5*time.Second, h.engineURL(), method, transactionHash(signed))
+		return err == nil && result != nil
+	}
+	lost := 0
+	for _, signed := range sent.accepted {
+		if slices.ContainsFunc(survivors, func(h *Host) bool { return has(h, "eth_getTransactionByHash", signed) }) {
+			continue
+		}
+		if len(survivors) == len(c.hosts) {
+			fail("%s: no engine knows an accepted transaction", what)
+		}
+		lost++
+		mustCall[string](leader.engineURL(), "eth_sendRawTransaction", signed)
+	}
+	for i, signed := range sent.accepted {
+		c.testbed.await(fmt.Sprintf("receipt %d of %d after %s", i+1, len(sent.accepted), what), timeLimit,
+			func() bool { return has(leader, "eth_getTransactionReceipt", signed) })
+	}
+	report("%s: %d receipts; only the lost host had %d; the longest answer took %.2f s", what, len(sent.accepted), lost, sent.longest.Seconds())
+}
