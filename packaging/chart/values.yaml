@@ -63,6 +63,8 @@ leaderService:
 # Both need the Prometheus operator.
 prometheusRules: false
 podMonitor: false
+# Further labels of those two objects. kube-prometheus-stack selects only those with `release: ITS_RELEASE_NAME`.
+monitoringLabels: {}
 
 resources:
   requests: {cpu: 500m, memory: 512Mi}

@@ -67,6 +67,14 @@ class Rendering(unittest.TestCase):
             self.assertEqual(template["spec"] | everywhere, template["spec"])
             self.assertEqual(template["metadata"]["annotations"]["team"], "a")
 
+    def test_the_values_of_the_manual_label_the_monitoring_objects_and_no_selector(self):
+        objects = render((ROOT / "docs/kubernetes.md").read_text().split("```yaml\n")[1].split("```")[0])
+        for kind in ("PodMonitor", "PrometheusRule"):
+            self.assertEqual(objects[kind, "seq"]["metadata"]["labels"]["release"], "kube-prometheus-stack")
+        monitor = objects["PodMonitor", "seq"]["spec"]
+        self.assertEqual(monitor["selector"], render({})["StatefulSet", "seq"]["spec"]["selector"])
+        self.assertEqual(monitor["podMetricsEndpoints"][0]["interval"], "15s")
+
     def test_off_needs_no_quotes(self):
         pod = render("locks: {secret: locks, tlsMode: off, authMode: off}")["StatefulSet", "seq"]["spec"]["template"]["spec"]
         self.assertEqual([entry["value"] for entry in pod["containers"][0]["env"] if entry["name"].endswith("_MODE")], ["off", "off"])

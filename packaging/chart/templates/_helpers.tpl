@@ -69,3 +69,7 @@ securityContext: {readOnlyRootFilesystem: true, allowPrivilegeEscalation: false,
 {{- define "conductord.locksVolume" -}}
 {name: locks, secret: {secretName: {{ quote .Values.locks.secret }}, defaultMode: 0440}}
 {{- end }}
+
+{{- define "conductord.monitoringLabels" -}}
+{{ merge (include "conductord.labels" (list . "member") | fromYaml) (default dict .Values.monitoringLabels) | toJson }}
+{{- end }}
