@@ -10,6 +10,9 @@
 namespace conductor::conductorctl {
 namespace {
 
+constexpr const char* disable_it =
+    " Disable the old conductor, or it reports problems whose end no member will report.";
+
 using Edit = Change::Edit;
 
 constexpr auto member_rpc_fix = "Start its conductor, or give its address with --member-rpc URL.";
@@ -206,7 +209,7 @@ bool plan_rest_of_replacement(Change& change) {
     auto wanted = joining_member(change, id, address, voter);
     wanted.must_be_fit = voter && wanted.resume;
     plan_join(change, wanted);
-    change.goal(id + " has replaced " + old_id + ".");
+    change.goal(id + " has replaced " + old_id + "." + disable_it);
     return true;
 }
 
@@ -216,7 +219,8 @@ void plan_replacement(Change& change) {
     auto wanted =
         joining_member(change, change.context.value("NEW"), change.context.value("RAFT_ADDRESS"), old.voter);
     wanted.must_be_fit = old.voter && wanted.resume;
-    change.goal(wanted.id + " has replaced " + old.id + ".");
+    change.goal(wanted.id + " has replaced " + old.id + "." +
+                (wanted.address == old.address ? "" : disable_it));
     if (wanted.id == old.id || wanted.address == old.address) {
         const auto* joining = change.cluster().find(wanted.id);
         if (joining == nullptr || !joining->report)
@@ -356,7 +360,7 @@ int member_demote(const Context& context) {
 }
 
 int member_remove(const Context& context) {
-    return leave(context, Edit::remove, " is not a member.");
+    return leave(context, Edit::remove, std::string{" is not a member."} + disable_it);
 }
 
 int member_replace(const Context& context) {
