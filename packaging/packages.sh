@@ -34,7 +34,7 @@ another one takes over. Flags, variables, JSON-RPC, metrics and the Raft
 protocol are compatible with op-conductor.'
   [plugins]='The bundled plugins of conductord: health checks, drivers that start and stop
 a sequencer, profiles of the superchain networks, strategies that choose
-the next leader, and observers that tell of a failover.'
+the next leader, and observers that report a failover.'
   [sdk]='A plugin is one shared library behind a C interface. This package holds the
 C headers, a header-only C++ layer over them, conductor_add_plugin() for
 CMake, and a Go module and a Rust crate for health checks and observers.'

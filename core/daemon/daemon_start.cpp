@@ -219,7 +219,7 @@ void Daemon::restore_member() {
     // Versions up to 0.3 paused a member whose gate had crashed, and a pause outlasts an upgrade.
     const auto& pause = control_->member().orders().orders().state().paused;
     if (pause && pause->reason == "a gate health check is disabled")
-        logging::warn("starting paused: an earlier version has disabled a gate health check",
+        logging::warn("starting paused: an earlier version has disabled a required health check",
                       {{"event", "paused_without_gate"}});
 }
 

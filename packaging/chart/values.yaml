@@ -1,6 +1,6 @@
 # docs/kubernetes.md explains the chart.
 
-# The name of your network. Its profile supplies the health limits. Without a name these `options` are preset:
+# The name of your network. Its profile supplies the health thresholds. Without a name these `options` are preset:
 # HEALTHCHECK_INTERVAL 1, HEALTHCHECK_UNSAFE_INTERVAL 12, HEALTHCHECK_MIN_PEER_COUNT 1.
 network: ""
 
@@ -30,6 +30,7 @@ storage:
   size: 4Gi
   className: ""
 
+# TLS and token authentication.
 locks:
   # The name of a Secret with the keys ca.pem, auth, operator, and ID.pem and ID.key for each member.
   secret: ""
@@ -44,7 +45,7 @@ volumes: []
 volumeMounts: []
 
 # Containers for op-node and its engine, if they run in the member's pod, and their volumes. They become sidecars,
-# so they outlive the conductor while it hands over.
+# so they outlive the conductor while it transfers leadership.
 nodeContainers: []
 nodeVolumes: []
 nodeVolumeClaims: []

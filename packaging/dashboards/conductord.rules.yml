@@ -261,7 +261,7 @@ groups:
         for: 10s
         labels: {severity: critical}
         annotations:
-          summary: 'No node has the replicated head, and the leader {{ $labels.member }} cannot go on; run conductorctl status'
+          summary: 'No node has the replicated head, and the leader {{ $labels.member }} cannot continue; run conductorctl status'
           manual: 'docs/recovery.md#no-node-has-the-replicated-head'
       - alert: PayloadLayoutUnknown
         expr: >-

@@ -17,7 +17,7 @@ constexpr auto events_option = conductor::live(conductor::list_of(conductor::opt
     "elected|stepped_down|leader_lost|new_leader|transfer|unhealthy|sequencer_started|sequencer_stopped|paused|"
     "drained|resumed|override_on|override_off|founded|voter_added|nonvoter_added|demoted|removed|head_reset|"
     "reorganisation|waived|stopped|plugin_crashed|problem_began|problem_ended",
-    "the kinds of events to tell; default: all")));
+    "the kinds of events to report; default: all")));
 
 // Plain success would keep the other members from posting a problem that their observers select.
 void require_selected(const std::vector<std::string>& kinds, const conductor_event& event) {

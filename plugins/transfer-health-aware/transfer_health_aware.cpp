@@ -38,8 +38,9 @@ struct Candidate {
 
 class HealthAware final : public conductor::LeaderTransfer {
 public:
-    static constexpr conductor::About about{"io.conductord.health-aware", "Health-aware", CONDUCTOR_VERSION,
-                                            "Fit members, the fittest first; unknown ones never"};
+    static constexpr conductor::About about{
+        "io.conductord.health-aware", "Health-aware", CONDUCTOR_VERSION,
+        "Healthy members, the most suitable first; never one of unknown health"};
     static constexpr std::array options{
         conductor::live(conductor::option_integer("max_lag", "320", 0, INT64_MAX,
                                                   "blocks that a member's execution layer may be behind")),

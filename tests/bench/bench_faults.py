@@ -184,7 +184,7 @@ def soak(options):
               f"{len(scene.hosts.published()) - blocks} blocks of {options.block_bytes} bytes")
         print(f"needless elections: {common_faults.term(scene.hosts) - terms[0]}; with a lease of 200 ms: {common_faults.term(short) - terms[1]}")
         for host in scene.hosts.all + short.all:
-            print(*(line for line in host.log().splitlines(True) if "handing over" in line or "event=stepped_down" in line), sep="", end="")
+            print(*(line for line in host.log().splitlines(True) if ", transferring leadership" in line or "event=stepped_down" in line), sep="", end="")
         return needless > 0 or bool(scene.hosts.ledger.violations())
 
 

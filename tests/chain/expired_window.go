@@ -57,7 +57,7 @@ func (c *Cluster) producesSince(begin time.Time, electionsBefore int) bool {
 	}
 	if !c.has(opConductor) {
 		if status := c.status(); strings.Contains(status, "reset-head") || strings.Contains(status, "admin_setRecoverMode") {
-			report("  THE CHAIN HAS STOPPED, and conductorctl status names the cure:\n%s", status)
+			report("  THE CHAIN HAS STOPPED, and conductorctl status shows the fix:\n%s", status)
 			return false
 		}
 	}

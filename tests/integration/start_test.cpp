@@ -243,7 +243,7 @@ TEST_CASE("op-conductor's directory is refused before the Raft port opens, and s
 
     CHECK(ended.code == 1);
     CHECK(printed(ended, (store / file).string()));
-    CHECK(printed(ended, "take it over in place, which this version cannot do yet"));
+    CHECK(printed(ended, "conductord does not read this format"));
     CHECK(
         printed(ended, "remove it from the cluster, wipe this directory, add it as non-voter, and promote it"));
     CHECK_FALSE(printed(ended, "Raft server network transport is up"));

@@ -94,7 +94,7 @@ class Exhaustion(PluginHostsTest):
         eventually(lambda: self.check(host, "gate")["verdict"] == "healthy")
         self.limit(host, "nproc", 1)
         (host.folder / "fails").touch()
-        eventually(lambda: "limit of tasks" in self.check(host, "gate").get("error", ""))
+        eventually(lambda: "task limit" in self.check(host, "gate").get("error", ""))
         self.assertEqual(self.check(host, "gate")["verdict"], "healthy")
         self.limit(host, "nproc", 4000)
         eventually(lambda: self.check(host, "gate")["verdict"] == "unhealthy")
@@ -122,7 +122,7 @@ class Exhaustion(PluginHostsTest):
         host.start()
         eventually(lambda: "pause=4s" in host.log())
         self.assertNotIn("reports an unhealthy sequencer", host.log())
-        self.assertRegex(host.log(), "plugin=mine.*when the daemon's limit of tasks was reached")
+        self.assertRegex(host.log(), "plugin=mine.*when the daemon's task limit (TasksMax) was reached")
         eventually(lambda: len(descendants(host.daemon.pid)) < 10)
 
 

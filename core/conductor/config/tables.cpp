@@ -136,7 +136,8 @@ PluginInstance read_instance(FileContents& into, std::string_view kind, const To
         out.interval = reader.duration("interval");
         out.on_unknown = reader.one_of("on_unknown", {"hold", "unhealthy", "healthy"});
         if (out.on_unknown == "healthy" && out.role == "gate")
-            reader.report(table.find("on_unknown")->node.place, "on_unknown: \"healthy\" is for advice only");
+            reader.report(table.find("on_unknown")->node.place,
+                          "on_unknown: \"healthy\" needs role = \"advice\"");
         out.hold_for = reader.duration("hold_for");
         out.fault_cooldown = reader.duration("fault_cooldown");
         out.failures_to_unhealthy = reader.count("failures_to_unhealthy");

@@ -300,7 +300,8 @@ Eligibility ControlLoop::eligibility() const {
     if (policy_.witness()) now.why = "a witness";
     if (now.eligible && !situation.node.may_lead() && !policy_.overrules_log()) {
         now.eligible = false;
-        now.why = situation.node.forked_at ? "its node is on another branch" : "its node offers a rival block";
+        now.why =
+            situation.node.forked_at ? "its node is on another branch" : "its node commits a conflicting block";
     }
     return now;
 }

@@ -86,8 +86,8 @@ std::string reason_for_first(const HandOverRequest& request, const Ranked& ranke
         return "the transfer strategy puts it first";
     if (request.successors.front().size() == 1) return request.merit;
     return place_in(ranked, first) < ranked.targets.size()
-               ? "the transfer strategy puts it first among equally fit members"
-               : "its id comes next among equally fit members";
+               ? "the transfer strategy puts it first among equally suitable members"
+               : "its id comes next among equally suitable members";
 }
 
 void HandOverRun::order_targets(const Ranked& ranked) {

@@ -149,7 +149,7 @@ HealthStatus HealthAggregator::health(Instant now) const {
             health.detail = state.finding->detail;
         } else {
             health.text = error_text(fault, check.settings.names_reason ? "other" : "");
-            health.detail = "check " + check.settings.instance + " could not tell" +
+            health.detail = "check " + check.settings.instance + " has no result" +
                             (check.error.empty() ? "" : ": " + check.error);
         }
     }

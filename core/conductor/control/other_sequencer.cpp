@@ -68,7 +68,7 @@ std::optional<StartFailure> silent_members(const StartReadings& read, const Star
     if (!read.replicated) return std::nullopt;  // every voter must report then anyway
     const bool above = read.node.number > read.replicated->number;
     StartFailure refusal{.why = StartRefusal::peer_silent,
-                         .text = "a member answers in Raft, but does not tell whether it is overridden:",
+                         .text = "a member answers in Raft, but does not report whether it is overridden:",
                          .hold = true,
                          .alarm = above};
     for (const auto& row : inputs.peers.rows) {

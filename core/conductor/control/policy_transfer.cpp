@@ -287,13 +287,14 @@ void Policy::explain_hand_over() {
         const bool gossip = motive == Motive::gossip;
         const auto limit = go_duration(watch_.limit(fitness()));
         log(Level::error,
-            gossip ? "no other node receives the blocks, handing over" : "no block comes, handing over",
+            gossip ? "no other node receives the blocks, transferring leadership"
+                   : "no block comes, transferring leadership",
             gossip ? "gossip_lost" : "block_overdue", {{"timeout", limit}, {"head", newest_->number.value()}});
         mark(Milestone::start_given_up,
              (gossip ? "no other node has received a block for " : "no block has come for ") + limit);
     } else if (motive == Motive::slow) {
-        log(Level::error, "the blocks fall ever further behind the clock, handing over", "falls_behind",
-            {{"head", newest_->number.value()}});
+        log(Level::error, "the blocks fall ever further behind the clock, transferring leadership",
+            "falls_behind", {{"head", newest_->number.value()}});
         mark(Milestone::start_given_up, "its blocks fall ever further behind the clock");
     } else if (motive == Motive::overruled) {
         hands_on("overruled", "other nodes have followed a reorganisation of L1, and this one has not");
@@ -308,7 +309,7 @@ void Policy::explain_hand_over() {
         // The transfer strategy chooses among these later.
         std::string better;
         for (const auto& id : verdict_.successors.front()) better += (better.empty() ? "" : " or ") + id.text();
-        log(Level::info, "a better member is ready, handing over", "outranked",
+        log(Level::info, "a better member is ready, transferring leadership", "outranked",
             {{"peer", verdict_.successors.front().front().text()}});
         const bool sound = motive == Motive::planned && !s_.health.degraded;
         const auto choice = better + " is the better member";

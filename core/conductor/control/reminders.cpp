@@ -81,12 +81,12 @@ std::vector<Line> Reminders::check(Instant now, const Situation& situation, cons
         remind(settling_time, {Level::error,
                                "the node has dropped stored blocks, this member cannot lead",
                                "node_left",
-                               {node, stored, fix_field("conductorctl status names the cure")}});
+                               {node, stored, fix_field("conductorctl status shows the fix")}});
     else if (s.node.forked_at)
         remind(settling_time, {Level::error,
                                "the node is on another branch than the log, this member cannot lead",
                                "node_forked",
-                               {node, stored, fix_field("conductorctl status names the cure")}});
+                               {node, stored, fix_field("conductorctl status shows the fix")}});
     if (s.leads && s.paused && !s.sequencing())
         remind(settling_time, {Level::warn,
                                "the leader is paused and its node does not sequence, no blocks are committed",

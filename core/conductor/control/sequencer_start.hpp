@@ -49,7 +49,7 @@ enum class StartRefusal : std::uint8_t {
     start_failed,
     left,             ///< the node has dropped stored blocks, so they are not posted to it again
     other_sequencer,  ///< a stopped node is getting blocks that the log lacks
-    peer_silent,      ///< a member answers in Raft, but does not tell whether it is overridden
+    peer_silent,      ///< a member answers in Raft, but does not report whether it is overridden
 };
 [[nodiscard]] const char* name_of(StartRefusal why) noexcept;
 

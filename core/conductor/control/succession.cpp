@@ -139,7 +139,7 @@ const char* shortcoming(const Candidate& member, const Candidate& chosen) {
         case Bar::witness:
             return "is a witness";
         case Bar::nonvoter:
-            return "is no voter";
+            return "is not a voter";
         case Bar::overridden:
             return "is overridden";
         case Bar::paused:

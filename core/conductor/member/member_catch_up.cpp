@@ -34,7 +34,8 @@ std::string Member::missing_in_log() const {
     if (hold == consensus::VoteHold::held) return "vote is held";
     // An empty directory may also belong to a voter that has lost its disk.
     if (hold == consensus::VoteHold::asking)
-        return rejoin_.finds_no_cluster() ? "" : "not every conductor has told whether it knows this member";
+        return rejoin_.finds_no_cluster() ? ""
+                                          : "not every conductor has reported whether it knows this member";
     if (!readiness_.listed()) return {};
     const auto& stored = node().stored_head();
     if (!ports_.raft.holds_lease()) {

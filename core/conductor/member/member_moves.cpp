@@ -22,7 +22,7 @@ void Member::choose_successor(const OperatorMoves::Chosen& done) {
     control::mark_contacts(view, contacts_within(settings_.peers.lease_timeout));
     const auto successors = control::best_members(view, peer_status::Continuation::behind);
     if (policy.rules.go_table) return done({}, "it has compat=go");
-    if (successors.empty()) return done({}, "no member is known to be fit");
+    if (successors.empty()) return done({}, "no member is known to be ready to lead");
     const control::HandOverRequest request{.successors = successors,
                                            .strategy_binds = policy.strategy_binds,
                                            .merit = control::merit_of_best(view, successors)};
@@ -41,7 +41,7 @@ void Member::read_own_head(BlockHash hash, const NodeQueries::PayloadDone& done)
     if (const auto head = node().node_head(); settings_.policy.witness || (head && head->hash == hash))
         return ports_.node.read_payload(head.value_or(control::Head{}), done);
     ports_.node.read_head([this, hash, done](const auto& newest) {
-        if (!newest) return done(ErrorText{"the execution layer does not tell its newest block"});
+        if (!newest) return done(ErrorText{"the execution layer does not report its newest block"});
         if (newest->block.hash == hash) return ports_.node.read_payload(newest->block, done);
         done(ErrorText{"the newest block of the execution layer is " + to_hex(newest->block.hash) + ", not " +
                        to_hex(hash)});

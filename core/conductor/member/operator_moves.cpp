@@ -65,7 +65,7 @@ void OperatorMoves::await_successor(const Transfer& transfer, const std::string&
         if (transfer.named ? leader.id != transfer.named : leader.id == self_)
             return transfer.done(error + ": the leader is " + leader.id.text());
         deps_.log({control::Level::info,
-                   "leadership was handed over",
+                   "leadership was transferred",
                    "handed_over",
                    {{"leader_id", leader.id.text()}, {"addr", leader.address}}});
         transfer.done({});

@@ -149,7 +149,7 @@ bool Rejoin::bootstrap_at_start(const PeerAnswers& responses) {
         return false;
     }
     if (rival == Rival::goes_first) {
-        give_up_founding("another conductor is founding the cluster, not bootstrapping",
+        give_up_founding("another conductor is creating the cluster, not bootstrapping",
                          peers_that(responses, are_founding));
         return false;
     }

@@ -89,7 +89,8 @@ void ReorganisationFollower::announce(const Reset& reset) {
                               control::Milestone::reorganised,
                               "the protocol has " + std::string{cause} + " " + std::to_string(depth) +
                                   (depth == 1 ? " stored block" : " stored blocks") +
-                                  "; the chain goes on from block " + std::to_string(reset.to.number.value())});
+                                  "; the chain continues from block " +
+                                  std::to_string(reset.to.number.value())});
     deps_.observer.count({.counter = control::Counter::reorganisations, .reason = cause, .depth = depth});
 }
 

@@ -91,11 +91,11 @@ private:
         if (!own.member)
             return "it is not a member's certificate: its extended key usage needs serverAuth and clientAuth";
         if (const auto why = trust.why_own_distrusted(); !why.empty())
-            return "the authorities in " + values_.text("tls.ca") + " do not accept it: " + why;
+            return "the CAs in " + values_.text("tls.ca") + " do not accept it: " + why;
         if (const auto why = tls::why_handshake_fails(trust); !why.empty())
             return "a handshake with it fails (" + why +
                    "); use keys of P-256, P-384, Ed25519 or RSA with at least 2048 bits, also for the "
-                   "authorities, and a chain of less than 32 KiB";
+                   "CAs, and a chain of less than 32 KiB";
         return {};
     }
 
@@ -164,7 +164,8 @@ LockDigests read_lock_digests(const config::Resolved& values) {
 
 void log_warnings(const LockFiles& files) {
     for (const auto& warning : files.warnings)
-        logging::warn("the locks of the ports need attention", {{"err", warning}, {"event", "lock_warning"}});
+        logging::warn("TLS or token authentication needs attention",
+                      {{"err", warning}, {"event", "lock_warning"}});
 }
 
 bool is_lock_option(std::string_view name) {

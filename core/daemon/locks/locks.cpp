@@ -36,10 +36,10 @@ void show_expiry(metrics::Metrics& metrics, const char* certificate, const char*
 
 void warn_if_lowered(const char* option, bool lowered, const LockFiles& before, const LockFiles& after) {
     if (!lowered) return;
-    logging::warn("a reload has lowered a lock", {{"option", option},
-                                                  {"old", before.values.text(option)},
-                                                  {"new", after.values.text(option)},
-                                                  {"event", "lock_lowered"}});
+    logging::warn("a reload has weakened TLS or token authentication", {{"option", option},
+                                                                        {"old", before.values.text(option)},
+                                                                        {"new", after.values.text(option)},
+                                                                        {"event", "lock_lowered"}});
 }
 
 }  // namespace

@@ -181,7 +181,7 @@ void Announcer::tell_problems(const cluster_view::Cluster& cluster,
 void Announcer::post(const std::string& observer, const cluster_view::Post& post, std::uint64_t term) {
     const auto& problem = post.problem;
     const auto sentence = problem.text + (problem.text.ends_with('.') ? "" : ".") +
-                          (post.replaces ? " This replaces the last post about it." : "");
+                          (post.replaces ? " This replaces the last message about it." : "");
     const plugin::ObservedEvent event{
         .unix_ms = unix_ms(),
         .term = term,

@@ -49,8 +49,8 @@ public:
         if (context_.running == nullptr) prepare_start(*requests);
         for (const auto& name : opstack::advice_in_place_of_gates(settings_))
             logging::warn(
-                "advice replaces a default check, so that fault moves no leadership; to keep the gate, add a "
-                "table for it",
+                "a check with role=advice replaces a default check, so that fault causes no failover; to keep "
+                "the default check, add a [[health]] table for it",
                 {{"check", name}, {"event", "gate_replaced"}});
         for (const auto& request : *requests) add_if_possible(request);
         // The start tolerates an unusable endpoint only at the cost of an instance that `status` then names.

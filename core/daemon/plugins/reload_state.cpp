@@ -70,7 +70,8 @@ void ReloadState::tell_service_manager(const std::string& refusal) {
     const bool written =
         static_cast<bool>(std::ofstream{unfinished} << reloads_ << ' ' << refusal << std::endl);
     if (!written || std::rename(unfinished.c_str(), outcome_file_.c_str()) != 0)
-        logging::warn("cannot tell the service manager the outcome of a reload", {{"path", outcome_file_}});
+        logging::warn("cannot report the outcome of a reload to the service manager",
+                      {{"path", outcome_file_}});
 }
 
 }  // namespace conductor::daemon

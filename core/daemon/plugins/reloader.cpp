@@ -113,7 +113,7 @@ void DaemonReloader::begin() {
     try {
         start_reading();
     } catch (const std::system_error&) {
-        refuse({"the daemon's limit of tasks is exhausted"});
+        refuse({"the daemon's task limit (TasksMax) is exhausted"});
     }
 }
 

@@ -159,8 +159,7 @@ asio::awaitable<Result<Answer, Failure>> Client::choose_route(Exchange& exchange
     if (outcome && demands_tls(*outcome))
         co_return Failure{Errc::unreachable, cause + "; the server requires TLS"};
     if (exchange.tls_failed && outcome.error().text != cause)
-        co_return Failure{Errc::unreachable,
-                          cause + "; with the system's authorities: " + outcome.error().text};
+        co_return Failure{Errc::unreachable, cause + "; with the system's CAs: " + outcome.error().text};
     co_return outcome;
 }
 

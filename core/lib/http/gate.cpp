@@ -71,7 +71,7 @@ std::optional<HttpResponse> Gate::refuse_plain(const ClientInfo& client) const {
     if (!enforced) return std::nullopt;
     auto response = text_response(403,
                                   "TLS required: this member has tls.mode=require; use https:// on the same "
-                                  "port, and trust the authority of its tls.ca");
+                                  "port, and trust the CA in its tls.ca");
     response.last = true;
     return response;
 }

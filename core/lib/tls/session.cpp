@@ -37,11 +37,11 @@ std::string certificate_name(const std::string& host) {
 const char* meaning_of_alert(int reason) {
     switch (reason) {
         case SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED:
-            return "it has expired, or its authority has";
+            return "it has expired, or its CA has";
         case SSL_R_TLSV1_ALERT_UNKNOWN_CA:
-            return "it is signed by an unknown authority";
+            return "it is signed by an unknown CA";
         case SSL_R_TLSV1_ALERT_DECRYPT_ERROR:
-            return "its signature is wrong, perhaps from an unknown authority with a known name";
+            return "its signature is wrong, perhaps from an unknown CA with a known name";
         case SSL_R_SSLV3_ALERT_UNSUPPORTED_CERTIFICATE:
             return "it is a client's certificate, or lacks serverAuth or clientAuth";
         case SSL_R_SSLV3_ALERT_BAD_CERTIFICATE:
@@ -236,7 +236,7 @@ std::optional<std::chrono::seconds> TlsSession::expires_in() const {
 
 std::string TlsSession::why_distrusted(const std::shared_ptr<const TlsTrust>& trust) {
     if (!peer_) return {};
-    if (!trust) return "tls: no authority is trusted, because tls.mode is off";
+    if (!trust) return "tls: no CA is trusted, because tls.mode is off";
     if (trusted_by_.lock() == trust && std::chrono::system_clock::now() < chain_expires_) return {};
     const auto verified =
         tls::verify(::SSL_CTX_get_cert_store(trust->context_), ::SSL_get0_peer_certificate(ssl_),
@@ -244,7 +244,7 @@ std::string TlsSession::why_distrusted(const std::shared_ptr<const TlsTrust>& tr
                     ::SSL_is_server(ssl_) == 1 ? X509_PURPOSE_SSL_CLIENT : X509_PURPOSE_SSL_SERVER);
     if (!verified) return unverified + verified.error().text;
     if (peer_->member && !verified->holder.member)
-        return unverified + ("the authority of " + go_quote(peer_->name) + " is no longer valid for members");
+        return unverified + ("the CA of " + go_quote(peer_->name) + " is no longer valid for members");
     trusted_by_ = trust;
     chain_expires_ = std::min(verified->holder.expires, verified->authority_expires);
     return {};

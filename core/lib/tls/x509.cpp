@@ -78,7 +78,7 @@ std::string why_unverified(X509_STORE_CTX* check) {
     auto* const culprit = ::X509_STORE_CTX_get_current_cert(check);
     if (culprit == nullptr) return general;
     const bool is_authority = ::X509_STORE_CTX_get_error_depth(check) > 0;
-    const auto subject = (is_authority ? "the authority " : "") + quoted_name(holder_name(culprit));
+    const auto subject = (is_authority ? "the CA " : "") + quoted_name(holder_name(culprit));
     const auto with = [&](const std::string& detail) { return general + " (" + subject + detail + ")"; };
     switch (code) {
         case X509_V_ERR_CERT_HAS_EXPIRED:
@@ -91,7 +91,7 @@ std::string why_unverified(X509_STORE_CTX* check) {
         case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
         case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
         case X509_V_ERR_CERT_SIGNATURE_FAILURE:  // a trusted authority has the same name and another key
-            return with(" is signed by the unknown authority " +
+            return with(" is signed by the unknown CA " +
                         quoted_name(common_name(::X509_get_issuer_name(culprit))));
         case X509_V_ERR_INVALID_PURPOSE: {
             const auto usage = ::X509_get_extended_key_usage(culprit);

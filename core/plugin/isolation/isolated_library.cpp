@@ -57,7 +57,7 @@ private:
             (tasks_ran_out_since(recently) || !has_free_tasks(2 * tasks_of_a_script)))
             return status_of(
                 {0, CONDUCTOR_INTERNAL,
-                 "it has failed while the limit of tasks was exhausted: " + returned.finding.detail},
+                 "it has failed while the task limit (TasksMax) was exhausted: " + returned.finding.detail},
                 *call);
         out->verdict = static_cast<std::uint32_t>(returned.finding.status);
         out->fault_class = static_cast<std::uint32_t>(returned.finding.fault);

@@ -91,7 +91,8 @@ Usage UsageMeter::measure() {
     // gates.
     const bool grows = tasks > std::max(ordinary_tasks, std::exchange(tasks_before_, tasks));
     if (!launch_.gates && grows && !has_free_tasks(tasks_of_a_script))
-        return passed("had ", tasks, " threads and processes when the daemon's limit of tasks was reached");
+        return passed("had ", tasks,
+                      " threads and processes when the daemon's task limit (TasksMax) was reached");
     if (tasks > most_tasks) return passed("had more than ", most_tasks, " threads and processes");
     if (launch_.bundled) return usage;
 

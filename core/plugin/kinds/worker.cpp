@@ -48,7 +48,7 @@ const char* to_text(CallOutcome outcome) noexcept {
         case CallOutcome::stopped:
             return "stopped";
         case CallOutcome::no_thread:
-            return "it has no thread, because the limit of tasks is exhausted";
+            return "it has no thread, because the task limit (TasksMax) is exhausted";
     }
     return "";
 }

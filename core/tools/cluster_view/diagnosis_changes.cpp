@@ -79,7 +79,7 @@ void report_advice(Diagnosis& d, const Member& member, const CheckState& check) 
         return;
     d.add(Severity::warning, Code::advice_failing, &member,
           "The check " + check.name + (degraded ? " is degraded on " : " fails on ") + member.id +
-              ", which moves no leadership: " + check.reason,
+              ", which causes no failover: " + check.reason,
           {Action::inspect, {member.id}, {}, command_for("health", member.id)},
           {check.name, {degraded ? check.cause + "/degraded" : check.cause}});
 }
@@ -96,9 +96,9 @@ void check_certificates(Diagnosis& d) {
     const auto* about = expired.size() == 1 ? expired.front() : nullptr;
     d.add(parts && d.leader == nullptr ? Severity::critical : Severity::warning, Code::certificate_expired,
           about,
-          "The certificate of " + names_of(expired) + ", or that of its authority, has expired. " +
+          "The certificate of " + names_of(expired) + ", or that of its CA, has expired. " +
               (parts ? "Under tls.mode=require no member connects to such a member."
-                     : "Such a member goes on without TLS, but it cannot restart."),
+                     : "Such a member keeps running without TLS, but it cannot restart."),
           {Action::configure, ids_of(expired), {}, expiry_remedy}, caused_by(ids_of(expired)));
 }
 
@@ -113,7 +113,7 @@ void check_plugins(Diagnosis& d) {
         if (const auto& limit = member->report->exhausted; !limit.empty())
             d.add(Severity::warning, Code::limit_exhausted, member,
                   "The conductor of " + member->id + " has reached its limit of " + limit +
-                      ". It goes on, but refuses reloads, and checks may have no result.",
+                      ". It keeps running, but refuses reloads, and checks may have no result.",
                   {Action::configure,
                    {member->id},
                    {},

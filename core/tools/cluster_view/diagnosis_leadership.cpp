@@ -85,11 +85,12 @@ bool report_displaced_founder(Diagnosis& d) {
     const auto displaced = d.select([](const Report& report) { return report.displaced; });
     if (displaced.empty() || d.cluster.voters() != 1) return false;
     const auto* member = displaced.front();
-    d.add(Severity::critical, Code::founder_displaced, member,
-          member->id +
-              " has founded a cluster on an empty data directory, but an earlier cluster still calls it. It "
-              "acknowledges no block. The other members may still be producing.",
-          {Action::empty_member, {member->id}, {}, "First remove raft.bootstrap from its settings."});
+    d.add(
+        Severity::critical, Code::founder_displaced, member,
+        member->id +
+            " has bootstrapped a cluster on an empty data directory, but an earlier cluster still calls it. It "
+            "acknowledges no block. The other members may still be producing.",
+        {Action::empty_member, {member->id}, {}, "First remove raft.bootstrap from its settings."});
     return true;
 }
 

@@ -198,7 +198,8 @@ void check_node(Diagnosis& d, const Member& member, const Report& report) {
             {Action::resync_node, {id}});
     if (report.offers_rival)
         return d.add(Severity::warning, Code::offers_rival, &member,
-                     "The node of " + id + " keeps offering a rival of a stored block. It gets no leadership.",
+                     "The node of " + id +
+                         " keeps committing a block that conflicts with a stored one. It gets no leadership.",
                      {Action::resync_node, {id}});
     // While the chain stands still, every member is stalled. That is a consequence, not a cause.
     const bool consequence = report.health == "stalled" && !d.problems.empty() && d.problems.front().critical;
@@ -251,7 +252,7 @@ void check_pause(Diagnosis& d, const Member& member, const Report& report) {
     // With compat=go, and before version 0.3, resuming an unhealthy leader stops its sequencer.
     d.add(Severity::warning, Code::paused, &member,
           member.id +
-              (leads ? " is paused. If its sequencer fails, it does not hand over."
+              (leads ? " is paused. If its sequencer fails, it does not transfer leadership."
                      : " is paused and will not take over.") +
               (details.empty() ? "" : " It was paused" + details + "."),
           leads && report.health == "unhealthy" ? advice_for_health(member) : advice_for_pause(member),
@@ -265,7 +266,7 @@ bool check_node_obstacle(Diagnosis& d, const Member& member, Severity severity) 
     if (report.node_obstacle.empty()) return false;
     if (d.has(Code::node_stuck, member.id)) return true;
     d.add(severity, Code::node_stuck, &member,
-          "The node of " + member.id + " cannot go on: " + cause_of_obstacle(report) + ".",
+          "The node of " + member.id + " cannot continue: " + cause_of_obstacle(report) + ".",
           advice_for_obstacle(member), {.causes = {remedy_of_obstacle(report)}});
     return true;
 }

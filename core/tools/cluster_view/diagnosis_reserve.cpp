@@ -45,7 +45,7 @@ void check_links(Diagnosis& d, const Member& member) {
                   {Action::check_network, {member.id}, {}, "To find the broken link:", true}, {other.id});
         else if (std::ranges::count(report.unknown_peers, other.id) != 0)
             d.add(Severity::warning, Code::peer_unknown, &member,
-                  member.id + " gets no status from " + other.id + ", so it cannot choose a fit successor.",
+                  member.id + " gets no status from " + other.id + ", so it cannot choose a healthy successor.",
                   {Action::check_network, {member.id}, {}, "Check peers.rpc too:", true}, {other.id});
     }
     const auto lag = d.cluster.raft_contact(member).lag.value_or(0);
@@ -62,7 +62,7 @@ void check_gossip(Diagnosis& d, const Member& member) {
     if (missing_ms < noticed_after_ms) return;
     d.add(Severity::warning, Code::gossip_missing, &member,
           "The node of " + member.id + " has had no block by gossip for " + std::to_string(missing_ms / 1000) +
-              " s. Its conductor posts the blocks from the log.",
+              " s. Its conductor sends it the blocks from the Raft log.",
           {Action::inspect,
            {member.id},
            {},

@@ -50,7 +50,8 @@ Cluster without_reports_of(const std::vector<std::string>& ids, Cluster cluster)
         member.cause = NoReport::locked;
         member.error = "it would refuse this request";
         member.unlock =
-            "Open the page of a locked member, with a monitor token and with TLS if it requires that.";
+            "Open the page of a member that requires authentication, with a monitor token and with TLS if it "
+            "requires that.";
     }
     return cluster;
 }

@@ -73,11 +73,11 @@ std::optional<Hindrance> why_unfit(const Cluster& cluster, const Member& member)
     if (cluster.forked(member))
         return Hindrance{"the node of " + id + " is on another branch", advice_for_branch(member)};
     if (report.offers_rival)
-        return Hindrance{"the node of " + id + " offers a rival of a stored block",
+        return Hindrance{"the node of " + id + " commits a block that conflicts with a stored one",
                          {Action::resync_node, {id}}};
     // Such a node can pass its health checks for as long as its last block is young.
     if (!report.node_obstacle.empty())
-        return Hindrance{"the node of " + id + " cannot go on: " + cause_of_obstacle(report),
+        return Hindrance{"the node of " + id + " cannot continue: " + cause_of_obstacle(report),
                          advice_for_obstacle(member)};
     if (report.health.empty()) return Hindrance{id + " has no health result yet", {Action::wait}};
     if (report.health == "unhealthy")
@@ -206,7 +206,7 @@ Advice advice_for_silence(const Member& member) {
                     {id},
                     {},
                     member.unlock.empty()
-                        ? "Give all members the same authorities in tls.ca and the same lines in auth.file."
+                        ? "Give all members the same CAs in tls.ca and the same lines in auth.file."
                         : member.unlock};
         case NoReport::other_id:
             return {Action::configure,

@@ -191,7 +191,9 @@ std::string recent_reorganisation(const Cluster& cluster) {
     if (!text.ends_with('.')) text += '.';
     if (by_age.size() >= repeated)
         text += " There were " + std::to_string(by_age.size()) +
-                " within 10 minutes. If the sequencing window has expired, " + window_remedy + ".";
+                " within 10 minutes. Make sure that no sequencer runs outside the cluster. If the sequencing "
+                "window has expired, " +
+                window_remedy + ".";
     return text;
 }
 
@@ -212,7 +214,7 @@ std::string describe(const Event& event) {
         {"resumed", "was resumed"},
         {"override_on", "was overridden"},
         {"override_off", "is no longer overridden"},
-        {"founded", "founded the cluster"},
+        {"founded", "bootstrapped the cluster"},
         {"voter_added", "became a voter"},
         {"nonvoter_added", "was listed as a nonvoter"},
         {"demoted", "lost its vote"},
@@ -221,7 +223,7 @@ std::string describe(const Event& event) {
         {"reorganisation", "followed a reorganisation"},
         {"plugin_crashed", "has a failing plugin"},
         {"waived", "waived the check of the peers"},
-        {"stopped", "was told to exit"}};
+        {"stopped", "was asked to exit"}};
     const auto verb = verbs.find(event.kind);
     auto text = event.member + " " + (verb == verbs.end() ? event.kind : std::string{verb->second});
     if (!event.reason.empty()) text += ": " + event.reason;

@@ -11,7 +11,7 @@ using boost::asio::awaitable;
 
 constexpr std::int64_t method_not_found = -32601;
 constexpr std::int64_t permission_denied = -32001;
-constexpr auto no_conductor = "this is no conductor: ";
+constexpr auto no_conductor = "this is not a conductor: ";
 
 /// Calls without parameters that share one deadline.
 class Calls {
@@ -160,7 +160,7 @@ awaitable<void> explain_lockout(Calls& calls, const Contact& contact, Member& me
     if (withheld)
         member.unlock =
             "It got no token, because no certificate has proved that it is a member. Correct its "
-            "certificate or the authority of --cert. If it has no TLS, name its address with --rpc or "
+            "certificate or the CA of --cert. If it has no TLS, name its address with --rpc or "
             "--cluster.";
 }
 

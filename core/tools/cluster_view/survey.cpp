@@ -153,7 +153,7 @@ Survey assemble(Queries& queries) {
             auto& member = query != queries.end() ? add_row(out, *query) : out.cluster.members.emplace_back();
             if (query == queries.end()) member.error = "its RPC address is unknown";
             if (query == queries.end() && listed_url(server.id, queries).ends_with(url_mask)) {
-                member.error = "its URL has a path, which members do not tell because it may be secret";
+                member.error = "its URL has a path, which members do not disclose because it may be secret";
                 member.cause = NoReport::secret_path;
             }
             member.id = server.id;

@@ -9,7 +9,7 @@ count() { grep -o "$1" <<<"$status" | wc -l; }
 
 while true; do
   status=$(conductorctl status --output=json "$@")
-  # The founder pauses itself, and its resume is the last step of the bootstrap.
+  # The first member pauses itself, and its resume is the last step of the bootstrap.
   if [ "$(count '"pauseReason":"it has founded the cluster"')" -gt 0 ] || [ "$(count '"role":"outside"')" -eq "$members" ]; then
     conductorctl bootstrap --wait=10m "$@" &
     wait $! && exit

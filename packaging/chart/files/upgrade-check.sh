@@ -19,7 +19,7 @@ while true; do
       missing+=("$host")
     fi
   done
-  # Without a majority the chain stands already, and the update may be its cure.
+  # Without a majority the chain has stopped already, and the update may be the fix.
   if [ ${#missing[@]} -eq 0 ] || [ $((2 * present)) -le $# ]; then exit; fi
   if [ "$SECONDS" -ge 20 ]; then
     echo "Refused: the update would take $last down while ${missing[*]} is missing or behind. Bring it back, or accept a halt with --no-hooks."

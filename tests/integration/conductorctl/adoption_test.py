@@ -203,7 +203,7 @@ class LookAlikes(AdoptionTest):
     def test_a_member_that_is_the_running_sequencer_founds_the_cluster(self):
         hosts = self.running_chain(old=2)
         self.start_conductors()
-        self.assert_prints(hosts[1].ctl("bootstrap --dry-run"), "found the cluster on seq-2")
+        self.assert_prints(hosts[1].ctl("bootstrap --dry-run"), "create the cluster on seq-2")
 
     def test_blocks_that_are_derived_in_a_halt_prevent_no_start(self):
         hosts = self.make_hosts().bootstrap()

@@ -152,7 +152,7 @@ class Commands(HostsTest):
         for host in hosts.all:
             host.start()
         for host in hosts.all:
-            self.assert_prints(host.ctl("bootstrap --dry-run --wait 10s", None), "found the cluster on seq-1")
+            self.assert_prints(host.ctl("bootstrap --dry-run --wait 10s", None), "create the cluster on seq-1")
         for steps in (1, 1, 1, 2, 1):  # up to "add seq-3 as nonvoter"
             self.assertTrue(hosts[1].kill_after("bootstrap", steps))
         self.assertEqual([row["role"] for row in status(hosts[1])["members"]], ["leader", "follower", "nonvoter"])

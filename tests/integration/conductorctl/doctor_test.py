@@ -99,7 +99,7 @@ class DoctorTest(HostsTest):
                     r"certificates seq-1 error: .*\(execution.rpc of seq-1\) is not accepted: .*self-signed",
                     "certificates seq-1 ok: .*seen from here, expires in (89|90) days",
                     "network seq-1 error: The node of seq-1 does not match op-sepolia: chain_id is 901, not 11155420",
-                    "network seq-1 error: The engine of seq-1 does not tell its network", "disk seq-1 .*flushes 1 MiB .* -> .*SSD.*ReadWritePaths=")
+                    "network seq-1 error: The engine of seq-1 does not report its network", "disk seq-1 .*flushes 1 MiB .* -> .*SSD.*ReadWritePaths=")
         self.assertNotIn("secret", json.dumps(conductor.call("conductor_diagnostics")))
 
     def test_a_hanging_disk_is_a_finding_and_not_a_hang(self):

@@ -44,7 +44,7 @@ class Inspect(HostsTest):
     def test_another_program_is_called_no_conductor(self):
         engine = self.hosts[1].variables["OP_CONDUCTOR_EXECUTION_RPC"]
         for command, code in (("status", 1), ("pause --all", 1), ("bootstrap", 1), ("reload", 1), ("plugin list", 0)):
-            self.assert_prints(run_tool(f"--rpc {engine} {command}", code), "this is no conductor")
+            self.assert_prints(run_tool(f"--rpc {engine} {command}", code), "this is not a conductor")
         self.assert_prints(run_tool(f"{self.rpc} reload --dry-run", 1), "RPC_ENABLE_ADMIN")
 
     def test_a_fix_repeats_the_address_but_no_password(self):

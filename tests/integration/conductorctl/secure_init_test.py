@@ -86,7 +86,7 @@ class SecureInit(HostsTest):
         self.assertFalse(self.accepts("second/hosts/seq-1/member.pem"))
         for folder in ("locks", "second"):
             self.assertTrue(self.accepts(f"{folder}/hosts/seq-1/member.pem", authority="second/hosts/seq-2/ca-both.pem"))
-        self.assert_prints(self.init(f"locks --replaces locks {THREE}", 2), "own authority")
+        self.assert_prints(self.init(f"locks --replaces locks {THREE}", 2), "own CA")
 
     def test_a_file_that_no_longer_fits_is_named_and_kept(self):
         self.init()

@@ -57,7 +57,7 @@ class Usage(HostsTest):
                 file.write_text(f'{member}raft_addr = "{address}"')
                 self.assert_prints(run_tool(f"status -c {file}", 1), "warning", text)
             file.write_text("\ufeff" + member + 'owner = "ops"\nnode_rpc_url = ""\n', encoding="utf-8", newline="\r\n")
-            self.assert_prints(run_tool(f"status -c {file}", 1), f"{self.url}: this is no conductor")
+            self.assert_prints(run_tool(f"status -c {file}", 1), f"{self.url}: this is not a conductor")
 
 
 if __name__ == "__main__":

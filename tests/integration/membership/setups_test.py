@@ -186,7 +186,7 @@ class ReadmeSteps(HostsTest):
         for host in hosts.all:
             host.sim("buildTime", 6000)
         self.await_block_from(leader)
-        self.assertNotIn("handing over", leader.log())
+        self.assertNotIn(", transferring leadership", leader.log())
         for host in hosts.all:
             host.sim("buildTime", 0)
 

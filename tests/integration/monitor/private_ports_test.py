@@ -52,7 +52,7 @@ class PrivatePorts(PluginHostsTest):
         for host in hosts.all:
             self.assert_prints(host.ctl("status"), "seq-1 leads. The cluster survives the loss of 1")
             self.assertIn("The cluster is healthy", fetch(host.url, "/status"))
-        self.assert_prints(hosts[3].ctl("log"), "seq-1 founded the cluster")
+        self.assert_prints(hosts[3].ctl("log"), "seq-1 bootstrapped the cluster")
         self.assert_prints(hosts[2].ctl("health"), "seq-3")
         time.sleep(QUIET_S)
         self.assertEqual(self.posts(), [])

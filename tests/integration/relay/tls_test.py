@@ -74,7 +74,7 @@ class TlsTest(RelayCase):
             with self.context(self.pem("stranger")).wrap_socket(raw, server_hostname="127.0.0.1") as secure:
                 secure.recv(1)
         until(lambda: "event=ws_tls_failed" in self.conductor.log())
-        self.assertRegex(self.conductor.log(), "unknown authority ..stranger")
+        self.assertRegex(self.conductor.log(), "unknown CA ..stranger")
 
     def test_a_stalled_handshake_is_ended_and_named(self):
         with socket.create_connection(("127.0.0.1", self.conductor.ws), LIMIT) as raw:

@@ -107,7 +107,7 @@ class Require(RaftPortTest):
 
         foreign = Authority(self.hosts.folder / "foreign", name="foreign")
         for own, cause in ((self.authority.member("other"), "names another id than the certificate"),
-                           (foreign.member(sender.id), "unknown authority"),
+                           (foreign.member(sender.id), "unknown CA"),
                            (self.authority.member(sender.id, days=-1), "expired"),
                            (self.authority.client(sender.id), "a client's certificate"),
                            (None, "sent no certificate")):
@@ -135,7 +135,7 @@ class Require(RaftPortTest):
             sender.stop()
             listener = self.enterContext(socket.create_server(place_of(sender)))
             listener.settimeout(60)
-            for own, cause in ((target.tls["own"], "names another id"), (foreign.member(sender.id), "unknown authority"),
+            for own, cause in ((target.tls["own"], "names another id"), (foreign.member(sender.id), "unknown CA"),
                                (self.authority.member(sender.id, days=-1), "expired")):
                 context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
                 context.load_cert_chain(own.cert, own.key)
@@ -165,7 +165,7 @@ class Prefer(RaftPortTest):
         foreign = Authority(hosts.folder / "foreign", name="foreign")
         self.reload(hosts[3], mode="prefer", own=foreign.member("seq-3"), ca=bundle(hosts.folder / "both.pem", self.authority, foreign))
         self.assert_logs(hosts[3], "raft_tls_failed", "id=seq-1 .*refused our certificate")
-        self.assert_logs(hosts[1], "raft_tls_refused", "unknown authority")
+        self.assert_logs(hosts[1], "raft_tls_refused", "unknown CA")
         self.assert_undisturbed()
 
         self.reload(hosts[3], mode="require", own=self.authority.member("seq-3"))

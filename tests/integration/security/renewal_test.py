@@ -136,7 +136,7 @@ class Renewal(LockedTest):
         host = self.prepare(1, PEERS_RPC="")[1]
         self.modes(host, "prefer", "off")
         host.start()
-        warning = r"\w+ seq-1 (warning|error): .*authority.*expires"
+        warning = r"\w+ seq-1 (warning|error): .*CA.*expires"
         self.doctor(warning)
         renewed = subprocess.check_output(["openssl", "x509", "-in", self.authority.cert, "-signkey", self.authority.key, "-days", "3650"], text=True)
         self.write(host, "ca.pem", self.authority.cert.read_text() + renewed)
@@ -192,7 +192,7 @@ class Renewal(LockedTest):
         self.switch([host], "require", "enforce")
         remote = f"members --rpc {host.url.replace('http', 'https')} --token-file {host.folder}/token --cert "
         self.assertIn("seq-1", run_tool(remote + str(self.authority.cert)).stdout)
-        self.assertIn("present authority with --cert", run_tool(remote + str(Authority(self.work, "other").cert), 1).text)
+        self.assertIn("current CA with --cert", run_tool(remote + str(Authority(self.work, "other").cert), 1).text)
         both_usages = client_context(self.authority.root, self.authority.member("batcher"))
         with contextlib.closing(http.client.HTTPSConnection(host.ip, self.hosts.rpc_port, timeout=60, context=both_usages)) as connection:
             connection.request("POST", "/", '{"jsonrpc":"2.0","id":1,"method":"optimism_syncStatus"}', {"Content-Type": "application/json"})

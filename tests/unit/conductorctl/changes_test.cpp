@@ -289,7 +289,7 @@ TEST_CASE_METHOD(Scripted, "an override is refused where another sequencer may r
         silent = {"b", "c"};
         a.sequencing = true;
         a.offers_rival = true;
-        CHECK_THAT(refusal(), Contains("builds rivals of replicated blocks"));
+        CHECK_THAT(refusal(), Contains("builds blocks that conflict with replicated ones"));
     }
     SECTION("its last override has not ended yet") {
         silent = {"b", "c"};

@@ -197,7 +197,7 @@ on_unknown = "healthy"
         R"(c.toml:6:1: health "Data disk": unknown option "pth"; it accepts: name, plugin, timeout, role, interval, )"
         R"(on_unknown, hold_for, fault_cooldown, failures_to_unhealthy, successes_to_healthy, sha256, options)",
         R"(c.toml:9:1: health: missing "name")",
-        R"(c.toml:11:14: health "": on_unknown: "healthy" is for advice only)",
+        R"(c.toml:11:14: health "": on_unknown: "healthy" needs role = "advice")",
     };
     CHECK(file.problems == wanted);
     CHECK(problem_in("health = 1\n") == "c.toml:1:10: health: expected tables, [[health]], got an integer");

@@ -1,5 +1,5 @@
 // Generates the parts of the example file, the man page and docs/options.md that list the
-// options, from the option table and config/option-notes.txt. A test fails if its file differs. With
+// options, from the option table and option-notes.txt. A test fails if its file differs. With
 // CONDUCTOR_REWRITE=1 in the environment it rewrites the file instead.
 #include <algorithm>
 #include <catch2/catch.hpp>
@@ -48,7 +48,7 @@ void check_file(const std::string& file, const std::string& expected) {
 /// Option name → note.
 std::map<std::string, std::string, std::less<>> option_notes() {
     std::map<std::string, std::string, std::less<>> out;
-    std::ifstream in{path_of("config/option-notes.txt")};
+    std::ifstream in{path_of("tests/unit/config/option-notes.txt")};
     for (std::string line; std::getline(in, line);)
         if (!line.starts_with('#')) out[line.substr(0, line.find(':'))] = line.substr(line.find(':') + 1);
     return out;

@@ -214,7 +214,7 @@ TEST_CASE("gossip counts as lost only if two nodes get none, and one is fed", "[
     const auto moves_with = [&](std::vector<peer_status::PeerEntry> rows) {
         auto copy = leader;
         copy.see(std::move(rows));
-        return copy.line("no other node receives the blocks, handing over") != nullptr;
+        return copy.line("no other node receives the blocks, transferring leadership") != nullptr;
     };
     CHECK_FALSE(moves_with({fed(peer_b), fed(peer_c)}));  // those were the blocks of the last leader
     leader.store(6);

@@ -123,7 +123,7 @@ TEST_CASE("a check without a result keeps its last one for hold_for, then fails"
     CHECK(late.only_faults);
     CHECK(late.fault == FaultClass::hard);
     CHECK(late.text == "sequencer is not healthy: other");
-    CHECK(late.detail == "check disk could not tell");
+    CHECK(late.detail == "check disk has no result");
     CHECK(fold.record(t0 + 5s, 0, good).healthy);
     CHECK_FALSE(fold.next_deadline(t0 + 5s).has_value());
 }

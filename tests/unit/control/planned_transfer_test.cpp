@@ -50,7 +50,7 @@ TEST_CASE("a leader gives way to a preferred member after a commit, or after 3 s
     leader.answer("stop", Done{});
     leader.answer("rank", Ranked{{peer_b, peer_c}});
     CHECK(leader.target() == peer_c);
-    CHECK(leader.field("a better member is ready, handing over", "peer") == "seq-2");
+    CHECK(leader.field("a better member is ready, transferring leadership", "peer") == "seq-2");
 }
 
 TEST_CASE("the reason for a transfer names all equal successors", "[control][planned]") {

@@ -159,7 +159,7 @@ TEST_CASE_METHOD(MemberCall, "an https URL leads to a member or to an ordinary p
     url_trust = *TlsTrust::make(GENERATE(true, false) ? "" : public_one.ca().path);
     ::unsetenv("SSL_CERT_FILE");
     ::unsetenv("SSL_CERT_DIR");
-    CHECK_THAT(call(), Contains(url_trust->is_system() ? "c secret" : "unknown authority"));
+    CHECK_THAT(call(), Contains(url_trust->is_system() ? "c secret" : "unknown CA"));
 
     server_trust = public_one.trust(
         public_one.issue("proxy", {.usage = "serverAuth", .alternative_names = "IP:127.0.0.1"}));

@@ -161,14 +161,14 @@ TEST_CASE("both ends name the fault of a server's certificate", "[tls]") {
     check(root.issue("s", {.usage = "clientAuth"}), "a client's certificate", "a client's certificate");
     check(root.issue("s", {.usage = "serverAuth"}), "no member's certificate", "clientAuth");
     check(root.issue("s", {.from = 1h}), "not yet valid", "not yet valid");
-    check(foreign.issue("s"), "unknown authority \"foreign\"", "unknown authority");
+    check(foreign.issue("s"), "unknown CA \"foreign\"", "unknown CA");
     check(expired.issue("s"), "expired", "expired");
 }
 
 TEST_CASE_METHOD(SecurePair, "a client learns that its certificate was refused", "[tls]") {
     Authority foreign{"foreign"};
     CHECK_THAT(shake(authority.trust(foreign.issue("c")), authority.trust(authority.issue("s"))).second,
-               Contains("unknown authority \"foreign\""));
+               Contains("unknown CA \"foreign\""));
     CHECK_FALSE(server.peer());
     server.socket().close();
     SECTION("in a read") {
@@ -178,7 +178,7 @@ TEST_CASE_METHOD(SecurePair, "a client learns that its certificate was refused",
         CHECK_FALSE(finish(write_and_end(client, more_than_sockets_hold())));
     }
     CHECK(client.refused_by_peer());
-    CHECK_THAT(client.why(), Contains("unknown authority"));
+    CHECK_THAT(client.why(), Contains("unknown CA"));
 }
 
 TEST_CASE_METHOD(SecurePair, "a peer without TLS differs from one that stalls", "[tls]") {
@@ -213,7 +213,7 @@ TEST_CASE_METHOD(SecurePair, "an open connection is judged by the authorities of
     const Authority next{"next"};
     for (auto* end : {&client, &server}) {
         CHECK(end->why_distrusted(authority.trust()).empty());
-        CHECK_THAT(end->why_distrusted(next.trust()), Contains("unknown authority"));
+        CHECK_THAT(end->why_distrusted(next.trust()), Contains("unknown CA"));
         CHECK_FALSE(end->why_distrusted(nullptr).empty());
     }
 }

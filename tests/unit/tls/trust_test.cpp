@@ -46,7 +46,7 @@ TEST_CASE("a certificate gives its holder's name, kind and expiry", "[tls]") {
     Authority expired{"old", nullptr, {.usage = "", .from = -9h, .until = -2h}};
     const auto trust = expired.trust(expired.issue("a"));
     CHECK(hours_until(trust->authority_expires().value()) == -2);
-    CHECK_THAT(trust->why_own_distrusted(), Contains("expired (the authority \"old\""));
+    CHECK_THAT(trust->why_own_distrusted(), Contains("expired (the CA \"old\""));
 }
 
 TEST_CASE("an unusable file is named with its option and the cause", "[tls]") {
@@ -86,7 +86,7 @@ TEST_CASE("a member can tell whether its own authorities accept it", "[tls]") {
     CHECK(root.trust(middle.issue("a"))->why_own_distrusted().empty());
     CHECK(middle.trust(middle.issue("a"))->why_own_distrusted().empty());
     CHECK_THAT(root.trust(root.issue("a", {.from = 1h}))->why_own_distrusted(), Contains("not yet valid"));
-    CHECK_THAT(root.trust(next.issue("a"))->why_own_distrusted(), Contains("unknown authority"));
+    CHECK_THAT(root.trust(next.issue("a"))->why_own_distrusted(), Contains("unknown CA"));
     std::ofstream{root.ca().path, std::ios::app} << std::ifstream{next.ca().path}.rdbuf();
     CHECK(root.trust(next.issue("a"))->why_own_distrusted().empty());
     CHECK(root.trust(root.issue("a"))->why_own_distrusted().empty());

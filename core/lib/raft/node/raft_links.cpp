@@ -260,11 +260,12 @@ std::optional<std::string> RaftLinks::check_answer(const ServerId& addressee, co
         logging::warn("this member's address leads to another member, whose responses do not count for it",
                       {{"id", addressee}, {"other", from.id}, {"event", "member_doubled"}});
     } else {
-        logging::warn("this member's address leads to a server that is no member, whose responses do not count",
-                      {{"id", addressee},
-                       {"addr", peer->second.link->address()},
-                       {"why", *refusal},
-                       {"event", "member_stranger"}});
+        logging::warn(
+            "this member's address leads to a server outside the cluster, whose responses do not count",
+            {{"id", addressee},
+             {"addr", peer->second.link->address()},
+             {"why", *refusal},
+             {"event", "member_stranger"}});
     }
     return refusal;
 }

@@ -73,8 +73,7 @@ Result<void, StoreError> refuse_foreign(FileSystem& files, const std::string& di
             return StoreError{StoreErrc::foreign, path,
                               path +
                                   ": this is op-conductor's (Go) Raft log, and there is no conductord store "
-                                  "beside it; nothing was changed. conductord would have to "
-                                  "take it over in place, which this version cannot do yet, "
+                                  "beside it; nothing was changed. conductord does not read this format, "
                                   "so replace the member: remove it from "
                                   "the cluster, wipe this directory, add it as non-voter, and promote it "
                                   "once it has caught up"};

@@ -107,9 +107,10 @@ std::string plan_founding(Change& change, const std::vector<WantedMember>& membe
         throw CommandError{"refused: every voter is a witness, so none could produce blocks",
                            "Name a member that has a node."};
     if (!change.session.member(founder.id).conductord)
-        throw CommandError{"no member has founded a cluster, and op-conductor can do that only at its start",
-                           "Restart " + founder.id + " with OP_CONDUCTOR_RAFT_BOOTSTRAP=true."};
-    change.step("found the cluster on " + founder.id, [&change, founder] {
+        throw CommandError{
+            "no member has bootstrapped a cluster, and op-conductor can do that only at its start",
+            "Restart " + founder.id + " with OP_CONDUCTOR_RAFT_BOOTSTRAP=true."};
+    change.step("create the cluster on " + founder.id, [&change, founder] {
         try {
             change.session.command(founder.id, "conductor_bootstrap");
         } catch (const CommandError&) {
@@ -222,7 +223,7 @@ std::string still_starting(const Cluster& cluster) {
             return "the node of " + member.id + " has not responded to its conductor yet";
         if (member.conductord && !member.report->term) return member.id + " is starting";
     }
-    return cluster.voters() == 1 && cluster.leaders().empty() ? "the founder does not lead yet" : "";
+    return cluster.voters() == 1 && cluster.leaders().empty() ? "the first member does not lead yet" : "";
 }
 
 }  // namespace

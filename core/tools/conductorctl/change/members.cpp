@@ -121,7 +121,7 @@ void wait_until_caught_up(Change& change, const WantedMember& wanted) {
     if (const auto& member = change.session.member(id); !member.report) {
         if (change.forced()) return;
         throw CommandError{id + " is listed, but its conductor cannot be checked or resumed: " + member.error,
-                           "Repeat the command with --member-rpc URL, or with --force to go on unchecked."};
+                           "Repeat the command with --member-rpc URL, or with --force to continue unchecked."};
     }
     const auto version = change.session.member(id).conductord ? change.cluster().version : 0;
     const auto has_log = [&](const Report& report) {

@@ -121,7 +121,7 @@ void hand_chain_over(Change& change, const std::string& id, const std::string& n
         if (!follows) break;
     }
     throw CommandError{
-        reason + ", so the sequencer of " + id + " was started again, and the override goes on",
+        reason + ", so the sequencer of " + id + " was started again, and the override continues",
         "Check the peer-to-peer connections of the nodes (conductorctl health), then repeat this "
         "command."};
 }

@@ -101,10 +101,11 @@ void check_active_node_has_the_log(Change& change, const std::string& id) {
     };
     change.settle([&] { return !contradicts(); });
     if (contradicts())
-        change.refuse("the sequencer of " + id +
-                          " builds rivals of replicated blocks, and an override would publish them",
-                      "Stop it, so that its node catches up, then repeat this command: " +
-                          command_for("sequencer stop", id));
+        change.refuse(
+            "the sequencer of " + id +
+                " builds blocks that conflict with replicated ones, and an override would publish them",
+            "Stop it, so that its node catches up, then repeat this command: " +
+                command_for("sequencer stop", id));
 }
 
 /// An override without blocks only keeps a returning leader from starting. Throws `error`, with what was
@@ -296,7 +297,7 @@ std::string override_successor(Change& change, const std::string& id, bool produ
 
 void plan_continuation(Change& change, const std::string& next) {
     const bool by_hand = !change.session.member(next).conductord;
-    change.step("make sure that a fit member leads", [&change, next, by_hand] {
+    change.step("make sure that a healthy member leads", [&change, next, by_hand] {
         // A paused leader may be passing leadership on by itself.
         change.poll([&]() -> std::string {
             const auto* leader = change.session.refresh().leader();
@@ -335,7 +336,7 @@ void plan_override_off(Change& change) {
         goal = "the override has ended, but " + change.cluster().node_name({id}) + " on " + id +
                " keeps its own until it restarts. After that restart: " + command_for("undrain", id);
     if (!rival.empty())
-        goal = "the chain has forked: " + rival + " has gone on, and the blocks that " + id +
+        goal = "the chain has forked: " + rival + " has continued it, and the blocks that " + id +
                " has published alone are an abandoned branch. Every node that follows it needs a repair; "
                "conductorctl status names those of the cluster. Now " +
                goal;

@@ -150,7 +150,7 @@ void plan_stopping(Change& change) {
     if (report.sequencing == false) return;
     if (report.leader && change.cluster().leader() != nullptr) check_all_paused(change);
     if (active_sequencers(change.cluster()).size() == 1 && (report.leader || report.overridden))
-        change.note("The chain stands still until a sequencer is started.");
+        change.note("The chain has no new blocks until a sequencer is started.");
     plan_stop_sequencer(change, id);
 }
 

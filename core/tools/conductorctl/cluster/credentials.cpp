@@ -68,9 +68,8 @@ struct CredentialSearch {
             context.has("--client-key") ? PemFile{context.value("--client-key"), "--client-key"} : cert;
         if (context.has("--client-cert") && (cert.path.empty() || ca.path.empty()))
             throw CommandError{
-                cert.path.empty() ? "--client-cert is empty" : "--client-cert needs the cluster's authority",
-                "Give the certificate with --client-cert FILE, and the authority with --cert FILE.",
-                exit_usage};
+                cert.path.empty() ? "--client-cert is empty" : "--client-cert needs the cluster's CA",
+                "Give the certificate with --client-cert FILE, and the CA with --cert FILE.", exit_usage};
         if (!ca.path.empty()) own.tls.trust = value_or_fail(TlsTrust::load(ca, cert, key), exit_usage);
     }
 
@@ -119,7 +118,7 @@ std::string hint_for(const CredentialSearch& search) {
     } else {
         out = "Run the command " + config::remedies().beside_daemon + ", or give --token-file FILE.";
     }
-    if (!search.own.tls.trust) out += " For TLS, give the cluster's authority with --cert FILE.";
+    if (!search.own.tls.trust) out += " For TLS, give the cluster's CA with --cert FILE.";
     if (!search.given && search.local && !search.local->problems.empty())
         out += " Not read: " + text::join(search.local->problems, "; ");
     return out;
@@ -168,11 +167,11 @@ std::shared_ptr<const TlsTrust> Credentials::trust_for_discovered(std::shared_pt
 std::string Credentials::hint(std::string_view error) const {
     const auto says = [&](std::string_view part) { return error.find(part) != std::string_view::npos; };
     if (says("refused our certificate"))
-        return "Give --client-cert a current certificate of the cluster's authority. On a member's host, renew "
+        return "Give --client-cert a current certificate from the cluster's CA. On a member's host, renew "
                "tls.cert.";
     if (says("certificate has expired")) return cluster_view::expiry_remedy;
     if (says("mismatch")) return "Use a host name or address that the member's certificate has.";
-    if (says("failed to verify certificate")) return "Give the cluster's present authority with --cert FILE.";
+    if (says("failed to verify certificate")) return "Give the cluster's current CA with --cert FILE.";
     return hint_;
 }
 

@@ -393,11 +393,11 @@ CommandError Session::explain(const http::Endpoint& endpoint, const std::string&
     if (cluster_view::is_lockout(failure))
         return CommandError{prefix + failure.message, credentials_.hint(failure.message)};
     if (failure.kind == Kind::no_answer)
-        return CommandError{prefix + "this is no conductor: its response is not JSON-RPC", address_hint_};
+        return CommandError{prefix + "this is not a conductor: its response is not JSON-RPC", address_hint_};
     if (!is_unknown_method(failed))
         return CommandError{prefix + failure.message, failure.kind == Kind::remote ? "" : address_hint_};
     if (is_unknown_method(call(endpoint, "conductor_active")))
-        return CommandError{prefix + "this is no conductor: it has no conductor_ methods", address_hint_};
+        return CommandError{prefix + "this is not a conductor: it has no conductor_ methods", address_hint_};
     if (is_unknown_method(call(endpoint, "conductor_peerStatus")))
         return CommandError{prefix + "this is op-conductor, which has no " + method};
     return CommandError{

@@ -366,14 +366,12 @@ private:
     void check_certificate(const std::string& server, const cluster_view::CertificateState& state,
                            const std::string& ca_option) {
         if (!state.error.empty())
-            return add(
-                Grade::error, "The certificate of " + server + " is not accepted: " + state.error,
-                "Install a current certificate for that name, or name its authority in " + ca_option + ".");
+            return add(Grade::error, "The certificate of " + server + " is not accepted: " + state.error,
+                       "Install a current certificate for that name, or name its CA in " + ca_option + ".");
         if (!state.expires_in) return;
         const auto expires = server + " expires in " + time_left_text(*state.expires_in);
         if (!expires_soon(*state.expires_in, state.lifetime)) return add(Grade::ok, expires);
-        add(Grade::warning, "The certificate of " + expires + ".",
-            "Renew it, or the authority that signed it.");
+        add(Grade::warning, "The certificate of " + expires + ".", "Renew it, or the CA that signed it.");
     }
 
     void check_certificates(const json::View& connections) {
@@ -399,7 +397,7 @@ private:
                     const std::string& network) {
         const auto subject = "The " + name + " of " + id_;
         if (side["error"].exists())
-            add(Grade::error, subject + " does not tell its network: " + string_of(side["error"]),
+            add(Grade::error, subject + " does not report its network: " + string_of(side["error"]),
                 "Start the " + name + ", or correct " + option + " on " + id_ + ".");
         std::vector<std::string> wrong;
         for (const auto& mismatch : side["mismatches"].elements()) {

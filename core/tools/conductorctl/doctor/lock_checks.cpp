@@ -49,8 +49,8 @@ public:
                 continue;
             }
             show_ports(member.id);
-            check_expiry(member.id, "certificate", "tls.cert");
-            check_expiry(member.id, "authority", "tls.ca");
+            check_expiry(member.id, "certificate", "certificate", "tls.cert");
+            check_expiry(member.id, "authority", "CA", "tls.ca");
             check_files(member.id);
         }
         check_step("tlsMode", "tls.mode", "prefer", "require", &LockExamination::check_tls);
@@ -101,11 +101,12 @@ private:
         for (const auto& who : audiences) add(id, Grade::ok, "open to " + who + ": " + text::join(ports[who]));
     }
 
-    void check_expiry(const std::string& id, const std::string& what, const std::string& option) {
-        const auto seconds = locks(id)[what + "ExpiresInSeconds"].i64();
+    void check_expiry(const std::string& id, const std::string& key, const std::string& what,
+                      const std::string& option) {
+        const auto seconds = locks(id)[key + "ExpiresInSeconds"].i64();
         if (!seconds) return;
         const std::chrono::seconds left{*seconds};
-        const std::chrono::seconds lifetime{locks(id)[what + "LifetimeSeconds"].i64().value_or(INT64_MAX)};
+        const std::chrono::seconds lifetime{locks(id)[key + "LifetimeSeconds"].i64().value_or(INT64_MAX)};
         const auto expires = " expires in " + time_left_text(left);
         if (*seconds > 0 && !expires_soon(left, lifetime)) return add(id, Grade::ok, "its " + what + expires);
         add(id, *seconds > 0 ? Grade::warning : Grade::error,
@@ -134,7 +135,7 @@ private:
         if (!modes.contains(middle) && !modes.contains(last))
             return add(
                 "", Grade::ok,
-                option + " is off; to lock the ports, run conductorctl secure init and follow security.md");
+                option + " is off; to secure the ports, run conductorctl secure init and follow security.md");
         const auto before = findings_.size();
         compare_modes(modes, option, middle, last);
         for (const auto& member : cluster_.members) {
@@ -193,8 +194,8 @@ private:
             failed.insert(other);
             add(id, Grade::warning,
                 text::concat("TLS from ", id, " to the ", field(handshake, "port"), " port of ", other,
-                             " fails, so tls.mode=require parts them: ", field(handshake, "error")),
-                "Give both a tls.ca that holds the authorities of both certificates, and reload them.");
+                             " fails, so tls.mode=require disconnects them: ", field(handshake, "error")),
+                "Give both a tls.ca that holds the CAs of both certificates, and reload them.");
         }
         for (const auto& peer : locks(id)["plainPeers"].elements()) {
             const auto other = field(peer, "id");
@@ -217,7 +218,7 @@ private:
         if (callers.empty()) return;
         if (mode == "require") return add(id, Grade::ok, "refused without TLS: " + shortened(callers));
         add(id, Grade::warning, "tls.mode=require on " + id + " would lock out: " + shortened(callers) + ".",
-            std::string{"Give these clients an https or wss URL and the authority."} + new_record);
+            std::string{"Give these clients an https or wss URL and the CA certificate."} + new_record);
     }
 
     void check_auth(const Member& member) {

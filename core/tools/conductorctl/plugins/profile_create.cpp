@@ -99,7 +99,7 @@ std::string profile_text_of(const opstack::ChainFacts& facts) {
         else
             plain += text::concat(fact, " = ", fact == "genesis_l2_hash" ? go_quote(value) : value, "\n");
     }
-    return "# The health limits follow from block_time_s. A table [policy] can set any option "
+    return "# The health thresholds follow from block_time_s. A table [policy] can set any option "
            "instead.\n[facts]\n" +
            plain + (forks.empty() ? "" : "\n[facts.forks]\n" + forks);
 }
@@ -148,7 +148,7 @@ int profile_create(const Context& context) {
     const auto profile = profile_text_of(fitted_to_toml(checked_facts(rollup, notes), notes));
     if (profile.size() > plugin::profile_bound)
         throw CommandError{rollup.name + ": its facts need more than the 256 KiB that a profile may have",
-                           "Remove the keys that end in _time and are no forks."};
+                           "Remove the keys that end in _time and are not forks."};
     const auto merged = merged_with_shipped(network, profile);
     notes.insert(notes.end(), merged.warnings.begin(), merged.warnings.end());
     const auto file = std::filesystem::absolute(context.value("--to")) / (network + ".toml");

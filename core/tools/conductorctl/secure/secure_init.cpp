@@ -148,8 +148,7 @@ public:
             folder_.provide("ca.pem", [this] { return new_authority(folder_.provide("ca.key", new_key)); });
         if (old_) {
             if (old_->authority.text == authority_.text)
-                throw CommandError{"--replaces names the folder's own authority", "Name a new folder.",
-                                   exit_usage};
+                throw CommandError{"--replaces names the folder's own CA", "Name a new folder.", exit_usage};
             folder_.provide("ca-both.pem", [this] { return authority_.text + '\n' + old_->authority.text; });
         }
         provide_certificate("operator", {"operator"});

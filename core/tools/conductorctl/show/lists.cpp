@@ -116,7 +116,7 @@ int show_log(const Context& context) {
     context.out << table.text(context.color);
     if (!missing.empty())
         context.out << "\nNo events from " << cluster_view::printable(text::join(missing, ", "))
-                    << ": only a running conductord tells them.\n";
+                    << ": only a running conductord reports them.\n";
     return exit_ok;
 }
 
