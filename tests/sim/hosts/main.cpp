@@ -164,10 +164,11 @@ int run_seeds(const Options& options) {
     }
     for (const auto& [ending, times] : endings) std::cout << "  " << times << " " << ending << '\n';
     std::cout << ran << " runs, " << failed << " failed\n";
-    if (const auto most = most_lucky_seeds(ran); endings[lucky_ending] > most) {
-        std::cout << "FAILED: at most " << most << " of these seeds may pass only with other luck\n";
-        return 1;
-    }
+    for (const auto& [ending, times] : endings)
+        if (const auto most = most_seeds_with(ending, ran); times > most) {
+            std::cout << "FAILED: at most " << most << " of these seeds may end with: " << ending << '\n';
+            ++failed;
+        }
     return failed == 0 && ran > 0 ? 0 : 1;
 }
 

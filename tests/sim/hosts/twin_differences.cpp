@@ -1,6 +1,7 @@
 #include "twin_differences.hpp"
 
 #include <algorithm>
+#include <map>
 
 namespace conductor::sim::hosts {
 
@@ -92,6 +93,21 @@ std::string listed_difference(const Script& script, const Figures& own, const Fi
     const bool coincide = script.faults.size() == 2 && script.faults.front().at == script.faults.back().at;
     if (coincide && has(script, slow_block)) return "listed: a slow block after a failover";
     return {};
+}
+
+unsigned counted_with(const std::string& kind) {
+    static const std::map<std::string, unsigned> counts{
+        {"listed: a conflicting block is refused", 23},
+        {"listed: a false suspicion", 2},
+        {"listed: a fault during a block", 3},
+        {"listed: a short stall", 5},
+        {"listed: a slow or failing port", 12},
+        {"listed: an unanswered stop", 3},
+        {"listed: kona-node cannot be stopped", 5},
+        {"listed: lost peers beside a very slow port", 2},
+        {"listed: the rate limit", 2},
+    };
+    return counts.contains(kind) ? counts.at(kind) : 0;
 }
 
 }  // namespace conductor::sim::hosts

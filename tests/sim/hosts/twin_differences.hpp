@@ -9,4 +9,9 @@ namespace conductor::sim::hosts {
 /// The name of the kind that explains why `own` is worse; empty if none does.
 [[nodiscard]] std::string listed_difference(const Script& script, const Figures& own, const Figures& twin);
 
+inline constexpr unsigned counted_seeds = 3000;
+
+/// How many of the first `counted_seeds` seeds had this kind in version 0.7.
+[[nodiscard]] unsigned counted_with(const std::string& kind);
+
 }  // namespace conductor::sim::hosts

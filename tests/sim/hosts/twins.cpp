@@ -36,10 +36,18 @@ std::string shortfall(const Figures& own, const Figures& twin, Duration toleranc
 
 }  // namespace
 
-// The measured share, plus four standard deviations, so that fresh seeds do not fail by chance.
-std::uint64_t most_lucky_seeds(std::uint64_t seeds) {
-    const auto usual = static_cast<double>(seeds) * 10 / 20'000;
-    return 1 + static_cast<std::uint64_t>(usual + 4 * std::sqrt(usual));
+// The measured share, plus so many standard deviations that fresh seeds do not fail by chance.
+std::uint64_t most_seeds_with(const std::string& ending, std::uint64_t seeds) {
+    if (ending == lucky_ending) {
+        const auto usual = static_cast<double>(seeds) * 10 / 20'000;
+        return 1 + static_cast<std::uint64_t>(usual + 4 * std::sqrt(usual));
+    }
+    if (!ending.starts_with("listed: ")) return seeds;
+    // The count is a small sample itself. So it adds its own variance, and a kind that it has missed gets one
+    // seed.
+    const auto scale = static_cast<double>(seeds) / counted_seeds;
+    const auto usual = scale * std::max(counted_with(ending), 1U);
+    return 1 + static_cast<std::uint64_t>(usual + 3 * std::sqrt(usual * (1 + scale)));
 }
 
 TwinVerdict play_twins(std::uint64_t seed, const std::set<unsigned>& skipped, bool trace) {

@@ -10,9 +10,9 @@ namespace conductor::sim::hosts {
 
 inline constexpr const char* lucky_ending = "worse, but not with other luck";
 
-/// How many of so many seeds may have that ending. A fault that strikes only some runs of a seed shows in this
-/// number alone.
-[[nodiscard]] std::uint64_t most_lucky_seeds(std::uint64_t seeds);
+/// How many of so many seeds may have an ending. A fault that strikes only some runs of a seed, or that looks
+/// like a listed kind, shows in these numbers alone.
+[[nodiscard]] std::uint64_t most_seeds_with(const std::string& ending, std::uint64_t seeds);
 
 struct TwinVerdict {
     std::string violation{};  ///< empty: it has passed
