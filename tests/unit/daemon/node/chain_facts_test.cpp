@@ -16,7 +16,8 @@ constexpr const char* base_config = R"({"genesis":{
   "l2_time":1686789347},"block_time":2,"max_sequencer_drift":600,"seq_window_size":3600,"l1_chain_id":1,
   "l2_chain_id":8453,"regolith_time":0,"canyon_time":1704992401,"delta_time":1708560000,"ecotone_time":1710374401,
   "fjord_time":1720627201,"granite_time":1726070401,"holocene_time":1736445601,"isthmus_time":1746806401,
-  "jovian_time":1764691201})";
+  "jovian_time":1764691201,
+  "base":{"azul":1779991200,"beryl":1782410400,"cobalt":1790791200,"denim":1793901600}})";
 
 opstack::ChainFacts base_mainnet() {
     const auto profile = plugin::read_network("base-mainnet", plugin::network_providers());
