@@ -45,7 +45,7 @@ class NodeRestart(HostsTest):
         members[self.hosts[1]].shell("conductorctl bootstrap")
         return members
 
-    def test_three_crashes_leave_three_usable_members_and_a_planned_restart_spares_the_node(self):
+    def test_three_crashes_leave_three_usable_members_and_neither_a_planned_restart_nor_a_typo_restarts_the_node(self):
         members = self.start_members()
         node_run = "systemctl show -P InvocationID base-consensus"
         for host, member in members.items():
@@ -63,6 +63,9 @@ class NodeRestart(HostsTest):
             member.shell("systemctl restart conductord")
             eventually(lambda member=member: "survives the loss of 1" in member.shell("conductorctl status || true"))
             self.assertEqual(member.shell(node_run), before)
+        member.shell("echo OP_CONDUCTOR_RPC_PORT=eight >> /etc/conductord/conductord.env; ! systemctl restart conductord")
+        eventually(lambda: int(member.shell("systemctl show -P NRestarts conductord")) >= 2)
+        self.assertEqual(member.shell(node_run), before)
         self.assert_one_growing_chain()
 
 
