@@ -13,8 +13,10 @@ install(FILES systemd/conductord.conf DESTINATION lib/sysusers.d COMPONENT daemo
 install(FILES systemd/10-conductord.conf DESTINATION lib/sysctl.d COMPONENT daemon)
 install(FILES man/conductord.8 DESTINATION share/man/man8 COMPONENT daemon)
 install(FILES etc/conductord.env etc/conductord.toml DESTINATION etc/conductord COMPONENT daemon)
-install(FILES ../config/conductord.example.toml ../config/haproxy.cfg ../config/proxyd.toml dashboards/conductord.json dashboards/conductord.rules.yml
+install(FILES ../config/conductord.example.toml ../config/haproxy.cfg ../config/proxyd.toml ../config/our-chain.toml
+  dashboards/conductord.json dashboards/conductord.rules.yml
   DESTINATION share/doc/conductord/examples COMPONENT daemon)
+install(DIRECTORY ../config/two-networks DESTINATION share/doc/conductord/examples COMPONENT daemon)
 install(DIRECTORY ../docs/images DESTINATION share/doc/conductord COMPONENT daemon)
 foreach(component daemon plugins sdk)
   install(CODE "set(sources [[${PROJECT_SOURCE_DIR}]])

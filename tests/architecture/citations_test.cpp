@@ -87,7 +87,7 @@ struct Pages {
     std::map<std::string, std::set<std::string>> anchors;
 
     Pages() {
-        for (const auto& page : files_under({"core", "plugins", "sdk", "docs", "tests", "README.md",
+        for (const auto& page : files_under({"config", "core", "plugins", "sdk", "docs", "tests", "README.md",
                                              "CONTRIBUTING.md", "RELEASING.md", "CHANGELOG.md"},
                                             {".md"})) {
             auto& known = anchors[page.path];

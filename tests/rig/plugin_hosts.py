@@ -10,6 +10,7 @@ from rig.outside import SOURCES, build_plugins
 
 TUTORIALS = {name: (source, toml) for source, name, toml in
              re.findall(r"```cpp\n(// (\w+)\.cpp\n.*?)```\n```toml\n(.*?)```", (ROOT / "sdk/README.md").read_text(), re.S)}
+NETWORK_FILES = {name: (ROOT / "config/two-networks" / name).read_text() for name in ("mainnet.toml", "testnet.toml", "conf.d/disk.toml")}
 CHAT = re.search(r"```toml\n(\[endpoints\.chat\].*?)```", (ROOT / "docs/plugins.md").read_text(), re.S)[1]
 QUICK = 'interval = "100ms"\ntimeout = "2s"'
 FIRST_BLOCK = assignments((ROOT / "packaging/etc/conductord.env").read_text().split("# ---- ")[1])

@@ -10,7 +10,7 @@ from pathlib import Path
 from rig.harness import ROOT
 from rig.hosts import ENVIRONMENT, PRODUCT, eventually, run_tool
 from rig.outside import build_plugins
-from rig.plugin_hosts import TUTORIALS, PluginHostsTest, balance
+from rig.plugin_hosts import NETWORK_FILES, TUTORIALS, PluginHostsTest, balance
 from rig.servers import Server
 
 STUCK = '[[health]]\nname = "mine"\nplugin = "org.example.stuck"\ninterval = "100ms"\nrole = "{role}"\noptions = {{ {options} }}\n'
@@ -108,11 +108,10 @@ class Authors(PluginHostsTest):
         self.assertEqual({post["kind"] for post in chat.accepted()}, {"problem_began"})
 
     def test_the_files_of_the_manual_give_two_networks_their_own_checks(self):
-        section = (ROOT / "docs/plugins.md").read_text().split("### A mainnet and a testnet\n")[1].split("\n## ")[0]
         hosts, l1 = self.prepare(2), Server(self, balance(5))
         self.install(self.built / "wallet.so")
         for host, network in zip(hosts.all, ("mainnet", "testnet"), strict=True):
-            for name, text in re.findall(r"```toml\n# /etc/conductord/(\S+)\n(.*?)```", section, re.S):
+            for name, text in NETWORK_FILES.items():
                 (host.folder / name).write_text(re.sub(r"http://\S+8545", l1.url, host.localize(text)))
             (host.folder / "conductord.toml").rename(host.folder / "conf.d/trust.toml")
             self.use_first_block_only(host)

@@ -9,12 +9,11 @@ import unittest
 from rig.harness import BIN, ROOT
 from rig.hosts import eventually
 from rig.outside import CMAKE, run
-from rig.plugin_hosts import TUTORIALS, PluginHostsTest, balance
+from rig.plugin_hosts import NETWORK_FILES, TUTORIALS, PluginHostsTest, balance
 from rig.servers import Server
 
 PAGE = (ROOT / "sdk/README.md").read_text().split("\n## Package it\n")[1].split("\n## ")[0]
 OF_SOURCE, OF_LIBRARY = re.findall(r"```cmake\n(.*?)```", PAGE, re.S)
-NETWORK_FILES = dict(re.findall(r"```toml\n# /etc/conductord/(\S+)\n(.*?)```", (ROOT / "docs/plugins.md").read_text(), re.S))
 COMMANDS = re.search(r"```shell\n(.*?)```", PAGE, re.S)[1]
 
 
