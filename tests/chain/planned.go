@@ -9,7 +9,7 @@ import (
 
 // Planned operations, while blocks flow.
 
-// migrate exchanges one conductor after another, by the steps of docs/install.md.
+// migrate exchanges one conductor after another, by the steps of docs/migration.md.
 func (c *Cluster) migrate(become []string) {
 	for i, h := range c.hosts {
 		if h.kind != become[i] {

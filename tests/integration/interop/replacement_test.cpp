@@ -1,4 +1,4 @@
-// Migration from op-conductor to conductord and back, as docs/install.md describes it: one member after the
+// Migration from op-conductor to conductord and back, as docs/migration.md describes it: one member after the
 // other, each under the id and the address of its predecessor, while blocks are committed.
 #include <algorithm>
 #include <catch2/catch.hpp>
