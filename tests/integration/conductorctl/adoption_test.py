@@ -78,6 +78,8 @@ class Page(AdoptionTest):
             return subprocess.run(["sh", "-c", command], env=ENVIRONMENT | host.tool_variables, capture_output=True,
                                   text=True, timeout=60, check=False).stdout
         match shlex.split(line):
+            case ["curl", *_] if "admin_sequencerActive" in line:
+                return eventually(lambda: '"result"' in (answer := shell()) and answer)
             case ["curl", *_]:
                 return shell()
             case ["sudo", "conductorctl", *_, "|", "grep", "-o", _]:
@@ -91,7 +93,8 @@ class Page(AdoptionTest):
             case ["sudo", "systemctl", "disable", "--now", "conductord"]:
                 host.stop()
             case ["sudo", "systemctl", "restart", "op-node"]:
-                host.sim("conductor", host.url)
+                if host in self.members:
+                    host.sim("conductor", host.url)
                 host.sim("restart", 300)
             case _:
                 self.fail(f"the test cannot execute: {line}")
@@ -99,8 +102,7 @@ class Page(AdoptionTest):
 
     def go_back(self):
         self.follow("Roll back", slice(1))
-        if self.old in self.members:
-            drop_conductor(self.old)
+        drop_conductor(self.old)
         eventually(lambda: head(self.old)["hash"] == self.last_hash)
         self.follow("Roll back", slice(1, None))
         self.assert_one_growing_chain()
