@@ -14,7 +14,7 @@ from rig.outside import build_plugins
 from rig.plugin_hosts import CHAT, FIRST_BLOCK, TUTORIALS, PluginHostsTest, balance, webhook
 from rig.servers import Server
 
-PROFILE = re.search(r"```text\n(\[facts\].*?)```", (ROOT / "docs/cluster.md").read_text(), re.S)[1]
+PROFILE = (ROOT / "config/our-chain.toml").read_text()
 SAMPLES = BIN.parent / "tests/unit/plugin/libraries"
 NASTY = "\"; $(touch pwned) `id` \\ </b> \u00fc --help <!channel> @all [x](https://www.example.org) &"
 

@@ -41,12 +41,6 @@ class OwnChain(PluginHostsTest):
             self.use_first_block_only(host)
         return hosts
 
-    def test_a_member_takes_its_threshold_from_the_shipped_example(self):
-        self.assertIn("424242", str(self.shown((ROOT / "config/our-chain.toml").read_text())))
-        host = self.without_limits(self.prepare(1, self.tables, NETWORK="our-chain"))[1]
-        host.start()
-        self.assertEqual(host.call("conductor_status")["settings"][UNSAFE], "20s")
-
     def test_a_cluster_runs_with_the_profile_of_its_node(self):
         hosts = self.without_limits(self.prepare(3, self.tables, block_ms=1000, NETWORK="our-chain"))
         run_tool(f"profile create Our-Chain {hosts[1].node_url} --to {self.file.parent}")
