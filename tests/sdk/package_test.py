@@ -57,7 +57,7 @@ class Packages(PluginHostsTest):
             self.assertNotRegex(host.log(), "plugin_left_out|endpoint_replaced")
             host.stop()
         host.start()
-        self.assertRegex(self.reload(host, f'[endpoints.l1]\nurl = "{l1.url}/other"\n'), "drop-in.toml:1.*l1.*testnet.toml:3.*event=endpoint_replaced")
+        self.assertRegex(self.reload(host, f'[endpoints.l1]\nurl = "{l1.url}/other"\n'), "drop-in.toml:1.*l1.*testnet.toml:4.*event=endpoint_replaced")
 
     def test_a_library_that_another_tool_has_built_with_its_table(self):
         deb, rpm = self.packages_of(OF_LIBRARY.replace("l1-age.so", "l1-age.so CONFIG l1.toml"),
