@@ -96,9 +96,8 @@ TEST_CASE(
     CHECK(host.calls("admin_startSequencer") == starts + 1);
 }
 
-TEST_CASE(
-    "the post of a too large block is not repeated, and the sequencer starts once gossip delivers the block",
-    "[sequencing][S-75]") {
+TEST_CASE("the post of a too large block is repeated, and the sequencer starts once gossip delivers the block",
+          "[sequencing][S-75]") {
     // The stop must come between two blocks. A commit that the node gives up would leave the log ahead of it.
     SequencingHost host{
         "too-large", with_metrics(), {"--payload-bytes=4194304", "--block-time-ms=3000", patient_node}};
@@ -115,8 +114,8 @@ TEST_CASE(
     REQUIRE(host.logs(entry_error));
     CHECK(host.logs("413"));
     CHECK(eventually(time_limit, [&] { return host.metric("start_wedged") == 1.0; }));
-    std::this_thread::sleep_for(1s);  // several retries of the start
-    CHECK(host.logged(entry_error) == 1);
+    // An operator may raise the limit of the node or of its proxy at any time.
+    CHECK(eventually(time_limit, [&] { return host.logged(entry_error) >= 3; }));
     CHECK(host.calls("admin_startSequencer") == starts);
     CHECK(host.returns("conductor_leader", "true"));
 
