@@ -6,6 +6,13 @@ include(GNUInstallDirs)
 # The programs and libraries that the packages contain.
 add_custom_target(shipped DEPENDS conductord conductorctl ${CONDUCTOR_BUNDLED_PLUGINS})
 
+# The packages bundle libraries there. If patchelf had to add this path, it would move the build id out of the
+# program's first page, and a core file would lack it.
+foreach(program conductord conductorctl)
+  set_target_properties(${program} PROPERTIES INSTALL_RPATH "$ORIGIN/../lib/${program}/private"
+    BUILD_WITH_INSTALL_RPATH ON INSTALL_RPATH_USE_LINK_PATH ON)
+endforeach()
+
 install(TARGETS conductord RUNTIME DESTINATION bin COMPONENT daemon)
 install(FILES systemd/conductord.service DESTINATION lib/systemd/system COMPONENT daemon)
 install(PROGRAMS systemd/reload container/entrypoint DESTINATION share/conductord COMPONENT daemon)
