@@ -93,6 +93,8 @@ class Playground(unittest.TestCase):
             self.expect(expected, offset)
             if step.startswith("kill"):
                 until(lambda: "seq-1 was lost as leader" in browser.execute_script("return document.body.innerText"))
+        # The end of a warning that has returned is posted later than the first one.
+        until(lambda: self.output().count(f"This problem has ended: {CHANGED}") >= 2, ANSWER_S)
         time.sleep(10)  # a further post would have come by then
         posts = self.problem_posts()[len(earlier):]
         named = [re.sub(f"({CHANGED}|{FAILS}).*", r"\1", post) for post in posts if not any(text in post for text in excused)]
