@@ -122,7 +122,7 @@ class Exhaustion(PluginHostsTest):
         host.start()
         eventually(lambda: "pause=4s" in host.log())
         self.assertNotIn("reports an unhealthy sequencer", host.log())
-        self.assertRegex(host.log(), "plugin=mine.*when the daemon's task limit (TasksMax) was reached")
+        self.assertRegex(host.log(), r"plugin=mine.*when the daemon's task limit \(TasksMax\) was reached")
         eventually(lambda: len(descendants(host.daemon.pid)) < 10)
 
 
