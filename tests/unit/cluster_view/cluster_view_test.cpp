@@ -167,7 +167,7 @@ TEST_CASE("a plugin that crashes on all members is one problem, before the healt
     const auto shown = folded(diagnose(cluster));
     REQUIRE(shown.size() == 2);
     CHECK(shown[0].text.ends_with("fails on a: segmentation fault. b, c have the same problem."));
-    CHECK(shown[0].fix.starts_with("On a, b, c, copy"));
+    CHECK(shown[0].fix.starts_with("On a, b, c, if it keeps failing, copy"));
     CHECK(shown[1].effect_of == Code::plugin_crashed);
 
     cluster.members[1].report->checks.push_back({.name = "other", .verdict = "unhealthy"});
