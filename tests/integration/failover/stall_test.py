@@ -20,11 +20,13 @@ class Stalls(HostsTest):
         self.hosts.await_readiness()
 
     def test_leadership_stays_if_all_hosts_pause_late_in_a_heavy_block(self):
+        """Without the extension, the timeout ends a second after the pause. If it ended within the pause, the leader would
+        stay for another reason: it has not heard of a successor yet."""
         self.expect_steady()
         self.leader.sim("stall", True)  # the block needs 9 s of work
-        time.sleep(8)
-        pause([process for host in self.hosts.all for process in (host.daemon, host.node)], 3)
-        time.sleep(1)
+        time.sleep(7)
+        pause([process for host in self.hosts.all for process in (host.daemon, host.node)], 2)
+        time.sleep(2)
         self.leader.sim("stall", False)
         self.await_block_from(*self.hosts.all)
         self.assertNotIn("event=block_overdue", self.leader.log())
