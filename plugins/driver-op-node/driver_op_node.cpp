@@ -33,11 +33,10 @@ public:
         if (!with_hash_) return compare_and_start(call, head, false, may_switch_);
 
         const auto answer = ask(call, "admin_startSequencer", "[\"" + conductor::hash_to_hex(*head) + "\"]");
+        // A start without a response may have succeeded.
+        if (answer.status != CONDUCTOR_REMOTE_ERROR) started_on_orphan_ = evidence_.is_orphaned(*head);
         if (answer.ok()) {
-            // op-node resets itself only after it has built a block on a replaced origin. If L1 no longer
-            // serves that origin, it retries for ever, never confirms the reorganisation, and the chain stops.
-            if (evidence_.is_orphaned(*head))
-                reset_derivation(admin::PartialCall{host_, call, 2}, "L1 has replaced the origin of the head");
+            reset_orphan(call, *head);
             // The start has succeeded however this request ends, and a stop must not wait long behind it.
             if (program() != admin::Program::base)
                 wake_event_loop(admin::PartialCall{host_, call, 2, std::chrono::milliseconds{100}});
@@ -54,6 +53,7 @@ public:
     }
 
     Outcome stop_sequencer(const conductor_call& call, Hash& head) override {
+        started_on_orphan_ = false;
         const auto answer = ask(call, "admin_stopSequencer");
         if (!answer.ok()) {
             if (admin::contains(answer.why(), "sequencer not running")) return Outcome::already;
@@ -95,6 +95,7 @@ public:
                                             const conductor_block& newest) override {
         const auto status = status_or_cause_of_exit(call, newest.number);
         check_reset(status, newest);
+        reset_orphan(call, admin::hash_of(status.unsafe));
         explain_first_reset();
         refuse_unstored_blocks(call, status, newest);
         if (const auto obstacle = resets_.obstacle(now(), node_name()); !obstacle.empty())
@@ -246,6 +247,15 @@ private:
         (void)ask(call, "optimism_outputAtBlock", R"(["0xffffffffffff"])");
     }
 
+    // op-node resets itself only after it has built a block on a replaced origin. If L1 no longer serves that
+    // origin, it retries for ever, never confirms the reorganisation, and the chain stops. A leader without a
+    // successor is not started again, so each poll repeats a request that has had no effect.
+    void reset_orphan(const conductor_call& call, const Hash& head) {
+        if (!evidence_.is_orphaned(head)) started_on_orphan_ = false;
+        if (started_on_orphan_)
+            reset_derivation(admin::PartialCall{host_, call, 2}, "L1 has replaced the origin of the head");
+    }
+
     // In the reset op-node alone decides which blocks it drops.
     void reset_derivation(const conductor_call& call, const std::string& why) {
         if (!resets_.may_ask(now())) return;
@@ -272,6 +282,7 @@ private:
     }
 
     admin::ResetWatch resets_;
+    std::atomic<bool> started_on_orphan_{false};
     std::atomic<std::uint64_t> last_heads_{0};  ///< the sum of both numbers, at the last query
     std::size_t last_posted_{0};
     Hash posted_on_{};  ///< op-node's head at the last post

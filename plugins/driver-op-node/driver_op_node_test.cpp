@@ -51,6 +51,21 @@ HttpReply batch_rejection(int code, const std::string& message) {
                      message + "\"}}"};
 }
 
+struct Reached {
+    int number;
+    std::uint8_t hash, parent;
+};
+
+/// The head is 0x11…, and its origin is block 3 of L1, with the hash 0xaa…; 0xbb… is another block.
+std::string status_at(Reached derivation) {
+    const auto block = [](Reached at) {
+        return R"({"timestamp":1,"number":)" + std::to_string(at.number) + R"(,"hash":")" +
+               hex_of(filled(at.hash)) + R"(","parentHash":")" + hex_of(filled(at.parent)) + "\"";
+    };
+    return R"({"unsafe_l2":)" + block({14, 0x11, 0x10}) + R"(,"l1origin":)" + block({3, 0xaa, 2}) +
+           R"(}},"safe_l2":)" + block({}) + R"(},"current_l1":)" + block(derivation) + "}}";
+}
+
 }  // namespace
 
 TEST_CASE("a start passes the hash and recognises a running sequencer", "[plugins][driver-op-node]") {
@@ -86,22 +101,9 @@ TEST_CASE("a start wakes op-node, and succeeds however that request ends", "[plu
 
 TEST_CASE("a start resets op-node only if its derivation contradicts the origin of its head",
           "[plugins][driver-op-node]") {
-    // The head's origin is block 3 of L1, with the hash 0xaa…; 0xbb… is another block.
-    struct Reached {
-        int number;
-        std::uint8_t hash, parent;
-    };
     const auto resets_after = [](const std::vector<Reached>& derivation, std::uint8_t started_on = 0x11) {
-        const auto block = [](Reached at) {
-            return R"({"timestamp":1,"number":)" + std::to_string(at.number) + R"(,"hash":")" +
-                   hex_of(filled(at.hash)) + R"(","parentHash":")" + hex_of(filled(at.parent)) + "\"";
-        };
         OpNodeDriver driver;
-        for (const auto& at : derivation)
-            driver.nodes.result("optimism_syncStatus", R"({"unsafe_l2":)" + block({14, 0x11, 0x10}) +
-                                                           R"(,"l1origin":)" + block({3, 0xaa, 2}) +
-                                                           R"(}},"safe_l2":)" + block({}) +
-                                                           R"(},"current_l1":)" + block(at) + "}}");
+        for (const auto& at : derivation) driver.nodes.result("optimism_syncStatus", status_at(at));
         for (std::size_t poll = 0; poll < derivation.size(); ++poll) REQUIRE(driver.reorganisation({}));
         driver.nodes.result("admin_startSequencer", "null");
         driver.nodes.result("admin_resetDerivationPipeline", "null");
@@ -114,6 +116,23 @@ TEST_CASE("a start resets op-node only if its derivation contradicts the origin 
     CHECK(resets_after({{3, 0xbb, 2}, {3, 0xaa, 2}}) == 0);
     CHECK(resets_after({{3, 0, 0}}) == 0);
     CHECK(resets_after({{3, 0xbb, 2}}, 0x12) == 0);
+}
+
+TEST_CASE("a lost reset is repeated until the sequencer is stopped", "[plugins][driver-op-node]") {
+    const bool stopped = GENERATE(false, true);
+    const bool start_is_lost = GENERATE(false, true);
+    OpNodeDriver driver;
+    driver.nodes.fails(start_is_lost ? "admin_startSequencer" : "admin_resetDerivationPipeline",
+                       {HttpError::Kind::timed_out, "context deadline exceeded"});
+    driver.nodes.result("optimism_syncStatus", status_at({3, 0xbb, 2}));
+    for (const auto* method : {"admin_startSequencer", "admin_stopSequencer", "admin_resetDerivationPipeline"})
+        driver.nodes.result(method, "null");
+    REQUIRE(driver.reorganisation({}));
+    REQUIRE(driver.start(filled(0x11)).has_value() != start_is_lost);
+    if (stopped) REQUIRE(driver.stop());
+    for (int poll = 0; poll < 3; ++poll) REQUIRE(driver.reorganisation({}));
+    CHECK(std::ranges::count(driver.nodes.asked(), "node admin_resetDerivationPipeline -") ==
+          (start_is_lost ? 0 : 1) + (stopped ? 0 : 1));
 }
 
 TEST_CASE("a refused start can be retried and keeps op-node's error text", "[plugins][driver-op-node]") {
