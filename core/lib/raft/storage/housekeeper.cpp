@@ -234,8 +234,8 @@ void Housekeeper::make_spare() {
 
     const auto created = fill();
     if (!created) {
-        // If this fails too, the next start removes the file.
-        static_cast<void>(files_.unlink(unfinished));
+        // If this fails too, the next start removes or uses the file.
+        for (const auto& name : {unfinished, path_of(spare_file_name(id))}) (void)files_.unlink(name);
         if (created.error().code == ECANCELED) return;
         // The log works without spares, so only a disk fault is fatal.
         const auto error = store_error(created.error());

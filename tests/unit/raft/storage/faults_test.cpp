@@ -139,6 +139,15 @@ TEST_CASE("the log continues if a spare fails for lack of space or descriptors",
     CHECK(must_open(files)->recovered().entries.size() == 60);
 }
 
+TEST_CASE("a spare whose name cannot be flushed leaves no file", "[storage][fault]") {
+    CrashFiles disk;
+    FaultyFiles files{disk};
+    files.plan({"fsync", "/segments", EMFILE, 1});  // the first flush belongs to the opening
+    const auto store = must_open(files);
+    REQUIRE(store->stats().spare_failures == 1);
+    CHECK(*files.list("/data/a/segments") == std::vector<std::string>{});
+}
+
 TEST_CASE("short writes are completed", "[storage][fault]") {
     CrashFiles disk;
     FaultyFiles files{disk};
