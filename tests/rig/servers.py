@@ -7,7 +7,8 @@ import time
 
 
 class Server(http.server.ThreadingHTTPServer):
-    """`answer` is an HTTP status, an object to send as JSON, bytes to send in place of HTTP, or None to stay silent."""
+    """`answer` is an HTTP status, an object to send as JSON, bytes to send in place of HTTP, or None to stay silent.
+    It can also be a function that makes one of these from the request."""
 
     def __init__(self, case, answer=200, port=0, address="127.0.0.1"):
         super().__init__((address, port), Handler)
@@ -34,7 +35,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
         answer, delay = self.server.answer, self.server.delay
         self.server.times.append(time.monotonic())
         assert self.headers["Content-Type"] == "application/json"
-        self.server.requests.append((json.loads(self.rfile.read(int(self.headers["Content-Length"]))), answer))
+        request = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        answer = answer(request) if callable(answer) else answer
+        self.server.requests.append((request, answer))
         time.sleep(delay)
         with contextlib.suppress(ConnectionError):
             if answer is None:

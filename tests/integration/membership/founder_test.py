@@ -1,8 +1,9 @@
 """A founder that keeps raft.bootstrap and loses its directory, and the events that look the same. No member has peers.rpc."""
 import unittest
 
-from rig.harness import rpc
+from rig.harness import post, rpc
 from rig.hosts import HostsTest, eventually
+from rig.servers import Server
 
 
 def cluster_id(host):
@@ -90,6 +91,15 @@ class Founder(HostsTest):
         eventually(lambda: alone.call("conductor_status")["refusedLeader"])
         self.assert_stays(lambda: "sole_voter_superseded" not in alone.log())
         self.assert_goes_on(alone)
+
+    def test_a_member_keeps_asking_for_the_genesis_block_while_its_engine_fails(self):
+        host, failures = self.make_hosts(1)[1], [503] * 8
+
+        def engine(request):
+            return failures.pop() if failures and request.get("params") == ["0x0", False] else post(host.engine_url, request)
+        host.set(EXECUTION_RPC=Server(self, engine).url, PEERS_RPC="", RAFT_BOOTSTRAP="true")
+        host.start()
+        eventually(lambda: host.call("conductor_status") and not failures)
 
 
 if __name__ == "__main__":

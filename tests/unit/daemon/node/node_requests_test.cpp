@@ -1,4 +1,6 @@
 // The daemon's requests to its nodes from outside the control loop: through a driver, over TLS.
+#include <array>
+#include <atomic>
 #include <boost/asio/co_spawn.hpp>
 #include <catch2/catch.hpp>
 #include <csignal>
@@ -215,6 +217,22 @@ TEST_CASE("an unknown network is an error only if the node rejects optimism_roll
     ChainCheck check{driven.calls, nodes.settings, {}};
     driven.attempt(check, rejects ? &capture : nullptr);
     CHECK(capture.contains("event=network_unidentified") == rejects);
+}
+
+TEST_CASE("the comparison of the network goes on after one refusal", "[daemon][profile][slow]") {
+    TlsNodes nodes{"\"0xa\""};
+    const std::array results{R"({"l2_chain_id":10})", R"(null,"error":{"code":-32601,"message":"no"})",
+                             R"({"l2_chain_id":901})"};
+    std::atomic<std::size_t> asked{0};
+    const TlsServer node{nodes.certificate, [&](const auto& request) {
+                             return conductor::test::rpc_answer(request, results.at(asked++ % results.size()));
+                         }};
+    nodes.settings.node.url = nodes.settings.plugins.endpoints[0].url = node.url();
+    DrivenNodes driven{nodes, DriverKind::of_abi_0_1};
+    const logging::Capture capture{logging::Level::warn};
+    ChainCheck check{driven.calls, nodes.settings, {{"chain_id", "10"}}};
+    driven.attempt(check, &capture);
+    CHECK(capture.contains("configured=10 node=901"));
 }
 
 TEST_CASE("a stop interrupts a query that hangs in a driver with one thread, and the query is repeated",
