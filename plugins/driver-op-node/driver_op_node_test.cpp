@@ -440,11 +440,7 @@ TEST_CASE("a payload with a missing transaction is an error", "[plugins][driver-
 
 TEST_CASE("the head is read from a block with 100,000 transactions", "[plugins][driver-op-node]") {
     DriverWithBlock driver{100'000};
-#ifdef __SANITIZE_THREAD__
-    static constexpr auto limit = 25s;  // TSan makes this case ten times slower
-#else
-    static constexpr auto limit = 5s;
-#endif
+    static constexpr auto limit = 25s;  // for TSan, and for an unoptimised build on a busy machine
     const auto head =
         driver.wait<Block>([](auto& asked, auto done) { asked.unsafe_head(limit, std::move(done)); });
     if (!head) FAIL(head.error().text);

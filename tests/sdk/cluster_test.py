@@ -124,7 +124,7 @@ class ForeignNodes(HostsTest):
             member.lab.sim("restart", 0)
         self.ctl(survivor, "override on --for 1h")
         self.assert_sequences_alone(survivor)
-        self.ctl(survivor, "override on --for 2s")
+        self.ctl(survivor, "override on --for 8s")  # the command must end within that time
         eventually(lambda: not survivor.call("conductor_leaderOverridden"))
         self.assertFalse(active(survivor))
 
