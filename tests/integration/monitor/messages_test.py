@@ -5,6 +5,7 @@ import re
 import time
 import unittest
 
+from rig.harness import response
 from rig.hosts import HostsTest, eventually
 
 
@@ -94,7 +95,9 @@ class Messages(HostsTest):
             hosts[2].sim(*fault)
         eventually(lambda: not hosts[2].call("conductor_sequencerHealthy"))
         eventually(lambda: (status := hosts[2].call("conductor_status"))["storedHead"]["number"] > status["head"]["number"] + 2)
-        hosts.leader().call("conductor_transferLeaderToServer", "seq-2", hosts[2].raft)
+        reply = response(hosts.leader().url, "conductor_transferLeaderToServer", "seq-2", hosts[2].raft)
+        if "error" in reply:  # seq-2 can pass leadership on before the old leader has heard of its election
+            self.assertIn("the leader is seq-", reply["error"]["message"])
         eventually(lambda: "event=leader_lost" in hosts[2].log())
         self.assertIn('lvl=error msg="failed to start sequencer, transferring leadership instead"', hosts[2].log())
 
