@@ -221,7 +221,8 @@ opstack::NodeAdmin Daemon::node_admin() {
         found.needs_probe = found.needs_probe && opstack::can_probe_override(settings_);
         return found;
     };
-    return {control_->node_calls(), facts, node_probes_};
+    return {control_->node_calls(), facts, node_probes_,
+            std::bind_front(&ControlRuntime::post_stored, &*control_)};
 }
 
 // RPC clients wait for the Raft port: operators add a member as soon as its RPC responds, and the leader then

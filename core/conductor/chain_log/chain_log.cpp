@@ -95,7 +95,17 @@ std::optional<PayloadPosition> ChainLog::former_head(BlockNumber number) const {
     return started() ? HeadState::former_head(number) : std::nullopt;
 }
 
+std::optional<PayloadPosition> ChainLog::block_awaiting_leader(BlockNumber number) const {
+    return started() && is_running() && leader().id.empty() ? unapplied_block(applied_index(), number)
+                                                            : std::nullopt;
+}
+
+bool ChainLog::has_postable_blocks() const {
+    return started() && (head_position() || (leader().id.empty() && logged_chain().head));
+}
+
 std::optional<BlockHash> ChainLog::postable_hash(BlockNumber number) const {
+    if (const auto unapplied = block_awaiting_leader(number)) return unapplied->hash;
     const auto oldest = started() ? oldest_ancestor() : std::nullopt;
     return oldest && *oldest <= number ? applied_chain().hash_at(number) : std::nullopt;
 }
@@ -117,11 +127,11 @@ std::optional<payload::Envelope> ChainLog::whole_head() const {
 // Only an entry has the unknown keys. The state stands in for the head's entry if that is missing or
 // unreadable.
 void ChainLog::payload_json(BlockNumber number, std::function<void(JsonText)> done) {
-    const bool is_head = head_position() && head_position()->number == number;
+    auto at = block_awaiting_leader(number);
+    const bool is_head = !at && head_position() && head_position()->number == number;
     const auto whole = is_head ? whole_head() : std::nullopt;
     const auto in_memory = whole || !is_head ? whole : head().head();
-    std::optional<PayloadPosition> at;
-    if (!whole && is_running()) at = is_head ? entry_of_head() : former_head(number);
+    if (!at && !whole && is_running()) at = is_head ? entry_of_head() : former_head(number);
     if (!at && !in_memory)
         return done(ErrorText{"payload " + std::to_string(number.value()) + " is not in the log"});
 

@@ -52,7 +52,8 @@ public:
     void reset_head(const payload::Envelope& envelope, control::CommitDone done);
     /// Confirms the leadership and returns a head that includes every earlier commit.
     void confirm(std::function<void(Result<ConfirmedHead, raft_node::RequestError>)> done);
-    /// Returns the head or a former head as a JSON envelope. The disk thread reads and converts it.
+    /// Returns the head, a former head or a block of postable_hash() as a JSON envelope. The disk thread reads
+    /// and converts it.
     void payload_json(BlockNumber number, std::function<void(Result<std::string, ErrorText>)> done);
 
     // These two are empty until the start has ended, because the disk thread builds their index meanwhile. A
@@ -65,8 +66,10 @@ public:
     /// False if a leader's snapshot has brought the head. A snapshot has no unknown keys.
     [[nodiscard]] bool has_entry_of_head() const { return !head_position() || entry_of_head(); }
 
-    /// Empty unless the log has this block and each later one up to the head.
+    /// Empty unless the log has this block and each later one up to the head. While no leader is known, the
+    /// entries that are not applied count too: after a restart these are all since the last snapshot.
     [[nodiscard]] std::optional<BlockHash> postable_hash(BlockNumber number) const;
+    [[nodiscard]] bool has_postable_blocks() const;
 
     using HeadState::applied_chain;
     using HeadState::head;
@@ -78,6 +81,7 @@ public:
     [[nodiscard]] control::MembershipView membership() const override;
 
 private:
+    [[nodiscard]] std::optional<PayloadPosition> block_awaiting_leader(BlockNumber number) const;
     [[nodiscard]] std::optional<PayloadPosition> entry_of_head() const;
     [[nodiscard]] Result<void, ErrorText> apply(LogIndex index, const Bytes& command) override;
 

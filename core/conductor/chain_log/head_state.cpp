@@ -76,6 +76,13 @@ control::StoredChain HeadState::logged_chain(LogIndex applied) const {
             }};
 }
 
+std::optional<PayloadPosition> HeadState::unapplied_block(LogIndex applied, BlockNumber number) const {
+    const auto hash = ancestor(head_after(applied, LogIndex{UINT64_MAX}), number);
+    if (!hash || hash == ancestor(position_, number)) return std::nullopt;
+    const auto entry = std::ranges::find(payloads_, *hash, &PayloadPosition::hash);
+    return entry == payloads_.end() ? std::nullopt : std::optional<PayloadPosition>{*entry};
+}
+
 control::StoredChain HeadState::applied_chain() const {
     if (!position_) return {};
     return {control::Head{position_->number, position_->hash},

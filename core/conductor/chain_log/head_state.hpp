@@ -41,6 +41,8 @@ public:
     [[nodiscard]] control::StoredChain applied_chain() const;
     /// The chain once every entry after `applied` is applied too, committed or not.
     [[nodiscard]] control::StoredChain logged_chain(LogIndex applied) const;
+    /// The block with this number in logged_chain(), unless applied_chain() has it too.
+    [[nodiscard]] std::optional<PayloadPosition> unapplied_block(LogIndex applied, BlockNumber number) const;
 
     [[nodiscard]] std::size_t prefix_bytes() const override;
     void entry_stored(LogIndex index, ByteSpan command) override;

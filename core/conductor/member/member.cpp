@@ -168,6 +168,7 @@ void Member::stop() {
 // ---- events of Raft -----------------------------------------------------------------------------------------
 
 void Member::elected(Term term) {
+    led_in_ = term;
     history_.elected(raft().elected_by_transfer());
     loop_.elected(term, !raft().elected_by_transfer());
 }

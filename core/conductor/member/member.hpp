@@ -154,6 +154,7 @@ private:
     void with_facts(std::function<void(const cluster_view::Facts&)> done);
     [[nodiscard]] cluster_view::Facts current_facts() const;
     [[nodiscard]] cluster_view::Report full_report(const cluster_view::Facts& facts) const;
+    [[nodiscard]] std::optional<cluster_view::LogEnd> log_end() const;
     void add_cluster(cluster_view::Report& report) const;
     void add_orders(cluster_view::Report& report) const;
 
@@ -203,6 +204,7 @@ private:
     std::optional<control::Head> stored_at_last_tick_;
     LogIndex committed_at_last_tick_;
     LogIndex committed_before_;  ///< at the tick before that
+    Term led_in_;                ///< the last term in which this process was elected
     std::uint64_t polls_{0};
     bool caught_up_{false};  ///< once since the start
     bool asks_caller_{false};

@@ -6,6 +6,7 @@
 
 #include "core/conductor/member/member.hpp"
 #include "core/conductor/member/relapses.hpp"
+#include "core/lib/base/hex.hpp"
 #include "core/lib/base/text.hpp"
 
 namespace conductor::member {
@@ -173,6 +174,18 @@ cluster_view::Report Member::full_report(const cluster_view::Facts& facts) const
     return out;
 }
 
+// A leader has applied all earlier terms. So an entry of its own term that it has not applied is one that it
+// has not acknowledged. Any other member, and any later process, must assume that the block was published.
+std::optional<cluster_view::LogEnd> Member::log_end() const {
+    const auto chain = ports_.raft.logged_chain();
+    if (!chain.head) return std::nullopt;
+    const auto number = chain.head->number.value();
+    const auto parent = number > 0 ? chain.hash_at(BlockNumber{number - 1}) : std::nullopt;
+    return cluster_view::LogEnd{{number, to_hex(chain.head->hash)},
+                                to_hex(parent.value_or(BlockHash{})),
+                                raft().last().term == led_in_ && chain.head != node().stored_head()};
+}
+
 void Member::add_cluster(cluster_view::Report& report) const {
     const auto& cluster = ports_.raft;
     report.leader = cluster.holds_lease();
@@ -197,6 +210,7 @@ void Member::add_cluster(cluster_view::Report& report) const {
     report.awaited_peers = sole_voter_.awaited();
     if (!raft_runs()) return;
     report.term = raft().term().value();
+    if (report.leader_id.empty()) report.log_end = log_end();
     report.vote_held = raft().vote_hold() == consensus::VoteHold::held;
     const auto committed = raft().commit_index();
     for (const auto& contact : raft().contacts()) {

@@ -175,6 +175,19 @@ void read_sentences_of_0_1(Report& report) {
     if (obstacle.reason != StartReason::unknown) obstacle.members.assign(words.begin() + 1, words.end());
 }
 
+std::string log_end_json(const std::optional<LogEnd>& end) {
+    if (!end) return "null";
+    json::Object out;
+    out.add("number", end->block.number).add("hash", end->block.hash);
+    return out.add("parentHash", end->parent).add("commitFailed", end->commit_failed).text();
+}
+
+std::optional<LogEnd> read_log_end(const json::View& in) {
+    const auto block = read_block(in);
+    if (!block) return std::nullopt;
+    return LogEnd{*block, in["parentHash"].string().value_or(""), in["commitFailed"].boolean() == true};
+}
+
 }  // namespace
 
 std::uint64_t recovery_term(std::string_view cluster_id) {
@@ -297,6 +310,7 @@ std::string to_json(const Report& report) {
         .add("publishesUnstored", report.publishes_unstored)
         .raw("head", block_json(report.head))
         .raw("storedHead", block_json(report.stored_head))
+        .raw("logEnd", log_end_json(report.log_end))
         .raw("branch", branch_json(report.branch))
         .add("offersRival", report.offers_rival)
         .add("nodeObstacle", report.node_obstacle)
@@ -323,6 +337,7 @@ std::string to_json(const Report& report) {
         .add("unknownPeers", report.unknown_peers)
         .add("tlsMode", report.tls_mode)
         .add("certificateLeftMs", report.certificate_left_ms)
+        .add("certificateExpiresSoon", report.certificate_expires_soon)
         .add("certificateHosts", report.certificate_hosts)
         .add("exhausted", report.exhausted)
         .add("reloadRefused", report.reload_refused)
@@ -395,6 +410,7 @@ std::optional<Report> read_report(std::string_view text) {
     report.publishes_unstored = in["publishesUnstored"].boolean().value_or(false);
     report.head = read_block(in["head"]);
     report.stored_head = read_block(in["storedHead"]);
+    report.log_end = read_log_end(in["logEnd"]);
     report.branch = read_branch(string_at(in, "branch"));
     report.offers_rival = in["offersRival"].boolean().value_or(false);
     report.node_obstacle = string_at(in, "nodeObstacle");
@@ -433,6 +449,7 @@ std::optional<Report> read_report(std::string_view text) {
     if (in["readers"].raw().starts_with('[')) report.readers = strings_at(in, "readers");
     report.tls_mode = string_at(in, "tlsMode");
     report.certificate_left_ms = in["certificateLeftMs"].i64();
+    report.certificate_expires_soon = in["certificateExpiresSoon"].boolean() == true;
     report.certificate_hosts = strings_at(in, "certificateHosts");
     report.exhausted = string_at(in, "exhausted");
     report.reload_refused = string_at(in, "reloadRefused");

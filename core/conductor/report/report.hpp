@@ -15,10 +15,10 @@
 
 namespace conductor::cluster_view {
 
-/// One server of the Raft configuration.
 /// The value of `Report::not_ready` while the node says that it uses no conductor.
 inline constexpr const char* conductor_not_enabled = "starting: its node has no conductor enabled";
 
+/// One server of the Raft configuration.
 struct Server {
     std::string id{};
     std::string address{};  ///< host:port of its Raft port
@@ -31,6 +31,14 @@ struct Block {
     std::uint64_t number{0};
     std::string hash{};  ///< with 0x
     friend bool operator==(const Block&, const Block&) = default;
+};
+
+/// The newest block in a member's log, whether the member knows of its commit or not.
+struct LogEnd {
+    Block block{};
+    std::string parent{};
+    bool commit_failed{false};  ///< this process has proposed it as leader, and has never acknowledged it
+    friend bool operator==(const LogEnd&, const LogEnd&) = default;
 };
 
 /// One step of a change of leadership, or an operator's change, as this member saw it.
@@ -185,6 +193,7 @@ struct Report {
     bool publishes_unstored{false};      ///< this leader's node makes blocks and does not commit them
     std::optional<Block> head{};         ///< newest block of its node
     std::optional<Block> stored_head{};  ///< the replicated head, as far as it has applied the log
+    std::optional<LogEnd> log_end{};     ///< only while it knows no leader; versions up to 0.8 do not tell
     std::string node_obstacle{};         ///< why its node needs an operator, as `CAUSE; REMEDY`
     std::string wrong_chain{};  ///< the fact by which its node is on another chain than the configured one
     Branch branch{Branch::unknown};
@@ -235,6 +244,7 @@ struct Report {
     std::string tls_mode{};
     /// Until its certificate or that of its authority expires; negative afterwards. Empty without TLS.
     std::optional<std::int64_t> certificate_left_ms{};
+    bool certificate_expires_soon{false};  ///< either of the two, by expires_soon()
     std::vector<std::string> certificate_hosts{};
     std::string exhausted{};       ///< the limits of its process that are reached: tasks, descriptors, or both
     std::string reload_refused{};  ///< why its last reload or its changed files were refused
@@ -247,6 +257,12 @@ struct Report {
 
 /// The term in which `recover` created the member's cluster; 0 if it was founded, or has no id.
 [[nodiscard]] std::uint64_t recovery_term(std::string_view cluster_id);
+
+/// The member is still opening its log. It cannot tell its cluster, its blocks or its pause yet, so the empty
+/// values of its report mean "unknown".
+[[nodiscard]] inline bool is_starting(const Report& report) {
+    return !report.term && report.not_ready.starts_with("starting");
+}
 
 [[nodiscard]] inline bool stopped_on_other_branch(const Report& report) {
     return report.branch == Branch::forked && report.sequencing == false;

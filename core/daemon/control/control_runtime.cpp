@@ -41,9 +41,14 @@ std::unique_ptr<NodePort> ControlRuntime::make_node_port() {
                                                              deps_.worker, replicated_head});
 }
 
+void ControlRuntime::post_stored(BlockNumber number, std::function<void(control::Answer)> done) {
+    if (!node_) return done(control::Failed{control::FailureKind::other, "a witness has no node"});
+    node_->post_stored(number, settings_.node.timeout, std::move(done));
+}
+
 void ControlRuntime::read_stored(BlockNumber number, bool with_envelope,
                                  const std::function<void(plugin::StoredBlocks::Found)>& done) {
-    if (stopping_ || !raft_node_->head_position()) return done({});
+    if (stopping_ || !raft_node_->has_postable_blocks()) return done({});
     const auto hash = raft_node_->postable_hash(number);
     if (!hash) return done({CONDUCTOR_NOT_FOUND});
     if (!with_envelope) return done({CONDUCTOR_OK, *hash});

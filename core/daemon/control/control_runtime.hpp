@@ -52,6 +52,7 @@ public:
     [[nodiscard]] member::Member& member() { return member_; }
     [[nodiscard]] ClusterAdmin& cluster_admin() { return cluster_admin_; }
     [[nodiscard]] opstack::NodeCalls& node_calls() { return node_calls_; }
+    void post_stored(BlockNumber number, std::function<void(control::Answer)> done);
     [[nodiscard]] PeerWatch& peer_watch() { return peers_; }
     [[nodiscard]] member::SavedState& saved_state() { return saved_; }
 

@@ -16,6 +16,12 @@ namespace {
 
 constexpr std::chrono::hours expiry_reminder{6};
 
+bool is_near(std::optional<std::chrono::system_clock::time_point> expiry, std::chrono::seconds lifetime) {
+    return expiry &&
+           expires_soon(std::chrono::floor<std::chrono::seconds>(*expiry - std::chrono::system_clock::now()),
+                        lifetime);
+}
+
 void show_expiry(metrics::Metrics& metrics, const char* certificate, const char* option,
                  std::optional<std::chrono::system_clock::time_point> expires, std::chrono::seconds lifetime) {
     const metrics::Labels labels{{"certificate", certificate}};
@@ -26,7 +32,7 @@ void show_expiry(metrics::Metrics& metrics, const char* certificate, const char*
     metrics.certificate_lifetime.set(labels, lifetime);
     metrics.certificate_expiry.set(labels, expires->time_since_epoch());
     const auto left = *expires - std::chrono::system_clock::now();
-    if (!expires_soon(std::chrono::floor<std::chrono::seconds>(left), lifetime)) return;
+    if (!is_near(expires, lifetime)) return;
     logging::warn(
         left.count() > 0 ? "a certificate expires soon: renew it" : "a certificate has expired: renew it",
         {{"option", option},
@@ -82,6 +88,9 @@ void Locks::fill(cluster_view::Report& report) const {
     report.certificate_hosts = trust->own_hosts();
     const auto left = first_expiry_ - std::chrono::system_clock::now();
     report.certificate_left_ms = std::chrono::floor<std::chrono::milliseconds>(left).count();
+    const auto own = trust->own();
+    report.certificate_expires_soon = (own && is_near(own->expires, own->lifetime)) ||
+                                      is_near(trust->authority_expires(), trust->authority_lifetime());
 }
 
 void Locks::watch_expiry() {

@@ -135,6 +135,15 @@ void NodePort::payload_of(const peer_status::Head& block, Duration limit, Payloa
         {Kind::newest, control::Call{}, [this, block] { fetch(block); }, deps_.core.now() + limit, answered});
 }
 
+void NodePort::post_stored(BlockNumber number, Duration limit, Done done) {
+    if ((current_ && current_->kind == Kind::post) ||
+        std::ranges::count(waiting_, Kind::post, &QueuedCall::kind) > 0)
+        return done(control::Failed{FailureKind::other, "another block is being posted"});
+    if (!opened_) return done(control::Failed{FailureKind::other, "the driver has not started yet"});
+    enqueue({Kind::post, control::Call{}, [this, number] { post_payload(number); }, deps_.core.now() + limit,
+             std::move(done)});
+}
+
 bool NodePort::take_turn(plugin::DriverTurn turn) {
     const auto until = deps_.core.now() + turn.limit;
     return place({std::move(turn), until});
@@ -238,6 +247,9 @@ void NodePort::drop_expired_turns() {
 }
 
 void NodePort::begin_next() {
+    // No caller abandons an operator's post, and its read of the log may hang.
+    if (current_ && current_->kind == Kind::post && reading_ && current_->until <= deps_.core.now())
+        return ended(control::Failed{FailureKind::timed_out, "context deadline exceeded"});
     if (current_) return;
     drop_expired_turns();
     if (waiting_.empty()) return;

@@ -50,10 +50,12 @@ public:
     void probe(Duration limit, std::function<void(control::Answer)> done);
     /// Fetches and verifies the payload of a block. Queued like other calls; the caller limits their number.
     void payload_of(const peer_status::Head& block, Duration limit, PayloadDone done);
+    /// An operator's control::PostPayload. It fails while another one is under way.
+    void post_stored(BlockNumber number, Duration limit, std::function<void(control::Answer)> done);
 
 private:
     using Done = std::function<void(control::Answer)>;
-    enum class Kind : std::uint8_t { call, probe, newest, command, query };
+    enum class Kind : std::uint8_t { call, probe, newest, post, command, query };
     struct QueuedCall {
         Kind kind{Kind::call};
         control::Call call;  ///< only for Kind::call

@@ -8,6 +8,7 @@
 #include <string>
 #include <utility>
 
+#include "core/conductor/rpc/pending.hpp"
 #include "core/lib/base/hex.hpp"
 #include "core/lib/base/json_view.hpp"
 #include "core/lib/base/json_write.hpp"
@@ -58,13 +59,22 @@ NodeAnswer answer_status(NodeCalls& node) {
     co_return completed.raw("unsafe_l2", block_json(*head)).text();
 }
 
-NodeAnswer answer_block(NodeCalls& node, NodeArgument argument) {
-    const auto digits = argument.value_or("");
+std::optional<std::uint64_t> block_number_in(const std::string& digits) {
     const auto written = digits.starts_with("0x") ? json::quote(digits) : digits;
-    const auto number = json::View::parse(written).u64();
-    if (!number)
-        co_return invalid_argument("block_at takes a block number as text, such as \"31\" or \"0x1f\"");
-    const BlockNumber height{*number};
+    return json::View::parse(written).u64();
+}
+
+NodeAnswer answer_post(const NodeAdmin& admin, BlockNumber number) {
+    const rpc::Pending<control::Answer> posted{admin.node.executor()};
+    admin.post_stored(number, [posted](control::Answer answer) { posted.give(std::move(answer)); });
+    const auto answer = co_await posted.wait();
+    if (!answer) co_return rpc::application_error("context deadline exceeded");
+    if (const auto* failed = std::get_if<control::Failed>(&*answer))
+        co_return rpc::application_error(failed->text);
+    co_return std::to_string(std::get<control::Done>(*answer).bytes);
+}
+
+NodeAnswer answer_block(NodeCalls& node, BlockNumber height) {
     const auto block = co_await node.block_at(height);
     if (!block) co_return driver_error(block.error());
     const auto& found = *block;
@@ -137,7 +147,14 @@ NodeAnswer pass_to_node(NodeAdmin admin, std::string method, NodeArgument argume
         co_await std::move(probing);
         if (overridden) co_return rpc::application_error(override_kept);
     }
-    if (method == "block_at") co_return co_await answer_block(admin.node, std::move(argument));
+    if (method == "block_at" || method == "post_stored") {
+        const auto number = block_number_in(argument.value_or(""));
+        if (!number)
+            co_return invalid_argument(method + R"( takes a block number as text, such as "31" or "0x1f")");
+        const BlockNumber height{*number};
+        if (method == "block_at") co_return co_await answer_block(admin.node, height);
+        co_return co_await answer_post(admin, height);
+    }
     if (method == "admin_startSequencer") co_return co_await answer_start(admin.node, std::move(argument));
     if (argument) co_return invalid_argument("too many arguments, want at most 0");
     if (method == "optimism_syncStatus") co_return co_await answer_status(admin.node);

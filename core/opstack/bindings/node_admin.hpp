@@ -1,6 +1,6 @@
 // Lets conductorctl reach this member's node when it knows only the conductor's address
 // (docs/conductorctl.md#access-to-op-node). The calls have op-node's names, results and errors, whatever node
-// is behind the driver. The RPC port has no authentication, so `conductor_callNode` offers seven calls only,
+// is behind the driver. The RPC port has no authentication, so `conductor_callNode` offers eight calls only,
 // each under its own condition. The caller chooses no address and sees no credential.
 #pragma once
 
@@ -20,6 +20,8 @@ struct NodeAdmin {
     NodeCalls& node;
     std::function<NodeCallFacts()> facts;  ///< called on the core thread
     std::atomic<int>& probes;              ///< see probe_override()
+    /// Carries out a control::PostPayload. Called on the core thread.
+    std::function<void(BlockNumber, std::function<void(control::Answer)>)> post_stored{};
 };
 
 /// Adds `conductor_callNode [method, block hash or number?]`.
