@@ -404,7 +404,7 @@ groups:
           unless (cluster:op_conductor_problem:max{code="restart_pending"} and on (job, member) member:op_conductor_alerts:max{alertname="RestartPending"})
           unless (cluster:op_conductor_problem:max{code="relay_without_builder"} and on (job, member) member:op_conductor_alerts:max{alertname="LeaderForwardsNothing"})
           unless (cluster:op_conductor_problem:max{code="all_paused"} and on (job) ALERTS{alertname="NoStandby"})
-          unless (cluster:op_conductor_problem:max{code="certificate_expired"} and on (job) ALERTS{alertname="CertificateExpiresSoon"}))
+          unless (cluster:op_conductor_problem:max{code=~"certificate_expired|certificate_expiring"} and on (job) ALERTS{alertname="CertificateExpiresSoon"}))
           * on (job) group_left (namespace, cluster, env, environment, team, network, chain) cluster:op_conductor_labels:group
         for: 1m
         labels: {severity: warning}

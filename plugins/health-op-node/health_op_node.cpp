@@ -113,6 +113,7 @@ private:
             std::max(age_s(unsafe, now_s), unsafe_.seconds(unsafe.number, host_.monotonic_ns()));
         host_.gauge("unsafe_head_number", static_cast<double>(unsafe.number));
         host_.gauge("unsafe_head_age_seconds", static_cast<double>(unsafe_age));
+        const auto l1_silence = silence_of_l1(answer);
         if (too_old(unsafe_age, unsafe_interval_ns_)) {
             host_.log(CONDUCTOR_LOG_ERROR, "unsafe head is falling behind the unsafe interval",
                       {{"now", std::to_string(now_s)},
@@ -120,30 +121,35 @@ private:
                        {"unsafe_head_time", std::to_string(unsafe.timestamp_s)},
                        {"unsafe_interval", std::to_string(unsafe_interval_ns_ / second_ns)},
                        {"cur_unsafe_time_diff", std::to_string(unsafe_age)}});
-            return stale("unsafe.old", "unsafe head", unsafe, unsafe_age, unsafe_interval_ns_);
+            return stale("unsafe.old", "unsafe head", unsafe, unsafe_age, unsafe_interval_ns_, l1_silence);
         }
-        if (!checks_safe_) return check_l1(answer);
+        if (!checks_safe_) return recent(l1_silence);
         if (safe_empty) return empty_head("safe_l2");
 
         const auto safe = read_head(answer, "safe_l2");
         const auto safe_age = age_s(safe, now_s);
         host_.gauge("safe_head_age_seconds", static_cast<double>(safe_age));
-        if (!too_old(safe_age, safe_interval_ns_)) return check_l1(answer);
+        if (!too_old(safe_age, safe_interval_ns_)) return recent(l1_silence);
         host_.log(CONDUCTOR_LOG_ERROR, "safe head is not progressing as expected",
                   {{"now", std::to_string(now_s)},
                    {"safe_head_num", std::to_string(safe.number)},
                    {"safe_head_time", std::to_string(safe.timestamp_s)},
                    {"safe_interval", std::to_string(safe_interval_ns_ / second_ns)}});
-        return stale("safe.old", "safe head", safe, safe_age, safe_interval_ns_);
+        return stale("safe.old", "safe head", safe, safe_age, safe_interval_ns_, l1_silence);
     }
 
-    Finding check_l1(const conductor::Json& status) {
-        if (status.kind("/head_l1/number") != CONDUCTOR_JSON_NUMBER) return Finding::healthy();
+    /// Empty while blocks of L1 arrive. `conductorctl status` recognises the words "no L1 block".
+    std::string silence_of_l1(const conductor::Json& status) {
+        if (status.kind("/head_l1/number") != CONDUCTOR_JSON_NUMBER) return {};
         const auto number = status.natural("/head_l1/number");
         const auto silence = l1_.seconds(number, host_.monotonic_ns());
-        if (silence <= l1_silence_s) return Finding::healthy();
-        return Finding::degraded("l1.silent", "the node has seen no L1 block after " + std::to_string(number) +
-                                                  " for " + std::to_string(silence) + " s");
+        if (silence <= l1_silence_s) return {};
+        return "the node has seen no L1 block after " + std::to_string(number) + " for " +
+               std::to_string(silence) + " s";
+    }
+
+    static Finding recent(const std::string& l1_silence) {
+        return l1_silence.empty() ? Finding::healthy() : Finding::degraded("l1.silent", l1_silence);
     }
 
     Finding empty_head(const std::string& which) {
@@ -156,11 +162,12 @@ private:
     }
 
     static Finding stale(const char* reason, const std::string& head_name, const Head& head, std::uint64_t age,
-                         std::int64_t interval_ns) {
+                         std::int64_t interval_ns, const std::string& l1_silence) {
         auto finding =
             Finding::unhealthy(reason,
                                head_name + " " + std::to_string(head.number) + " is " + std::to_string(age) +
-                                   " s old, at most " + std::to_string(interval_ns / second_ns) + " s",
+                                   " s old, at most " + std::to_string(interval_ns / second_ns) + " s" +
+                                   (l1_silence.empty() ? "" : ", and " + l1_silence),
                                CONDUCTOR_STALE);
         // A timestamp of 0 would be shown as "unhealthy since 1970".
         if (head.timestamp_s != 0)

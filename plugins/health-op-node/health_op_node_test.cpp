@@ -139,6 +139,18 @@ TEST_CASE("a node whose L1 head stands still is degraded, and never unhealthy", 
     CHECK(check.judge().status == CheckStatus::healthy);
 }
 
+TEST_CASE("an old head does not hide the silence of L1", "[plugins][health-op-node]") {
+    Check check{"io.conductord.op-node-sync", {raw("unsafe_interval", "12s")}};
+    for (int i = 0; i < 2; ++i)
+        check.nodes.result("optimism_syncStatus",
+                           R"({"unsafe_l2":{"timestamp":1,"number":1},"head_l1":{"number":5}})");
+    CHECK_THAT(check.judge().detail, !Catch::Contains("L1"));
+    check.world.clock->monotonic += 121 * ns_per_second;
+    const auto finding = check.judge();
+    CHECK(finding.reason == "unsafe.old");
+    CHECK_THAT(finding.detail, Catch::Contains("no L1 block"));
+}
+
 TEST_CASE("an old genesis block is stale, and an empty head does not make it healthy",
           "[plugins][health-op-node]") {
     Check check{"io.conductord.op-node-sync", {raw("unsafe_interval", "12s")}};

@@ -38,6 +38,7 @@ enum class Code : std::uint8_t {
     all_paused,
     stranger,
     certificate_expired,
+    certificate_expiring,
     wrong_address,
     unreachable,
     no_address,
@@ -149,6 +150,7 @@ inline constexpr auto catalogue = std::to_array<ProblemKind>({
     // ---- links
     {Code::certificate_expired, "certificate_expired", Severities::both, Same::member, Effect::none,
      Explains::links},
+    {Code::certificate_expiring, "certificate_expiring", Severities::warning},
     {Code::wrong_address, "wrong_address", Severities::both, Same::member, Effect::none, Explains::links},
     {Code::unreachable, "unreachable", Severities::warning, Same::member, Effect::link, Explains::own_links},
     {Code::no_address, "no_address", Severities::warning, Same::member, Effect::link, Explains::own_links},

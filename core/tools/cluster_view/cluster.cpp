@@ -132,6 +132,19 @@ std::optional<std::uint64_t> Cluster::lag(const Member& member) const {
     return newest - own;
 }
 
+// Only a leader tells which entries are committed. Without one, the applied head lacks the last block, and
+// after a restart all blocks since the snapshot. A block whose commit has failed does not count: a sequencer
+// that built on it would leave a gap for all other nodes, because op-node gossips no posted block.
+std::optional<Block> Cluster::published_in_log(const Member& member) const {
+    if (!member.report) return std::nullopt;
+    const auto& end = member.report->log_end;
+    if (!end || leader() != nullptr) return member.report->stored_head;
+    for (const auto& proposer : members)
+        if (proposer.report && proposer.report->log_end == LogEnd{end->block, end->parent, true})
+            return proposer.report->stored_head;
+    return end->block;
+}
+
 std::string Member::node_name() const {
     if (report && report->node && !report->node->name.empty()) return report->node->name;
     return report && report->settings.contains("driver") ? "the node" : "op-node";
@@ -203,6 +216,7 @@ std::string_view role_of(const Member& member) {
     if (member.foreign) return "stranger";
     if (!member.report) return member.locked() ? "locked" : "unreachable";
     if (member.report->leader) return "leader";
+    if (member.starting()) return "starting";
     if (!member.listed) return "outside";
     return member.voter ? "follower" : "nonvoter";
 }

@@ -45,6 +45,7 @@ struct Member {
     std::string rpc_error{};
 
     [[nodiscard]] bool is_witness() const { return report && report->witness; }
+    [[nodiscard]] bool starting() const { return report && is_starting(*report); }
     /// Its RPC port has responded.
     [[nodiscard]] bool takes_calls() const { return report && rpc_error.empty(); }
     [[nodiscard]] bool override_is_futile() const {
@@ -74,6 +75,7 @@ struct Cluster {
     [[nodiscard]] std::size_t quorum() const { return voters() / 2 + 1; }
     /// The responding voters whose vote is not held. Only they can elect a leader.
     [[nodiscard]] std::size_t electors() const;
+    [[nodiscard]] bool can_elect() const { return electors() >= quorum(); }
     /// The overridden member whose node is the only one that sequences, and builds blocks. Its chain is the
     /// chain, although the log lacks it. Null if there is none.
     [[nodiscard]] const Member* override_producer() const;
@@ -82,6 +84,8 @@ struct Cluster {
     /// The number of blocks by which the member's node is behind the leader's. If the leader does not sequence,
     /// the newest block of the chain counts. Empty for a forked node.
     [[nodiscard]] std::optional<std::uint64_t> lag(const Member& member) const;
+    /// The newest block of the member's log that may have been published.
+    [[nodiscard]] std::optional<Block> published_in_log(const Member& member) const;
     /// A larger lag counts as "behind".
     [[nodiscard]] std::uint64_t tolerated_lag() const;
     [[nodiscard]] std::optional<std::int64_t> block_time_ms() const;
@@ -95,8 +99,8 @@ struct Cluster {
     [[nodiscard]] RaftContact raft_contact(const Member& member) const;
 };
 
-/// leader, follower, nonvoter, outside (not in the configuration), stranger (of another cluster), locked or
-/// unreachable.
+/// leader, follower, nonvoter, starting, outside (not in the configuration), stranger (of another cluster),
+/// locked or unreachable.
 [[nodiscard]] std::string_view role_of(const Member& member);
 /// Why a member has no report, as a sentence without its full stop.
 [[nodiscard]] std::string silence_of(const Member& member);

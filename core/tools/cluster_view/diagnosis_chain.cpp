@@ -149,6 +149,10 @@ Advice advice_for_start(const Diagnosis& d) {
         default:
             break;
     }
+    if (report.start_obstacle && report.start_obstacle->reason == StartReason::start_failed &&
+        !node_is_silent(leader))
+        return move_on(d, untried)
+            .value_or(Advice{Action::restart_node, {leader.id}, {}, remedy_of_failed_start(leader)});
     if (!report.start_obstacle && !why_unfit(d.cluster, leader) && !stands_still(report)) return {Action::wait};
     return move_on(d, untried)
         .value_or(Advice{Action::restart_node,
@@ -254,7 +258,8 @@ void check_production(Diagnosis& d, const Member& producer) {
                       window_remedy + ". Otherwise restart " + producer.node_name() + " on " + id + "."};
     d.add(Severity::stopped, Code::chain_stalled, &producer,
           "The sequencer of " + id + " is active, but builds no block" +
-              (age ? "; the newest one came " + span_text(*age) + " ago." : "."),
+              (age ? "; the newest one came " + span_text(*age) + " ago." : ".") +
+              (lacks_l1(producer) ? " Its node gets no blocks from L1." : ""),
           cure(advice));
 }
 

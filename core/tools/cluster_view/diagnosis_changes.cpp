@@ -4,6 +4,7 @@
 
 #include "core/lib/base/text.hpp"
 #include "core/tools/cluster_view/diagnosis_parts.hpp"
+#include "core/tools/cluster_view/progress.hpp"
 
 namespace conductor::cluster_view {
 
@@ -130,6 +131,15 @@ void check_plugins(Diagnosis& d) {
 }
 
 void check_changes(Diagnosis& d) {
+    for (const auto* member : d.responding)
+        if (member->report->certificate_expires_soon && !has_expired(*member))
+            d.add(Severity::warning, Code::certificate_expiring, member,
+                  "The certificate of " + member->id + ", or that of its CA, expires in " +
+                      span_text(member->report->certificate_left_ms.value_or(0)) + ".",
+                  {Action::configure,
+                   {member->id},
+                   {},
+                   "Install renewed certificates; the members apply them by themselves."});
     for (const auto* member : d.responding) {
         const auto& report = *member->report;
         if (!report.reload_refused.empty())

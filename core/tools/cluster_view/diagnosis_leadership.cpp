@@ -81,6 +81,18 @@ bool report_locked_out(Diagnosis& d) {
     return true;
 }
 
+// Such a member may hold the cluster, or complete a majority, so no way out of an outage is offered.
+bool report_starting(Diagnosis& d) {
+    Members starting;
+    for (const auto* member : d.responding)
+        if (member->starting() && (member->voter || d.cluster.voters() == 0)) starting.push_back(member);
+    if (starting.empty()) return false;
+    d.add(Severity::critical, Code::no_leader, nullptr,
+          "No leader is in sight, and these members are still starting: " + names_of(starting) + ".",
+          advice_for_opening_log(ids_of(starting)));
+    return true;
+}
+
 bool report_displaced_founder(Diagnosis& d) {
     const auto displaced = d.select([](const Report& report) { return report.displaced; });
     if (displaced.empty() || d.cluster.voters() != 1) return false;
@@ -206,10 +218,9 @@ void check_leadership(Diagnosis& d) {
             "No conductor responds. Unless only this host is cut off, the chain has stopped.",
             {Action::start_conductor, ids_of(all), {}, "Or ask another member: conductorctl status --rpc URL"});
     }
+    if (report_hidden_leader(d) || report_starting(d)) return;
     if (d.cluster.voters() == 0) return report_no_cluster(d);
-    if (report_hidden_leader(d) || report_locked_out(d) || report_displaced_founder(d) ||
-        report_waiting_sole_voter(d))
-        return;
+    if (report_locked_out(d) || report_displaced_founder(d) || report_waiting_sole_voter(d)) return;
 
     const bool produces =
         !d.select([](const Report& report) { return report.overridden && report.sequencing == true; }).empty();

@@ -154,12 +154,6 @@ void check_membership(Diagnosis& d, const Member& member, const Report& report) 
     }
 }
 
-// One query of the head may miss its short limit on a busy machine.
-bool node_hangs(const Member& member) {
-    constexpr std::int64_t several_queries_ms = 5000;
-    return node_is_silent(member) || (!member.report->head && member.report->head_age_ms >= several_queries_ms);
-}
-
 // An old head comes and goes with the other faults, so it is no cause of its own.
 Particulars failing_gates(const Member& member) {
     Particulars out;
@@ -204,8 +198,12 @@ void check_node(Diagnosis& d, const Member& member, const Report& report) {
     // While the chain stands still, every member is stalled. That is a consequence, not a cause.
     const bool consequence = report.health == "stalled" && !d.problems.empty() && d.problems.front().critical;
     const auto gates = failing_gates(member);
+    if (engine_is_silent(member))
+        d.add(Severity::warning, report.health == "unhealthy" ? Code::unhealthy : Code::node_silent, &member,
+              "The execution client of " + id + " does not respond, although " + member.node_name() + " does.",
+              advice_for_health(member), gates);
     // op-conductor names no cause, and is unhealthy on every stopped chain.
-    if (!report.health.empty() && report.health != "healthy" && !consequence)
+    else if (!report.health.empty() && report.health != "healthy" && !consequence)
         d.add(Severity::warning, gates.causes.empty() ? Code::stalled : Code::unhealthy, &member,
               "The sequencer of " + id + " is " + report.health +
                   (report.health_reason.empty() ? "." : ": " + report.health_reason),
@@ -361,6 +359,11 @@ void check_members(Diagnosis& d) {
         if (member.foreign) continue;
         if (!member.report) {
             check_silent(d, member);
+            continue;
+        }
+        if (member.starting()) {
+            d.add(Severity::warning, Code::not_ready, &member, opening_log_of(member) + ".",
+                  advice_for_opening_log({member.id}), {.causes = {"starting"}});
             continue;
         }
         check_membership(d, member, *member.report);

@@ -74,7 +74,7 @@ void check_reserve(Diagnosis& diagnosis);
 void check_crashed_gates(Diagnosis& d);
 /// Other crashed plugins, failing observers and failing advice.
 void check_plugins(Diagnosis& d);
-/// Refused reloads, and changes that wait for a restart.
+/// Certificates that need a renewal, refused reloads, and changes that wait for a restart.
 void check_changes(Diagnosis& diagnosis);
 
 /// The next step towards the end of the member's override.

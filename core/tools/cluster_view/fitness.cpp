@@ -64,6 +64,7 @@ std::optional<Hindrance> why_unfit(const Cluster& cluster, const Member& member)
     if (!member.report) return Hindrance{id + " does not respond: " + member.error, advice_for_silence(member)};
     const auto& report = *member.report;
     const Advice ask_doctor{.doctor = true};
+    if (member.starting()) return Hindrance{opening_log_of(member), advice_for_opening_log({id})};
     if (!report.not_ready.empty())
         return Hindrance{id + " is not ready: " + report.not_ready,
                          advice_for_known_cause(member).value_or(ask_doctor)};
@@ -79,6 +80,8 @@ std::optional<Hindrance> why_unfit(const Cluster& cluster, const Member& member)
     if (!report.node_obstacle.empty())
         return Hindrance{"the node of " + id + " cannot continue: " + cause_of_obstacle(report),
                          advice_for_obstacle(member)};
+    if (engine_is_silent(member))
+        return Hindrance{"the execution client of " + id + " does not respond", advice_for_health(member)};
     if (report.health.empty()) return Hindrance{id + " has no health result yet", {Action::wait}};
     if (report.health == "unhealthy")
         return Hindrance{
@@ -164,6 +167,32 @@ bool node_is_silent(const Member& member) {
     return member.conductord && member.report && !member.report->witness && !member.report->sequencing;
 }
 
+// One query of the head may miss its short limit on a busy machine.
+bool node_hangs(const Member& member) {
+    constexpr std::int64_t several_queries_ms = 5000;
+    if (!member.report || member.is_witness()) return false;
+    const auto& report = *member.report;
+    const auto silence_ms = report.head_age_ms ? report.head_age_ms : report.watched_ms;
+    return node_is_silent(member) || (!report.head && silence_ms >= several_queries_ms);
+}
+
+// The bundled drivers read the head from the engine, and the sequencer's state from the consensus node. Another
+// driver may have no engine.
+bool engine_is_silent(const Member& member) {
+    if (!node_hangs(member) || node_is_silent(member)) return false;
+    const auto& report = *member.report;
+    const auto driver = report.settings.find("driver");
+    return driver != report.settings.end() && driver->second.starts_with("io.conductord.") &&
+           std::ranges::count(report.checks, CheckState::node_down, &CheckState::cause) == 0;
+}
+
+bool lacks_l1(const Member& member) {
+    return member.report && std::ranges::any_of(member.report->checks, [](const CheckState& check) {
+               return check.cause == CheckState::old_head &&
+                      check.reason.find("no L1 block") != std::string::npos;
+           });
+}
+
 // A node that gets its blocks from the log lags by the wait for gossip, and is ready all the same. But no log
 // has the blocks of an override.
 bool is_behind(const Cluster& cluster, const Member& member) {
@@ -186,6 +215,21 @@ bool is_drained(const Member& member) {
 std::optional<bool> knows_of_drain(const Member& member, const std::string& id) {
     if (!member.report || !member.report->drained_peers) return std::nullopt;
     return std::ranges::count(*member.report->drained_peers, id) > 0;
+}
+
+std::string opening_log_of(const Member& member) {
+    return member.id + " is starting, and has not opened its log yet";
+}
+
+Advice advice_for_opening_log(std::vector<std::string> ids) {
+    return {
+        Action::wait, std::move(ids), {}, "If this lasts, read that conductor's messages, and check its disk."};
+}
+
+std::string remedy_of_failed_start(const Member& member) {
+    return "A likely cause is that " + member.node_name() + " on " + member.id +
+           " does not reach its own conductor: check its conductor URL, as in OP_NODE_CONDUCTOR_RPC, with the "
+           "port.";
 }
 
 Advice advice_for_silence(const Member& member) {
@@ -247,11 +291,26 @@ std::optional<Advice> advice_for_known_cause(const Member& member) {
     for (const auto& fault : report.plugin_faults)
         if (fault.hangs && driver != report.settings.end() && fault.plugin == driver->second)
             return Advice{Action::restart_conductor, {member.id}};
+    if (engine_is_silent(member))
+        return Advice{
+            Action::configure,
+            {member.id},
+            {},
+            "On " + member.id + ", start or restart the execution client. If it runs, correct execution.rpc."};
+    if (lacks_l1(member))
+        return Advice{Action::configure,
+                      {member.id},
+                      {},
+                      "On " + member.id +
+                          ", restore the node's access to L1, without which a sequencer stops at the end of "
+                          "the sequencer drift. Do not restart " +
+                          member.node_name() + " before that, because it needs L1 to start."};
     return std::nullopt;
 }
 
 Advice advice_for_health(const Member& member) {
     if (node_is_silent(member)) return {Action::restart_node, {member.id}};
+    if (auto advice = advice_for_known_cause(member)) return *std::move(advice);
     const bool safe_head_is_old =
         member.report && member.report->health_reason.find(": safe head ") != std::string::npos;
     const std::string hint =

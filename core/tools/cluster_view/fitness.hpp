@@ -25,6 +25,12 @@ struct Hindrance {
 
 /// The member's conductor gets no response from its node.
 [[nodiscard]] bool node_is_silent(const Member& member);
+/// The same, or the node has told no head for some seconds.
+[[nodiscard]] bool node_hangs(const Member& member);
+/// The node has a separate execution client, and only that does not respond.
+[[nodiscard]] bool engine_is_silent(const Member& member);
+/// The node's head is old, and it has had no block of L1 for minutes.
+[[nodiscard]] bool lacks_l1(const Member& member);
 [[nodiscard]] bool is_behind(const Cluster& cluster, const Member& member);
 /// As a leader it follows op-conductor's table, and stops an unhealthy sequencer even without a successor.
 [[nodiscard]] bool stops_if_unhealthy(const Report& report);
@@ -32,6 +38,11 @@ struct Hindrance {
 /// Whether `id` was drained when this member last heard from it. Empty if the member does not tell.
 [[nodiscard]] std::optional<bool> knows_of_drain(const Member& member, const std::string& id);
 
+/// For a member that is starting: a sentence without its full stop, and the advice.
+[[nodiscard]] std::string opening_log_of(const Member& member);
+[[nodiscard]] Advice advice_for_opening_log(std::vector<std::string> ids);
+/// For a member whose node has refused a start, or has not answered it.
+[[nodiscard]] std::string remedy_of_failed_start(const Member& member);
 /// For a member without a report.
 [[nodiscard]] Advice advice_for_silence(const Member& member);
 /// For a member whose health check fails.

@@ -78,6 +78,7 @@ bool gets_unstored_blocks(const Cluster& cluster, const Member& member) {
     if (*report.head_age_ms >= std::min(unsafe_interval_ms(report), longest_block_gap_ms(slowest_block_ms)))
         return false;
     // A leader that dies takes the news of its last commit with it, so one block alone proves nothing.
+    if (report.log_end && report.head->number <= report.log_end->block.number) return false;
     return !report.stored_head || report.head->number > report.stored_head->number + 1;
 }
 

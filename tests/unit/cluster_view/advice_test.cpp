@@ -319,3 +319,26 @@ TEST_CASE("a request names its addressee, whatever the id contains", "[cluster_v
     CHECK(is_for_another("conductor-id=%zz", "a"));
     CHECK_FALSE(is_for_another("key=1", "a"));
 }
+
+TEST_CASE_METHOD(Three, "an outage of L1 is named, and no restart is advised", "[cluster_view]") {
+    for (auto& [id, report] : reports) {
+        report.health = "stalled";
+        report.head_age_ms = report.stored_head_age_ms = 60'000;
+        report.checks = {{.name = "sync",
+                          .verdict = "unhealthy",
+                          .reason = "the node has seen no L1 block after 5 for 1900 s",
+                          .cause = CheckState::old_head}};
+    }
+    CHECK_THAT(first().text, Catch::Contains("no blocks from L1"));
+    CHECK(first().advice.action == Action::configure);
+    CHECK_THAT(first().fix, Catch::Contains("sequencer drift"));
+}
+
+TEST_CASE_METHOD(Three, "only a driver that has an engine gets it blamed", "[cluster_view]") {
+    b.head.reset();
+    b.head_age_ms = 60'000;
+    b.settings["driver"] = "io.conductord.op-node";
+    CHECK_THAT(first().text, Catch::Contains("execution client"));
+    b.settings["driver"] = "org.example.rest";
+    CHECK_THAT(first().text, !Catch::Contains("execution client"));
+}

@@ -119,6 +119,7 @@ std::multimap<std::string, void (*)(Trio&)> faults_by_problem() {
         {"stranger", [](Trio& t) { t.silent("b").member('b').foreign = Report{}; }},
         {"!certificate_expired", [](Trio& t) { t.leaderless().expired("require"); }},
         {"certificate_expired", [](Trio& t) { t.expired("prefer"); }},
+        {"certificate_expiring", [](Trio& t) { t['b'].certificate_expires_soon = true; }},
         {"!wrong_address", [](Trio& t) { t.leaderless()['b'].address = "c:1"; }},
         {"wrong_address", [](Trio& t) { t['b'].address = "c:1"; }},
         {"unreachable", [](Trio& t) { t.silent("b"); }},
