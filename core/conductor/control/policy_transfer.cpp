@@ -290,8 +290,13 @@ void Policy::explain_hand_over() {
             gossip ? "no other node receives the blocks, transferring leadership"
                    : "no block comes, transferring leadership",
             gossip ? "gossip_lost" : "block_overdue", {{"timeout", limit}, {"head", newest_->number.value()}});
-        mark(Milestone::start_given_up,
-             (gossip ? "no other node has received a block for " : "no block has come for ") + limit);
+        auto cause = (gossip ? "no other node has received a block for " : "no block has come for ") + limit;
+        // An op-node that cannot reach its conductor answers everything but the start.
+        if (reign_.start_failure && s_.active != Active::yes)
+            cause += ": " + reign_.start_failure->text;
+        else if (s_.active == Active::unknown && !s_.node_silent && !s_.node.silent_since)
+            cause += ": failed to start sequencer: the node has not answered";
+        mark(Milestone::start_given_up, cause);
     } else if (motive == Motive::slow) {
         log(Level::error, "the blocks fall ever further behind the clock, transferring leadership",
             "falls_behind", {{"head", newest_->number.value()}});

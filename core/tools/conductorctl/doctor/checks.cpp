@@ -60,6 +60,17 @@ std::map<std::string, Groups> differences(const ValuesByMember& members, bool ab
     return out;
 }
 
+/// The transfer that has followed a failed start, unless the member has sequenced since. Otherwise null.
+const cluster_view::Event* last_failed_start(const cluster_view::Report& report) {
+    const cluster_view::Event* failure = nullptr;
+    for (const auto& event : report.events) {
+        if (event.kind == "sequencer_started" || event.first_block_ms != 0) failure = nullptr;
+        if (event.kind == "transfer" && event.reason.find("failed to start sequencer") != std::string::npos)
+            failure = &event;
+    }
+    return failure;
+}
+
 class Examination {
 public:
     Examination(const cluster_view::Cluster& cluster, const std::map<std::string, MemberFacts>& facts)
@@ -129,6 +140,14 @@ private:
             if (!facts.error.empty())
                 add(Grade::warning, id + " could not examine itself: " + facts.error,
                     "Run the command again. If a proxy filters methods, allow conductor_diagnostics.");
+        }
+        for (const auto& member : cluster_.members) {
+            begin("cluster", member.id);
+            if (const auto* failure = member.report ? last_failed_start(*member.report) : nullptr)
+                add(Grade::warning,
+                    "When " + member.id + " last led, its sequencer did not start (" + failure->reason + ").",
+                    remedy_of_failed_start(member) + " Then try it, which also clears this warning: " +
+                        cluster_view::command_for("transfer --to", member.id));
         }
         begin("cluster");
         if (findings_.empty()) add(Grade::ok, "blocks are produced, and every voter could take over");
