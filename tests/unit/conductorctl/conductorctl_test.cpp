@@ -246,7 +246,7 @@ TEST_CASE("reload shows the outcome for each instance", "[ctl]") {
     const CannedDaemon daemon{
         R"("result":{"reloaded":["data-disk"],"kept":["sync"],"needsRestart":["driver"],"options":["raft.join"]})"};
     const auto run = conductorctl({"--rpc", daemon.url(), "reload"});
-    CHECK(run.code == 0);
+    CHECK(run.code == 1);
     CHECK(line_of(run, "data-disk ").ends_with("reloaded"));
     CHECK(line_of(run, "sync ").ends_with("kept"));
     CHECK(line_of(run, "driver ").ends_with("needs a restart"));

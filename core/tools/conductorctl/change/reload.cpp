@@ -2,6 +2,7 @@
 #include <ostream>
 
 #include "core/lib/base/json_view.hpp"
+#include "core/lib/base/text.hpp"
 #include "core/tools/cluster_view/member_query.hpp"
 #include "core/tools/conductorctl/cluster/session.hpp"
 #include "core/tools/conductorctl/commands.hpp"
@@ -35,6 +36,7 @@ std::string reload_outcomes(const json::View& result) {
             changed = true;
         }
     }
+    if (!result["kept"].elements().empty()) return table.text() + '\n';
     return changed ? table.text() + "\nDone: the configuration was read again.\n"
                    : "Done: the configuration is unchanged.\n";
 }
@@ -80,7 +82,14 @@ int reload(const Context& context) {
     if (!result) throw failure(result);
     print_instances(context, "After", session.call(daemon, "conductor_plugins"));
     context.out << (context.json() ? *result + '\n' : reload_outcomes(json::View::parse(*result)));
-    return exit_ok;
+    std::vector<std::string> kept;
+    for (const auto& name : json::View::parse(*result)["kept"].elements())
+        kept.push_back(name.string().value_or(""));
+    if (kept.empty()) return exit_ok;
+    return context.report(CommandError{
+        "the new settings of " + text::join(kept) +
+            " do not work and were not applied; the next start may fail on them",
+        "Correct them, and reload again. This shows the error: " + command_for("plugin try", kept.front())});
 }
 
 }  // namespace conductor::conductorctl
