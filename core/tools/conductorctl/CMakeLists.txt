@@ -4,7 +4,7 @@ file(GLOB_RECURSE sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}
 list(REMOVE_ITEM sources main.cpp)
 conductor_module(ctl
   SOURCES ${sources}
-  LINK conductor_bindings conductor_cluster_view conductor_config conductor_http conductor_plugin conductor_plugin_networks conductor_chain_state
+  LINK conductor_bindings conductor_cluster_view conductor_config conductor_control conductor_http conductor_plugin conductor_plugin_networks conductor_chain_state
     conductor_plugin_rights conductor_payload conductor_local_daemon conductor_metrics conductor_transport conductor_auth OpenSSL::Crypto ${YAML_LIBRARY})
 conductor_rarely_run(conductor_ctl)
 # The SDK's function text() and the namespace of core/lib/base/text.hpp cannot share a unit.

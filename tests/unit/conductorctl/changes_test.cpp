@@ -378,3 +378,36 @@ TEST_CASE_METHOD(Scripted, "the watch for an outside sequencer is no longer than
         CHECK_THAT(be_refused("resume", {{"--all", "true"}}), Contains("a gets new blocks"));
     }
 }
+
+TEST_CASE_METHOD(Scripted, "an override gives up the log's last block only if its commit has failed", "[ctl]") {
+    const Values dry{{"ID", "a"}, {"--dry-run", "true"}};
+    add("d", true);
+    add("e", true);
+    silent = {"c", "d", "e"};
+    a.leader = false;
+    a.leader_id = b.leader_id = "";
+    a.log_end = b.log_end = {{101, "0x65"}, "0x64", false};
+    CHECK_THAT(succeed("override on", dry), Contains("blocks of its log, up to 101"));
+    SECTION("its proposer knows that") {
+        a.log_end->commit_failed = true;
+        CHECK_THAT(succeed("override on", dry), !Contains("blocks of its log"));
+    }
+    SECTION("the node has passed it on a later leader's blocks") {
+        a.head = Block{103, "0x67"};
+        hashes = {{100, "0x64"}, {101, "0xff"}};
+        CHECK_THAT(succeed("override on", dry), !Contains("blocks of its log"));
+    }
+    SECTION("another member's log is longer") {
+        b.log_end = {{102, "0x66"}, "0x65", false};
+        CHECK_THAT(be_refused("override on", dry), Contains("override on b"));
+    }
+}
+
+TEST_CASE_METHOD(Scripted, "under an op-conductor, a voter's log is compared with its own node", "[ctl]") {
+    const Values dry{{"ID", "c"}, {"--dry-run", "true"}};
+    op_conductors = {"a"};
+    a.sequencing = true;
+    succeed("drain", dry);
+    b.stored_head = Block{40, "0x28"};
+    CHECK_THAT(be_refused("drain", dry), Contains("the log of b lacks 60 entries"));
+}

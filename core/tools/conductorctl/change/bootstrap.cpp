@@ -52,6 +52,7 @@ void check_file_is_current(Change& change) {
 void plan_configuration(Change& change, std::vector<WantedMember> members, bool resume) {
     std::size_t promoted = 0, voters = 0, working = 0;
     std::vector<std::string> demoted;
+    settle_logs(change);
     for (auto& wanted : members) {
         const auto& member = change.session.member(wanted.id);
         wanted.resume = resume;
@@ -60,7 +61,7 @@ void plan_configuration(Change& change, std::vector<WantedMember> members, bool 
         if (!wanted.voter) continue;
         ++voters;
         if (!member.voter) ++promoted;
-        if (!member.voter || counts_for_quorum(member)) ++working;
+        if (!member.voter || counts_for_quorum(change.cluster(), member)) ++working;
     }
     if (demoted.empty()) return;
     if (working <= voters / 2)

@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <ostream>
+#include <utility>
 
 #include "core/lib/base/go_duration.hpp"
 #include "core/lib/base/text.hpp"
+#include "core/tools/cluster_view/fitness.hpp"
 #include "core/tools/cluster_view/progress.hpp"
 #include "core/tools/conductorctl/show/status.hpp"
 
@@ -12,6 +14,7 @@ namespace conductor::conductorctl {
 namespace {
 
 constexpr std::chrono::milliseconds poll_interval{100};
+constexpr std::chrono::milliseconds busy_interval{10};
 constexpr std::chrono::seconds first_progress_line{3};
 constexpr std::chrono::seconds progress_interval{10};
 
@@ -29,6 +32,13 @@ std::string versions(std::uint64_t planned, std::uint64_t current) {
 bool awaits_first_health_result(const Member& member) {
     return member.report && member.report->not_ready.empty() && member.report->health.empty();
 }
+
+const Member* first_starting(const Cluster& cluster) {
+    const auto found = std::ranges::find_if(cluster.members, &Member::starting);
+    return found == cluster.members.end() ? nullptr : &*found;
+}
+
+constexpr auto repeat_later = "Repeat the command when it has started, or with a longer --wait.";
 
 bool elects(const Cluster& cluster) {
     return cluster.leaders().empty() && cluster.electors() >= cluster.quorum();
@@ -50,8 +60,7 @@ std::string state_of_chain(const Cluster& cluster) {
 
 int Change::run(const std::function<void(Change&)>& planner) {
     session.connect();
-    settle([this] { return std::ranges::none_of(cluster().members, awaits_first_health_result); });
-    const auto planned = plan_after_election(planner);
+    const auto planned = plan_after_start(planner);
     before_ = status_json(session);
     accept_configuration();
     std::string notes;
@@ -101,6 +110,9 @@ std::string Change::plan(const std::function<void(Change&)>& planner) {
     steps_.clear();
     notes_.clear();
     nodes_watched = false;
+    // Without a leader, that member's log may be the only one that knows the cluster or its newest blocks.
+    if (const auto* member = first_starting(cluster()); member != nullptr && cluster().leaders().empty())
+        refuse(opening_log_of(*member), repeat_later);
     planner(*this);
     std::string out;
     for (std::size_t i = 0; i < steps_.size(); ++i)
@@ -110,6 +122,7 @@ std::string Change::plan(const std::function<void(Change&)>& planner) {
 
 // Only the planner knows whether it needs a leader. A command that needs none, such as a stop, must not wait.
 std::string Change::plan_after_election(const std::function<void(Change&)>& planner) {
+    settle([this] { return std::ranges::none_of(cluster().members, awaits_first_health_result); });
     try {
         return plan(planner);
     } catch (const CommandError& error) {
@@ -118,6 +131,33 @@ std::string Change::plan_after_election(const std::function<void(Change&)>& plan
     print("Waiting for an election.\n");
     settle([this] { return !elects(cluster()); }, context.duration("--wait"));
     return plan(planner);
+}
+
+// A plan that works without the starting member, such as a transfer between two others, must not wait for it.
+std::string Change::plan_after_start(const std::function<void(Change&)>& planner) {
+    const bool starting = first_starting(cluster()) != nullptr;
+    try {
+        return plan_after_election(planner);
+    } catch (const CommandError&) {
+        if (!starting || start_awaited_ || forced()) throw;
+    }
+    await_starting_members();
+    return plan_after_election(planner);
+}
+
+void Change::await_starting_members() {
+    if (forced() || first_starting(cluster()) == nullptr || std::exchange(start_awaited_, true)) return;
+    (void)try_poll([this] {
+        const auto* member = first_starting(session.refresh());
+        return member != nullptr ? opening_log_of(*member) : "";
+    });
+    // A member that has just opened its log has yet to hear from the leader.
+    settle([this] {
+        return cluster().leaders().empty() || std::ranges::none_of(cluster().members, [](const Member& member) {
+                   return member.listed && member.report && !member.starting() &&
+                          member.report->leader_id.empty();
+               });
+    });
 }
 
 void Change::execute() {
@@ -169,7 +209,12 @@ Report Change::report(const std::string& id) const {
     const auto& member = session.member(id);
     if (member.locked()) throw CommandError{cluster_view::silence_of(member), member.unlock};
     if (!member.report) throw CommandError{id + " does not respond: " + member.error, "conductorctl status"};
+    if (member.starting() && !forced()) throw CommandError{opening_log_of(member), repeat_later};
     return *member.report;
+}
+
+void Change::note(std::string text) {
+    if (std::ranges::count(notes_, text) == 0) notes_.push_back(std::move(text));
 }
 
 void Change::step(const std::string& text, std::function<void()> action) {
@@ -186,21 +231,27 @@ void Change::refuse(const std::string& reason, const std::string& fix) {
     note("Forced, although " + reason + ".");
 }
 
-void Change::poll(const Pending& pending) {
+std::string Change::try_poll(const Pending& pending) {
     const auto limit = context.duration("--wait");
     const auto start = session.now();
     auto next_line = start + first_progress_line;
     for (auto reason = pending(); !reason.empty(); reason = pending()) {
-        if (session.now() - start >= limit)
-            throw CommandError{
-                "gave up after " + go_duration(limit) + ": " + reason,
-                state_of_chain(cluster()) + " Repeat the command to continue, if needed with a longer --wait."};
+        if (session.now() - std::max(start, progress_at_) >= limit) return reason;
         if (session.now() >= next_line) {
             print("      waiting: " + cluster_view::printable(reason) + '\n');
             next_line = session.now() + progress_interval;
         }
-        session.sleep(poll_interval);
+        session.sleep(session.now() - progress_at_ < poll_interval && progress_at_ > start ? busy_interval
+                                                                                           : poll_interval);
     }
+    return {};
+}
+
+void Change::poll(const Pending& pending) {
+    if (const auto reason = try_poll(pending); !reason.empty())
+        throw CommandError{
+            "gave up after " + go_duration(context.duration("--wait")) + ": " + reason,
+            state_of_chain(cluster()) + " Repeat the command to continue, if needed with a longer --wait."};
 }
 
 void Change::wait(const Pending& pending) {

@@ -26,7 +26,7 @@ public:
     [[nodiscard]] bool forced() const { return context.has("--force"); }
     /// Throws unless exactly one member leads.
     [[nodiscard]] std::string leader() const;
-    /// Throws unless the member responded.
+    /// Throws unless the member responded, and has opened its log.
     [[nodiscard]] Report report(const std::string& id) const;
 
     // For planners.
@@ -39,7 +39,9 @@ public:
     [[nodiscard]] bool has_steps() const { return !steps_.empty(); }
     /// Ends the command. With `--force` it adds a note instead.
     void refuse(const std::string& reason, const std::string& fix);
-    void note(std::string text) { notes_.push_back(std::move(text)); }
+    void note(std::string text);
+    /// Waits until no member is starting, for `--wait` at most and once for each command. It does not fail.
+    void await_starting_members();
     /// The state that holds after the steps, as a sentence.
     void goal(std::string text) { goal_ = std::move(text); }
 
@@ -52,6 +54,8 @@ public:
               const std::string& unmet);
     /// As wait(), for a condition that makes its own calls.
     void poll(const Pending& pending);
+    /// From inside poll(): the work advances, so `--wait` counts from now, and the next turn follows at once.
+    void progressed() { progress_at_ = session.now(); }
     /// Waits for `limit` at most, and does not fail. For reports that lag behind the facts.
     void settle(const std::function<bool()>& settled, Duration limit = std::chrono::seconds{4});
 
@@ -79,6 +83,10 @@ private:
     std::string plan(const std::function<void(Change&)>& planner);
     /// As plan(). If the planner needs a leader and the voters can elect one, it waits for that first.
     std::string plan_after_election(const std::function<void(Change&)>& planner);
+    /// As plan_after_election(). If a member that is starting may change the outcome, it waits for that first.
+    std::string plan_after_start(const std::function<void(Change&)>& planner);
+    /// As poll(), but returns the last reason instead of throwing.
+    std::string try_poll(const Pending& pending);
     void execute();
     void print(const std::string& text) const;
     void print_json(const std::string& result, const CommandError* error = nullptr) const;
@@ -90,6 +98,8 @@ private:
     std::string before_;  // JSON
     Servers expected_;
     std::uint64_t version_{0};
+    Instant progress_at_{};
+    bool start_awaited_{false};
 };
 
 }  // namespace conductor::conductorctl

@@ -1,5 +1,7 @@
 #include "core/tools/conductorctl/change/checks.hpp"
 
+#include "core/tools/cluster_view/progress.hpp"
+
 namespace conductor::conductorctl {
 namespace {
 
@@ -19,9 +21,32 @@ std::optional<Obstacle> cannot_lead(const Cluster& cluster, const Member& member
     return obstacle_of(member, why_not_leader(cluster, member));
 }
 
-bool counts_for_quorum(const Member& member) {
+bool is_working_voter(const Member& member) {
     if (!member.voter || !member.report || !member.report->not_ready.empty()) return false;
     return member.report->leader || !member.report->leader_id.empty();
+}
+
+std::string missing_log(const Cluster& cluster, const Member& member) {
+    const auto* leader = cluster.leader();
+    if (leader == nullptr || leader->id == member.id || !member.report || !member.listed) return {};
+    auto lag = cluster.raft_contact(member).lag;
+    // op-conductor reports no lag. But its blocks reach the member's node by gossip, and the member's log
+    // should have them too.
+    if (leader->report->contacts.empty()) {
+        const auto& report = *member.report;
+        if (leader->report->sequencing != true || !report.stored_head || !above_the_log(report)) return {};
+        lag = report.head->number - report.stored_head->number;
+    }
+    if (!lag) return member.id + " has confirmed no entry to the leader " + leader->id;
+    return *lag <= cluster.tolerated_lag()
+               ? ""
+               : "the log of " + member.id + " lacks " + std::to_string(*lag) + " entries";
+}
+
+// A voter stores entries in their order. If the majority needs one that is behind, the chain stands until it
+// has caught up.
+bool counts_for_quorum(const Cluster& cluster, const Member& member) {
+    return cluster.leader() != nullptr && is_working_voter(member) && missing_log(cluster, member).empty();
 }
 
 std::vector<std::string> active_sequencers(const Cluster& cluster) {
@@ -47,12 +72,18 @@ std::optional<Obstacle> stale_head(const Cluster& cluster, const Member& member)
                             "Wait until it has caught up, or use " + other.id + "."};
     }
     for (const auto& other : cluster.members) {
-        if (!other.report || !other.report->stored_head) continue;
-        const auto& stored = *other.report->stored_head;
-        if (stored.number > own.number || (stored.number == own.number && stored.hash != own.hash))
-            return Obstacle{prefix + "lacks the replicated block " + std::to_string(stored.number),
-                            "A leader that is not paused gives its node the missing blocks: " +
-                                (cluster.leader() != nullptr ? fix_for_pause(member) : "conductorctl recover")};
+        const auto stored = cluster.published_in_log(other);
+        if (!stored) continue;
+        // A later leader may have replaced a block that is not known to be committed.
+        const bool rivals =
+            stored == other.report->stored_head && stored->number == own.number && stored->hash != own.hash;
+        if (stored->number <= own.number && !rivals) continue;
+        auto fix = "A leader that is not paused gives its node the missing blocks: " +
+                   (cluster.leader() != nullptr ? fix_for_pause(member) : "conductorctl recover");
+        if (cluster.leader() == nullptr && other.report->log_end && !other.is_witness() && !rivals)
+            fix = "The log of " + other.id +
+                  " has that block: " + cluster_view::command_for("override on", other.id);
+        return Obstacle{prefix + "lacks the replicated block " + std::to_string(stored->number), fix};
     }
     return std::nullopt;
 }

@@ -23,7 +23,11 @@ struct Obstacle {
 using cluster_view::best_successor;
 
 /// The member is a voter that responds, is ready and has contact with a leader.
-[[nodiscard]] bool counts_for_quorum(const Member& member);
+[[nodiscard]] bool is_working_voter(const Member& member);
+/// How far the member's log is behind the leader's. Empty if it keeps up, or if no report can tell.
+[[nodiscard]] std::string missing_log(const Cluster& cluster, const Member& member);
+/// The member is a working voter that keeps up with the leader's log, so no commit would wait for it.
+[[nodiscard]] bool counts_for_quorum(const Cluster& cluster, const Member& member);
 
 /// The ids of the members whose sequencer is active, strangers included.
 [[nodiscard]] std::vector<std::string> active_sequencers(const Cluster& cluster);

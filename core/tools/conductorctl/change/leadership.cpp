@@ -34,17 +34,18 @@ struct Selection {
     }
 };
 
-Selection select_members(const Change& change) {
+Selection select_members(Change& change) {
     auto ids = change.context.list("ID");
     const bool all = change.context.has("--all");
     if (all && !ids.empty()) throw CommandError{"give either ids or --all", {}, exit_usage};
     if (!all && ids.empty()) ids.push_back(change.session.chosen_id());
     for (const auto& id : ids) (void)change.report(id);
+    if (all) change.await_starting_members();
     Selection out;
     for (const auto& member : change.cluster().members) {
         const bool in_cluster = member.listed || change.cluster().voters() == 0;
         if (all ? !in_cluster : std::ranges::count(ids, member.id) == 0) continue;
-        auto& list = member.report ? out.responding : out.silent;
+        auto& list = member.report && (!member.starting() || change.forced()) ? out.responding : out.silent;
         list.insert(member.report && member.report->leader ? list.begin() : list.end(), member.id);
     }
     return out;
@@ -119,16 +120,19 @@ void plan_resuming(Change& change) {
 // A paused voter may be drained too, and may be stopped at any moment.
 std::optional<Obstacle> needed_for_quorum(const Cluster& cluster, const std::string& id) {
     std::vector<std::string> absent{id};
+    std::string detail;
     std::string fix = "conductorctl member add ID RAFT_ADDRESS";
     for (const auto& other : cluster.members) {
         if (other.id == id && !other.voter) return std::nullopt;
-        if (!other.voter || other.id == id || (counts_for_quorum(other) && !other.report->paused)) continue;
+        if (!other.voter || other.id == id || (counts_for_quorum(cluster, other) && !other.report->paused))
+            continue;
         absent.push_back(other.id);
+        if (const auto missing = missing_log(cluster, other); !missing.empty()) detail = ", because " + missing;
         fix = before_resume(other) + "First put " + other.id +
               " back into service: " + command_for("undrain", other.id);
     }
     if (cluster.voters() >= cluster.quorum() + absent.size()) return std::nullopt;
-    return Obstacle{"without " + text::join(absent, " and ") + " the cluster has no quorum", fix};
+    return Obstacle{"without " + text::join(absent, " and ") + " the cluster has no quorum" + detail, fix};
 }
 
 // op-conductor and version 0.1 keep no record. There the pause alone shows the drain to other operators.
@@ -150,6 +154,7 @@ void record_drain(Change& change, const std::string& id, const std::string& reas
     if (!was_drained) send_pause(change, id, reason, true);
     change.wait(id, [](const Report& report) { return report.paused; }, "is not paused");
     if (change.forced()) return;
+    settle_logs(change, id);
     auto obstacle = needed_for_quorum(change.cluster(), id);
     if (!obstacle && change.report(id).leader)
         obstacle = Obstacle{id + " has become the leader meanwhile", command_for("drain", id)};
@@ -186,6 +191,7 @@ bool keeps_chain_stopped(const Cluster& cluster, const Member& member) {
 
 void plan_draining(Change& change) {
     const auto id = change.session.chosen_id();
+    settle_logs(change, id);
     const auto leader = change.leader();
     const auto report = change.report(id);
     if (change.context.value("--to") == id)
@@ -217,15 +223,28 @@ void plan_resume(Change& change, const std::string& id) {
     change.step("resume " + id, [&change, id] { resume_member(change, id); });
 }
 
+// A new leader knows no lag yet, and that of a distant member varies.
+void settle_logs(Change& change, const std::string& leaving) {
+    change.settle([&] {
+        return change.forced() || std::ranges::all_of(change.cluster().members, [&](const Member& member) {
+                   return member.id == leaving || !member.voter ||
+                          missing_log(change.cluster(), member).empty();
+               });
+    });
+}
+
 void plan_wait_until_fit(Change& change, const std::string& id) {
     if (change.forced()) return;
     change.step("wait until " + id + " is healthy and has the newest blocks", [&change, id] {
         change.wait([&]() -> std::string {
             const auto& member = change.session.member(id);
             if (const auto obstacle = unfit(change.cluster(), member)) return obstacle->reason;
+            if (auto missing = missing_log(change.cluster(), member); !missing.empty()) return missing;
             // After a restart, the health checks can pass before the conductor has learned the node's state.
             return node_is_silent(member) ? "the node of " + id + " has not said whether it sequences" : "";
         });
+        // On a thin link even the tolerated lag takes longer than a transfer to this member may.
+        change.settle([&] { return change.cluster().raft_contact(change.session.member(id)).lag <= 1U; });
     });
 }
 
@@ -341,13 +360,16 @@ int drain(const Context& context) {
 int undrain(const Context& context) {
     Change undraining{context};
     // The only known address may be that of the daemon which is just starting.
-    undraining.settle([&] { return undraining.cluster().responding_voters() > 0; });
+    undraining.settle([&] { return std::ranges::any_of(undraining.cluster().members, &Member::takes_calls); });
     return undraining.run([](Change& change) {
         const auto member = change.session.member(change.session.chosen_id());  // the reports are replaced
         change.goal(member.id + " is in service.");
+        if (member.starting()) (void)change.report(member.id);
         if (member.report && member.report->overridden)
             change.refuse(member.id + " is overridden", command_for("override off", member.id));
-        if (member.report && !member.report->paused && !unfit(change.cluster(), member)) return;
+        if (member.report && !member.report->paused && !unfit(change.cluster(), member) &&
+            missing_log(change.cluster(), member).empty())
+            return;
         check_end_of_standby(change);
         check_resume(change, member);
         if (change.forced()) (void)change.report(member.id);

@@ -93,7 +93,11 @@ void locate(Change& change, const std::string& id, const std::string& address) {
         if (!taken) candidates.push_back({id, named(guess, "RAFT_ADDRESS")});
     }
     for (const auto& candidate : candidates) {
-        const auto found = session.probe(candidate);
+        Member found;
+        change.poll([&] {  // until then its report hides the cluster that it may belong to
+            found = session.probe(candidate);
+            return found.starting() && !change.forced() ? opening_log_of(found) : "";
+        });
         if (found.locked()) change.refuse(cluster_view::silence_of(found), found.unlock);
         if (!found.report) {
             // Where several members share a host, the guess leads to one of them.
@@ -129,9 +133,11 @@ void wait_until_caught_up(Change& change, const WantedMember& wanted) {
                report.membership_version >= version && !report.leader_id.empty();
     };
     change.wait(id, has_log, "has not received the leader's log at " + wanted.address);
+    if (change.forced()) return;
     change.wait([&] {
         const auto reason = change.report(id).not_ready;
-        return reason.empty() || change.forced() ? "" : id + " is not ready: " + reason;
+        return reason.empty() ? missing_log(change.cluster(), change.session.member(id))
+                              : id + " is not ready: " + reason;
     });
 }
 
@@ -209,7 +215,9 @@ bool plan_rest_of_replacement(Change& change) {
     auto wanted = joining_member(change, id, address, voter);
     wanted.must_be_fit = voter && wanted.resume;
     plan_join(change, wanted);
-    change.goal(id + " has replaced " + old_id + "." + disable_it);
+    // Nothing tells a member that an earlier run has removed from a typo.
+    change.goal(id + (voter ? " is a voter" : " is a nonvoter") +
+                (old_is_listed ? "." : ", and no member has the id " + old_id + "."));
     return true;
 }
 
@@ -239,6 +247,32 @@ void plan_replacement(Change& change) {
     plan_join(change, wanted);
     plan_leave(change, old.id, Edit::remove, wanted.voter && !votes_already ? 1 : 0);
     change.note("Afterwards stop " + old.id + ", and update peers.rpc and the cluster file.");
+}
+
+void check_remaining_majority(Change& change, const std::string& id, std::size_t added_voters) {
+    if (const auto* member = change.cluster().find(id); member == nullptr || !member->voter) return;
+    settle_logs(change, id);
+    const auto& cluster = change.cluster();
+    const auto remaining = cluster.voters() + added_voters - 1;
+    auto working = added_voters;
+    std::string fix = "conductorctl member add ID RAFT_ADDRESS";
+    for (const auto& other : cluster.members) {
+        if (!other.voter || other.id == id) continue;
+        if (is_drained(other)) {  // it may be stopped at any moment
+            fix = fix_for_pause(other);
+        } else if (counts_for_quorum(cluster, other)) {
+            ++working;
+        } else if (is_working_voter(other)) {
+            fix = "Wait until " + other.id + " has caught up with the leader's log: conductorctl status";
+        } else {
+            fix = "First bring " + other.id + " back, or remove it: " + command_for("member remove", other.id);
+        }
+    }
+    if (remaining == 0) throw CommandError{"refused: " + id + " is the only voter", fix};
+    if (working <= remaining / 2)
+        change.refuse("the quorum would be lost: " + std::to_string(working) + " of the remaining " +
+                          std::to_string(remaining) + " voters work",
+                      fix);
 }
 
 int leave(const Context& context, Edit edit, const std::string& goal) {
@@ -275,7 +309,7 @@ void plan_join(Change& change, const WantedMember& wanted) {
     if (!member.listed && member.report && member.report->sequencing == true)
         change.refuse("the sequencer of " + id + " is active", command_for("sequencer stop", id));
     if (moves) {
-        if (counts_for_quorum(member) && change.report(id).address != wanted.address)
+        if (is_working_voter(member) && change.report(id).address != wanted.address)
             change.refuse(id + " works at " + member.address + " and does not advertise " + wanted.address,
                           "Check the id and the address: conductorctl members");
         change.step("change the address of " + id + " to " + wanted.address, [&change, wanted] {
@@ -287,30 +321,8 @@ void plan_join(Change& change, const WantedMember& wanted) {
 
 void plan_leave(Change& change, const std::string& id, Edit edit, std::size_t added_voters) {
     check_leader_may_ignore(change, {id}, edit == Edit::remove ? "removal" : "demotion");
-    const auto& cluster = change.cluster();
     const auto leader = change.leader();
-    const auto& member = change.session.member(id);
-    if (member.voter) {
-        const auto remaining = cluster.voters() + added_voters - 1;
-        auto working = added_voters;
-        std::string fix = "conductorctl member add ID RAFT_ADDRESS";
-        for (const auto& other : cluster.members) {
-            if (!other.voter || other.id == id) continue;
-            if (is_drained(other)) {  // it may be stopped at any moment
-                fix = fix_for_pause(other);
-            } else if (counts_for_quorum(other)) {
-                ++working;
-            } else {
-                fix = "First bring " + other.id +
-                      " back, or remove it: " + command_for("member remove", other.id);
-            }
-        }
-        if (remaining == 0) throw CommandError{"refused: " + id + " is the only voter", fix};
-        if (working <= remaining / 2)
-            change.refuse("the quorum would be lost: " + std::to_string(working) + " of the remaining " +
-                              std::to_string(remaining) + " voters work",
-                          fix);
-    }
+    check_remaining_majority(change, id, added_voters);
     if (id == leader && (added_voters == 0 || change.report(id).paused)) {
         plan_transfer(change);
     } else if (id == leader) {
@@ -324,8 +336,12 @@ void plan_leave(Change& change, const std::string& id, Edit edit, std::size_t ad
         });
         plan_wait_for_blocks(change);
     }
-    change.step(edit == Edit::remove ? "remove " + id : "demote " + id + " to nonvoter",
-                [&change, id, edit] { change.edit_configuration(edit, id); });
+    change.step(edit == Edit::remove ? "remove " + id : "demote " + id + " to nonvoter", [&change, id, edit] {
+        // A new leader may not reach the members that the old one did.
+        change.wait([&] { return change.cluster().leader() == nullptr ? "the cluster has no leader" : ""; });
+        check_remaining_majority(change, id, 0);
+        change.edit_configuration(edit, id);
+    });
 }
 
 int member_add(const Context& context) {

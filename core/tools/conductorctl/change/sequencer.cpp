@@ -205,40 +205,65 @@ void await_node(Change& change, const std::string& id) {
     change.session.refresh();
 }
 
+std::string missing_head(Change& change, const std::string& id) {
+    const auto& member = change.session.member(id);
+    if (!member.report || member.is_witness() || (!member.conductord && !change.session.contact(id).node))
+        return {};
+    const auto report = *member.report;
+    const auto status = change.session.call_node(id, "optimism_syncStatus");
+    const auto obstacle = report.node_obstacle.empty() ? "" : ": " + report.node_obstacle;
+    if (!status) return passing_error(change, id, status) + obstacle;
+    // While it searches, a node shows a hash of zeros, or an older block than its engine has.
+    const auto head = json::View::parse(*status)["unsafe_l2"];
+    const bool found = head["hash"].string().value_or("").find_first_not_of("0x") != std::string::npos;
+    if (found && change.forced()) return {};
+    if (found && !report.head) return "the conductor of " + id + " cannot read the newest block of its node";
+    if (found && head["number"].u64().value_or(UINT64_MAX) >= report.head->number) return {};
+    return "the node of " + id + " has not found its head yet" + obstacle;
+}
+
 void require_node(const Change& change, const std::string& id) {
     if (!change.session.member(id).conductord && !change.session.contact(id).node)
         throw CommandError{id + " runs op-conductor, which does not pass calls on to its op-node",
                            "Give its node_rpc_url with --cluster FILE."};
 }
 
-void check_start(Change& change, const std::string& id) {
+void check_start(Change& change, const std::string& id, const std::optional<cluster_view::Block>& coming_head) {
     check_no_outside_sequencer(change);
     for (const auto& other : active_sequencers(change.cluster()))
         if (other != id)
             change.refuse("the sequencer of " + other + " is active", command_for("sequencer stop", other));
     if (change.report(id).sequencing == true) return;
-    const auto stale = [&] { return stale_head(change.cluster(), change.session.member(id)); };
+    const auto stale = [&] {
+        auto member = change.session.member(id);
+        if (coming_head && member.report) member.report->head = coming_head;
+        return stale_head(change.cluster(), member);
+    };
     change.settle([&] { return !stale(); });
     if (const auto obstacle = stale()) change.refuse(obstacle->reason, obstacle->fix);
 }
 
-void start_sequencer(Change& change, const std::string& id) {
+void start_sequencer(Change& change, const std::string& id, const std::function<void()>& before_retry) {
     bool repeats = false, overridden = false;
     change.wait([&]() -> std::string {
         const auto report = change.session.member(id).report;
         const bool again = std::exchange(repeats, true);
         if (!report) return id + " does not respond";
+        if (again && report->sequencing != true) before_retry();
         // The node keeps its own override, but no leader would wait for its blocks.
         if (overridden && (!report->overridden || report->override_ending))
             throw CommandError{"the override of " + id + " has ended before its node could start",
                                "conductorctl status"};
         overridden = report->overridden;
+        if (change.forced()) return try_start(change, id, 0);
+        // Without a head, no check would notice the blocks that the node lacks.
+        if (!report->head && change.session.member(id).conductord)
+            return "the node of " + id + " has not told its head";
         // Under an override the caller has checked a moment ago, and the member's own last blocks would look
         // foreign.
-        if (change.forced() || (overridden && !again)) return try_start(change, id, 0);
-        if (auto reason = why_not_start(change, id); !reason.empty()) return reason;
+        if (auto reason = overridden && !again ? "" : why_not_start(change, id); !reason.empty()) return reason;
         // A node that searches its head may show an older block than its engine has.
-        return try_start(change, id, again && report->head ? report->head->number : 0);
+        return try_start(change, id, (again || overridden) && report->head ? report->head->number : 0);
     });
     change.wait(id, [](const Report& report) { return report.sequencing == true; }, "does not sequence");
 }

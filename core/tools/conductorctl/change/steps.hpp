@@ -13,6 +13,8 @@ namespace conductor::conductorctl {
 
 void plan_pause(Change& change, const std::string& id);
 void plan_resume(Change& change, const std::string& id);
+/// Gives the logs of the voters, except that of `leaving`, a few seconds to catch up. Replaces the reports.
+void settle_logs(Change& change, const std::string& leaving = {});
 void plan_wait_until_fit(Change& change, const std::string& id);
 /// Checks and plans a transfer to `target`, or to the fittest voter if it is empty. Returns the target.
 /// Replaces the reports.
@@ -28,16 +30,19 @@ void transfer_leadership(Change& change, const std::string& target);
 Report fresh_report(Change& change, const std::string& id);
 /// Waits for a node that does not respond yet, at most `--wait`. Replaces the reports.
 void await_node(Change& change, const std::string& id);
-/// Tries for `--wait`, and repeats the checks of check_start() meanwhile.
-void start_sequencer(Change& change, const std::string& id);
+/// Why the node could not be started yet: it or its engine does not respond, or it is looking for its head.
+std::string missing_head(Change& change, const std::string& id);
+/// Tries for `--wait`, and repeats the checks of check_start() meanwhile. `before_retry` may throw.
+void start_sequencer(Change& change, const std::string& id, const std::function<void()>& before_retry = [] {});
 /// Returns the hash of the last block.
 std::string stop_sequencer(Change& change, const std::string& id);
 void plan_start_sequencer(Change& change, const std::string& id);
 /// Stops the sequencer. If `successor` is not empty, waits until that member's node has the last block.
 void plan_stop_sequencer(Change& change, const std::string& id, const std::string& successor = {});
 /// Refuses unless the node of `id` has the newest block and no other sequencer is active, in the cluster or
-/// outside it. Replaces the reports.
-void check_start(Change& change, const std::string& id);
+/// outside it. With `coming_head`, an earlier step brings the node to that block. Replaces the reports.
+void check_start(Change& change, const std::string& id,
+                 const std::optional<cluster_view::Block>& coming_head = {});
 /// Throws unless the tool can reach the member's op-node.
 void require_node(const Change& change, const std::string& id);
 
@@ -52,6 +57,16 @@ void check_no_outside_sequencer(Change& change);
 /// Refuses if the chain could fork once the leader no longer waits for these members. `act` names the change,
 /// as in "the waiver". Replaces the reports.
 void check_leader_may_ignore(Change& change, const std::vector<std::string>& ids, const std::string& act);
+
+// logged_blocks.cpp
+
+/// The newest block of the member's log that may have been published, if the member's node is below it and its
+/// conductor can post the missing ones.
+std::optional<cluster_view::Block> block_to_restore(const Cluster& cluster, const Member& member);
+/// Stops the sequencer, and posts the log's blocks up to `last`. Ends early if a leader appears.
+void restore_blocks(Change& change, const std::string& id, std::uint64_t last);
+/// Refuses if the node has other blocks than the entries which its conductor has not applied.
+void check_node_follows_log(Change& change, const std::string& id);
 
 // override_handover.cpp
 

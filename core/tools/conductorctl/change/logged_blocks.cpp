@@ -1,0 +1,98 @@
+// Brings a node to the end of its own conductor's log while no leader can
+// (docs/design/overrides.md#blocks-of-the-log). An engine loses its newest blocks in a power failure, and an
+// override would publish their numbers again.
+#include "core/conductor/control/feed.hpp"
+#include "core/lib/base/json_view.hpp"
+#include "core/tools/conductorctl/change/steps.hpp"
+
+namespace conductor::conductorctl {
+namespace {
+
+// A survey would wait for the lost hosts each time.
+Report report_of_one(Change& change, const std::string& id) {
+    const auto response = change.session.call(change.session.contact(id).conductor, "conductor_status");
+    auto report = response ? cluster_view::read_report(*response) : std::nullopt;
+    if (!report) throw CommandError{id + " no longer responds", "conductorctl status"};
+    return *std::move(report);
+}
+
+/// Makes the posts that are due. Sets `error` if one fails.
+void post_due_blocks(Session& session, const std::string& id, control::Feed& feed, std::string& error) {
+    while (const auto task = feed.next(session.now(), true)) {
+        const auto* post = std::get_if<control::PostPayload>(&*task);
+        if (post == nullptr) return;
+        if (const auto bytes = session.call_node(id, "post_stored", std::to_string(post->number.value()))) {
+            feed.post_accepted(session.now(), json::View::parse(*bytes).u64().value_or(0));
+        } else {
+            feed.post_failed(session.now());
+            error = bytes.error().message;
+        }
+    }
+}
+
+}  // namespace
+
+std::optional<cluster_view::Block> block_to_restore(const Cluster& cluster, const Member& member) {
+    if (!member.report || !member.report->log_end || !member.report->head || cluster.forked(member))
+        return std::nullopt;
+    const auto last = cluster.published_in_log(member);
+    return last && last->number > member.report->head->number ? last : std::nullopt;
+}
+
+void restore_blocks(Change& change, const std::string& id, std::uint64_t last) {
+    auto& session = change.session;
+    // A node that has come back active builds rivals of the stored blocks, and their commits fail.
+    if (fresh_report(change, id).sequencing != false) (void)stop_sequencer(change, id);
+    control::Feed feed{Duration::zero()};
+    std::uint64_t reached = 0;
+    std::string error;
+    const auto missing = [&]() -> std::string {
+        const auto report = report_of_one(change, id);
+        if (!report.leader_id.empty()) return {};
+        if (!report.head) return "the node of " + id + " does not tell its head";
+        const auto head = report.head->number;
+        if (head >= last)
+            return report.sequencing == false ? "" : "the node of " + id + " has not confirmed its stop";
+        if (head > reached) {
+            reached = head;
+            error.clear();
+            change.progressed();
+        }
+        feed.block_stored(session.now(), BlockNumber{last});
+        feed.node_seen(session.now(), {BlockNumber{head}});
+        post_due_blocks(session, id, feed, error);
+        const auto cause = report.node_obstacle.empty() ? error : report.node_obstacle;
+        return "the node of " + id + " is at block " + std::to_string(head) + " of " + std::to_string(last) +
+               (cause.empty() ? "" : ": " + cause);
+    };
+    try {
+        change.poll(missing);
+    } catch (const CommandError& failure) {
+        throw CommandError{
+            std::string{
+                "refused: the node does not take the blocks of the log, and an override would replace them; "} +
+                failure.what(),
+            "Read the node's log, repair it, and repeat this command. --force gives those blocks up, which "
+            "forks the chain."};
+    }
+    session.refresh();
+}
+
+// The last block may never have been committed, so a later leader may have replaced it. Its parent was, or no
+// node would have built on it.
+void check_node_follows_log(Change& change, const std::string& id) {
+    const auto report = change.report(id);
+    const auto& end = report.log_end;
+    if (!end || end->block.number == 0 || end->block == report.stored_head || end->block == report.head ||
+        report.overridden)
+        return;
+    const auto number = std::to_string(end->block.number - 1);
+    const auto block = change.session.call_node(id, "block_at", number);
+    // A driver may lack this function, and a node may have pruned the block.
+    if (block && json::View::parse(*block)["hash"].string().value_or(end->parent) != end->parent)
+        change.refuse(
+            "the node of " + id + " is on another branch than its log at block " + number,
+            "Rewind its execution client to a block of the replicated chain, then repeat this command.");
+}
+
+}  // namespace conductor::conductorctl
