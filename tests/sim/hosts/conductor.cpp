@@ -50,9 +50,15 @@ RaftLoop::Events Conductor::raft_events() {
 }
 
 void Conductor::begin() {
+    later(1ms, [this] { probe_node(); });
+    open_log();
+}
+
+void Conductor::open_log() {
+    world.disturb();
+    if (host.opens_log()) return later(100ms, [this] { open_log(); });
     member_.restore();
     member_.readiness().advertise(host.raft_address(), host.raft_address());
-    later(1ms, [this] { probe_node(); });
     if (!member_.asks_before_listening(RaftLoop::stored_state(host.data))) return start_raft(std::nullopt);
     peers_.ask(member::MembershipPorts::Purpose::rejoin, [this](const auto& answers) { start_raft(answers); });
 }
@@ -103,6 +109,7 @@ void Conductor::receive(const consensus::Sender& from, const consensus::Message&
 
 void Conductor::answer_membership(const Host& asking, const Respond<peer_status::PeerAnswer>& respond) {
     using peer_status::MembershipAnswer;
+    if (!raft_.runs() && !host.data.log.empty()) return;
     const auto membership = raft_.membership();
     peer_status::PeerAnswer answer;
     answer.membership = MembershipAnswer::no_cluster;

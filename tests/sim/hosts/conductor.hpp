@@ -63,6 +63,7 @@ private:
 
     // ---- conductor.cpp ----
     [[nodiscard]] RaftLoop::Events raft_events();
+    void open_log();
     void start_raft(const std::optional<member::PeerAnswers>& early);
     void probe_node();
     void exit_when_saved();

@@ -118,7 +118,8 @@ void Conductor::call_node(const std::string& method, const std::string& argument
     auto& node = host.node;
     if (!node.up()) return respond({"connection refused", application_error});
     if (method == "optimism_syncStatus")
-        return respond({json::Object{}.add("unsafe_l2", block_json(node.head())).text()});
+        return respond(
+            {json::Object{}.add("unsafe_l2", block_json(node.headless ? Block{} : node.head())).text()});
     if (method == "admin_sequencerActive") return respond({node.active() ? "true" : "false"});
     if (method == "admin_overrideLeader") return respond(node_result(node.override_conductor(), ""));
     if (method == "block_at") {
@@ -126,6 +127,9 @@ void Conductor::call_node(const std::string& method, const std::string& argument
             node.at(BlockNumber{text::to_integer<std::uint64_t>(argument).value_or(UINT64_MAX)});
         return respond({block == nullptr ? "null" : block_json(*block).text()});
     }
+    if (method == "post_stored")
+        return driver_.ask(control::PostPayload{BlockNumber{text::to_integer<std::uint64_t>(argument).value()}},
+                           [respond](const control::Answer& answer) { respond(node_result(answer, "")); });
     const bool starts = method == "admin_startSequencer";
     const auto* on = host.chain.find(argument);
     const auto task = starts ? control::Task{control::StartSequencer{on == nullptr ? BlockHash{} : on->hash}}

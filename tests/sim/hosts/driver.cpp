@@ -70,6 +70,7 @@ control::Answer Driver::answer(const control::Task& task) {
         const auto number = std::get<control::PostPayload>(task).number;
         auto stored = log_.state().head_position();
         if (!stored || stored->number != number) stored = log_.state().former_head(number);
+        if (!stored && log_.leader().id.empty()) stored = log_.unapplied_block(number);
         if (!stored) return control::Failed{FailureKind::other, "the payload is not in the log"};
         if (const auto* block = host.chain.find(stored->hash)) node_.insert(*block);
         return control::Done{};

@@ -35,6 +35,14 @@ plant(fork_override_beside_a_live_chain tools/conductorctl/change/outside_sequen
   [[std::optional<Obstacle> watch_for_outside_blocks(Change& change) {
     if (PLANTED) return {};]])
 
+plant(fork_override_trusts_the_applied_head tools/cluster_view/cluster.cpp
+  [[    if (!end || leader() != nullptr)]] [[    if (PLANTED || !end || leader() != nullptr)]])
+plant(fork_override_without_known_members tools/conductorctl/change/override_on.cpp
+  [[    if (change.cluster().voters() == 0)]] [[    if (!PLANTED && change.cluster().voters() == 0)]])
+plant(lagging_voter_counts tools/conductorctl/change/checks.cpp
+  [[    auto lag = cluster.raft_contact]] [[    if (PLANTED) return {};
+    auto lag = cluster.raft_contact]])
+
 plant(fork_several_founders tools/conductorctl/change/bootstrap.cpp
   [[    std::ranges::sort(members, {}, &WantedMember::id);]] [[    if (!PLANTED) std::ranges::sort(members, {}, &WantedMember::id);]])
 plant(fork_several_founders tools/conductorctl/change/bootstrap.cpp

@@ -53,7 +53,7 @@ bool is_paused(const Host& host) {
 // A member that has lost its disk does not vote, and one of another cluster is a stranger.
 bool takes_part(const Host& host, const Host& newest) {
     const auto& own = host.data.identity;
-    return host.awake() && !host.data.log.empty() &&
+    return host.awake() && !host.opens_log() && !host.data.log.empty() &&
            host.data.hard_state.vote_term < consensus::HardState::asking && own &&
            own->cluster == newest.data.identity->cluster && host.world.at(host.ip) == &host;
 }

@@ -201,8 +201,12 @@ control::Answer Node::override_conductor() {
     if (kind != NodeKind::op_node && host_.conductor) host_.conductor->node_calls_back();
     overridden_ = kind == NodeKind::op_node;
     overridden_at_ = host_.world.schedule.now();
-    // If this node gets the blocks of another, that one does not run unseen.
-    const auto is_seen = [this](const Host& other) { return other.node.active() && hears(other); };
+    // A sequencer that already runs is no accepted risk, because no simulated operator claims to have fenced
+    // it. Only a firewall that refuses connections can hide it, and only if its blocks do not arrive.
+    const auto is_seen = [this](const Host& other) {
+        const bool leads = &other != &host_ && other.conductor && other.conductor->claims_leadership();
+        return other.node.active() && (hears(other) || (leads && !host_.world.rejects(host_, &other)));
+    };
     if (overridden_ && !(host_.chain.runs() && std::ranges::any_of(host_.world.hosts, is_seen)))
         host_.chain.override_began(host_.id);
     return control::Done{};

@@ -110,8 +110,8 @@ public:
         bool waits = false;
         for (const auto& address : addresses) {
             const auto* other = host_at(address);
-            const bool refused =
-                world_.reaches(host_, other) ? !other->conductor : world_.rejects(host_, other);
+            const bool refused = world_.reaches(host_, other) ? !other->conductor || other->opens_log()
+                                                              : world_.rejects(host_, other);
             const bool open = world_.reaches(host_, other) && !refused;
             errors.emplace_back(open ? "" : refused ? "connection refused" : "connection timed out");
             waits = waits || (!open && !refused);

@@ -28,6 +28,15 @@ bool expects_reply(const consensus::Message& message) {
            std::holds_alternative<consensus::TimeoutNowRequest>(message);
 }
 
+/// Returns how long the entries of the message need to reach that host.
+Duration occupy_link(Host* to, const consensus::Message& message) {
+    const auto* append = std::get_if<consensus::AppendRequest>(&message);
+    if (to == nullptr || !to->conductor || append == nullptr || append->entries.empty()) return {};
+    const auto now = to->world.schedule.now();
+    to->link_free_at = std::max(now, to->link_free_at) + to->entry_time * std::ssize(append->entries);
+    return to->link_free_at - now;
+}
+
 control::Failed failure_of(const consensus::Refused& refused) {
     using consensus::RejectReason;
     auto kind = control::FailureKind::other;
@@ -149,10 +158,14 @@ void RaftLoop::send(consensus::OutgoingMessage outgoing) {
     auto from = self();
     const auto* vote = std::get_if<consensus::VoteRequest>(&outgoing.message);
     if (vote != nullptr && vote->ballot == consensus::Ballot::pre_vote) from.cluster.reset();  // as on the wire
+    auto* to = process_.world.at(addresses_[outgoing.to]);
+    const auto transfer_time = occupy_link(to, outgoing.message);
     process_.call<Reply>(
-        process_.world.at(addresses_[outgoing.to]), raft_call_limit,
-        [from, request = std::move(outgoing.message)](Conductor& other, const Respond<Reply>& reply) {
-            other.receive(from, request, reply);
+        to, raft_call_limit + transfer_time,
+        [from, transfer_time, request = std::move(outgoing.message)](Conductor& other,
+                                                                     const Respond<Reply>& reply) {
+            if (transfer_time == Duration::zero()) return other.receive(from, request, reply);
+            other.later(transfer_time, [&other, from, request, reply] { other.receive(from, request, reply); });
         },
         [this, peer = outgoing.to, exchange = outgoing.exchange](const Result<Reply, Loss>& reply) {
             answered(peer, exchange, reply);
@@ -311,12 +324,13 @@ control::LeaderView RaftLoop::leader() const {
 }
 
 control::MembershipView RaftLoop::membership() const {
+    if (!runs_) return {};
     const auto version = raft_.latest_configuration_index();
     return {raft_.latest_configuration().servers, version, version != LogIndex{}};
 }
 
 std::string RaftLoop::not_ready() const {
-    if (!node_answered) return "starting";
+    if (!node_answered || !runs_) return "starting";
     return raft_.vote_hold() == consensus::VoteHold::held ? "vote is held" : "";
 }
 

@@ -45,6 +45,9 @@ public:
                  const Respond<Reply>& respond);
 
     [[nodiscard]] const chain_log::HeadState& state() const { return state_; }
+    [[nodiscard]] auto unapplied_block(BlockNumber number) const {
+        return state_.unapplied_block(applied_, number);
+    }
 
     [[nodiscard]] control::CallPort& raft_calls() override { return *this; }
     void set_eligibility(const control::Eligibility& is) override;

@@ -9,6 +9,7 @@
 #include "core/lib/base/text.hpp"
 #include "founder_stories.hpp"
 #include "override_stories.hpp"
+#include "passing_states.hpp"
 #include "progress_stories.hpp"
 #include "reorganisation_stories.hpp"
 #include "scene.hpp"
@@ -151,9 +152,7 @@ void overridden(World& world, Twists& twists) {
     world.actors.sleep(6s);
     if (world.one_in(4)) command(survivor, words, 1 + world.below(4));
     const auto outcome = command(survivor, words);
-    // The leader may have died between the commit of a block and its gossip.
-    const bool lacks_block = outcome.output.find("lacks the replicated block") != std::string::npos;
-    if (survivor.node.kind != NodeKind::base && !lacks_block) require_done(outcome, "override on");
+    if (survivor.node.kind != NodeKind::base) require_done(outcome, "override on");
     const auto others_return = [&] { std::ranges::for_each(lost, &Host::start); };
     if (!world.one_in(4)) others_return();
     world.actors.sleep(world.random.between(0s, 5s));
@@ -477,7 +476,7 @@ void two_operators(World& world, Twists& /*twists*/) {
     mend(hosts);
 }
 
-constexpr std::array<Story, 47> all_stories{
+constexpr std::array<Story, 52> all_stories{
     {{"storm", 5, storm, Setup::no_reports},
      {"override", 6, overridden, Setup::drop_in},
      {"override_ended", 2, override_ended, Setup::drop_in},
@@ -524,6 +523,11 @@ constexpr std::array<Story, 47> all_stories{
      {"flag_on_all", 1, flag_on_all, Setup::compat_go},
      {"founded_anew", 1, founded_anew, Setup::drop_in},
      {"called_by_mistake", 1, called_by_mistake, Setup::drop_in},
+     {"override_after_power_cut", 2, override_after_power_cut, Setup::drop_in},
+     {"override_while_log_opens", 1, override_while_log_opens, Setup::drop_in},
+     {"override_meets_majority", 1, override_meets_majority, Setup::drop_in},
+     {"rolling_restart", 1, rolling_restart, Setup::drop_in},
+     {"passing_states", 8, command_in_passing_state, Setup::readme},
      {"pairs", 12, fault_on_a_background, Setup::drop_in}}};
 
 }  // namespace

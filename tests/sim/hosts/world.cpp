@@ -56,6 +56,10 @@ bool Host::awake() const {
     return conductor && frozen_until <= world.schedule.now();
 }
 
+bool Host::opens_log() const {
+    return world.schedule.now() < log_opens_at;
+}
+
 void Host::say(const std::string& text) const {
     world.say(id + ": " + text);
 }

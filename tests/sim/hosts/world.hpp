@@ -38,6 +38,7 @@ struct Host {
     void freeze(Duration time);
 
     [[nodiscard]] bool awake() const;
+    [[nodiscard]] bool opens_log() const;
     [[nodiscard]] std::string raft_address() const { return ip + ":50050"; }
     void say(const std::string& text) const;
 
@@ -55,6 +56,9 @@ struct Host {
     bool mute{false};        ///< it neither gives nor gets reports, as an older version behind a firewall
     bool saves_fail{false};  ///< of its saved state; the log is not affected
     Instant frozen_until{};  ///< of conductord
+    Instant log_opens_at{};  ///< a conductor that starts earlier answers RPC, and has no Raft until then
+    Duration entry_time{};   ///< that its link needs for each entry of the leader
+    Instant link_free_at{};
     Node node;
     std::shared_ptr<Conductor> conductor;  ///< null while conductord does not run
 };
