@@ -217,9 +217,9 @@ func (a *Adoption) awaitService() {
 
 // checkNothingIsLost excuses no block. An audit would take the old sequencer's for derived ones, because no conductor has acknowledged them.
 func (a *Adoption) checkNothingIsLost() {
-	receipts := a.user.received()
+	a.user.checkReceipts(a.mesh())
 	published, chain := a.audience.history()
-	height := max(uint64(len(chain)-1), uint64(receipts[len(receipts)-1].BlockNumber))
+	height := uint64(len(chain) - 1)
 	for _, h := range a.mesh() {
 		a.testbed.await(h.id+" to follow", timeLimit, func() bool { return h.height() > height })
 		for _, block := range published {
@@ -227,11 +227,6 @@ func (a *Adoption) checkNothingIsLost() {
 				fail("%s was published as block %d, which is %s at %s now", block.hash, block.number, now, h.id)
 			}
 		}
-		for _, receipt := range receipts {
-			if now := mustCall[Receipt](h.engineURL(), "eth_getTransactionReceipt", receipt.TransactionHash); now != receipt {
-				fail("the user has got the receipt %v, which is %v at %s now", receipt, now, h.id)
-			}
-		}
 	}
-	report("every engine has the %d published blocks and the user's %d receipts", len(published), len(receipts))
+	report("every engine has the %d published blocks", len(published))
 }

@@ -89,6 +89,9 @@ func (c *Cluster) saveStates() {
 			c.revive(h)
 		})
 	}
+	if c.testbed.userBytes > 0 {
+		return // the user's own blocks are large
+	}
 	// Small blocks would stay in op-geth's write buffer, and be lost together with their state, which is the easier case.
 	c.step("large blocks make op-geth write the blocks that follow its saved state", c.burst)
 }

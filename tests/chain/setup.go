@@ -16,6 +16,7 @@ type Setup struct {
 	engineFlags    map[string][]string // further flags, by engine
 	unpeered       bool                // the engines do not know each other
 	sharedPools    bool                // the engines gossip transactions, and the steps send their own
+	userBytes      int                 // of each transaction of a User; 0: small ones
 	noBatcher      bool
 	nodesMayExit   bool
 	rewinding      bool             // an engine gives up its later blocks as soon as a fork choice names an ancestor of its head
