@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 """Everything that versions 0.1 (commits 93d3dcc and 9762cf5), 0.2 (fe538b8f), 0.3 (34510548), 0.4 (b2022fdd), 0.5 (6bb2f929),
-0.6 (8c029ce8) and 0.7 (e1202630) offered and stored must keep working.
+0.6 (8c029ce8), 0.7 (e1202630) and 0.8 (a5cb5fb4) offered and stored must keep working.
 
 Each folder is a record of its version and never changes: the flags, TOML keys, RPC methods, metrics and log events, and
 the commands and JSON keys of conductorctl, that the version has added; the sources of its SDK; and a data directory of each
@@ -21,7 +21,7 @@ from pathlib import Path
 from rig.outside import build_released_example
 
 ROOT = Path(__file__).resolve().parents[2]
-RECORDS = [ROOT / "tests/released" / version for version in ("0.1", "0.2", "0.3", "0.4", "0.5", "0.6", "0.7")]
+RECORDS = [ROOT / "tests/released" / version for version in ("0.1", "0.2", "0.3", "0.4", "0.5", "0.6", "0.7", "0.8")]
 BIN = Path(os.environ.get("CONDUCTOR_BIN", ROOT / "build/release/bin"))
 SANITIZERS = {name: value for name, value in os.environ.items() if name.endswith("SAN_OPTIONS")}
 EXAMPLES = ["disk_space.cpp", "node_peers.cpp", "load.c", "memory_driver.cpp", "preferred.cpp", "devnet.cpp"]
@@ -158,6 +158,9 @@ class Released(unittest.TestCase):
 
     def test_data_of_version_0_7_opens_and_everything_is_served(self):
         self.check_daemon(RECORDS[6] / "data-8.tar.gz", head=11, overridden=True)
+
+    def test_data_of_version_0_8_opens_and_everything_is_served(self):
+        self.check_daemon(RECORDS[7] / "data-9.tar.gz", head=11, overridden=True)
 
     def check_json_keys(self, rpc):
         """The keys below a null or an empty list cannot be checked."""
