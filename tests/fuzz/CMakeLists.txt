@@ -38,6 +38,7 @@ conductor_fuzz(configuration SOURCES configuration.cpp LINK conductor_fuzz_bound
 conductor_fuzz(first_bytes SOURCES first_bytes.cpp LINK conductor_tls)
 conductor_fuzz(credentials SOURCES credentials.cpp LINK conductor_http)
 conductor_fuzz(flashblocks SOURCES flashblocks.cpp LINK conductor_relay)
+conductor_fuzz(go_store SOURCES go_store.cpp LINK conductor_fuzz_crash_files conductor_takeover)
 conductor_fuzz(hex_kernel SOURCES hex_kernel.cpp LINK conductor_payload)
 conductor_fuzz(http_request SOURCES http_request.cpp LINK conductor_rpc)
 conductor_fuzz(json_commit SOURCES json_commit.cpp LINK conductor_payload)

@@ -226,9 +226,9 @@ TEST_CASE("every wrong option of a plugin is reported with its position", "[inte
     CHECK(printed(ended, "is required"));
 }
 
-TEST_CASE("op-conductor's directory is refused before the Raft port opens, and stays unchanged",
+TEST_CASE("a store that cannot be taken over is refused before the Raft port opens, and stays unchanged",
           "[integration][S-62][S-74]") {
-    const std::string file = GENERATE("raft-log.db", "raft-stable.db");
+    const std::string file = GENERATE("raft-wal", "pebble");
     const std::string compat = GENERATE("none", "go");
     CAPTURE(file, compat);
     const TempDir work{"conductord-go"};

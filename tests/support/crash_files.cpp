@@ -193,6 +193,7 @@ FileResult<void> CrashFiles::rename(const std::string& from, const std::string& 
 }
 
 FileResult<void> CrashFiles::unlink(const std::string& path) {
+    if (disk_.directories.contains(path)) return FileError{EISDIR, "unlink", path};
     if (!disk_.names.contains(path)) return FileError{ENOENT, "unlink", path};
     record(Unlinked{path});
     return {};

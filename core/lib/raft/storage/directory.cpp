@@ -10,12 +10,8 @@ namespace {
 
 constexpr std::size_t max_pid_bytes = 32;
 
-// op-conductor's own stores, then those that Base's fork offers as raft.storage.backend and raft.backend.
-constexpr std::array<const char*, 7> go_stores{"raft-log.db", "raft-stable.db", "raft-wal", "mdb",
-                                               "pebble",      "badger",         "leveldb"};
-
 // The files in which op-conductor keeps term and vote. The fork's other backends are not inspected.
-constexpr std::array<const char*, 2> go_vote_files{"raft-stable.db", "raft-wal/wal-meta.db"};
+constexpr std::array<const char*, 2> go_vote_files{go_vote_file, "raft-wal/wal-meta.db"};
 
 // hashicorp/raft writes this key at every start, before it handles a message. If the key is missing, the
 // process exited earlier, for example because its port was in use.
@@ -32,7 +28,7 @@ std::string read_pid(File& lock) {
     return std::string{digits};
 }
 
-// conductord never creates a store next to op-conductor's files. If both exist, op-conductor ran later, and may
+// A finished conversion leaves only one program's store. If both exist, op-conductor ran later, and may
 // have voted and acknowledged entries that conductord's store does not record.
 Result<void, StoreError> refuse_outdated(FileSystem& files, const std::string& path) {
     const auto stable = files.open(path, OpenMode::read);
@@ -52,6 +48,16 @@ Result<void, StoreError> refuse_outdated(FileSystem& files, const std::string& p
             "wipe this directory, add it as non-voter, and promote it once it has caught up"};
 }
 
+StoreError unreadable_store(const std::string& path, const char* cause) {
+    return {StoreErrc::foreign, path,
+            path +
+                ": this is op-conductor's (Go) Raft log, and there is no conductord store beside it; nothing "
+                "was changed. " +
+                cause +
+                ", so replace the member: remove it from the cluster, wipe this directory, add it as "
+                "non-voter, and promote it once it has caught up"};
+}
+
 }  // namespace
 
 Result<void, StoreError> refuse_foreign(FileSystem& files, const std::string& directory) {
@@ -61,23 +67,23 @@ Result<void, StoreError> refuse_foreign(FileSystem& files, const std::string& di
         return store_error(names.error());
     }
     const auto has = [&](const char* name) { return std::ranges::binary_search(*names, std::string{name}); };
+    if (has(conversion_folder))
+        return StoreError{StoreErrc::foreign, directory,
+                          directory +
+                              ": a conversion from or to op-conductor's files is unfinished; start conductord, "
+                              "or run conductorctl revert"};
     const bool has_store = has("vote") || has("segments");
     if (has_store) {
         for (const auto* const vote_file : go_vote_files)
             if (auto current = refuse_outdated(files, directory + "/" + vote_file); !current) return current;
         return {};
     }
-    for (const auto* const go_store : go_stores)
-        if (has(go_store)) {
-            const auto path = directory + "/" + go_store;
-            return StoreError{StoreErrc::foreign, path,
-                              path +
-                                  ": this is op-conductor's (Go) Raft log, and there is no conductord store "
-                                  "beside it; nothing was changed. conductord does not read this format, "
-                                  "so replace the member: remove it from "
-                                  "the cluster, wipe this directory, add it as non-voter, and promote it "
-                                  "once it has caught up"};
-        }
+    for (const auto* const name : other_go_stores)
+        if (has(name))
+            return unreadable_store(directory + "/" + name,
+                                    "conductord does not read this format, only BoltDB");
+    for (const auto* const name : {go_log_file, go_vote_file})
+        if (has(name)) return unreadable_store(directory + "/" + name, "Files are missing");
     return {};
 }
 

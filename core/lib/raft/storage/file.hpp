@@ -61,6 +61,8 @@ public:
     [[nodiscard]] virtual FileResult<std::uint64_t> size() = 0;
     /// Takes an exclusive lock until this File is destroyed. Fails with EWOULDBLOCK if the file is locked.
     [[nodiscard]] virtual FileResult<void> lock() = 0;
+    /// The same with flock(2), which op-conductor uses. Neither kind of lock sees the other.
+    [[nodiscard]] virtual FileResult<void> bsd_lock() { return lock(); }
 
     [[nodiscard]] virtual const std::string& path() const = 0;
 };

@@ -206,7 +206,7 @@ bool Housekeeper::await_quiet_disk() {
 }
 
 bool Housekeeper::spare_due() const {
-    return spare_wanted_ && retired_.empty() && spares_.size() < ready_spares;
+    return settings_.makes_spares && spare_wanted_ && retired_.empty() && spares_.size() < ready_spares;
 }
 
 void Housekeeper::make_spare() {

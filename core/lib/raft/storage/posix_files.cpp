@@ -3,6 +3,7 @@
 #include <dirent.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <sys/file.h>
 #include <sys/random.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
@@ -108,6 +109,11 @@ public:
             if (errno == EACCES) errno = EWOULDBLOCK;
             return failed("lock", path_);
         }
+        return {};
+    }
+
+    FileResult<void> bsd_lock() override {
+        if (::flock(descriptor_, LOCK_EX | LOCK_NB) != 0) return failed("lock", path_);
         return {};
     }
 

@@ -214,7 +214,8 @@ TEST_CASE("op-conductor's directory is refused with instructions and stays uncha
     REQUIRE_FALSE(store.has_value());
     CHECK(store.error().code == StoreErrc::foreign);
     CHECK(store.error().text.find(file) != std::string::npos);
-    CHECK(store.error().text.find("does not read this format") != std::string::npos);
+    CHECK(store.error().text.find(file.ends_with(".db") ? "Files are missing" : "does not read this format") !=
+          std::string::npos);
     CHECK(store.error().text.find("replace the member") != std::string::npos);
     std::size_t names = 0;
     for (const auto& entry : fs::recursive_directory_iterator{directory / "a"}) {
