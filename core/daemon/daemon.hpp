@@ -91,7 +91,9 @@ private:
     [[nodiscard]] Started create_control();
     [[nodiscard]] Started start_flashblocks();
     [[nodiscard]] Started start_metrics();
-    void start_plugins_and_probe_node();
+    boost::asio::awaitable<Started> await_exit_of_op_conductor();
+    void start_plugins_and_probe_node(std::function<void()> plugins_started);
+    boost::asio::awaitable<Started> try_raft_port();
     boost::asio::awaitable<StoreOpener::Opened> open_store();
     boost::asio::awaitable<Result<RaftAddress, ErrorText>> ask_members_and_open_raft_port(
         const storage::LogStore& store);

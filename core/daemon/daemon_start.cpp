@@ -10,6 +10,8 @@
 #include "core/daemon/control/control_settings.hpp"
 #include "core/daemon/daemon.hpp"
 #include "core/daemon/startup/part_options.hpp"
+#include "core/daemon/startup/takeover_check.hpp"
+#include "core/lib/raft/takeover/takeover.hpp"
 #include "core/lib/runtime/deadline.hpp"
 #include "core/lib/runtime/logging.hpp"
 #include "core/tools/diagnostics/diagnostics.hpp"
@@ -58,6 +60,14 @@ asio::awaitable<void> Daemon::start() {
     if (const auto loaded = load_plugins(); !loaded) exit_at_once(loaded.error());
     if (const auto created = create_control(); !created) exit_at_once(created.error());
 
+    const auto owner = takeover::owner_of(files_, settings_.raft.data_directory());
+    const bool takes_over = owner && *owner == takeover::Owner::op_conductor;
+    if (takes_over) {
+        const auto exited = co_await await_exit_of_op_conductor();
+        if (stopping_) co_return;
+        if (!exited) co_return fail(consensus_failure(exited.error().text));
+    }
+
     // The ports open before all slow steps, so that clients get a response early.
     logging::info("starting OpConductor");
     if (const auto rpc = start_rpc(); !rpc) co_return fail(rpc.error());
@@ -65,7 +75,17 @@ asio::awaitable<void> Daemon::start() {
     if (const auto metrics = start_metrics(); !metrics) co_return fail(metrics.error());
     update_gauges();  // also without metrics, because the reports need its look at the payloads
 
-    start_plugins_and_probe_node();  // in parallel with the following steps
+    const rpc::Pending<bool> plugins{core_.get_executor()};
+    start_plugins_and_probe_node([plugins] { plugins.give(true); });  // in parallel with the following steps
+
+    // After a wrong setting op-conductor must be able to start again, so all that can refuse one comes first.
+    if (takes_over) {
+        co_await plugins.wait();
+        if (stopping_) co_return;
+        const auto usable = co_await try_raft_port();
+        if (stopping_) co_return;
+        if (!usable) co_return fail(consensus_failure(usable.error().text));
+    }
 
     auto store = co_await open_store();
     if (stopping_) co_return;
@@ -160,11 +180,37 @@ Daemon::Started Daemon::start_metrics() {
     return {};
 }
 
-void Daemon::start_plugins_and_probe_node() {
-    plugins_->open([this](const Problems& problems) {
+// This comes before the ports, because op-conductor has the same ones.
+asio::awaitable<Daemon::Started> Daemon::await_exit_of_op_conductor() {
+    const auto directory = settings_.raft.data_directory();
+    ErrorText error{takeover_permission_problem(directory)};
+    if (!error.text.empty()) co_return error;
+    const auto until = now() + settings_.values.duration("storage.lock-wait");
+    for (bool first = true;; first = false) {
+        const auto stopped = takeover::check_op_conductor_stopped(files_, directory);
+        if (stopped) co_return Started{};
+        error.text = stopped.error().text;
+        if (stopped.error().code != storage::StoreErrc::locked || now() >= until || stopping_) co_return error;
+        if (first)
+            logging::warn("storage directory is held by another process, waiting", {{"err", error.text}});
+        co_await pause_for(100ms);
+    }
+}
+
+asio::awaitable<Daemon::Started> Daemon::try_raft_port() {
+    links_.emplace(core_, ServerId{settings_.raft.server_id}, link_options(settings_.raft));
+    const auto address = co_await open_raft_port(settings_.consensus, settings_.compat_go, *links_);
+    co_await links_->stop();
+    if (!address) co_return address.error();
+    co_return Started{};
+}
+
+void Daemon::start_plugins_and_probe_node(std::function<void()> plugins_started) {
+    plugins_->open([this, started = std::move(plugins_started)](const Problems& problems) {
         if (stopping_) return;
         for (const auto& problem : problems) logging::error("plugin does not start", {{"err", problem}});
         if (!problems.empty()) return fail(setup_failure("failed to load plugins: " + problems.front()));
+        started();
         reloader_->allow();
         control_->probe_node([this](const std::string& why) {
             if (!why.empty()) return fail(setup_failure(why));

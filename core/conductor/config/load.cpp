@@ -9,6 +9,7 @@
 #include "core/conductor/config/flags.hpp"
 #include "core/conductor/config/help.hpp"
 #include "core/conductor/config/raw_value.hpp"
+#include "core/conductor/config/remedies.hpp"
 #include "core/conductor/config/rollup_config.hpp"
 #include "core/conductor/config/validate.hpp"
 #include "core/lib/base/go_text.hpp"
@@ -164,7 +165,8 @@ private:
 
     void cannot_open(const std::string& path, const ErrorText& error) {
         file_.incomplete = true;
-        file_.problems.push_back("open " + masked_urls(path) + ": " + error.text);
+        file_.problems.push_back("open " + masked_urls(path) + ": " + error.text +
+                                 (error.text == "permission denied" ? configuration_advice(path) : ""));
     }
 
     // op-conductor's runbook sets this variable, although op-conductor does not read it.

@@ -10,6 +10,7 @@
 namespace conductor::config {
 
 inline constexpr const char* packaged_storage = "/var/lib/conductord";
+inline constexpr const char* packaged_configuration = "/etc/conductord/";
 
 /// The image and podman set the first variable. A file such as /.dockerenv would mislead in a container that
 /// runs systemd, whose services inherit neither variable.
@@ -26,6 +27,13 @@ inline constexpr const char* packaged_storage = "/var/lib/conductord";
     const auto user = std::to_string(::geteuid()), group = std::to_string(::getegid());
     return directory + " must be on a volume to which uid " + user + " can write: run chown -R " + user + ":" +
            group + " on the volume, or set fsGroup: " + group + " in Kubernetes (see container.md#volume)";
+}
+
+/// Follows the error about a file of the configuration that this user may not read. Such a file is never
+/// skipped, because it may hold `auth.mode`.
+[[nodiscard]] inline std::string configuration_advice(const std::string& path) {
+    if (in_container() || !path.starts_with(packaged_configuration)) return {};
+    return "; a user other than root needs the group conductord: usermod -aG conductord USER";
 }
 
 struct Remedies {

@@ -3,6 +3,7 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/address.hpp>
 #include <boost/asio/ip/tcp.hpp>
+#include <cerrno>
 #include <cstdio>
 #include <filesystem>
 
@@ -13,6 +14,7 @@
 #include "core/daemon/locks/lock_files.hpp"
 #include "core/daemon/plugins/plugin_manager.hpp"
 #include "core/daemon/startup/part_options.hpp"
+#include "core/daemon/startup/takeover_check.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/lib/raft/transport/dial.hpp"
 #include "core/lib/raft/transport/dial_errors.hpp"
@@ -100,6 +102,12 @@ std::vector<std::string> startup_problems(const config::Settings& settings) {
     auto problems = listen_problems(settings.values);
     for (const auto& problem : plugin_problems(settings))
         problems.push_back("failed to load plugins: " + problem);
+    // From here on, this process has only the rights of the service's user.
+    if (const auto& path = settings.values.text("config"); path.starts_with(config::packaged_configuration) &&
+                                                           ::access(path.c_str(), R_OK) != 0 && errno == EACCES)
+        problems.push_back(path + ": permission denied for " + plugin::own_account().shown() +
+                           config::configuration_advice(path));
+    for (const auto& problem : foresee_takeover(store_options(settings))) problems.push_back(problem);
     if (const auto locks = read_lock_files(settings.values))
         log_warnings(*locks);
     else

@@ -8,6 +8,7 @@
 #include "core/lib/raft/storage/identity_file.hpp"
 #include "core/lib/raft/storage/volume.hpp"
 #include "core/lib/raft/storage/vote_file.hpp"
+#include "core/lib/raft/takeover/takeover.hpp"
 #include "core/lib/resources/needed_thread.hpp"
 #include "core/lib/runtime/clock.hpp"
 #include "core/lib/runtime/logging.hpp"
@@ -53,6 +54,42 @@ bool StoreOpener::stop(std::chrono::milliseconds limit) {
     return true;
 }
 
+Result<void, storage::StoreError> StoreOpener::take_over() {
+    auto next_line = Instant::min();
+    const auto progress = [&](std::uint64_t copied, std::uint64_t total) {
+        if (now() >= next_line) {
+            logging::info("taking over op-conductor's data", {{"dir", options_.directory},
+                                                              {"copied_mib", copied >> 20U},
+                                                              {"total_mib", total >> 20U},
+                                                              {"event", "takeover"}});
+            next_line = now() + 2s;
+        }
+        return !stopping_.load();
+    };
+    const auto taken = takeover::take_over(files_, storage::fit_to_volume(files_, options_).options,
+                                           identity_.member, progress);
+    if (!taken) return taken.error();
+    if (*taken)
+        logging::info("took over op-conductor's data; conductorctl revert gives it back",
+                      {{"dir", options_.directory}, {"event", "takeover_done"}});
+    return {};
+}
+
+StoreOpener::Opened StoreOpener::try_open() {
+    if (const auto taken = take_over(); !taken) return taken.error();
+    const auto fit = storage::fit_to_volume(files_, options_);  // now with the space that op-conductor had
+    auto opened = storage::LogStore::open(files_, fit.options);
+    if (!opened) return opened;
+    options_ = fit.options;
+    if (fit.too_small)
+        logging::warn("the volume is too small for storage.retain-bytes, keeping fewer blocks in the log",
+                      {{"dir", options_.directory},
+                       {"volume_mib", fit.capacity >> 20U},
+                       {"log_may_take_mib", fit.wanted >> 20U},
+                       {"event", "volume_small"}});
+    return opened;
+}
+
 StoreOpener::Opened StoreOpener::open(Duration lock_wait) {
     std::error_code ignored;
     for (std::filesystem::path path = options_.directory;
@@ -61,18 +98,9 @@ StoreOpener::Opened StoreOpener::open(Duration lock_wait) {
          path = path.parent_path())
         created_.push_back(path);
 
-    const auto fit = storage::fit_to_volume(files_, options_);
-    options_ = fit.options;
-    if (fit.too_small)
-        logging::warn("the volume is too small for storage.retain-bytes, keeping fewer blocks in the log",
-                      {{"dir", options_.directory},
-                       {"volume_mib", fit.capacity >> 20U},
-                       {"log_may_take_mib", fit.wanted >> 20U},
-                       {"event", "volume_small"}});
-
     const auto until = now() + lock_wait;
     for (bool first = true;; first = false) {
-        auto opened = storage::LogStore::open(files_, options_);
+        auto opened = try_open();
         if (opened || opened.error().code != storage::StoreErrc::locked) return opened;
         created_.clear();  // the other process created them
         if (now() >= until || stopping_.load()) return opened;

@@ -1,6 +1,7 @@
 // Opens the store on a separate thread, because recovery reads files and another process may hold the
-// directory's lock. Retries for `storage.lock-wait`, and logs the holder of the lock at once. Refuses the
-// directory of another member, and writes this member's id into a directory that has none.
+// directory's lock. Retries for `storage.lock-wait`, and logs the holder of the lock at once. Takes over
+// op-conductor's files. Refuses the directory of another member, and writes this member's id into a directory
+// that has none.
 #pragma once
 
 #include <atomic>
@@ -39,6 +40,8 @@ public:
 
 private:
     [[nodiscard]] Opened open(Duration lock_wait);
+    [[nodiscard]] Opened try_open();
+    [[nodiscard]] Result<void, storage::StoreError> take_over();
     [[nodiscard]] Opened identify(Opened store);
     [[nodiscard]] bool is_unused() const;
 
