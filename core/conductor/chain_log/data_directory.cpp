@@ -18,6 +18,7 @@ Result<DataDirectory, ErrorText> DataDirectory::open(const std::string& path) {
     static storage::PosixFiles files;
     storage::StoreOptions options;
     options.directory = path;
+    options.background_spares = options.makes_spares = false;
     return open(files, storage::fit_to_volume(files, options).options);
 }
 
@@ -52,6 +53,7 @@ Result<void, storage::StoreError> DataDirectory::read_contents() {
             if (const auto restored = state.restore(contents_.last.index, *bytes); !restored)
                 contents_.damage = "the stored snapshot does not decode: " + restored.error().text;
     }
+    auto without_resets = state.head();
     const auto covered = contents_.last.index;
     for (const auto& entry : stored.entries) {
         if (entry.position.index <= covered) continue;
@@ -59,10 +61,12 @@ Result<void, storage::StoreError> DataDirectory::read_contents() {
         if (entry.configuration) contents_.configuration = *entry.configuration;
         const auto read = store_->read(entry.position.index);
         // Every member skips a command that does not decode.
-        if (readable(read) && entry.type == consensus::EntryType::command)
-            (void)state.apply(entry.position.index, read->data);
+        if (!readable(read) || entry.type != consensus::EntryType::command) continue;
+        (void)state.apply(entry.position.index, read->data);
+        if (!payload::is_reset_entry(read->data.span())) (void)without_resets.apply(read->data);
     }
     contents_.head = state.head_position();
+    contents_.depends_on_reset = without_resets.snapshot() != state.snapshot();
 
     const auto& hard = stored.hard_state;
     contents_.term = hard.term;

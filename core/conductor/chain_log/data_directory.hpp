@@ -20,6 +20,7 @@ struct DirectoryContents {
     std::optional<PayloadPosition> head;  ///< the head once the whole log is committed
     /// Empty, or why the log may lack blocks that this member acknowledged, and what the operator can do.
     std::string damage;
+    bool depends_on_reset{false};  ///< op-conductor skips reset entries, and would arrive at another head
 };
 
 class DataDirectory {
@@ -32,6 +33,7 @@ public:
                                                                const storage::StoreOptions& options);
 
     [[nodiscard]] const DirectoryContents& contents() const noexcept { return contents_; }
+    [[nodiscard]] storage::LogStore& store() noexcept { return *store_; }
 
     /// Fails if the directory belongs to another member than `id`.
     [[nodiscard]] Result<consensus::Identity, ErrorText> identity_of(const ServerId& id) const;

@@ -12,6 +12,7 @@
 
 namespace conductor::member {
 
+// `conductorctl revert` has a row for each of these.
 namespace saved_name {
 inline constexpr const char* overridden{"override"};
 inline constexpr const char* override_ended{"override-ended"};

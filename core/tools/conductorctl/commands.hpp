@@ -40,6 +40,7 @@ int waive_peer_check(const Context& context);
 int rollup_boost_mode(const Context& context);
 int reload(const Context& context);
 int recover(const Context& context);
+int revert(const Context& context);
 
 // doctor/, monitor/
 int run_doctor(const Context& context);

@@ -8,8 +8,8 @@
 #include "core/conductor/config/remedies.hpp"
 #include "core/lib/base/json_view.hpp"
 #include "core/lib/base/text.hpp"
-#include "core/plugin/process/account.hpp"
 #include "core/tools/cluster_view/member_query.hpp"
+#include "core/tools/conductorctl/change/local_directory.hpp"
 #include "core/tools/conductorctl/cluster/session.hpp"
 #include "core/tools/conductorctl/commands.hpp"
 #include "core/tools/local_daemon/local_daemon.hpp"
@@ -18,30 +18,6 @@ namespace conductor::conductorctl {
 namespace {
 
 using OldMembers = std::vector<consensus::Server>;
-
-/// `<raft.storage.dir>/<id>`. `--data-dir` may name either level.
-std::filesystem::path survivor_directory(const Context& context, const config::LocalDaemon& local) {
-    const auto& raft = local.settings.raft;
-    std::filesystem::path base = context.has("--data-dir") ? context.value("--data-dir") : raft.storage_dir;
-    if (base.empty()) base = config::packaged_storage;
-    std::error_code ignored;
-    if (std::filesystem::is_regular_file(base / "vote", ignored))
-        return std::filesystem::absolute(base / "vote").lexically_normal().parent_path();
-    const auto id = context.has("--id") ? context.value("--id") : raft.server_id;
-    if (id.empty())
-        throw CommandError{
-            "the survivor's id is unknown" + (local.problems.empty() ? "" : ": " + local.problems.front()),
-            "Run this " + config::remedies().beside_daemon + ", or give --data-dir DIR and --id ID.",
-            exit_usage};
-    return base / id;
-}
-
-// The daemon could not write to files that root creates.
-void become_owner_of(const std::filesystem::path& directory) {
-    if (const auto owner = plugin::owner_unless_root(directory / "vote"))
-        if (const auto changed = plugin::become(*owner); !changed)
-            throw CommandError{directory.string() + ": " + changed.error().text};
-}
 
 // No option skips this check: a member that is alive could form a second cluster.
 void require_silence(Session& session, const config::LocalDaemon& local, const OldMembers& others) {
@@ -184,7 +160,7 @@ std::string steps_after_recovery(const std::filesystem::path& directory) {
 int recover(const Context& context) {
     const auto local = context.local_daemon();
     Session session{context};
-    const auto path = survivor_directory(context, local);
+    const auto path = local_directory(context, local);
     const auto id = context.has("--id") ? context.value("--id") : path.filename().string();
     become_owner_of(path);
     auto directory = chain_log::DataDirectory::open(path);

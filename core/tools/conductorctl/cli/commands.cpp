@@ -272,6 +272,16 @@ std::vector<Command> emergency_commands() {
           flag_option("--i-fenced-the-others", "Confirm that the listed machines cannot come back."),
           flag_option("--force", "Continue although the log may lack blocks."),
           dry_run_option()}},
+        {"revert",
+         revert,
+         "Give a stopped member's data to op-conductor, offline",
+         "Converts the data directory, so that op-conductor starts as the same member. Says what op-conductor "
+         "will forget, and refuses what it cannot represent safely. A repeat is harmless.",
+         {{"--data-dir", Value::file, "DIR",
+           "The member's raft.storage.dir. Default: from the local configuration."},
+          {"--id", Value::member, "ID", "The member's raft.server.id. Default: from the local configuration."},
+          yes_option(),
+          dry_run_option()}},
     };
 }
 
