@@ -75,6 +75,9 @@ func main() {
 	if (s.only == "" || s.only == partAdoption) && !runAdoptions(s) {
 		os.Exit(1)
 	}
+	if (s.only == "" || s.only == partTakeover) && !runTakeover(s) {
+		os.Exit(1)
+	}
 	if (s.only == "" || s.only == partTransactions) && !runTransactions(s) {
 		os.Exit(1)
 	}

@@ -35,6 +35,7 @@ type Setup struct {
 	unsafeInterval time.Duration
 	blockTimeout   time.Duration // 0: the option is not set
 	persists       bool          // paused.persist, from the first start on
+	snapshots      bool          // the conductors take one after every few blocks
 	builders       *Builders     // nil: no conductor checks a builder
 }
 

@@ -36,6 +36,9 @@ func (h *Host) commonVariables() []string {
 		"OP_CONDUCTOR_HEALTHCHECK_MIN_PEER_COUNT=1",
 		"OP_CONDUCTOR_LOG_FORMAT=logfmt",
 	}
+	if h.testbed.snapshots {
+		variables = append(variables, "OP_CONDUCTOR_RAFT_SNAPSHOT_INTERVAL=2s", "OP_CONDUCTOR_RAFT_SNAPSHOT_THRESHOLD=12", "OP_CONDUCTOR_RAFT_TRAILING_LOGS=8")
+	}
 	if h.testbed.boosted {
 		return append(variables, "OP_CONDUCTOR_EXECUTION_RPC="+h.toEngine.target, "OP_CONDUCTOR_ROLLUP_BOOST_ENABLED=true")
 	}

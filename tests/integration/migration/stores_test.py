@@ -1,0 +1,189 @@
+"""conductord reads what hashicorp's libraries write, and they use what `conductorctl revert` writes."""
+# ctest: COST 70
+import concurrent.futures
+import fcntl
+import os
+import shutil
+import socket
+import subprocess
+import time
+import unittest
+
+from rig.go_stores import build_stores
+from rig.harness import fetch
+from rig.hosts import ENVIRONMENT, HostsTest, eventually
+
+
+def files_of(host):
+    return {path: path.read_bytes() for path in host.data.rglob("*") if path.is_file() and path.name != "lock"}
+
+
+def check_config(host):
+    return subprocess.run([*host.wrapper, host.program, "--check-config"], env=ENVIRONMENT | host.variables, text=True,
+                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=60, check=False)
+
+
+class Stores(HostsTest):
+    @classmethod
+    def setUpClass(cls):
+        cls.stores = staticmethod(build_stores())
+
+    def follower(self, flags="-append 60 -size 3000 -snapshot 20 -delete-to 10"):
+        """The other voter never runs, so no election changes the store."""
+        host = (self.hosts or self.make_hosts(1, PEERS_RPC=""))[1]
+        host.wipe()
+        self.written = self.stores(host.data, f"-address {host.raft} -other 127.0.0.1:{self.port()} {flags}")
+        return host
+
+    def there_and_back(self, host):
+        host.start()
+        self.assertRaisesRegex(OSError, "invalid database", self.stores, host.data)
+        self.assertIn("conductorctl revert", (host.data / "raft-log.db").read_text())
+        self.assertFalse((host.data / "snapshots").exists())
+        host.kill()
+        host.ctl("revert")
+        self.assertEqual(self.stores(host.data), self.written)
+
+    def assert_refused(self, host, pattern):
+        before = files_of(host)
+        self.assertRegex(host.start(refused=True), pattern)
+        self.assertTrue(files_of(host) == before)
+
+    def test_each_shape_of_store_survives_both_ways_and_further_use(self):
+        for flags in ("", "-append 30 -snapshot 31 -delete-to 31", "-append 129 -size 3000", "-append 17000 -size 2100",
+                      "-append 150 -snapshot 104 -delete-from 35 -delete-to 103 -page-size 16384",
+                      "-append 3 -size 9000000 -page-size 65536"):
+            with self.subTest(flags):
+                host = self.follower(flags)
+                (host.data / "snapshots/9-99999-1.tmp").mkdir()
+                self.there_and_back(host)
+                last = self.written["last"]
+                self.stores(host.data, f"-append 2 -delete-from {last + 1} -delete-to {last + 2}")
+                self.written = self.stores(host.data, f"-append 70 -snapshot {last + 5} -delete-to {last - 1}")
+                self.assertEqual(self.written["last"], last + 70)
+                self.there_and_back(host)
+
+    def test_a_sole_voter_that_was_killed_in_its_election_leads(self):
+        host = self.make_hosts(1, PEERS_RPC="")[1]
+        self.stores(host.data, f"-address {host.raft}")
+        host.start()
+        self.hosts.leader()
+
+    def test_a_cluster_that_began_with_conductord_goes_back_and_there(self):
+        hosts = self.make_hosts(RAFT_SNAPSHOT_THRESHOLD="4", RAFT_SNAPSHOT_INTERVAL="1s").bootstrap()
+        self.assert_prints(hosts[1].ctl("revert", 1), "another process uses this directory")
+        hosts[1].ctl("drain")
+        for host in hosts.all:
+            host.kill()
+        plan = self.assert_shape("revert", hosts[1].ctl("revert --dry-run --output json"))
+        self.assertIn("the pause", plan["forgets"][0])
+        self.assertFalse((hosts[1].data / "raft-log.db").exists())
+        hosts[1].ctl("revert --id seq1", 1)
+        self.assert_prints(hosts[1].ctl(f"revert --data-dir {self.work}"), "Nothing to do")
+        for host in hosts.all:
+            self.assert_prints(host.ctl("revert --yes"), "Done")
+            self.assert_prints(host.ctl(f"revert --data-dir {host.data}"), "Nothing to do")
+            self.assertGreater(self.stores(host.data)["last"], 5)
+            host.start()
+        self.assert_one_growing_chain()
+
+    def test_revert_refuses_an_override_and_an_unreadable_entry(self):
+        host = self.follower()
+        host.start()
+        host.call("conductor_overrideLeader", True)
+        host.stop()
+        self.assert_prints(host.ctl("revert", 1), "override off", "member remove", "member add")
+        with next(path for path in (host.data / "segments").iterdir() if "spare" not in path.name).open("r+b") as segment:
+            segment.seek(50_000)
+            segment.write(b"damage")
+        self.assert_prints(host.ctl("revert", 1), "unreadable", "member remove", "member add")
+
+    def test_damage_is_refused(self):
+        def zero_pages(path):
+            path.write_bytes(path.read_bytes()[:8192].ljust(path.stat().st_size, b"\0"))
+
+        for name, harm in (("raft-log.db", lambda path: os.truncate(path, 20000)), ("raft-log.db", lambda path: os.truncate(path, 0)),
+                           ("raft-log.db", zero_pages), ("raft-stable.db", os.unlink), ("snapshots", shutil.rmtree),
+                           ("snapshots/*/meta.json", lambda path: os.truncate(path, 50)),
+                           ("snapshots/*/state.bin", lambda path: path.write_bytes(path.read_bytes()[::-1]))):
+            host = self.follower()
+            harm(next(host.data.glob(name)))
+            self.assert_refused(host, "is damaged.*replace the member")
+
+    def test_wrong_settings_and_other_stores_are_refused(self):
+        host = self.follower()
+        with socket.create_server((host.ip, self.hosts.raft_port)):
+            self.assert_refused(host, "address already in use")
+        (host.folder / "wrong.toml").write_text('[[health]]\nname = "x"\nplugin = "io.conductord.exec"\noptions = { command = ["true"] }\n')
+        host.set(CONFIG=str(host.folder / "wrong.toml"))
+        self.assert_refused(host, "failed to load plugins")
+        host.set(CONFIG="")
+        (host.data / "pebble").mkdir()
+        self.assertIn("does not read this format", check_config(host).stdout)
+        self.assert_refused(host, "does not read this format")
+
+    def test_an_op_conductor_that_has_started_empty_beside_our_store_stays_refused(self):
+        host = self.make_hosts(1, PEERS_RPC="")[1]
+        host.start()
+        host.stop()
+        self.stores(host.data, f"-address {host.raft}")
+        self.assert_refused(host, "has run here after conductord")
+        self.assert_prints(host.ctl("revert", 1), "has run here after conductord")
+
+    def test_a_running_op_conductor_is_awaited(self):
+        host = self.follower()
+        with (host.data / "raft-log.db").open() as log, socket.create_server((host.ip, self.hosts.rpc_port)):
+            fcntl.flock(log, fcntl.LOCK_EX)
+            self.assertRegex(check_config(host).stdout, "(?s)would take over.*valid")
+            host.set(STORAGE_LOCK_WAIT="1s")
+            self.assert_refused(host, "op-conductor or another process still uses")
+            self.assertFalse((host.data / "lock").exists())
+            host.set(STORAGE_LOCK_WAIT="1m")
+            host.launch()
+            eventually(lambda: host.log().count("held by another process") == 2)
+        host.await_log("OpConductor started")
+
+    def test_a_slow_takeover_passes_probes_and_keeps_a_restarted_op_conductor_out(self):
+        host = self.follower()
+        disk = host.preload("disk_faults", "CONDUCTOR_DISK_FAULTS")
+        disk.write_text("hold")
+        host.launch()
+        eventually((host.data / "conversion").exists)
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            try:
+                rival = pool.submit(self.stores, host.data)
+                for path in ("/livez", "/healthz"):
+                    fetch(host.url, path)
+                time.sleep(1)
+            finally:
+                disk.unlink()
+            self.assertRaisesRegex(OSError, "invalid database", rival.result)
+        host.await_log("event=takeover_done")
+
+    def test_files_that_the_user_may_not_read_or_delete_are_refused(self):
+        host = self.follower()
+        before = files_of(host)
+        if os.geteuid() == 0:
+            host.wrapper = ["setpriv", "--bounding-set=-dac_override,-dac_read_search"]
+        for path, mode in ((host.data / "raft-log.db", 0), (next(host.data.glob("snapshots/*")), 0o500)):
+            path.chmod(mode)
+            foreseen, refusal = check_config(host), host.start(refused=True)
+            path.chmod(0o700)
+            self.assertEqual(foreseen.returncode, 1)
+            for text in (foreseen.stdout, refusal):
+                self.assertRegex(text, f"{path.name}: Permission denied.*chown -R")
+        self.assertTrue(files_of(host) == before)
+
+    @unittest.skipUnless(os.geteuid() == 0, "a small volume needs root")
+    def test_too_little_space_is_named_in_bytes(self):
+        host = self.follower("-append 30 -size 100000")
+        copy = host.copy_data()
+        host.wrapper = ["unshare", "--mount", "sh", "-ec",
+                        f'mount -t tmpfs -o size=5m none {host.data}; cp -a --sparse=always {copy}/. {host.data}; '
+                        f'fallocate -l 3m {host.data}/other; exec "$@"', "sh"]
+        self.assertIn("may not suffice", check_config(host).stdout)
+        self.assertRegex(host.start(refused=True), r"needs \d{7} bytes of free space")
+
+
+if __name__ == "__main__":
+    unittest.main()
