@@ -30,7 +30,8 @@ void try_takeover(const std::string& path, const std::vector<std::uint8_t>& cont
 
     const storage::StoreOptions options{
         .directory = "/data/a", .segment_bytes = 16384, .background_spares = false, .makes_spares = false};
-    if (take_over(files, options, ServerId{"a"}, [](auto, auto) { return true; }))
+    const auto taken = take_over(files, options, ServerId{"a"}, [](auto, auto) { return true; });
+    if (taken && *taken)
         CONDUCTOR_CHECK(storage::LogStore::open(files, options).has_value());
     else
         CONDUCTOR_CHECK(*files.disk().find(path) == content);
