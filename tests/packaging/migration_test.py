@@ -25,20 +25,24 @@ UNIT = "[Service]\nUser=op\nEnvironmentFile=/etc/op-conductor.env\nExecStart=/us
 
 
 class OwnUnit(HostsTest):
-    def old_host(self, host):
+    def debian(self):
+        """The hosts' network has no way out, so this fetches the packages' dependencies before the test enters it."""
         root = self.work / "root"
         run(ROOT / "tests/packaging/bare-debian", "12", root)
         for file in PACKAGES.glob("conductor[dc]*.deb"):
             shutil.copy(file, root / "srv")
+        run("chroot", root, *PLAIN, "sh", "-ec", "apt-get update; apt-get install -y --no-install-recommends systemd dbus;"
+            "apt-get install -y --download-only /srv/*.deb")
+        return root
+
+    def old_host(self, host, root):
         host.set(RAFT_STORAGE_DIR="/srv/raft", ROLLUP_CONFIG="/srv/rollup.json")
         shutil.copyfile(host.env_file, root / "etc/op-conductor.env")
         (root / "srv/rollup.json").write_text(json.dumps(rpc(host.node_url, "optimism_rollupConfig")))
         self.stores(root / "srv/raft/seq-1", f"-address {host.raft}")
         (self.work / "op-conductor").write_text("#!/bin/sh\nexec flock /srv/raft/seq-1/raft-log.db sleep 1000\n")
         install(Path(REAL or self.work) / "op-conductor", root / "usr/bin")
-        # The container has no network, so the packages' dependencies are fetched here.
-        run("chroot", root, *PLAIN, "sh", "-ec", "apt-get update; apt-get install -y --no-install-recommends systemd dbus;"
-            "apt-get install -y --download-only /srv/*.deb; useradd --system op; chown -R op: /srv/raft")
+        run("chroot", root, *PLAIN, "sh", "-ec", "useradd --system op; chown -R op: /srv/raft")
         (root / "etc/systemd/system/op-conductor.service").write_text(UNIT)
         member = Container(host, root)
         self.addCleanup(member.close)
@@ -46,9 +50,9 @@ class OwnUnit(HostsTest):
         return member
 
     def test_there_and_back(self):
-        self.stores = build_stores()
-        host = self.make_hosts(1, block_ms=1000, network=True, PEERS_RPC="")[1]
-        member = self.old_host(host)
+        self.stores, root = build_stores(), self.debian()
+        host = self.make_hosts(1, block_ms=1000, network=True, patient=False, PEERS_RPC="")[1]  # op-conductor refuses the long timeouts
+        member = self.old_host(host, root)
 
         def follow(commands):
             (member.root / "srv/commands").write_text(commands.replace("sudo ", ""))
