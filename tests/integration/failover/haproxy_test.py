@@ -1,43 +1,92 @@
-"""config/haproxy.cfg follows the leader through a transfer and a failover. `./dev chain` sends real transactions through it."""
+"""config/haproxy.cfg gives each sender the answer of the leader's engine. `./dev chain` sends real transactions through it."""
+import concurrent.futures
+import http.client
+import json
+import re
+import resource
 import signal
+import threading
 import unittest
 
 from rig.case import Program
 from rig.harness import ROOT, rpc, until
 from rig.hosts import HostsTest
+from rig.servers import Server
+
+CHECK_BY_RPC = re.search(r"```haproxy\n(.*?)```", (ROOT / "docs/traffic.md").read_text(), re.S)[1]
+
+
+class Engine(Server):
+    request_queue_size = 2000
 
 
 class Haproxy(HostsTest):
-    def engine_behind_proxy(self):
-        def calls():
-            return {host: host.sim("status")["el_calls"].get("eth_syncing", 0) for host in self.hosts.all if host.runs()}
-        before = calls()
-        rpc(self.url, "eth_syncing")
-        return [host for host, count in calls().items() if count > before[host]]
+    def start(self, check="option httpchk GET /leaderz"):
+        """Each engine answers with the id of its member."""
+        hosts = self.make_hosts().bootstrap()
+        self.engines = {host: Engine(self, {"jsonrpc": "2.0", "id": 1, "result": host.id}, self.port()) for host in hosts.all}
+        self.address = f"127.0.0.1:{self.port()}"
+        text = hosts[1].localize((ROOT / "config/haproxy.cfg").read_text()).replace("option httpchk GET /leaderz", check)
+        for ip, url in {f"{hosts.subnet}10": self.address, **{host.ip: engine.url for host, engine in self.engines.items()}}.items():
+            text = text.replace(f"{ip}:8545", url.removeprefix("http://"))
+        (self.work / "haproxy.cfg").write_text(text)
+        self.proxy = Program(self, "haproxy", "/usr/sbin/haproxy", "-W", "-db", "-f", self.work / "haproxy.cfg")
+        self.await_route_to_leader()
+        return hosts.roles()
+
+    def send(self):
+        return rpc(f"http://{self.address}", "eth_sendRawTransaction", "0x01")
 
     def await_route_to_leader(self):
-        until(lambda: self.engine_behind_proxy() == [self.hosts.leader()])
+        until(lambda: {self.send() for _ in range(3)} == {self.hosts.leader().id})
         until(lambda: rpc(f"http://{self.hosts.subnet}10:{self.hosts.rpc_port}", "conductor_leader"))
 
-    def test_both_ports_follow_the_leader_and_an_engine_responds_without_one(self):
-        hosts = self.make_hosts().bootstrap()
-        self.url = f"http://127.0.0.1:{self.port()}"
-        text = hosts[1].localize((ROOT / "config/haproxy.cfg").read_text())
-        for address, url in {f"{hosts.subnet}10": self.url, **{host.ip: host.engine_url for host in hosts.all}}.items():
-            text = text.replace(f"{address}:8545", url.removeprefix("http://"))
-        (self.work / "haproxy.cfg").write_text(text)
-        Program(self, "haproxy", "/usr/sbin/haproxy", "-db", "-f", self.work / "haproxy.cfg")
+    def test_a_slow_answer_is_no_failure_and_both_ports_follow_a_transfer(self):
+        leader = self.start(CHECK_BY_RPC)[0]
+        self.engines[leader].delay = 1.5
+        self.assertEqual(self.send(), leader.id)
+        self.engines[leader].delay = 0
+        leader.ctl("transfer")
         self.await_route_to_leader()
-        hosts[1].ctl("transfer")
-        self.await_route_to_leader()
-        leader, *others = hosts.roles()
-        leader.node.send_signal(signal.SIGSTOP)
+
+    def test_a_sender_waits_while_the_engine_of_the_leader_is_away(self):
+        leader = self.start()[0]
+        engine = self.engines[leader]
+        engine.shutdown()
+        engine.server_close()
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            answer = pool.submit(self.send)
+            self.assertRaises(concurrent.futures.TimeoutError, answer.result, 2)
+            leader.ctl("transfer")
+        self.assertEqual(answer.result(), self.hosts.leader().id)
+
+    def test_more_senders_than_maxconn_wait_for_the_successor_of_a_silent_host(self):
+        resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+        leader, drained, successor = self.start()
+        drained.ctl("drain")
+        self.engines[leader].answer = None
+        leader.daemon.send_signal(signal.SIGSTOP)
+        senders = [http.client.HTTPConnection(self.address, timeout=100) for _ in range(1200)]
+        for sender in senders:
+            self.addCleanup(sender.close)
+            sender.request("POST", "/", "{}", {"Content-Type": "application/json", "Connection": "close"})
+        self.assertEqual({json.load(sender.getresponse())["result"] for sender in senders}, {successor.id})
         leader.kill()
-        self.await_route_to_leader()
-        for host in others:
-            host.kill()
-        until(lambda: rpc(self.url, "eth_chainId"))
-        self.assert_one_chain()
+
+    def test_a_reload_sends_nothing_to_a_standby(self):
+        (leader, silent, _), over = self.start(), threading.Event()
+        silent.daemon.send_signal(signal.SIGSTOP)  # its first check then takes long
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            answers = pool.submit(lambda: {self.send() for _ in iter(lambda: over.wait(0.01), True)})
+            try:
+                for count in (1, 2, 3):
+                    self.proxy.child.send_signal(signal.SIGUSR2)
+                    until(lambda count=count: len(re.findall("Former worker.* exited", self.proxy.log())) == count)
+                    over.wait(0.5)
+            finally:
+                over.set()
+                silent.kill()
+        self.assertEqual(answers.result(), {leader.id})
 
 
 if __name__ == "__main__":
