@@ -52,7 +52,7 @@ endforeach()
 add_dependencies(sim_tests sim sim_hosts ledger conductord)
 add_dependencies(cluster_tests shipped ledger simnode)
 add_dependencies(integration_tests cluster_tests python_tests)
-add_dependencies(python_tests shipped simnode ledger disk_faults name_server wall_clock late_digest memory-frozen)
+add_dependencies(python_tests shipped simnode ledger disk_faults name_server wall_clock late_digest memory-frozen small_volume)
 
 # For `./dev case`, and for the check that no file of tests is forgotten.
 set(program_of_source ${PROJECT_BINARY_DIR}/program_of_source.txt)
