@@ -109,10 +109,12 @@ Verdict while_impaired(const LeaderFacts& facts) {
     auto successors = grouped(facts.peers, [&](const Candidate& member) {
         const auto& row = *member.row;
         const auto& rank = member.rank;
-        const bool fit = rank.continuation == Continuation::ready && rank.passes && (rank.trusted || is_new);
+        // A gate that fails on all members must not keep a leader under which the chain falls behind.
+        const bool no_worse = rank.passes || (slow && !facts.own.passes);
+        const bool fit = rank.continuation == Continuation::ready && no_worse && (rank.trusted || is_new);
         // Beside an old head, op-conductor's report says nothing about its node.
         const bool worth_a_try = facts.overdue == Overdue::slowed && rank.continuation == Continuation::unknown;
-        const std::tuple key{fit, UINT64_MAX - row.status.gave_up_in.value(), rank};
+        const std::tuple key{fit, fit && rank.passes, UINT64_MAX - row.status.gave_up_in.value(), rank};
         return (fit || worth_a_try) && !has_failed(facts, row) ? std::optional{key} : std::nullopt;
     });
     return {slow ? Motive::slow : Motive::gossip, std::move(successors)};

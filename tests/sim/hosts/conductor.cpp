@@ -30,7 +30,8 @@ Conductor::Conductor(Host& its_host)
     : Process{its_host},
       raft_{*this, seeded(settings_.raft, world), raft_events()},
       member_{seeded(settings_.member, world),
-              {*this, raft_, driver_, peers_, saved_, *this, {&driver_}, [] {}, [] { return false; }}} {}
+              {*this, raft_, driver_, peers_, saved_, *this, {&driver_, &gate_}, [] {}, [] { return false; }}} {
+}
 
 RaftLoop::Events Conductor::raft_events() {
     const auto stepped = [this](const consensus::Output& out) {

@@ -86,6 +86,7 @@ private:
     const HostSettings& settings_{settings_of(host)};
     RaftLoop raft_;
     Driver driver_{*this, raft_, settings_.daemon};
+    CustomGate gate_{host.node};
     PeerCalls peers_{*this, settings_.daemon};
     SavedFiles saved_{*this};
     std::uint64_t alarm_{0};

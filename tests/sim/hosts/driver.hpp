@@ -1,4 +1,4 @@
-// A member's port to its simulated node, and its health check.
+// A member's port to its simulated node, and its health checks.
 #pragma once
 
 #include "core/conductor/config/settings.hpp"
@@ -42,6 +42,19 @@ private:
     RaftLoop& log_;
     const config::Settings& settings_;
     int probes_{0};
+};
+
+class CustomGate final : public control::HealthCheck {
+public:
+    explicit CustomGate(const Node& node) : node_{node} {}
+    void judge(Duration /*limit*/, std::function<void(std::optional<control::Finding>)> done) override {
+        using enum control::CheckStatus;
+        done(
+            control::Finding{node_.custom_gate_fails ? unhealthy : healthy, control::FaultClass::hard, {}, {}});
+    }
+
+private:
+    const Node& node_;
 };
 
 }  // namespace conductor::sim::hosts

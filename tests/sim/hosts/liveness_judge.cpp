@@ -82,6 +82,10 @@ bool reports_reorganisations(const Host* host) {
            host->world.setup != Setup::compat_go;
 }
 
+bool fails_a_gate(const Host& host) {
+    return host.node.unhealthy || host.node.custom_gate_fails;
+}
+
 // op-conductor's rules let Raft choose the successor, stop an unhealthy sequencer, and repair one block.
 bool suits_op_conductor(const Host& host, const Stored& log) {
     return host.awake() && !is_paused(host) && host.node.builds() && !host.node.unhealthy &&
@@ -184,7 +188,7 @@ const Host* LivenessJudge::member_that_could_produce(bool at_full_speed) const {
 bool LivenessJudge::deserves_to_lead(const Host& leader) const {
     // Such a leader cannot know that the others fail the same gate.
     const bool compares = world_.setup != Setup::compat_go && std::ranges::none_of(hosts(), &Host::mute);
-    if (leader.node.unhealthy && !compares) return false;
+    if (fails_a_gate(leader) && !compares) return false;
     if (!leader.node.builds() || leader.node.build_time > block_time || world_.has_cuts() ||
         world_.schedule.now() < world_.disturbed_at + aftermath)
         return false;
@@ -216,7 +220,7 @@ void LivenessJudge::sample() {
     if (leader == nullptr && calm_leader_ != nullptr && chain_.runs() && deserves_to_lead(*calm_leader_))
         leader = calm_leader_;  // it is just handing over
     // A check that fails on all members at once shows in their reports only a moment later.
-    const bool unhealthy = leader != nullptr && leader->node.unhealthy;
+    const bool unhealthy = leader != nullptr && fails_a_gate(*leader);
     if (leader != calm_leader_ || unhealthy != calm_leader_unhealthy_) calm_since_ = now;
     calm_leader_ = leader;
     calm_leader_unhealthy_ = unhealthy;
@@ -245,7 +249,7 @@ void LivenessJudge::elected(const Host& host) {
     const auto now = world_.schedule.now();
     const auto* before = std::exchange(calm_leader_, nullptr);
     if (before != nullptr && now - calm_since_ >= aftermath &&
-        before->node.unhealthy == calm_leader_unhealthy_ && deserves_to_lead(*before))
+        fails_a_gate(*before) == calm_leader_unhealthy_ && deserves_to_lead(*before))
         accuse("calm: " + host.id + " is elected although " + before->id +
                " produces, and no better member is ready");
 

@@ -58,7 +58,8 @@ HostSettings read_settings(const Host& host, const std::string& peers) {
     out.raft = daemon::raft_node_options(settings, host.raft_address()).raft;
     const control::CheckPlan check{.settings = {.instance = "op-node"},
                                    .limit = settings.values.duration("healthcheck.timeout")};
-    out.member = daemon::member_settings(settings, "simulated", 1, {}, {check});
+    const control::CheckPlan custom{.settings = {.instance = "custom"}, .limit = check.limit};
+    out.member = daemon::member_settings(settings, "simulated", 1, {}, {check, custom});
     return out;
 }
 

@@ -476,7 +476,7 @@ void two_operators(World& world, Twists& /*twists*/) {
     mend(hosts);
 }
 
-constexpr std::array<Story, 52> all_stories{
+constexpr std::array<Story, 53> all_stories{
     {{"storm", 5, storm, Setup::no_reports},
      {"override", 6, overridden, Setup::drop_in},
      {"override_ended", 2, override_ended, Setup::drop_in},
@@ -513,6 +513,7 @@ constexpr std::array<Story, 52> all_stories{
      {"single_faults", 3, single_faults, Setup::compat_go},
      {"one_sound_member", 2, one_sound_member, Setup::no_reports},
      {"gate_of_load", 1, gate_of_load, Setup::no_reports},
+     {"common_gate", 1, common_gate, Setup::drop_in},
      {"preferred_relapses", 1, preferred_member_relapses, Setup::readme},
      {"late_imports", 1, late_imports, Setup::readme},
      {"best_successor", 1, best_successor_leads, Setup::drop_in},

@@ -79,6 +79,26 @@ void gate_of_load(World& world, Twists& /*twists*/) {
     mend(hosts);
 }
 
+// A gate fails on all members, and then the leader's node, or every node, builds too slowly.
+void common_gate(World& world, Twists& /*twists*/) {
+    const auto hosts = found_cluster(world, NodeKind::op_node);
+    for (auto* host : hosts) host->node.custom_gate_fails = true;
+    world.actors.sleep(20s);
+    auto& old = sequencer_of(hosts);
+    const auto usual = old.node.build_time;
+    const bool all_slow = world.one_in(3);
+    const auto before = world.elections;
+    for (auto* host : all_slow ? hosts : Hosts{&old}) host->node.build_time = block_time + 1s;
+    world.actors.sleep(1min);
+    require(all_slow || !old.node.active(), "progress: a slow leader stays beside a gate that all fail");
+    require(world.elections - before <= 3, "calm: leadership circles beside a gate that all fail");
+    for (auto* host : hosts) {
+        host->node.custom_gate_fails = false;
+        host->node.build_time = usual;
+    }
+    mend(hosts);
+}
+
 // Its node crashes soon after each start of the sequencer.
 void preferred_member_relapses(World& world, Twists& /*twists*/) {
     const auto hosts = found_cluster(world, NodeKind::op_node);

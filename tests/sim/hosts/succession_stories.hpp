@@ -8,6 +8,7 @@ namespace conductor::sim::hosts {
 void single_faults(World& world, Twists& twists);
 void one_sound_member(World& world, Twists& twists);
 void gate_of_load(World& world, Twists& twists);
+void common_gate(World& world, Twists& twists);
 void preferred_member_relapses(World& world, Twists& twists);
 void late_imports(World& world, Twists& twists);
 void best_successor_leads(World& world, Twists& twists);

@@ -130,6 +130,7 @@ private:
             if (kind == no_peers) cut_off(node);
             if (kind == late_gossip) node.gossip_delay = 3 * script_.slot_time;
             if (kind == flapping_gate) node.gate_fails = true;
+            if (kind == common_gate) node.custom_gate_fails = true;
         }
     }
 

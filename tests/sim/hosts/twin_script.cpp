@@ -14,8 +14,9 @@ namespace {
 constexpr std::array node_names{"op-node", "kona-node", "Base's node"};
 constexpr std::array spread_names{"everywhere",         "on the first host",  "on the other hosts",
                                   "on the second host", "with the sequencer", "host by host"};
-constexpr std::array background_names{"slow port", "failing port", "hanging port", "heavy blocks", "pauses",
-                                      "no peers",  "late gossip",  "distance",     "flapping gate"};
+constexpr std::array background_names{"slow port",     "failing port", "hanging port", "heavy blocks",
+                                      "pauses",        "no peers",     "late gossip",  "distance",
+                                      "flapping gate", "common gate"};
 constexpr std::array fault_names{
     "conductor killed", "conductor frozen", "conductor restarted", "node killed",    "node frozen",
     "engine killed",    "engine frozen",    "host killed",         "builds nothing", "peers lost",
@@ -88,6 +89,8 @@ Script draw_script(std::uint64_t seed, const std::set<unsigned>& skipped) {
         if (!skipped.contains(out.events++)) out.faults.push_back(fault);
         if (random.next() % 3 != 0) at += time_to_get_over + random.between(0s, 2s);
     }
+    if (seed % 25 == 24 && !skipped.contains(out.events++))
+        out.backgrounds.push_back({Backdrop::Kind::common_gate, Spread::all});
     return out;
 }
 

@@ -33,6 +33,7 @@ struct Backdrop {
         late_gossip,
         distance,
         flapping_gate,
+        common_gate,
     };
     Kind kind{};
     Spread spread{};
