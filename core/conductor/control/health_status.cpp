@@ -81,7 +81,16 @@ HealthStatus HealthAggregator::record(Instant now, std::size_t number, const Fin
         check.error = finding.detail.empty() ? finding.reason : finding.detail;
         return health(now);
     }
-    check.unknown_since.reset();
+    // The thresholds count from what the member shows. Otherwise a failure after timeouts would make it
+    // healthy.
+    const auto shown = state_of(now, check).status;
+    if (!check.untried && fails(shown) != (check.counted && fails(check.counted->status))) {
+        check.counted = Finding{.status = shown, .reason = {}, .detail = {}};
+        check.streak = 0;
+        check.since = check.unknown_since;
+    }
+    const bool shows_fault = state_of(now, check).fault;
+    const auto unknown_since = std::exchange(check.unknown_since, {});
     check.untried = false;
 
     const bool turns = !check.counted || fails(check.counted->status) != fails(finding.status);
@@ -99,6 +108,9 @@ HealthStatus HealthAggregator::record(Instant now, std::size_t number, const Fin
         check.counted = finding;
         check.streak = 0;
         check.since = now;
+    } else if (shows_fault && !fails(finding.status)) {
+        check.unknown_since =
+            unknown_since;  // it stays a fault of the check, which may cause only one transfer
     }
     return health(now);
 }

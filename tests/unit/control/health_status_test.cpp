@@ -245,3 +245,24 @@ TEST_CASE("a gate that has never passed is unproven, and fails at its first fail
     CHECK(fold.health(t0 + 59s).unreliable);
     CHECK_FALSE(fold.health(t0 + 60s).unreliable);
 }
+
+TEST_CASE("after timeouts the thresholds count from the state that the member shows", "[control][health]") {
+    auto check = gate("a");
+    check.failures_to_unhealthy = 3;
+    check.successes_to_healthy = 2;
+    check.hold_for = 5s;
+    HealthAggregator fold{{check}};
+    CHECK(fold.record(t0, 0, good).healthy);
+    CHECK(fold.record(t0, 0, bad(FaultClass::hard)).healthy);
+    CHECK(fold.record(t0, 0, cannot_look).healthy);
+    SECTION("a timeout within the hold changes nothing") {
+        CHECK(fold.record(t0 + 4s, 0, bad(FaultClass::hard)).healthy);
+    }
+    SECTION("a failure after the hold leaves the member unhealthy") {
+        CHECK_FALSE(fold.record(t0 + 6s, 0, bad(FaultClass::hard)).healthy);
+    }
+    SECTION("a recovery after the hold needs all its successes") {
+        CHECK(fold.record(t0 + 6s, 0, good).only_faults);
+        CHECK(fold.record(t0 + 7s, 0, good).healthy);
+    }
+}
