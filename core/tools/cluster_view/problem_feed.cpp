@@ -132,7 +132,12 @@ void ProblemFeed::settled(Instant now, std::int64_t unix_ms, const Post& post, D
         --seen.under_way;
         if (missed) seen.next_post = now + most_turns * turn;
         if (missed && delivery == Delivery::failed) seen.next_warning = now + pause_after_lost_warning;
-        if (missed && delivery == Delivery::filtered) note_filtered(now, post.began, part);
+        // A failed end stays due for good, because the receiver may only be down.
+        const bool filtered = delivery == Delivery::filtered;
+        if (missed && filtered && !post.began && now - seen.last >= 2 * longest_calm)
+            close(part.key, last_step_of(part.key));
+        else if (missed && (filtered || !post.began))
+            note_filtered(now, post.began, part);
         if (delivery != Delivery::done) continue;
         part.told_ms = std::max(unix_ms, last_step_of(part.key) + 1);
         post.began ? open(now, part) : close(part.key, std::max(post.problem.told_ms, last_step_of(part.key)));
@@ -140,11 +145,9 @@ void ProblemFeed::settled(Instant now, std::int64_t unix_ms, const Post& post, D
 }
 
 // Another member may select the post, so it stays due. It is recorded all the same, because all members may
-// select only beginnings or only ends, and the next step must then be posted.
+// select only beginnings or only ends, or fail at every end, and the next step must then be posted.
 void ProblemFeed::note_filtered(Instant now, bool began, ToldProblem told) {
     const auto* known = told_of(told.key);
-    if (!began && now - sightings_.at(told.key).last >= 2 * longest_calm)
-        return close(told.key, last_step_of(told.key));
     if (began ? known != nullptr : known == nullptr || known->filtered) return;
     told.filtered = true;
     told.told_ms = last_step_of(told.key) + 1;  // so that any delivery is newer

@@ -321,3 +321,13 @@ TEST_CASE("the election and the short stop at the end of an override are not tol
         CHECK(posts == "a+!no_sequencer ");
     }
 }
+
+TEST_CASE("an end that fails stays due, and does not hide the next outage", "[cluster_view][feed]") {
+    Feeds all;
+    CHECK(all.run(9, {sick_b}) == "a+unhealthy ");
+    all.refused = {"a", "b", "c"};
+    CHECK(all.run(GENERATE(30, 900), {}).empty());
+    all.refused = {};
+    if (GENERATE(true, false)) CHECK(std::ranges::count(all.run(90, {sick_b}), '+') == 1);
+    CHECK(std::ranges::count(all.run(90, {}), '-') == 1);
+}
