@@ -69,7 +69,7 @@ groups:
           manual: 'docs/recovery.md#the-leader-does-not-start-its-sequencer'
       - alert: TwoActiveSequencers
         expr: >-
-          (sum by (job) (op_conductor_active) > 1)
+          (sum by (job) (max by (job, instance) (op_conductor_active)) > 1)
           * on (job) group_left (namespace, cluster, env, environment, team, network, chain) cluster:op_conductor_labels:group
         for: 10s
         labels: {severity: critical}

@@ -27,6 +27,9 @@ class Shared(RulesTest):
             self.assert_critical([*cluster({}, labels), problem("forked", "critical"), problem("chain_stalled", "critical")],
                                  ["CriticalProblem", "UnsafeHeadOld"], shared)
 
+    def test_series_that_linger_after_a_new_label_are_no_second_sequencer(self):
+        self.expect({}, [], minutes=[6], extra=[series("op_conductor_active", "a", 1, 1, ',rack="new"')])
+
     def test_a_mixed_cluster_and_a_rollback_page_only_for_a_halt(self):
         replaced = DEAD | {"up": 1}
         self.expect({"a": replaced}, [])
