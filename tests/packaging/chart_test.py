@@ -90,6 +90,9 @@ class Rendering(unittest.TestCase):
         self.assertEqual(limits({"options": {"NETWORK": "ours", "CONTROL_BLOCK_TIMEOUT": None}}),
                          {"NETWORK": "ours", "HEALTHCHECK_UNSAFE_INTERVAL": "12"})
 
+    def test_the_condition_of_a_parent_chart_is_accepted(self):
+        self.assertEqual(render({"enabled": True}).keys(), render({}).keys())
+
     def test_an_unknown_key_is_refused(self):
         with self.assertRaisesRegex(AssertionError, "tlsmode"):
             render({"locks": {"tlsmode": "require"}})
