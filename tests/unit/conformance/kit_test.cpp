@@ -248,3 +248,14 @@ TEST_CASE("values are read as the daemon's selector reads them", "[sdk][kit]") {
     CHECK_THROWS_AS(conductor::Host{&host}.json("{").kind(), conductor::Failure);
     CHECK_THROWS_AS(json.kind("a"), conductor::Failure);
 }
+
+TEST_CASE("the deadline of a call is on the clock of the host", "[sdk][kit]") {
+    const auto before = testing::Call::now_ns();
+    testing::Host host;
+    CHECK(host.monotonic_ns >= before);
+    host.advance(24h);
+    const testing::Call call{100ms, host.monotonic_ns};
+    CHECK(call.deadline_ns - host.monotonic_ns == 100'000'000);
+    host.node().hangs();
+    CHECK(PeerCountCheck{conductor::Host{&host}}.judge(call).detail == "context deadline exceeded");
+}

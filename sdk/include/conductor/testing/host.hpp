@@ -19,16 +19,17 @@ namespace conductor {
 inline namespace sdk_0_3 {
 namespace testing {
 
-/// One call, with a deadline on the real clock.
+/// One call, which expires on the real clock. If a host's clock is ahead of that, pass its time as `host_ns`.
 class Call : public conductor_call {
 public:
-    explicit Call(std::chrono::nanoseconds limit = std::chrono::seconds{5}) : conductor_call{} {
+    explicit Call(std::chrono::nanoseconds limit = std::chrono::seconds{5}, std::uint64_t host_ns = 0)
+        : conductor_call{}, expiry_ns_{now_ns() + static_cast<std::uint64_t>(limit.count())} {
         size = sizeof(conductor_call);
         cancel_fd = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-        deadline_ns = now_ns() + static_cast<std::uint64_t>(limit.count());
+        deadline_ns = std::max(expiry_ns_, host_ns + static_cast<std::uint64_t>(limit.count()));
         cancelled = [](const conductor_call* call) -> std::int32_t {
             const auto& mine = *static_cast<const Call*>(call);
-            return mine.cancelled_ || now_ns() >= mine.deadline_ns ? 1 : 0;
+            return mine.cancelled_ || now_ns() >= mine.expiry_ns_ ? 1 : 0;
         };
         error = into(error_text);
     }
@@ -50,6 +51,7 @@ public:
     std::string error_text;
 
 private:
+    std::uint64_t expiry_ns_;
     std::atomic<bool> cancelled_{false};
 };
 
@@ -128,9 +130,10 @@ private:
         if (call == nullptr) return late;
         const auto now = Call::now_ns();
         const auto left = call->deadline_ns > now ? call->deadline_ns - now : 0;
-        const auto wait_ms = (left - std::min<std::uint64_t>(50'000'000, left / 10)) / 1'000'000;
+        const auto end = now + left - std::min<std::uint64_t>(50'000'000, left / 10);
         struct pollfd cancelled{call->cancel_fd, POLLIN, 0};
-        if (::poll(&cancelled, 1, static_cast<int>(wait_ms)) <= 0) return late;
+        while (Call::now_ns() < end && call->cancelled(call) == 0) (void)::poll(&cancelled, 1, 1);
+        if (::poll(&cancelled, 1, 1) <= 0) return late;
         return {CONDUCTOR_CANCELLED, 0, error_object(0, "context canceled", 0)};
     }
 
@@ -190,7 +193,8 @@ public:
         monotonic_ns += static_cast<std::uint64_t>(by.count());
         unix_ns += by.count();
     }
-    std::atomic<std::uint64_t> monotonic_ns{1'000'000'000};
+    /// It starts at the real clock's time, because plugins subtract it from the deadlines of calls.
+    std::atomic<std::uint64_t> monotonic_ns{Call::now_ns()};
     std::atomic<std::int64_t> unix_ns{1'700'000'000'000'000'000};
 
     std::atomic<std::uint32_t> role{CONDUCTOR_FOLLOWER};

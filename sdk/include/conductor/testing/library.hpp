@@ -139,7 +139,7 @@ inline void fill_in(Host& host, const conductor_descriptor& plugin) {
 class Instance {
 public:
     /// Options that `host` lacks get their fallbacks.
-    Instance(const Library& library, const std::string& id, Host& host) {
+    Instance(const Library& library, const std::string& id, Host& host) : host_{host} {
         const conductor_descriptor* plugin = nullptr;
         for (const auto* declared : library.plugins())
             if (id == declared->id) plugin = declared;
@@ -176,7 +176,7 @@ public:
 
     /// Runs a health check. Throws on an error status, which the daemon would treat as the verdict "unknown".
     Finding judge(std::chrono::nanoseconds limit = std::chrono::seconds{5}) const {
-        const Call call{limit};
+        const Call call{limit, host_.monotonic_ns};
         Finding found;
         conductor_finding out{};
         out.size = sizeof out;
@@ -191,6 +191,7 @@ public:
     }
 
 private:
+    const Host& host_;
     const conductor_plugin* plugin_ = nullptr;
 };
 

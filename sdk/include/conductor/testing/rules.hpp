@@ -166,7 +166,8 @@ inline Seen survives(const Subject& subject, Host& host) {
     if (life.plugin != nullptr) return {};
     if (life.status >= 0) return {life.why(), {}};
     if (life.error.empty()) return {"refused without an error text", {}};
-    return {{}, "refused: " + life.error};
+    constexpr std::size_t longest = 200;  // the error may quote an absurd value
+    return {{}, "refused: " + life.error.substr(0, longest) + (life.error.size() > longest ? "..." : "")};
 }
 
 inline Seen survives_without(const Subject& subject) {
@@ -283,9 +284,12 @@ inline Seen obeys(const Subject& subject) {
     for (const auto& work : life.calls(subject)) {
         for (const bool cancelled : {false, true}) {
             // The best of five attempts counts, because a busy machine can delay any of them.
-            auto best = lateness(life, work, cancelled);
-            for (int i = 1; i < 5 && best > late_by; ++i)
-                best = std::min(best, lateness(life, work, cancelled));
+            const auto attempt = [&] {
+                host.monotonic_ns = Call::now_ns();
+                return lateness(life, work, cancelled);
+            };
+            auto best = attempt();
+            for (int i = 1; i < 5 && best > late_by; ++i) best = std::min(best, attempt());
             if (best <= late_by || !seen.problem.empty()) continue;
             seen.problem = work.name + " came back " + std::to_string(best.count()) + " ms after its " +
                            (cancelled ? "cancellation" : "deadline") + ", 50 are allowed";
