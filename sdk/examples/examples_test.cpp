@@ -48,3 +48,17 @@ TEST_CASE("an old block of L1 is unhealthy, and a failed call gives no result") 
     host.node("l1").refuses();
     CHECK_THROWS(check.judge());
 }
+
+TEST_CASE("a full disk causes a signed request, which is counted") {
+    const conductor::testing::Library library{BUILT "/health-disk-space.so"};
+    conductor::testing::Host host;
+    host.option("path", std::string{"/"});
+    host.option("min_free", INT64_MAX);
+    host.option("resizer", std::string{"volumes"});
+    host.option("key", std::string{"a secret"});
+    host.node("volumes").accepts("/grow/F65A0BEB09BBE037AB687262B359C632F2B8DAF9134C323CA456B1B2467367DB", 200);
+    const conductor::testing::Instance check{library, "org.example.disk-space", host};
+
+    CHECK(check.judge().reason == "disk.low");
+    CHECK(host.counts().at("requests_total/accepted") == 1);
+}
