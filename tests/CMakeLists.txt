@@ -155,3 +155,14 @@ foreach(script IN LISTS scripts)
     set_tests_properties(${name} PROPERTIES ${properties})
   endif()
 endforeach()
+
+# `./dev test` also runs these cases, because no unit test sees how the daemon and the tool put their parts together.
+foreach(case IN ITEMS security/auth:enforce_decides conductorctl/runbook:one_survivor conductorctl/commands:two_drains
+    monitor/chat:program_ends)
+  string(MAKE_C_IDENTIFIER ${case} name)
+  string(REPLACE ":" "_test.py;-k;" arguments ${case})
+  add_test(NAME ${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run ${CMAKE_CURRENT_SOURCE_DIR}/integration/${arguments})
+  conductor_after_builds(${name})
+  set_tests_properties(${name} PROPERTIES TIMEOUT 900 LABELS cluster FAIL_REGULAR_EXPRESSION "Ran 0 tests"
+    ENVIRONMENT "CONDUCTOR_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
+endforeach()

@@ -1,5 +1,5 @@
 """Faults that are planted in a real cluster fail a case, and only a measured stall makes the rig repeat it."""
-# ctest: LABELS cluster
+# ctest: COST 70
 import contextlib
 import io
 import os

@@ -1,4 +1,5 @@
 """All hosts lose power, and one returns with an engine that lacks its last blocks."""
+# ctest: LABELS cluster
 import unittest
 
 from rig.hosts import HostsTest, eventually
