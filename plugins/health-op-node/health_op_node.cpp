@@ -166,7 +166,7 @@ private:
         auto finding =
             Finding::unhealthy(reason,
                                head_name + " " + std::to_string(head.number) + " is " + std::to_string(age) +
-                                   " s old, at most " + std::to_string(interval_ns / second_ns) + " s" +
+                                   " s old, at most " + std::to_string(interval_ns / second_ns) + " s allowed" +
                                    (l1_silence.empty() ? "" : ", and " + l1_silence),
                                CONDUCTOR_STALE);
         // A timestamp of 0 would be shown as "unhealthy since 1970".

@@ -34,7 +34,7 @@ GO_MODULE = "conductord.invalid/conductor"
 ENDING_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 HELP = """\
   conductorctl status         or any other command of conductorctl or of the shell
-  kill seq-1                  also: freeze, slow; add "node" to strike its node, as in: freeze seq-2 node
+  kill seq-1                  also: freeze, slow; add "node" for its node instead, as in: freeze seq-2 node
                               (a slow conductor runs a fifth of the time; a slow node needs 3 s for a block)
   revive seq-1                ends all faults of that member and its node; "revive all" does so for each
   restart seq-1               as systemctl would; also: restart seq-1 node. In place of an id you can write "leader"

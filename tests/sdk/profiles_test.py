@@ -52,7 +52,7 @@ class Profiles(HostsTest):
         self.configure("example-devnet", f'profiles = ["{DEVNET}"]')
         self.member.start()
         ages = until(lambda: [check["detail"] for check in self.member.call("conductor_healthReport")["checks"] if " s old" in (check["detail"] or "")])
-        self.assertRegex(ages[0], r"is \d+ s old, at most 8 s$")
+        self.assertRegex(ages[0], r"is \d+ s old, at most 8 s allowed$")
         self.assertNotIn("devnet.so", Path(f"/proc/{self.member.daemon.pid}/maps").read_text())
 
     def test_help_check_config_and_conductorctl_see_the_network(self):

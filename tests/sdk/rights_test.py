@@ -11,7 +11,7 @@ from rig.outside import build_plugins
 from rig.plugin_hosts import TUTORIALS
 
 SERVICE, OTHER = 47110, 47111
-NOTE = f"note: plugins run as uid {SERVICE}; systemd's sandbox is not rehearsed\n"
+NOTE = f"note: plugins run as uid {SERVICE}; a sandbox of the service does not apply here\n"
 PROFILE = 'plugins.profiles = ["org.example.stamp"]\n'
 CHECK = '[[health]]\nname = "mine"\nplugin = "org.example.stamp-check"\n'
 

@@ -51,7 +51,7 @@ Rehearsal::Rehearsal(const config::Resolved& values, const config::PluginTables&
     : service_user_{find_service_user(values)}, secret_variables_{secret_variables(tables)} {
     static bool said = false;
     if (std::exchange(said, true)) return;
-    std::fprintf(stderr, "note: plugins run as %s; systemd's sandbox is not rehearsed\n",
+    std::fprintf(stderr, "note: plugins run as %s; a sandbox of the service does not apply here\n",
                  who_runs_plugins(service_user_).c_str());
 }
 

@@ -379,7 +379,8 @@ private:
                            " or more. Restart them one at a time.");
         add(Grade::ok,
             go_duration(block_time) + " blocks" +
-                (set && *set > Duration::zero() ? ": control.block-timeout fits" : ", no block timeout"));
+                (set && *set > Duration::zero() ? ": control.block-timeout fits"
+                                                : ", no block timeout set: the built-in one applies"));
     }
 
     void check_certificate(const std::string& server, const cluster_view::CertificateState& state,
