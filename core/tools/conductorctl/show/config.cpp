@@ -74,6 +74,15 @@ AskedOptions ask_for_options(Session& session, const std::vector<Member>& member
     return out;
 }
 
+// A few long names would make every row wrap on a terminal, so their beginning gets a row of its own.
+std::string last_line_of(const std::string& name, Table& table) {
+    constexpr std::size_t widest = 38;
+    if (name.size() <= widest) return name;
+    const auto cut = name.find_last_of(".-", widest - 1) + 1;
+    table.add({name.substr(0, cut), "", "", ""});
+    return "  " + name.substr(cut);
+}
+
 }  // namespace
 
 int show_config(const Context& context) {
@@ -98,7 +107,7 @@ int show_config(const Context& context) {
         for (const auto& group : groups) {
             const auto marks = marks_of(group, differs);
             table.add(
-                {name,
+                {context.terminal ? last_line_of(name, table) : name,
                  group.members.size() == asked.answered && asked.answered > 1 ? "all"
                                                                               : text::join(group.members, ","),
                  group.source, group.value + (marks.empty() ? "" : "  (" + marks + ")")},
