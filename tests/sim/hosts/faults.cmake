@@ -142,7 +142,7 @@ plant(stuck_standbys_look_like_lost_gossip conductor/control/feed.cpp
   [[    if (*node_ < stored_ && now < refuses_until_) return cannot;]]
   [[    if (!PLANTED && *node_ < stored_ && now < refuses_until_) return cannot;]])
 plant(stuck_standbys_look_like_lost_gossip conductor/control/succession.cpp
-  [[rank.continuation == Continuation::ready && rank.passes]] [[(PLANTED || rank.continuation == Continuation::ready) && rank.passes]])
+  [[rank.continuation == Continuation::ready && no_worse]] [[(PLANTED || rank.continuation == Continuation::ready) && no_worse]])
 plant(priority_is_ignored conductor/peer_status/ranking.cpp
   [[status.priority};]] [[PLANTED ? 0 : status.priority};]])
 plant(stall_causes_an_election lib/raft/consensus/raft.cpp
