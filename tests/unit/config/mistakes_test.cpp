@@ -122,8 +122,9 @@ TEST_CASE("an unreadable default file or conf.d is an error", "[config][mistakes
         return ErrorText{"permission denied"};
     };
     deps.files.list = [](const std::string&) { return std::vector<std::string>{}; };
-    CHECK(load({}, deps).problems ==
-          std::vector{"failed to read config: open " + unreadable + ": permission denied"});
+    CHECK(load({}, deps).problems == std::vector{"failed to read config: open " + unreadable +
+                                                 ": permission denied; a user other than root needs the group "
+                                                 "conductord: usermod -aG conductord USER"});
     CHECK(disk_files().exists("/" + std::string(300, 'x')));  // only "not found" means absent
 }
 
