@@ -244,7 +244,8 @@ void plan_wait_until_fit(Change& change, const std::string& id) {
             return node_is_silent(member) ? "the node of " + id + " has not said whether it sequences" : "";
         });
         // On a thin link even the tolerated lag takes longer than a transfer to this member may.
-        change.settle([&] { return change.cluster().raft_contact(change.session.member(id)).lag <= 1U; });
+        change.settle([&] { return change.cluster().raft_contact(change.session.member(id)).lag <= 1U; },
+                      std::chrono::seconds{10});
     });
 }
 
