@@ -32,6 +32,7 @@ using storage::StoreError;
 }
 
 template <class T, class E>
+// NOLINTNEXTLINE(performance-unnecessary-value-param): the value is moved out, unless T is void
 T must(Result<T, E> result) {
     if (!result) fail(result.error());
     if constexpr (!std::is_void_v<T>) return std::move(*result);

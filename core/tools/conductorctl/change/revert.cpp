@@ -48,6 +48,7 @@ constexpr auto saved_facts = std::to_array<SavedFact>({
 }
 
 template <class T>
+// NOLINTNEXTLINE(performance-unnecessary-value-param): the value is moved out, unless T is void
 T unless_failed(Result<T, storage::StoreError> result) {
     if (!result && result.error().code == storage::StoreErrc::locked)
         throw CommandError{result.error().text, "Stop conductord first: " + config::remedies().stop};
