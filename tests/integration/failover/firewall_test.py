@@ -1,6 +1,7 @@
 """A firewall forgets the open Raft connections, and a slow member looks the same. `./dev bench faults` measures the gap."""
-# ctest: COST 60
+# ctest: COST 90
 import subprocess
+import time
 import unittest
 
 from rig.certificates import Authority
@@ -22,12 +23,18 @@ class Firewall(HostsTest):
     def connections(self):
         return self.hosts.router.connections(self.hosts.raft_port)
 
-    def assert_no_forgotten_connection_stays(self, tls):
+    def assert_no_forgotten_connection_stays(self, tls, stall=False):
         hosts = self.prepare(tls).bootstrap()
         for host in hosts.roles()[1:]:  # a member opens most of its connections when it first leads
             host.ctl(f"transfer --to {host.id}")
+        follower = hosts.roles()[1]
         forgotten = hosts.router.forget_connections(hosts.raft_port)
         self.assertGreater(len(forgotten), 12)
+        if stall:  # a follower asks for reports within 1 s, and that request times out 2 s later
+            time.sleep(1.2)
+            follower.freeze()
+            time.sleep(2)
+            follower.thaw()
         eventually(lambda: forgotten.isdisjoint(self.connections()))
         self.assert_one_growing_chain()
 
@@ -36,6 +43,9 @@ class Firewall(HostsTest):
 
     def test_no_forgotten_connection_with_tls_stays(self):
         self.assert_no_forgotten_connection_stays("prefer")
+
+    def test_no_forgotten_connection_stays_if_a_stall_hides_the_timeout(self):
+        self.assert_no_forgotten_connection_stays("prefer", stall=True)
 
     def test_a_disk_that_hangs_costs_neither_an_election_nor_the_connections_that_work(self):
         hosts = self.prepare("prefer")

@@ -20,6 +20,15 @@ asio::awaitable<void> look_up(HostPort place, Result<Endpoints>& found) {
     found = co_await resolve_with_budget(lookups, place.host, place.port);
 }
 
+// PeerLink infers from one timeout that a firewall has forgotten the idle connections too, but a busy host
+// hides that timeout. The next election would then wait for each of them. The kernel's probes depend on neither
+// process, and with this interval they end such a connection after 33 s instead of 150 s.
+void probe_quickly(tcp::socket& socket) {
+    error_code ignored;  // the connection also works without these options
+    socket.set_option(asio::detail::socket_option::integer<IPPROTO_TCP, TCP_KEEPINTVL>{2}, ignored);
+    socket.set_option(asio::detail::socket_option::integer<IPPROTO_TCP, TCP_KEEPCNT>{9}, ignored);
+}
+
 }  // namespace
 
 std::optional<HostPort> split_address(std::string_view address) {
@@ -47,6 +56,7 @@ asio::awaitable<Result<tcp::socket>> dial(std::string address, Duration limit) {
     if (!found) co_return found.error();
     auto socket = co_await connect_any(std::move(*found), until - now());
     if (!socket) co_return socket.error().code;
+    probe_quickly(*socket);
     co_return std::move(*socket);
 }
 

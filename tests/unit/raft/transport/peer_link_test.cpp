@@ -377,6 +377,26 @@ TEST_CASE("when one connection breaks, the idle ones to that peer are closed", "
     CHECK(eventually([&] { return member.connections() == 0; }));
 }
 
+TEST_CASE("when a request times out, the idle connections to that peer are closed", "[transport]") {
+    Member member{{}, [](auto& acceptor, const auto& request) {
+                      if (!std::get<consensus::AppendRequest>(request.message).heartbeat)
+                          Member::accept(acceptor, request);
+                  }};
+    LinkFixture client{member.address()};
+    client.send(1, empty_append(1));
+    REQUIRE(client.only_outcome().reply);
+    // A timeout that a stall of the machine delays does not count, so this may take several.
+    std::size_t sent = 1;
+    CHECK(eventually([&] {
+        client.send(++sent, heartbeat());
+        REQUIRE(client.outcomes.wait_for(sent));
+        client.send(++sent, empty_append(1));
+        REQUIRE(client.outcomes.wait_for(sent));
+        const auto requests = member.requests().all();
+        return requests.back().connection != requests.front().connection;
+    }));
+}
+
 TEST_CASE("an append outlasts the timeout of a heartbeat, but not the next candidacy", "[transport]") {
     Member member{{}, [](auto&, const auto&) {}};
     transport::RpcConnectionOptions options;
