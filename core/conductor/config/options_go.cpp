@@ -158,7 +158,7 @@ constexpr Option go_table[]{
            "Also serve conductor_effectiveConfig, conductor_reload and conductor_resetUnsafeHead."),
     Option("rpc.enable-proxy", Type::boolean, "true",
            "Forward the methods in proxy.methods to this member's op-node or execution client, so that a "
-           "batcher or proposer can follow the leader."),
+           "batcher can follow the leader."),
     Option("rpc.http-body-limit-mb", Type::integer, "32",
            "Refuse JSON-RPC requests that are larger than this many MiB. At least 1; values above 256 count as "
            "256.",

@@ -1,4 +1,4 @@
-// Forwards calls to op-node and the execution client, so that batchers and proposers can follow the leader
+// Forwards calls to op-node and the execution client, so that batchers can follow the leader
 // (docs/design/rpc.md#proxied-methods). Parameters and results pass unchanged. Leadership is checked before and
 // after the call, so that a member that lost it meanwhile returns no stale result. Any network thread.
 #pragma once
