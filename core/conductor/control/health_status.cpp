@@ -109,8 +109,8 @@ HealthStatus HealthAggregator::record(Instant now, std::size_t number, const Fin
         check.streak = 0;
         check.since = now;
     } else if (shows_fault && !fails(finding.status)) {
-        check.unknown_since =
-            unknown_since;  // it stays a fault of the check, which may cause only one transfer
+        // It stays a fault of the check, which may cause only one transfer.
+        check.unknown_since = unknown_since;
     }
     return health(now);
 }

@@ -28,8 +28,8 @@ struct StoreOptions {
     std::uint64_t segment_bytes{64ULL << 20U};
     std::uint64_t retain_bytes{1ULL << 30U};  ///< spares are deleted while the files clearly exceed this
     bool background_spares{true};             ///< false in tests and the simulator: no thread
-    bool makes_spares{
-        true};  ///< false if no commit waits: a spare is filled with zeros, which doubles the writes
+    /// False if no commit waits, because a spare is filled with zeros, which doubles the writes.
+    bool makes_spares{true};
 };
 
 /// A consensus::Write with encoded entries and the snapshot's state.

@@ -9,8 +9,8 @@
 namespace conductor::takeover {
 namespace {
 
-constexpr std::string_view notice_title =
-    "conductord owns this directory.\n";  // later versions must recognise it
+// Later versions must recognise this line.
+constexpr std::string_view notice_title = "conductord owns this directory.\n";
 constexpr std::string_view notice_body =
     "This text stands in place of op-conductor's database, so that op-conductor does not start empty here.\n"
     "Do not delete it. To go back to op-conductor as the same member, stop conductord and run:\n\n"
