@@ -41,7 +41,7 @@ const Member* first_starting(const Cluster& cluster) {
 constexpr auto repeat_later = "Repeat the command when it has started, or with a longer --wait.";
 
 bool elects(const Cluster& cluster) {
-    return cluster.leaders().empty() && cluster.electors() >= cluster.quorum();
+    return cluster.leaders().empty() && cluster.can_elect();
 }
 
 std::string state_of_chain(const Cluster& cluster) {
