@@ -98,6 +98,18 @@ class Stores(HostsTest):
             segment.write(b"damage")
         self.assert_prints(host.ctl("revert", 1), "unreadable", "member remove", "member add")
 
+    def test_revert_refuses_while_op_conductor_would_undo_a_reset(self):
+        host = self.make_hosts(1, PEERS_RPC="", RPC_ENABLE_ADMIN="true")[1]
+        host.start()
+        host.ctl("bootstrap --force")
+        eventually(lambda: host.sim("status")["own_head"]["number"] > 5)
+        host.ctl("pause")
+        host.ctl("sequencer stop")
+        host.restart_node(False, 3)
+        host.call("conductor_resetUnsafeHead", host.sim("status")["own_head"]["hash"])
+        host.stop()
+        self.assert_prints(host.ctl("revert", 1), "blocks that a reset gave up", "member remove")
+
     def test_damage_is_refused(self):
         def zero_pages(path):
             path.write_bytes(path.read_bytes()[:8192].ljust(path.stat().st_size, b"\0"))
