@@ -129,6 +129,10 @@ class Inspect(HostsTest):
         Terminal(self, f"{tool} pause").expect("Proceed?").type("y\n").expect("Done")
         Terminal(self, f"{tool} resume --yes").expect("Done")
 
+    def test_the_options_leave_room_for_their_values_on_a_terminal(self):
+        text = Terminal(self, f"sh -c 'conductorctl {self.rpc} config; echo THE END'", NO_COLOR="1").expect("THE END").text
+        self.assertLess(text.splitlines()[0].index("VALUE"), 65)
+
     def test_each_shell_completes_commands_options_ids_and_files(self):
         file = self.hosts.cluster_file()
         shells = {"bash --norc": "source <(conductorctl completion bash)",
