@@ -386,15 +386,16 @@ TEST_CASE("when a request times out, the idle connections to that peer are close
     client.send(1, empty_append(1));
     REQUIRE(client.only_outcome().reply);
     // A timeout that a stall of the machine delays does not count, so this may take several.
-    std::size_t sent = 1;
-    CHECK(eventually([&] {
-        client.send(++sent, heartbeat());
-        REQUIRE(client.outcomes.wait_for(sent));
-        client.send(++sent, empty_append(1));
-        REQUIRE(client.outcomes.wait_for(sent));
+    bool replaced = false;
+    for (std::size_t sent = 1; sent < 20 && !replaced; sent += 2) {
+        client.send(sent + 1, heartbeat());
+        REQUIRE(client.outcomes.wait_for(sent + 1));
+        client.send(sent + 2, empty_append(1));
+        REQUIRE(client.outcomes.wait_for(sent + 2));
         const auto requests = member.requests().all();
-        return requests.back().connection != requests.front().connection;
-    }));
+        replaced = requests.back().connection != requests.front().connection;
+    }
+    CHECK(replaced);
 }
 
 TEST_CASE("an append outlasts the timeout of a heartbeat, but not the next candidacy", "[transport]") {
