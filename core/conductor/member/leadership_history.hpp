@@ -33,6 +33,8 @@ public:
     /// An empty `leader` means that no leader is known. The loss is dated back by `silence`, to the beginning
     /// of the outage.
     void leader_changed(const ServerId& leader, Duration silence = {});
+    /// The leader has asked for an election, so its absence is no loss.
+    void leader_handed_over() { followed_ = {}; }
     /// `choice` says why this member has chosen the `target`; it is empty if the operator has named it.
     void operator_transfer(const ServerId& target, std::string choice, std::string by);
     void plugin_crashed(std::string what) { add("plugin_crashed", std::move(what)); }

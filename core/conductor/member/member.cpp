@@ -180,10 +180,12 @@ void Member::stepped_down(const consensus::SteppedDown& down) {
 
 // This member's own leadership is reported later, by elected(). If it counted as a known leader now, the loop
 // would act as a follower and stop the sequencer that it found running after a restart.
-void Member::leader_changed(const ServerId& leader) {
+void Member::leader_changed(const consensus::LeaderChanged& change) {
+    const auto& leader = change.leader.id;
+    if (change.handed_over) history_.leader_handed_over();
     const bool known = !leader.empty() && leader != self_;
     if (known) readiness_.reached_by_leader();
-    // Less than a lease is the usual gap between heartbeats, as in a transfer.
+    // Less than a lease is the usual gap between heartbeats.
     const auto silence = now() - ports_.raft.leader_contact().value_or(now());
     history_.leader_changed(leader, silence < settings_.peers.lease_timeout ? Duration::zero() : silence);
     loop_.leader_changed(known);

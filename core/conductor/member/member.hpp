@@ -80,7 +80,7 @@ public:
     // ---- events of Raft, in its order; they may come from inside a step ----
     void elected(Term term);
     void stepped_down(const consensus::SteppedDown& down);
-    void leader_changed(const ServerId& leader);
+    void leader_changed(const consensus::LeaderChanged& change);
     void head_moved(const payload::Envelope& block);
     void members_changed();
     void vote_requested(const consensus::Sender& candidate);

@@ -82,9 +82,10 @@ void ControlRuntime::listen_to(chain_log::Events& events) {
         deps_.plugins.set_role(CONDUCTOR_FOLLOWER);
         member_.stepped_down(down);
     };
-    events.leader_changed = [this](const consensus::Sender& leader) {
+    events.leader_changed = [this](const consensus::LeaderChanged& change) {
+        const auto& leader = change.leader;
         if (leader.id != self_) outage_.leader_known(now(), !leader.id.empty());
-        member_.leader_changed(leader.id);
+        member_.leader_changed(change);
     };
     events.head_moved = [this, log = std::move(events.head_moved)](const payload::Envelope& head) {
         log(head);

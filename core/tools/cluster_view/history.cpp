@@ -94,7 +94,8 @@ std::optional<Event> corrected(const Cluster& cluster, Event event) {
         if (transfer != nullptr) event.planned = transfer->planned;
         return event;
     }
-    // A follower cannot tell a transfer from the loss of its leader, but the old and the next leader can.
+    // A follower takes a transfer for a loss if it has missed the vote request, or if it is older than 0.9.
+    // The old and the next leader know better.
     const auto elections = elections_of(cluster);
     const bool under_way =
         transfer != nullptr && transfer->member == event.member && !elections.contains(event.term);

@@ -36,8 +36,11 @@ class Chat(PluginHostsTest):
         self.assertRegex(self.event("transfer", planned=True)["by"], r"^127\.")
         self.event("elected", planned=True)
         self.assertNotIn("leader_lost", [post["kind"] for post in self.everything.accepted()])
+        for host in hosts.all:  # if the others' reports are late, an observer gets these events as they are
+            self.assertNotIn("leader_lost", [event["kind"] for event in host.call("conductor_status")["events"]])
 
         hosts[2].kill()
+        self.event("leader_lost", member="seq-2")
         began, shown = self.event("problem_began"), self.problem(hosts[1], "unreachable")
         self.assertEqual((began["reason"], began["fix"]), (shown["text"], shown["fix"]))
         hosts[2].start()

@@ -36,7 +36,7 @@ Conductor::Conductor(Host& its_host)
 RaftLoop::Events Conductor::raft_events() {
     const auto stepped = [this](const consensus::Output& out) {
         if (out.stepped_down) member_.stepped_down(*out.stepped_down);
-        if (out.leader) member_.leader_changed(out.leader->leader.id);
+        if (out.leader) member_.leader_changed(*out.leader);
         for (const auto& candidate : out.votes_waiting) member_.vote_requested(candidate);
         if (const auto hold = raft_.raft().vote_hold(); std::exchange(vote_hold_, hold) != hold)
             member_.vote_hold_changed(hold);

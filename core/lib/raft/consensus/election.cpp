@@ -154,6 +154,7 @@ void Raft::State::election_timeout() {
 
 void Raft::State::start_campaign(Ballot ballot, bool transfer) {
     set_leader({});
+    if (out.leader) out.leader->handed_over = transfer;
     campaign.emplace();
     campaign->ballot = ballot;
     campaign->transfer = transfer;
@@ -229,6 +230,7 @@ void Raft::State::vote_requested(const Received& received, const VoteRequest& re
     if (adopts_term(voter, request, decision))
         become_follower(request.term, request.transfer ? "its successor has begun the election"
                                                        : "a candidate has a higher term");
+    if (out.leader) out.leader->handed_over = request.transfer;
 
     const bool granted = decision == VoteDecision::granted;
     if (granted && request.ballot == Ballot::vote) {

@@ -180,7 +180,8 @@ struct SteppedDown {
     const char* why{""};
 };
 struct LeaderChanged {
-    Sender leader;  ///< empty: none known
+    Sender leader;            ///< empty: none known
+    bool handed_over{false};  ///< none is known, because the last leader has asked for an election
 };
 
 /// One write to the store. The hard state is flushed first, then the other fields are written in their order. A

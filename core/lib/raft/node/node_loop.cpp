@@ -129,7 +129,7 @@ void NodeLoop::perform(consensus::Output out) {
         if (awaited_refetch_) fail_confirmed(leadership_lost());
         events_.stepped_down(*out.stepped_down);
     }
-    if (out.leader) events_.leader_changed(out.leader->leader);
+    if (out.leader) events_.leader_changed(*out.leader);
     if (members_ != raft_->latest_configuration()) {
         members_ = raft_->latest_configuration();
         links_.set_members(members_);

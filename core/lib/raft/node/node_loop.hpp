@@ -40,7 +40,7 @@ struct NodeOptions {
 struct NodeEvents {
     std::function<void(Term)> elected = [](Term) {};
     std::function<void(const consensus::SteppedDown&)> stepped_down = [](const auto&) {};
-    std::function<void(const consensus::Sender&)> leader_changed = [](const auto&) {};
+    std::function<void(const consensus::LeaderChanged&)> leader_changed = [](const auto&) {};
     std::function<void()> members_changed = [] {};
     std::function<void(bool)> stalled = [](bool) {};
     /// A member lost entries that it had acknowledged. The operator should check its disk.
