@@ -231,6 +231,9 @@ void ControlLoop::carry_out(const Decision& decision) {
     paused_.store(policy_.situation().paused);
     healthy_.store(policy_.situation().health.healthy);
     stops_node_.store(policy_.stops_node());
+    // An override stops no sequencer that was producing before this member learnt of it.
+    const bool produces = policy_.situation().sequencing() && admitted_in_ == policy_.situation().term;
+    held_back_.store(!produces && policy_.awaits_end_of_override());
     for (const auto call : decision.abandon)
         if (const auto pending = in_flight_.extract(call)) port(pending.mapped()).abandon(call);
     for (const auto& reply : decision.replies) {

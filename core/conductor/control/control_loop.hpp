@@ -91,6 +91,7 @@ public:
     [[nodiscard]] bool stopped() const override { return stopped_.load(); }
     [[nodiscard]] bool sequencer_healthy() const override { return healthy_.load(); }
     [[nodiscard]] bool leader_overridden() const override { return overridden_.load(); }
+    [[nodiscard]] bool held_back_by_override() const override { return held_back_.load(); }
 
     /// While this holds, `conductor_leader` must answer `false`. Otherwise op-node's stop waits until its head
     /// is the block that it sealed last, which after a reorganisation never happens. Any thread.
@@ -155,6 +156,7 @@ private:
     std::atomic<bool> stopped_{false};
     std::atomic<bool> healthy_{true};
     std::atomic<bool> overridden_{false};
+    std::atomic<bool> held_back_{false};
     std::atomic<bool> stops_node_{false};
     std::atomic<bool> leaves_office_{false};
 

@@ -505,10 +505,7 @@ bool Policy::refreshing() const {
 // checks of a start. Its first block must not compete with blocks that were published under an override.
 bool Policy::uncontested(const Head& offered, const std::optional<Head>& newest) const {
     if (!goes_by_ancestry()) return true;
-    if (std::ranges::any_of(s_.peers.rows, [](const peer_status::PeerEntry& row) {
-            return row.status.overridden == peer_status::Tristate::yes;
-        }))
-        return false;
+    if (awaits_end_of_override()) return false;
     if (!newest || reign_.waived) return true;
     if (other_sequencer(now_, {newest, *newest}, start_inputs())) return false;
     const auto* ahead = member_ahead(s_.peers, *newest, offered.number == newest->number.next());

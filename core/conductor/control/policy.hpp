@@ -189,6 +189,8 @@ public:
     /// Whether the node may have `offered` acknowledged although this policy has not started it. It may not if
     /// another member holds back a start. `newest` is the newest block in the log.
     [[nodiscard]] bool uncontested(const Head& offered, const std::optional<Head>& newest) const;
+    /// As leader, this member would not start its sequencer, because another member is overridden.
+    [[nodiscard]] bool awaits_end_of_override() const { return start_.override_obstacle(s_.peers).has_value(); }
     /// As leader, this member would make the log follow L1.
     [[nodiscard]] bool overrules_log() const;
     [[nodiscard]] bool stop_in_flight() const {

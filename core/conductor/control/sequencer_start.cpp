@@ -385,24 +385,30 @@ StartAction SequencerStart::started(const Answer& answer) {
     return started;
 }
 
-// An overridden member prevents the start. A member that does not respond does not; warn_unknown() logs it.
 std::optional<StartFailure> SequencerStart::peer_obstacle(const StartInputs& inputs) const {
-    if (!settings_.waits_for_peers) return std::nullopt;
-    if (!inputs.peers.first_poll_ended())
+    if (settings_.waits_for_peers && !inputs.peers.first_poll_ended())
         return StartFailure{.why = StartRefusal::no_first_poll,
                             .text = "peers have not been asked yet whether they are overridden",
                             .hold = true};
-    StartFailure refusal{.why = StartRefusal::peer_overridden,
-                         .text = "another conductor is overridden:",
-                         .hold = true,
-                         .alarm = true};
-    for (const auto& row : inputs.peers.rows) {
+    return override_obstacle(inputs.peers);
+}
+
+// An overridden member prevents the start. A member that does not respond does not; warn_unknown() logs it.
+std::optional<StartFailure> SequencerStart::override_obstacle(const peer_status::View& peers) const {
+    if (!settings_.waits_for_peers) return std::nullopt;
+    std::vector<ServerId> overridden;
+    std::string names;
+    for (const auto& row : peers.rows) {
         if (row.status.overridden != peer_status::Tristate::yes) continue;
-        refusal.blocked_by.push_back(row.member.id);
-        refusal.text += " " + row.member.id.text();
+        overridden.push_back(row.member.id);
+        names += " " + row.member.id.text();
     }
-    if (refusal.blocked_by.empty()) return std::nullopt;
-    return refusal;
+    if (overridden.empty()) return std::nullopt;
+    return StartFailure{.why = StartRefusal::peer_overridden,
+                        .text = "another conductor is overridden:" + names,
+                        .blocked_by = std::move(overridden),
+                        .hold = true,
+                        .alarm = true};
 }
 
 void SequencerStart::warn_unknown(const StartInputs& inputs) {

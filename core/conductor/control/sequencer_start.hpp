@@ -99,6 +99,9 @@ public:
     void name_op_node() { settings_.names_op_node = true; }
     [[nodiscard]] bool names_op_node() const { return settings_.names_op_node; }
 
+    /// Empty unless the override of another member prevents a start.
+    [[nodiscard]] std::optional<StartFailure> override_obstacle(const peer_status::View& peers) const;
+
     /// Begins a new attempt and discards a running one.
     [[nodiscard]] StartStep begin(const StartInputs& inputs);
     /// Processes the result of the last call.

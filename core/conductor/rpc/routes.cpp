@@ -133,8 +133,10 @@ Routes::Routes(Parts parts, RouteOptions options)
       gate_{{"rpc", options_.tls, options_.auth, options_.callers, /*plain_from_loopback=*/true,
              [this](const http::Refusal& refusal) { parts_.observer.caller_refused(refusal); }}} {}
 
-bool Routes::leads() const {
-    return parts_.control.leader_overridden() || parts_.cluster.holds_lease();
+// A transaction that reaches a leader which may not start gets a hash, but no receipt.
+bool Routes::takes_traffic() const {
+    return parts_.control.leader_overridden() ||
+           (parts_.cluster.holds_lease() && !parts_.control.held_back_by_override());
 }
 
 http::Admission Routes::admit(const http::RequestHead& head) {
@@ -162,7 +164,7 @@ http::HttpResponse Routes::probe(const http::RequestHead& head) const {
         return json_response(200, R"({"version":)" + json::quote(options_.version) + "}\n");
     if (head.path.starts_with("/livez")) return json_response(200, "{\"live\":true}\n");
     if (head.path.starts_with("/leaderz")) {
-        const bool leader = leads();
+        const bool leader = takes_traffic();
         return json_response(leader ? 200 : 503, leader ? "{\"leader\":true}\n" : "{\"leader\":false}\n");
     }
     // A parameter and not a path, so that an older version answers the same probe with its plain readiness.

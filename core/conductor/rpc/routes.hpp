@@ -61,7 +61,7 @@ private:
                                                            http::HttpRequest& request, Instant started);
     boost::asio::awaitable<http::HttpResponse> answer_binary(http::HttpRequest& request);
     boost::asio::awaitable<http::HttpResponse> answer_status(const http::HttpRequest& request) const;
-    [[nodiscard]] bool leads() const;
+    [[nodiscard]] bool takes_traffic() const;
 
     Parts parts_;
     RouteOptions options_;

@@ -2,12 +2,37 @@
 import time
 import unittest
 
-from rig.harness import RpcError
+from rig.harness import RpcError, fetch
 from rig.hosts import eventually
 from orders_test import OrdersTest, overridden
 
 
+def takes_traffic(host):
+    try:
+        return bool(fetch(host.url, "/leaderz"))
+    except OSError as error:
+        assert "HTTP status 503" in str(error), error
+        return False
+
+
 class AfterAnOverride(OrdersTest):
+    def test_a_leader_that_waits_for_an_override_takes_no_traffic(self):
+        hosts = self.lose_the_majority()
+        survivor, leader = hosts[3], hosts[1]
+        survivor.ctl("override on")
+        self.bring_back_the_others()
+        self.transfer_to(leader)
+        eventually(lambda: leader.call("conductor_leader"))
+        self.assertEqual([takes_traffic(host) for host in hosts.all], [False, False, True])
+
+        survivor.crash()
+        eventually(lambda: leader.call("conductor_status")["unknownPeers"])
+        self.assertFalse(takes_traffic(leader))
+        leader.ctl("waive-peer-check")
+        eventually(lambda: takes_traffic(hosts.leader()))
+        leader.ctl("pause seq-1 seq-2")
+        eventually(lambda: takes_traffic(hosts.leader()))
+
     def test_restarted_members_wait_for_the_unstored_blocks_of_a_silent_one(self):
         hosts = self.lose_the_majority()
         survivor, others = hosts[3], hosts.all[:2]
