@@ -137,7 +137,8 @@ void plan_sole_voter_waiver(Change& change, const std::string& id) {
         change.refuse(cluster_view::silence_of(*locked), locked->unlock);
     change.note("The waiver forks the chain if a sequencer runs on " +
                 text::join(report.awaited_peers, " or ") + ". Make sure that none does.");
-    check_start(change, id);
+    // As leader it gives its node the blocks of its log.
+    check_start(change, id, block_to_restore(change.cluster(), change.session.member(id)));
     change.step("let " + id + " lead without the missing responses", [&change, id] {
         change.session.command(id, "conductor_waivePeerCheck");
         change.wait(id, [](const Report& after) { return after.leader; }, "does not lead");
