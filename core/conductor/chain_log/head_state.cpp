@@ -15,6 +15,7 @@ PayloadPosition position_in(ByteSpan ssz, LogIndex index) {
     PayloadPosition position{BlockNumber{layout::u64_at(&ssz[layout::block_number])}, {}, {}, index};
     std::copy_n(&ssz[layout::block_hash], position.hash.bytes.size(), position.hash.bytes.begin());
     std::copy_n(&ssz[layout::parent_hash], position.parent.bytes.size(), position.parent.bytes.begin());
+    position.timestamp_s = layout::u64_at(&ssz[layout::timestamp]);
     return position;
 }
 
@@ -73,7 +74,8 @@ control::StoredChain HeadState::logged_chain(LogIndex applied) const {
             },
             [this, applied](const control::Head& block) {
                 return gave_up(head_after(applied, LogIndex{UINT64_MAX}), block);
-            }};
+            },
+            newest->timestamp_s};
 }
 
 std::optional<PayloadPosition> HeadState::unapplied_block(LogIndex applied, BlockNumber number) const {

@@ -20,6 +20,7 @@ struct PayloadPosition {
     BlockHash hash;
     BlockHash parent;
     LogIndex index;  ///< of the payload's entry, or of the last entry that its snapshot covers
+    std::uint64_t timestamp_s{0};
 };
 
 class HeadState : public raft_node::StateMachine {

@@ -23,6 +23,7 @@ struct StoredChain {
     std::function<std::optional<BlockHash>(BlockNumber)> hash_at;
     /// The log once had this block, and a reset has left it behind.
     std::function<bool(const Head&)> gave_up = [](const Head&) { return false; };
+    std::optional<std::uint64_t> head_timestamp_s{};
 };
 
 /// A head that has not moved for this long is not being built on. It is more than two blocks of any chain.

@@ -33,6 +33,7 @@ OrderFacts order_facts(Instant now, OrderRecord::Wall wall, const Situation& sit
     // kona-node moves its head before it commits.
     facts.commits = facts.leads && !facts.paused && facts.sequencing && !publishes_unstored && node_head &&
                     stored_head && node_head->number <= stored_head->number.next();
+    if (node_head && node_head->number > stored_head.value_or(Head{}).number) facts.unstored_head = node_head;
     facts.sole_voter = facts.leads;
     for (const auto& row : situation.peers.rows) {
         if (row.member.voter) facts.sole_voter = false;
@@ -202,6 +203,7 @@ void Orders::begin_override(const OrderFacts& facts, OperatorRequestId request, 
     auto record = repeated ? before : OrderRecord{facts.wall, std::nullopt, order.by};
     if (order.lasts) record.until = facts.wall + *order.lasts;
     record.sequenced = before.sequenced;
+    record.highest = before.highest;
     record.called_back = order.from_node || (state_.overridden && before.called_back);
     save(&SavedOrders::overridden, record);
     if (state_.ended) save(&SavedOrders::ended, std::nullopt);
@@ -281,7 +283,9 @@ Orders::Effects Orders::node_stopped(const OrderFacts& facts, bool was_running, 
 }
 
 void Orders::finish_end(const OrderFacts& facts, const std::string& by) {
+    note_highest_block(facts);
     OrderRecord ended{facts.wall};
+    ended.highest = state_.overridden->highest;
     ended.sequenced = state_.overridden->sequenced;
     ended.needs_probe = (ended.sequenced || facts.paused) && !state_.overridden->called_back;
     save(&SavedOrders::ended, std::move(ended));
@@ -307,8 +311,17 @@ void Orders::remind(const OrderFacts& facts) {
     out_.emplace_back(std::move(line));
 }
 
+void Orders::note_highest_block(const OrderFacts& facts) {
+    auto record = *state_.overridden;
+    const auto& head = facts.unstored_head;
+    if (!open_ || !head || (record.highest && record.highest->number >= head->number)) return;
+    record.highest = head;
+    save(&SavedOrders::overridden, std::move(record));
+}
+
 void Orders::watch_override(const OrderFacts& facts) {
     if (facts.now >= remind_at_) remind(facts);
+    note_highest_block(facts);
     if (!open_ || ending_) return;
     auto record = *state_.overridden;
     if (facts.sequencing && !facts.commits && !std::exchange(record.sequenced, true))

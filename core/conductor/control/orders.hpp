@@ -27,6 +27,9 @@ struct OrderRecord {
     bool sequenced{false};       ///< the node has sequenced under this override
     bool called_back{false};     ///< the node has passed its override on to the conductor
     bool needs_probe{false};     ///< the node may have kept an override of its own, and can be asked
+    /// The highest block above the replicated head that the node was seen to have under the override. No log
+    /// has it, so only this record tells that a node which has crashed is short of published blocks.
+    std::optional<Head> highest{};
     friend bool operator==(const OrderRecord&, const OrderRecord&) = default;
 };
 
@@ -45,10 +48,11 @@ struct OrderFacts {
     bool sequencing{false};
     bool commits{false};  ///< it leads unpaused, and the log has the blocks of its node
     bool publishes_unstored{false};
-    bool others_may_start{false};  ///< another voter is not known to be paused
-    ServerId successor{};          ///< a voter that could lead; empty if there is none
-    bool node_met{true};           ///< the node has responded at some time since this process began
-    bool sole_voter{false};        ///< no other member votes
+    bool others_may_start{false};         ///< another voter is not known to be paused
+    ServerId successor{};                 ///< a voter that could lead; empty if there is none
+    bool node_met{true};                  ///< the node has responded at some time since this process began
+    bool sole_voter{false};               ///< no other member votes
+    std::optional<Head> unstored_head{};  ///< the node's newest block, if it is above the replicated head
 };
 [[nodiscard]] OrderFacts order_facts(Instant now, OrderRecord::Wall wall, const Situation& situation,
                                      const std::optional<peer_status::Head>& node_head,
@@ -150,6 +154,7 @@ private:
     void resume_loop(OperatorRequestId request);
     void answer_waiting(const std::string& error);
     void remind(const OrderFacts& facts);
+    void note_highest_block(const OrderFacts& facts);
     void watch_override(const OrderFacts& facts);
     [[nodiscard]] Effects advance(const OrderFacts& facts);
 

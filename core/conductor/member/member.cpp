@@ -10,6 +10,7 @@ namespace conductor::member {
 namespace {
 
 constexpr Duration tick_period = std::chrono::seconds{1};
+constexpr Duration override_look_period = std::chrono::milliseconds{250};
 constexpr Duration contact_lasts = std::chrono::seconds{2};  // several heartbeats, also on a slow link
 constexpr Duration traits_period = std::chrono::seconds{2};
 constexpr Duration shortest_poll_pause = std::chrono::milliseconds{250};
@@ -333,6 +334,10 @@ void Member::tick() {
     if (raft_runs())
         ports_.raft.set_proposal_interval(paced ? policy.block_watch().block_time() : std::nullopt);
     watch_.glance([this] { check_reminders(); });
+    // A crash of the node can lose a block of an override unnoticed, unless a look has shown that block.
+    if (!orders_.orders().state().overridden) return;
+    for (auto delay = override_look_period; delay < tick_period; delay += override_look_period)
+        after(delay, [this] { watch_.look({}); });
 }
 
 // Not with each event, because the flush would compete with those of the election.

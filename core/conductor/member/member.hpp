@@ -154,7 +154,7 @@ private:
     void with_facts(std::function<void(const cluster_view::Facts&)> done);
     [[nodiscard]] cluster_view::Facts current_facts() const;
     [[nodiscard]] cluster_view::Report full_report(const cluster_view::Facts& facts) const;
-    [[nodiscard]] std::optional<cluster_view::LogEnd> log_end() const;
+    void add_log_end(cluster_view::Report& report) const;
     void add_cluster(cluster_view::Report& report) const;
     void add_orders(cluster_view::Report& report) const;
 

@@ -176,14 +176,19 @@ cluster_view::Report Member::full_report(const cluster_view::Facts& facts) const
 
 // A leader has applied all earlier terms. So an entry of its own term that it has not applied is one that it
 // has not acknowledged. Any other member, and any later process, must assume that the block was published.
-std::optional<cluster_view::LogEnd> Member::log_end() const {
+void Member::add_log_end(cluster_view::Report& report) const {
     const auto chain = ports_.raft.logged_chain();
-    if (!chain.head) return std::nullopt;
+    if (!chain.head) return;
     const auto number = chain.head->number.value();
     const auto parent = number > 0 ? chain.hash_at(BlockNumber{number - 1}) : std::nullopt;
-    return cluster_view::LogEnd{{number, to_hex(chain.head->hash)},
-                                to_hex(parent.value_or(BlockHash{})),
-                                raft().last().term == led_in_ && chain.head != node().stored_head()};
+    report.log_end = cluster_view::LogEnd{{number, to_hex(chain.head->hash)},
+                                          to_hex(parent.value_or(BlockHash{})),
+                                          raft().last().term == led_in_ && chain.head != node().stored_head()};
+    report.log_end_timestamp_s = chain.head_timestamp_s;
+    const auto head = node().node_head();
+    if (!head || head->number >= chain.head->number || head->hash == BlockHash{}) return;
+    const bool has_dropped_blocks = node().standing(now()).rewind.has_value();
+    report.off_log = has_dropped_blocks || chain.hash_at(head->number).value_or(head->hash) != head->hash;
 }
 
 void Member::add_cluster(cluster_view::Report& report) const {
@@ -210,7 +215,7 @@ void Member::add_cluster(cluster_view::Report& report) const {
     report.awaited_peers = sole_voter_.awaited();
     if (!raft_runs()) return;
     report.term = raft().term().value();
-    if (report.leader_id.empty()) report.log_end = log_end();
+    if (report.leader_id.empty()) add_log_end(report);
     report.vote_held = raft().vote_hold() == consensus::VoteHold::held;
     const auto committed = raft().commit_index();
     for (const auto& contact : raft().contacts()) {
@@ -227,6 +232,8 @@ void Member::add_orders(cluster_view::Report& report) const {
     if (const auto& pause = state.paused; pause && report.paused)
         report.pause = cluster_view::Pause{unix_ms(pause->since), pause->by, pause->reason, pause->drained};
     if (state.overridden) report.override_until_ms = unix_ms(state.overridden->until);
+    if (const auto block = state.overridden.value_or(state.ended.value_or(control::OrderRecord{})).highest)
+        report.override_head = cluster_view::Block{block->number.value(), to_hex(block->hash)};
     report.override_ending = orders_.orders().ending();
     report.override_ended = state.ended.has_value();
     for (const auto& id : table_.held_overrides()) report.held_overrides.push_back(id.text());

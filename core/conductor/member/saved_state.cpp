@@ -1,7 +1,9 @@
 #include "core/conductor/member/saved_state.hpp"
 
+#include <algorithm>
 #include <utility>
 
+#include "core/lib/base/hex.hpp"
 #include "core/lib/base/text.hpp"
 
 namespace conductor::member {
@@ -12,6 +14,7 @@ constexpr std::string_view since_key{"since_unix_ms "};
 constexpr std::string_view until_key{"until_unix_ms "};
 constexpr std::string_view by_key{"by "};
 constexpr std::string_view reason_key{"reason "};
+constexpr std::string_view highest_key{"highest_block "};
 /// Each is a line of its own if it is true.
 constexpr std::pair<std::string_view, bool OrderRecord::*> record_flags[]{
     {"drained", &OrderRecord::drained},
@@ -30,6 +33,17 @@ std::optional<OrderRecord::Wall> wall_of(std::string_view digits) {
     return OrderRecord::Wall{std::chrono::milliseconds{*value}};
 }
 
+/// Reads `NUMBER HASH`. The number counts even if the hash is damaged.
+std::optional<control::Head> block_of(std::string_view words) {
+    const auto blank = std::min(words.find(' '), words.size());
+    const auto number = text::to_integer<std::uint64_t>(words.substr(0, blank));
+    if (!number) return std::nullopt;
+    control::Head block{BlockNumber{*number}, {}};
+    const auto hash = from_hex(text::trim(words.substr(blank)));
+    if (hash && hash->size() == block.hash.bytes.size()) std::ranges::copy(*hash, block.hash.bytes.begin());
+    return block;
+}
+
 }  // namespace
 
 std::string to_text(const OrderRecord& record) {
@@ -38,6 +52,8 @@ std::string to_text(const OrderRecord& record) {
     if (record.until) out += line(until_key, *record.until);
     if (!record.by.empty()) out.append(by_key).append(record.by).append("\n");
     if (!record.reason.empty()) out.append(reason_key).append(record.reason).append("\n");
+    if (const auto& block = record.highest)
+        out += text::concat(highest_key, std::to_string(block->number.value()), " ", to_hex(block->hash), "\n");
     for (const auto& [word, flag] : record_flags)
         if (record.*flag) out.append(word).append("\n");
     return out;
@@ -50,6 +66,7 @@ OrderRecord parse_record(std::string_view text) {
         if (entry.starts_with(until_key)) record.until = wall_of(entry.substr(until_key.size()));
         if (entry.starts_with(by_key)) record.by = entry.substr(by_key.size());
         if (entry.starts_with(reason_key)) record.reason = entry.substr(reason_key.size());
+        if (entry.starts_with(highest_key)) record.highest = block_of(entry.substr(highest_key.size()));
         for (const auto& [word, flag] : record_flags)
             if (entry == word) record.*flag = true;
     }

@@ -175,11 +175,13 @@ void read_sentences_of_0_1(Report& report) {
     if (obstacle.reason != StartReason::unknown) obstacle.members.assign(words.begin() + 1, words.end());
 }
 
-std::string log_end_json(const std::optional<LogEnd>& end) {
+std::string log_end_json(const Report& report) {
+    const auto& end = report.log_end;
     if (!end) return "null";
     json::Object out;
     out.add("number", end->block.number).add("hash", end->block.hash);
-    return out.add("parentHash", end->parent).add("commitFailed", end->commit_failed).text();
+    out.add("parentHash", end->parent).add("commitFailed", end->commit_failed);
+    return out.add("timestamp", report.log_end_timestamp_s).add("nodeHasLeft", report.off_log).text();
 }
 
 std::optional<LogEnd> read_log_end(const json::View& in) {
@@ -302,6 +304,7 @@ std::string to_json(const Report& report) {
         .add("overridden", report.overridden)
         .add("overrideUntilMs", report.override_until_ms)
         .add("overrideEnding", report.override_ending)
+        .raw("overrideHead", block_json(report.override_head))
         .add("heldOverrides", report.held_overrides)
         .add("overrideEnded", report.override_ended)
         .add("sequencing", report.sequencing)
@@ -310,7 +313,7 @@ std::string to_json(const Report& report) {
         .add("publishesUnstored", report.publishes_unstored)
         .raw("head", block_json(report.head))
         .raw("storedHead", block_json(report.stored_head))
-        .raw("logEnd", log_end_json(report.log_end))
+        .raw("logEnd", log_end_json(report))
         .raw("branch", branch_json(report.branch))
         .add("offersRival", report.offers_rival)
         .add("nodeObstacle", report.node_obstacle)
@@ -411,6 +414,9 @@ std::optional<Report> read_report(std::string_view text) {
     report.head = read_block(in["head"]);
     report.stored_head = read_block(in["storedHead"]);
     report.log_end = read_log_end(in["logEnd"]);
+    report.log_end_timestamp_s = in["logEnd"]["timestamp"].u64();
+    report.off_log = in["logEnd"]["nodeHasLeft"].boolean() == true;
+    report.override_head = read_block(in["overrideHead"]);
     report.branch = read_branch(string_at(in, "branch"));
     report.offers_rival = in["offersRival"].boolean().value_or(false);
     report.node_obstacle = string_at(in, "nodeObstacle");

@@ -180,6 +180,9 @@ struct Report {
     std::optional<std::int64_t> override_until_ms{};  ///< unix time of the expiry
     /// The override has expired or was ended, and the node has not confirmed its stop yet.
     bool override_ending{false};
+    /// The highest block that its node has had under its override, which no log has. It stays after the end of
+    /// the override, until the next resume. Versions up to 0.9 do not tell.
+    std::optional<Block> override_head{};
     /// Other members whose override it has seen, and that have not denied it since.
     std::vector<std::string> held_overrides{};
     /// An override has ended, and no resume has followed. op-node keeps its own override until it restarts.
@@ -194,8 +197,11 @@ struct Report {
     std::optional<Block> head{};         ///< newest block of its node
     std::optional<Block> stored_head{};  ///< the replicated head, as far as it has applied the log
     std::optional<LogEnd> log_end{};     ///< only while it knows no leader; versions up to 0.8 do not tell
-    std::string node_obstacle{};         ///< why its node needs an operator, as `CAUSE; REMEDY`
-    std::string wrong_chain{};  ///< the fact by which its node is on another chain than the configured one
+    std::optional<std::uint64_t> log_end_timestamp_s{};
+    /// Its node is below `log_end`, and on another branch or has dropped those blocks in a reorganisation.
+    bool off_log{false};
+    std::string node_obstacle{};  ///< why its node needs an operator, as `CAUSE; REMEDY`
+    std::string wrong_chain{};    ///< the fact by which its node is on another chain than the configured one
     Branch branch{Branch::unknown};
     bool offers_rival{false};  ///< its node keeps committing a rival of a stored block
     /// Its node has left the replicated head, because the chain's protocol has dropped that block. `branch` is

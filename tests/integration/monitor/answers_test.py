@@ -19,7 +19,7 @@ VARYING = {"version", "unixMs", "term", "address", "servers", "membershipVersion
            "headAgeMs", "storedHeadAgeMs"}
 ADDED = {"relapseWaitMs", "loopbackPeers", "configuredPeers", "pluginFaults", "observers", "nodeObstacle", "nodeSeenMs", "exhausted", "genesis", "displaced",
          "abandoned", "unknownKeys", "keepsUnknownKeys", "unknownLayout", "wrongHash", "missingPlugins", "wrongChain", "readers", "node",
-         "guardsCommits", "changedPlugins", "drainedPeers", "drained", "logEnd", "certificateExpiresSoon"}
+         "guardsCommits", "changedPlugins", "drainedPeers", "drained", "logEnd", "certificateExpiresSoon", "overrideHead"}
 
 
 def answers(host):

@@ -17,6 +17,7 @@ constexpr std::chrono::milliseconds poll_interval{100};
 constexpr std::chrono::milliseconds busy_interval{10};
 constexpr std::chrono::seconds first_progress_line{3};
 constexpr std::chrono::seconds progress_interval{10};
+constexpr Duration forced_patience = std::chrono::seconds{10};
 
 CommandError concurrent_change(const std::string& detail) {
     return CommandError{"another operator has changed the configuration meanwhile (" + detail + ")",
@@ -147,10 +148,12 @@ std::string Change::plan_after_start(const std::function<void(Change&)>& planner
 
 void Change::await_starting_members() {
     if (forced() || first_starting(cluster()) == nullptr || std::exchange(start_awaited_, true)) return;
-    (void)try_poll([this] {
-        const auto* member = first_starting(session.refresh());
-        return member != nullptr ? opening_log_of(*member) : "";
-    });
+    (void)try_poll(
+        [this] {
+            const auto* member = first_starting(session.refresh());
+            return member != nullptr ? opening_log_of(*member) : "";
+        },
+        context.duration("--wait"));
     // A member that has just opened its log has yet to hear from the leader.
     settle([this] {
         return cluster().leaders().empty() || std::ranges::none_of(cluster().members, [](const Member& member) {
@@ -164,6 +167,7 @@ void Change::execute() {
     std::vector<std::string> failures;
     std::string fix;
     std::size_t number = 0;
+    executing_ = true;
     for (auto& next : steps_) {
         if (!next.independent && !failures.empty()) break;
         print("[" + std::to_string(++number) + "/" + std::to_string(steps_.size()) + "] " + next.text + '\n');
@@ -214,7 +218,9 @@ Report Change::report(const std::string& id) const {
 }
 
 void Change::note(std::string text) {
-    if (std::ranges::count(notes_, text) == 0) notes_.push_back(std::move(text));
+    if (std::ranges::count(notes_, text) != 0) return;
+    if (executing_) print("Note: " + cluster_view::printable(text) + '\n');
+    notes_.push_back(std::move(text));
 }
 
 void Change::step(const std::string& text, std::function<void()> action) {
@@ -227,12 +233,23 @@ void Change::independent_step(const std::string& text, std::function<void()> act
 }
 
 void Change::refuse(const std::string& reason, const std::string& fix) {
-    if (!forced()) throw CommandError{"refused: " + reason + " (--force skips this check)", fix};
+    refuse_with_own_flag(forced() ? reason : reason + " (--force skips this check)", fix);
+}
+
+void Change::refuse_with_own_flag(const std::string& reason, const std::string& fix) {
+    if (!forced()) throw CommandError{"refused: " + reason, fix};
     note("Forced, although " + reason + ".");
 }
 
-std::string Change::try_poll(const Pending& pending) {
+std::string Change::await_repair(const std::string& name, const Pending& pending) {
+    if (context.has("--dry-run") || failed_repairs_.contains(name)) return pending();
     const auto limit = context.duration("--wait");
+    auto reason = try_poll(pending, forced() ? std::min(limit, forced_patience) : limit);
+    if (!reason.empty()) failed_repairs_.insert(name);
+    return reason;
+}
+
+std::string Change::try_poll(const Pending& pending, Duration limit) {
     const auto start = session.now();
     auto next_line = start + first_progress_line;
     for (auto reason = pending(); !reason.empty(); reason = pending()) {
@@ -248,7 +265,7 @@ std::string Change::try_poll(const Pending& pending) {
 }
 
 void Change::poll(const Pending& pending) {
-    if (const auto reason = try_poll(pending); !reason.empty())
+    if (const auto reason = try_poll(pending, context.duration("--wait")); !reason.empty())
         throw CommandError{
             "gave up after " + go_duration(context.duration("--wait")) + ": " + reason,
             state_of_chain(cluster()) + " Repeat the command to continue, if needed with a longer --wait."};

@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -39,6 +40,10 @@ public:
     [[nodiscard]] bool has_steps() const { return !steps_.empty(); }
     /// Ends the command. With `--force` it adds a note instead.
     void refuse(const std::string& reason, const std::string& fix);
+    /// As refuse(), if `fix` names an option or argument that answers this very check. The refusal does not
+    /// offer `--force` then, because that would skip all other checks too.
+    void refuse_with_own_flag(const std::string& reason, const std::string& fix);
+    /// A step's note is printed at once.
     void note(std::string text);
     /// Waits until no member is starting, for `--wait` at most and once for each command. It does not fail.
     void await_starting_members();
@@ -54,6 +59,10 @@ public:
               const std::string& unmet);
     /// As wait(), for a condition that makes its own calls.
     void poll(const Pending& pending);
+    /// As poll(), for work that saves published blocks, so `--force` does not skip it. It only shortens the
+    /// patience. Returns the last reason instead of throwing; pass that to refuse(). A dry run does not wait,
+    /// and neither does a command that has given up a repair of this `name` before.
+    [[nodiscard]] std::string await_repair(const std::string& name, const Pending& pending);
     /// From inside poll(): the work advances, so `--wait` counts from now, and the next turn follows at once.
     void progressed() { progress_at_ = session.now(); }
     /// Waits for `limit` at most, and does not fail. For reports that lag behind the facts.
@@ -86,7 +95,7 @@ private:
     /// As plan_after_election(). If a member that is starting may change the outcome, it waits for that first.
     std::string plan_after_start(const std::function<void(Change&)>& planner);
     /// As poll(), but returns the last reason instead of throwing.
-    std::string try_poll(const Pending& pending);
+    std::string try_poll(const Pending& pending, Duration limit);
     void execute();
     void print(const std::string& text) const;
     void print_json(const std::string& result, const CommandError* error = nullptr) const;
@@ -99,7 +108,9 @@ private:
     Servers expected_;
     std::uint64_t version_{0};
     Instant progress_at_{};
+    std::set<std::string> failed_repairs_;
     bool start_awaited_{false};
+    bool executing_{false};
 };
 
 }  // namespace conductor::conductorctl

@@ -65,7 +65,9 @@ void check_end_of_standby(Change& change) {
     const auto& cluster = change.cluster();
     const auto* leader = cluster.leader();
     const bool may_start = leader != nullptr ? leader->report->paused : cluster.electors() >= cluster.quorum();
-    if (may_start && active_sequencers(cluster).empty()) check_no_outside_sequencer(change);
+    if (!may_start || !active_sequencers(cluster).empty()) return;
+    check_override_blocks(change);
+    check_no_outside_sequencer(change);
 }
 
 void check_resume(Change& change, const Member& member) {

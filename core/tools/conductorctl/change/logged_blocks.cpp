@@ -1,6 +1,9 @@
 // Brings a node to the end of its own conductor's log while no leader can
 // (docs/design/overrides.md#blocks-of-the-log). An engine loses its newest blocks in a power failure, and an
 // override would publish their numbers again.
+#include <algorithm>
+#include <utility>
+
 #include "core/conductor/control/feed.hpp"
 #include "core/lib/base/json_view.hpp"
 #include "core/tools/conductorctl/change/steps.hpp"
@@ -30,52 +33,63 @@ void post_due_blocks(Session& session, const std::string& id, control::Feed& fee
     }
 }
 
-}  // namespace
-
-std::optional<cluster_view::Block> block_to_restore(const Cluster& cluster, const Member& member) {
-    if (!member.report || !member.report->log_end || !member.report->head || cluster.forked(member))
-        return std::nullopt;
-    const auto last = cluster.published_in_log(member);
-    return last && last->number > member.report->head->number ? last : std::nullopt;
-}
-
-void restore_blocks(Change& change, const std::string& id, std::uint64_t last) {
+/// Returns why the node lacks blocks up to `last`; empty if it has them, or a leader has appeared.
+std::string restore_blocks(Change& change, const std::string& id, std::uint64_t last) {
     auto& session = change.session;
-    // A node that has come back active builds rivals of the stored blocks, and their commits fail.
-    if (fresh_report(change, id).sequencing != false) (void)stop_sequencer(change, id);
+    auto reached = change.report(id).head.value_or(cluster_view::Block{}).number;
     control::Feed feed{Duration::zero()};
-    std::uint64_t reached = 0;
     std::string error;
+    const auto lacks = [&](const std::string& cause) {
+        return "the node of " + id + " lacks " + numbers_text(std::min(reached + 1, last), last) +
+               " of the log" + (cause.empty() ? "" : ": " + cause);
+    };
     const auto missing = [&]() -> std::string {
         const auto report = report_of_one(change, id);
         if (!report.leader_id.empty()) return {};
-        if (!report.head) return "the node of " + id + " does not tell its head";
+        if (!report.head) return lacks("it does not tell its head");
         const auto head = report.head->number;
         if (head >= last)
             return report.sequencing == false ? "" : "the node of " + id + " has not confirmed its stop";
-        if (head > reached) {
-            reached = head;
+        if (head > std::exchange(reached, head)) {
             error.clear();
             change.progressed();
         }
         feed.block_stored(session.now(), BlockNumber{last});
         feed.node_seen(session.now(), {BlockNumber{head}});
         post_due_blocks(session, id, feed, error);
-        const auto cause = report.node_obstacle.empty() ? error : report.node_obstacle;
-        return "the node of " + id + " is at block " + std::to_string(head) + " of " + std::to_string(last) +
-               (cause.empty() ? "" : ": " + cause);
+        return lacks(report.node_obstacle.empty() ? error : report.node_obstacle);
     };
     try {
-        change.poll(missing);
+        // A node that has come back active builds rivals of the stored blocks, and their commits fail.
+        if (fresh_report(change, id).sequencing != false) (void)stop_sequencer(change, id);
+        return change.await_repair("blocks of the log", missing);
     } catch (const CommandError& failure) {
-        throw CommandError{
-            std::string{
-                "refused: the node does not take the blocks of the log, and an override would replace them; "} +
-                failure.what(),
-            "Read the node's log, repair it, and repeat this command. --force gives those blocks up, which "
-            "forks the chain."};
+        return lacks(failure.what());
     }
-    session.refresh();
+}
+
+}  // namespace
+
+std::optional<cluster_view::Block> block_to_restore(const Cluster& cluster, const Member& member) {
+    const auto& report = member.report;
+    if (!report || !report->log_end || !report->head || report->off_log || cluster.forked(member))
+        return std::nullopt;
+    const auto last = cluster.published_in_log(member);
+    return last && last->number > report->head->number ? last : std::nullopt;
+}
+
+void plan_restoration(Change& change, const std::string& id, std::uint64_t last,
+                      std::function<void()> check_again) {
+    change.step("give the node of " + id + " the blocks of its log, up to " + std::to_string(last),
+                [&change, id, last, check_again = std::move(check_again)] {
+                    const auto missing = restore_blocks(change, id, last);
+                    change.session.refresh();
+                    if (!missing.empty())
+                        return change.refuse("a start would replace published blocks, because " + missing,
+                                             "Read the node's log, repair it, and repeat this command.");
+                    change.nodes_watched = false;  // only now can the node take the blocks of another sequencer
+                    check_again();
+                });
 }
 
 // The last block may never have been committed, so a later leader may have replaced it. Its parent was, or no
@@ -83,6 +97,12 @@ void restore_blocks(Change& change, const std::string& id, std::uint64_t last) {
 void check_node_follows_log(Change& change, const std::string& id) {
     const auto report = change.report(id);
     const auto& end = report.log_end;
+    const auto* const rewind =
+        "Rewind its execution client to a block of the replicated chain, then repeat this command.";
+    if (report.off_log && end && report.head)
+        return change.refuse("the node of " + id + " is on another branch than its log, or L1 has dropped " +
+                                 numbers_text(report.head->number + 1, end->block.number) + " of the log",
+                             std::string{"Unless L1 has dropped them: "} + rewind);
     if (!end || end->block.number == 0 || end->block == report.stored_head || end->block == report.head ||
         report.overridden)
         return;
@@ -90,9 +110,7 @@ void check_node_follows_log(Change& change, const std::string& id) {
     const auto block = change.session.call_node(id, "block_at", number);
     // A driver may lack this function, and a node may have pruned the block.
     if (block && json::View::parse(*block)["hash"].string().value_or(end->parent) != end->parent)
-        change.refuse(
-            "the node of " + id + " is on another branch than its log at block " + number,
-            "Rewind its execution client to a block of the replicated chain, then repeat this command.");
+        change.refuse("the node of " + id + " is on another branch than its log at block " + number, rewind);
 }
 
 }  // namespace conductor::conductorctl

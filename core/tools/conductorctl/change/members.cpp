@@ -104,7 +104,8 @@ void locate(Change& change, const std::string& id, const std::string& address) {
             const bool stranger = found.cause == cluster_view::NoReport::other_id &&
                                   change.cluster().find(found.found_id) == nullptr;
             if (given || stranger)
-                change.refuse(id + " does not respond at " + found.rpc + ": " + found.error, member_rpc_fix);
+                change.refuse_with_own_flag(id + " does not respond at " + found.rpc + ": " + found.error,
+                                            member_rpc_fix);
             continue;
         }
         check_not_in_another_cluster(change, found);
@@ -125,7 +126,7 @@ void wait_until_caught_up(Change& change, const WantedMember& wanted) {
     if (const auto& member = change.session.member(id); !member.report) {
         if (change.forced()) return;
         throw CommandError{id + " is listed, but its conductor cannot be checked or resumed: " + member.error,
-                           "Repeat the command with --member-rpc URL, or with --force to continue unchecked."};
+                           "Repeat the command with --member-rpc URL."};
     }
     const auto version = change.session.member(id).conductord ? change.cluster().version : 0;
     const auto has_log = [&](const Report& report) {
@@ -232,8 +233,8 @@ void plan_replacement(Change& change) {
     if (wanted.id == old.id || wanted.address == old.address) {
         const auto* joining = change.cluster().find(wanted.id);
         if (joining == nullptr || !joining->report)
-            change.refuse(wanted.id + " does not respond, and " + old.id + " would be removed first",
-                          member_rpc_fix);
+            change.refuse_with_own_flag(
+                wanted.id + " does not respond, and " + old.id + " would be removed first", member_rpc_fix);
         check_not_on_loopback(change, wanted);
         plan_leave(change, old.id, Edit::remove);
         plan_join_steps(change, wanted, true, wanted.voter);
@@ -305,7 +306,7 @@ void plan_join(Change& change, const WantedMember& wanted) {
                            to_text(advice_for_silence(member))};
     if (member.listed && !moves && !promote) return;
     if (row != nullptr && !member.report && !moves)
-        change.refuse(id + " does not respond: " + member.error, member_rpc_fix);
+        change.refuse_with_own_flag(id + " does not respond: " + member.error, member_rpc_fix);
     if (!member.listed && member.report && member.report->sequencing == true)
         change.refuse("the sequencer of " + id + " is active", command_for("sequencer stop", id));
     if (moves) {

@@ -4,6 +4,7 @@
 #include "core/lib/base/go_duration.hpp"
 #include "core/lib/base/json_view.hpp"
 #include "core/lib/base/text.hpp"
+#include "core/tools/cluster_view/progress.hpp"
 #include "core/tools/conductorctl/change/steps.hpp"
 #include "core/tools/conductorctl/commands.hpp"
 
@@ -42,7 +43,7 @@ void check_others_are_down(Change& change) {
     }
     if (change.context.has("--i-fenced-the-others")) return;
     if (change.cluster().voters() == 0)
-        change.refuse(
+        change.refuse_with_own_flag(
             "no responding conductor knows the members of the cluster, so others may still produce blocks",
             if_fenced);
     const auto errors = change.session.dial_all(addresses);
@@ -50,10 +51,11 @@ void check_others_are_down(Change& change) {
         if (errors[i] != dial_refused || silent[i]->cause == cluster_view::NoReport::timed_out)
             unproved.push_back(silent[i]->id);
     if (!unproved.empty())
-        change.refuse(text::join(unproved, " and ") +
-                          " may only be cut off from this host and still produce blocks, so an override could "
-                          "fork the chain",
-                      if_fenced);
+        change.refuse_with_own_flag(
+            text::join(unproved, " and ") +
+                " may only be cut off from this host and still produce blocks, so an override could "
+                "fork the chain",
+            if_fenced);
 }
 
 void check_majority_is_lost(Change& change, const std::string& id) {
@@ -84,7 +86,7 @@ void check_override_is_needed(Change& change, const std::string& id) {
         for (const auto& held : other.report->held_overrides)
             if (const auto* member = change.cluster().find(held);
                 member != nullptr && !member->report && !change.context.has("--i-fenced-the-others"))
-                change.refuse(
+                change.refuse_with_own_flag(
                     held + " was overridden, and its node may still produce blocks",
                     "If that node is down for certain, repeat the command with --i-fenced-the-others.");
     }
@@ -184,8 +186,7 @@ void await_overridden_block(Change& change, const std::string& id) {
 void await_survivor(Change& change, const std::string& id) {
     const auto& member = change.session.member(id);
     if (change.cluster().can_elect() || member.is_witness() || member.override_is_futile()) return;
-    if (!change.context.has("--dry-run") && !missing_head(change, id).empty())
-        change.wait([&] { return change.cluster().can_elect() ? "" : missing_head(change, id); });
+    await_head(change, id, [&] { return change.cluster().can_elect(); });
     // A survivor notices the loss after up to two heartbeat timeouts, and operators set those as high as 5 s.
     change.settle([&] { return change.cluster().can_elect() || followed_leader(change.cluster()).empty(); },
                   std::chrono::seconds{12});
@@ -196,23 +197,48 @@ void check_override(Change& change, const std::string& id,
                     const std::optional<cluster_view::Block>& coming_head = {}) {
     check_override_is_needed(change, id);
     if (!coming_head) check_active_node_has_the_log(change, id);
-    check_start(change, id, coming_head);
     check_node_follows_log(change, id);
+    check_start(change, id, coming_head);
     check_majority_is_lost(change, id);  // the other checks may have taken seconds
 }
 
-void plan_preparation(Change& change, const std::string& id) {
-    const auto last =
-        change.forced() ? std::nullopt : block_to_restore(change.cluster(), change.session.member(id));
+/// Returns the block to which a step will bring the node; empty if it needs none.
+std::optional<cluster_view::Block> plan_preparation(Change& change, const std::string& id) {
+    // Blocks that return look like those of another sequencer, so this wait comes before all other checks.
+    if (!change.cluster().can_elect()) await_override_blocks(change, id);
+    auto last = block_to_restore(change.cluster(), change.session.member(id));
     check_override(change, id, last);
-    if (!last) return;
-    change.step("give the node of " + id + " the blocks of its log, up to " + std::to_string(last->number),
-                [&change, id, last] {
-                    restore_blocks(change, id, last->number);
-                    await_survivor(change, id);
-                    change.nodes_watched = false;  // only now can the node take the blocks of another sequencer
-                    check_override(change, id);
-                });
+    if (last)
+        plan_restoration(change, id, last->number, [&change, id] {
+            await_survivor(change, id);
+            check_override(change, id);
+        });
+    return last;
+}
+
+// Neither the log nor the member knows every published block, so the operator is the last check. It is a note,
+// because the steps must read the same after the confirmation.
+void note_first_parent(Change& change, const std::string& id,
+                       const std::optional<cluster_view::Block>& restored) {
+    const auto report = change.report(id);
+    std::optional<std::uint64_t> number, timestamp_s;
+    std::optional<std::int64_t> age_ms;
+    if (restored) {
+        number = restored->number;
+        if (report.log_end && report.log_end->block == restored) timestamp_s = report.log_end_timestamp_s;
+        age_ms = report.stored_head_age_ms;
+    } else if (const auto status = change.session.call_node(id, "optimism_syncStatus")) {
+        const auto head = json::View::parse(*status)["unsafe_l2"];
+        if (head["hash"].string().value_or("").find_first_not_of("0x") != std::string::npos)
+            number = head["number"].u64();
+        timestamp_s = head["timestamp"].u64();
+    }
+    if (!number) return change.note("The node of " + id + " does not tell on which block it would build.");
+    const auto now_s = static_cast<std::uint64_t>(change.session.unix_ms() / 1000);
+    if (timestamp_s) age_ms = static_cast<std::int64_t>(now_s - std::min(now_s, *timestamp_s)) * 1000;
+    change.note(id + " will build on block " + std::to_string(*number) + ", which is " +
+                (age_ms ? cluster_view::span_text(*age_ms) + " old" : "of unknown age") +
+                ". If any other node has a newer block, the override replaces it, and its receipts are lost.");
 }
 
 void start_unless_majority_returns(Change& change, const std::string& id) {
@@ -246,9 +272,13 @@ void plan_override_on(Change& change) {
             "Restart " + change.cluster().node_name({id}) + " on " + id + ", then repeat this command."};
     change.goal(id + " produces blocks on its own" + period +
                 ". When a majority is back: " + command_for("override off", id));
-    const bool running = report.overridden && report.paused && report.sequencing == true;
-    if (!running) plan_preparation(change, id);
+    // A node may restart with its sequencer active. Its commits fail until it is overridden again.
+    const bool is_short =
+        report.override_head && (!report.head || report.head->number < report.override_head->number);
+    const bool running = report.overridden && report.paused && report.sequencing == true && !is_short;
+    const auto restored = running ? std::nullopt : plan_preparation(change, id);
     require_node(change, id);
+    note_first_parent(change, id, restored);
     if (!report.paused)
         change.step("pause " + id, [&change, id] {
             try {

@@ -101,6 +101,7 @@ std::string rival_sequencer(const Cluster& cluster, const std::string& id, const
 void plan_override_off(Change& change) {
     const auto id = overridden_member(change);
     if (id.empty()) return change.goal("no responding member is overridden.");
+    if (change.report(id).overridden) check_override_blocks(change);
     const auto report = fresh_report(change, id);
     const bool ordinary_leader = report.leader && !report.paused && !report.publishes_unstored;
     const auto rival = rival_sequencer(change.cluster(), id, report);

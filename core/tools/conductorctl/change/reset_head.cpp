@@ -129,7 +129,8 @@ void check_loss(Change& change, const std::string& id, const Block& stored, cons
     if (descends_from(change, id, *change.report(id).head, stored)) return;
     const auto loss = "the replicated block " + std::to_string(stored.number) + " would be given up";
     if (!change.context.has("HASH"))
-        change.refuse(loss, "If the node's head is the right one: " + command_for("reset-head", wanted.hash));
+        change.refuse_with_own_flag(
+            loss, "If the node's head is the right one: " + command_for("reset-head", wanted.hash));
     change.note("With this reset " + loss + ".");
     if (change.report(id).abandoned) change.note("An earlier reset has given up the branch of this node.");
     for (const auto& other : change.cluster().members)

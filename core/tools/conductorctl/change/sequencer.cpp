@@ -75,6 +75,28 @@ std::string try_start(Change& change, const std::string& id, std::uint64_t least
     return passing_error(change, id, started);
 }
 
+enum class HeadWanted : std::uint8_t { any, newest };
+
+std::string missing_head(Change& change, const std::string& id, HeadWanted wanted) {
+    const auto& member = change.session.member(id);
+    if (!member.report || member.is_witness() || (!member.conductord && !change.session.contact(id).node))
+        return {};
+    const auto report = *member.report;
+    const auto status = change.session.call_node(id, "optimism_syncStatus");
+    const auto obstacle = report.node_obstacle.empty() ? "" : ": " + report.node_obstacle;
+    if (!status) return passing_error(change, id, status) + obstacle;
+    // While it searches, a node shows a hash of zeros, or an older block than its engine has.
+    const auto head = json::View::parse(*status)["unsafe_l2"];
+    const bool found = head["hash"].string().value_or("").find_first_not_of("0x") != std::string::npos;
+    if (found && wanted == HeadWanted::any) return {};
+    if (found && !report.head) return "the conductor of " + id + " cannot read the newest block of its node";
+    if (found && head["number"].u64().value_or(UINT64_MAX) >= report.head->number) return {};
+    const auto lacks =
+        found ? ", and lacks " + numbers_text(*head["number"].u64() + 1, report.head->number) + " of its engine"
+              : "";
+    return "the node of " + id + " has not found its head yet" + lacks + obstacle;
+}
+
 void check_all_paused(Change& change) {
     std::vector<std::string> ids;
     for (const auto& member : change.cluster().members)
@@ -121,6 +143,8 @@ void check_no_override(Change& change, const std::string& id) {
 void plan_starting(Change& change) {
     const auto id = change.context.has("ID") ? change.context.value("ID") : settled_leader(change);
     await_node(change, id);
+    // No leader gives an overridden node its blocks.
+    if (change.report(id).overridden) await_head(change, id, [] { return false; });
     const auto report = fresh_report(change, id);
     change.goal("the sequencer of " + id + " is active.");
     if (report.sequencing == true) return;
@@ -132,7 +156,9 @@ void plan_starting(Change& change) {
         plan_pause(change, id);
     }
     check_no_override(change, id);
-    check_start(change, id);
+    const auto last = block_to_restore(change.cluster(), change.session.member(id));
+    check_start(change, id, last);
+    if (last) plan_restoration(change, id, last->number, [&change, id] { check_start(change, id); });
     plan_start_sequencer(change, id);
     plan_wait_for_blocks(change, id);
 }
@@ -205,21 +231,25 @@ void await_node(Change& change, const std::string& id) {
     change.session.refresh();
 }
 
-std::string missing_head(Change& change, const std::string& id) {
-    const auto& member = change.session.member(id);
-    if (!member.report || member.is_witness() || (!member.conductord && !change.session.contact(id).node))
-        return {};
-    const auto report = *member.report;
-    const auto status = change.session.call_node(id, "optimism_syncStatus");
-    const auto obstacle = report.node_obstacle.empty() ? "" : ": " + report.node_obstacle;
-    if (!status) return passing_error(change, id, status) + obstacle;
-    // While it searches, a node shows a hash of zeros, or an older block than its engine has.
-    const auto head = json::View::parse(*status)["unsafe_l2"];
-    const bool found = head["hash"].string().value_or("").find_first_not_of("0x") != std::string::npos;
-    if (found && change.forced()) return {};
-    if (found && !report.head) return "the conductor of " + id + " cannot read the newest block of its node";
-    if (found && head["number"].u64().value_or(UINT64_MAX) >= report.head->number) return {};
-    return "the node of " + id + " has not found its head yet" + obstacle;
+void await_head(Change& change, const std::string& id, const std::function<bool()>& needless) {
+    if (change.context.has("--dry-run")) return;
+    const auto await = [&](const std::string& name, const Change::Pending& missing) {
+        if (missing().empty()) return;
+        const auto reason = change.await_repair(name, [&] {
+            change.session.refresh();
+            return needless() ? "" : missing();
+        });
+        if (!reason.empty()) change.refuse(reason, "Repeat the command later, or with a longer --wait.");
+    };
+    // Until the log is open, nothing tells which blocks the node lacks. Other commands have waited already.
+    if (change.forced())
+        await("log", [&] {
+            const auto& member = change.session.member(id);
+            return member.starting() ? opening_log_of(member) : "";
+        });
+    if (!missing_head(change, id, HeadWanted::any).empty())
+        change.wait([&] { return needless() ? "" : missing_head(change, id, HeadWanted::any); });
+    await("head", [&] { return missing_head(change, id, HeadWanted::newest); });
 }
 
 void require_node(const Change& change, const std::string& id) {
@@ -229,6 +259,7 @@ void require_node(const Change& change, const std::string& id) {
 }
 
 void check_start(Change& change, const std::string& id, const std::optional<cluster_view::Block>& coming_head) {
+    check_override_blocks(change, id);  // first, because blocks that return look like those of a sequencer
     check_no_outside_sequencer(change);
     for (const auto& other : active_sequencers(change.cluster()))
         if (other != id)
@@ -245,6 +276,8 @@ void check_start(Change& change, const std::string& id, const std::optional<clus
 
 void start_sequencer(Change& change, const std::string& id, const std::function<void()>& before_retry) {
     bool repeats = false, overridden = false;
+    // Without --force the attempts wait for the head.
+    if (change.forced()) await_head(change, id, [] { return false; });
     change.wait([&]() -> std::string {
         const auto report = change.session.member(id).report;
         const bool again = std::exchange(repeats, true);
@@ -259,6 +292,7 @@ void start_sequencer(Change& change, const std::string& id, const std::function<
         // Without a head, no check would notice the blocks that the node lacks.
         if (!report->head && change.session.member(id).conductord)
             return "the node of " + id + " has not told its head";
+        if (auto missing = missing_override_blocks(change.cluster(), id); !missing.empty()) return missing;
         // Under an override the caller has checked a moment ago, and the member's own last blocks would look
         // foreign.
         if (auto reason = overridden && !again ? "" : why_not_start(change, id); !reason.empty()) return reason;

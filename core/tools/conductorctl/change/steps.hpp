@@ -9,6 +9,11 @@
 
 namespace conductor::conductorctl {
 
+/// `block 7`, or `the blocks 7 to 9`.
+inline std::string numbers_text(std::uint64_t first, std::uint64_t last) {
+    return (first < last ? "the blocks " + std::to_string(first) + " to " : "block ") + std::to_string(last);
+}
+
 // leadership.cpp
 
 void plan_pause(Change& change, const std::string& id);
@@ -30,8 +35,9 @@ void transfer_leadership(Change& change, const std::string& target);
 Report fresh_report(Change& change, const std::string& id);
 /// Waits for a node that does not respond yet, at most `--wait`. Replaces the reports.
 void await_node(Change& change, const std::string& id);
-/// Why the node could not be started yet: it or its engine does not respond, or it is looking for its head.
-std::string missing_head(Change& change, const std::string& id);
+/// Waits while the node could not be started yet: its conductor opens its log, it or its engine does not
+/// respond, or it is looking for its head. `needless` ends the wait early. Replaces the reports.
+void await_head(Change& change, const std::string& id, const std::function<bool()>& needless);
 /// Tries for `--wait`, and repeats the checks of check_start() meanwhile. `before_retry` may throw.
 void start_sequencer(Change& change, const std::string& id, const std::function<void()>& before_retry = [] {});
 /// Returns the hash of the last block.
@@ -63,10 +69,22 @@ void check_leader_may_ignore(Change& change, const std::vector<std::string>& ids
 /// The newest block of the member's log that may have been published, if the member's node is below it and its
 /// conductor can post the missing ones.
 std::optional<cluster_view::Block> block_to_restore(const Cluster& cluster, const Member& member);
-/// Stops the sequencer, and posts the log's blocks up to `last`. Ends early if a leader appears.
-void restore_blocks(Change& change, const std::string& id, std::uint64_t last);
+/// Stops the sequencer, and posts the log's blocks up to `last`. The step ends early if a leader appears.
+/// `check_again` follows, unless a forced command has given the blocks up.
+void plan_restoration(Change& change, const std::string& id, std::uint64_t last,
+                      std::function<void()> check_again);
 /// Refuses if the node has other blocks than the entries which its conductor has not applied.
 void check_node_follows_log(Change& change, const std::string& id);
+
+// override_blocks.cpp
+
+/// Which blocks of an override a start on `starter` would replace; empty if there are none.
+std::string missing_override_blocks(const Cluster& cluster, const std::string& starter);
+/// Waits while the node of `starter` regains such blocks. Without `starter`, the command lets any leader start,
+/// so one node that has them is enough. Replaces the reports.
+void await_override_blocks(Change& change, const std::string& starter);
+/// The same, and refuses if they stay missing.
+void check_override_blocks(Change& change, const std::string& starter = {});
 
 // override_handover.cpp
 
