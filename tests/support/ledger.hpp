@@ -43,6 +43,10 @@ public:
     /// only the first block of the branch. May come before or after published().
     void dropped_by_l1(const std::string& hash) { dropped_.insert(hash); }
     void risk_accepted(Risk /*risk*/) { risk_open_ = true; }
+    /// The operator has accepted the loss of the blocks with these numbers, and of no others.
+    void given_up(std::uint64_t first, std::uint64_t last) {
+        by_number_.erase(by_number_.lower_bound(first), by_number_.upper_bound(last));
+    }
     /// The operator has repaired the chain. It is now the ancestry of the block that was published last.
     void risk_over();
 

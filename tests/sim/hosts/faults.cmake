@@ -37,6 +37,11 @@ plant(fork_override_beside_a_live_chain tools/conductorctl/change/outside_sequen
 
 plant(fork_override_trusts_the_applied_head tools/cluster_view/cluster.cpp
   [[    if (!end || leader() != nullptr)]] [[    if (PLANTED || !end || leader() != nullptr)]])
+plant(fork_override_forgets_its_blocks conductor/control/orders.cpp
+  [[    if (!open_ || !head || (record.highest]] [[    if (PLANTED || !open_ || !head || (record.highest]])
+plant(fork_force_skips_a_repair tools/conductorctl/change/override_on.cpp
+  [[    check_override(change, id, last);]] [[    if (PLANTED && change.forced()) last.reset();
+    check_override(change, id, last);]])
 plant(fork_override_without_known_members tools/conductorctl/change/override_on.cpp
   [[    if (change.cluster().voters() == 0)]] [[    if (!PLANTED && change.cluster().voters() == 0)]])
 plant(lagging_voter_counts tools/conductorctl/change/checks.cpp

@@ -182,6 +182,19 @@ private:
     std::optional<std::uint64_t> changes_left_;
 };
 
+/// The first and the last number in `lacks block 7` or `lacks the blocks 7 to 9`.
+std::optional<std::pair<std::uint64_t, std::uint64_t>> named_loss(const std::string& refusal) {
+    for (const std::string_view lead : {" lacks block ", " lacks the blocks "}) {
+        const auto place = refusal.find(lead);
+        if (place == std::string::npos) continue;
+        std::istringstream rest{refusal.substr(place + lead.size())};
+        std::uint64_t first = 0, last = 0;
+        std::string word;
+        if (rest >> first) return std::pair{first, rest >> word >> last && word == "to" ? last : first};
+    }
+    return std::nullopt;
+}
+
 /// Fills `context` from the command table, and returns the command.
 const ctl::Command& read_command_line(const Words& words, ctl::Context& context) {
     static const auto commands = ctl::all_commands();
@@ -230,6 +243,21 @@ Outcome command(Host& at, const Words& words, std::optional<std::uint64_t> chang
     outcome.output = output.str();
     at.say("conductorctl " + words.front() + " ends:\n" + outcome.output);
     return outcome;
+}
+
+Outcome insist(Host& at, Words words) {
+    while (true) {
+        auto outcome = command(at, words);
+        const auto begin = outcome.output.rfind("conductorctl: refused: ");
+        if (outcome.done() || begin == std::string::npos) return outcome;
+        const auto refusal = outcome.output.substr(begin);
+        const auto* const flag = refusal.find("--force") < refusal.find("--i-fenced-the-others")
+                                     ? "--force"
+                                     : "--i-fenced-the-others";
+        if (refusal.find(flag) == std::string::npos || std::ranges::count(words, flag) != 0) return outcome;
+        words.emplace_back(flag);
+        if (const auto loss = named_loss(refusal)) at.chain.ledger.given_up(loss->first, loss->second);
+    }
 }
 
 std::optional<Sight> status(Host& at, Words options) {

@@ -22,6 +22,10 @@ struct Outcome {
 /// `changes`: the command is killed when that many of its calls have changed something.
 Outcome command(Host& at, const Words& words, std::optional<std::uint64_t> changes = {});
 
+/// Repeats a refused command with the first flag that the refusal suggests, for as long as it suggests a new
+/// one. The ledger excuses the loss of the blocks that such a refusal has named, and no other.
+Outcome insist(Host& at, Words words);
+
 /// What `conductorctl status` shows.
 struct Sight {
     cluster_view::Cluster cluster;

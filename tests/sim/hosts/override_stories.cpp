@@ -59,6 +59,17 @@ void ends_as_documented(const Disaster& disaster) {
     command(disaster.survivor, {"override", "off", "--wait", "20s"});
 }
 
+/// The node gets one block a second from a node outside the cluster, until it has `last`.
+void regain_from_a_peer(Host& host, const Block& last) {
+    host.world.schedule.after(1s, [&host, &last] {
+        if (host.node.head().number >= last.number) return;
+        const auto* next = &last;
+        while (next->number > host.node.head().number.next()) next = host.chain.find(next->parent);
+        host.node.insert(*next);
+        regain_from_a_peer(host, last);
+    });
+}
+
 }  // namespace
 
 void override_anywhere(World& world, Twists& twists) {
@@ -78,6 +89,41 @@ void override_anywhere(World& world, Twists& twists) {
         twists.draw(1, 1, courses);
         disaster.wait(15s);
     }
+    mend(hosts);
+}
+
+// The overridden node crashes, or its whole host, and the operator repeats the command as the manual says.
+void override_repeated(World& world, Twists& /*twists*/) {
+    const auto hosts = found_cluster(world, NodeKind::op_node);
+    Disaster disaster{hosts, any_of(hosts), hosts};
+    auto& survivor = disaster.survivor;
+    std::erase(disaster.others, &survivor);
+    require_first_block(world, 6s, "before the loss of the majority");
+    std::ranges::for_each(disaster.others, &Host::power_off);
+    disaster.wait(6s);
+    const Words words{"override", "on", survivor.id, "--wait", "20s"};
+    require_done(insist(survivor, words), "override on");
+    disaster.wait(world.random.between(2s, 8s));
+    // The manual names a block between two looks at the node as a risk, so the crash comes after the next one.
+    require_first_block(world, 6s, "under the override");
+    disaster.wait(world.random.between(450ms, 700ms));
+    const auto& last = survivor.node.head();
+    const bool reboots = world.one_in(2);
+    if (reboots) survivor.power_off();
+    const bool active = world.one_in(4);
+    survivor.node.restart(active, world.below(std::min<std::uint64_t>(last.number.value(), 12)));
+    survivor.start();
+    survivor.node.headless = true;
+    world.schedule.after(world.random.between(0s, 8s), [&survivor] { survivor.node.headless = false; });
+    const bool regains = !active && world.one_in(3);
+    if (regains) regain_from_a_peer(survivor, last);
+    disaster.wait(world.random.between(0s, 3s));
+    if (world.one_in(4)) command(survivor, {"sequencer", "start", survivor.id, "--wait", "2s"});
+    require_done(insist(survivor, words), "the repeated override on");
+    require_blocks(hosts, 6s, "after the repeated override on");
+    require_one_chain(world);
+    require(!regains || survivor.node.at(last.number) == &last,
+            "command: it gives up blocks that were returning");
     mend(hosts);
 }
 

@@ -6,6 +6,7 @@
 namespace conductor::sim::hosts {
 
 void override_anywhere(World& world, Twists& twists);
+void override_repeated(World& world, Twists& twists);
 void override_stands_still(World& world, Twists& twists);
 void override_replaces_a_block(World& world, Twists& twists);
 

@@ -172,7 +172,10 @@ void override_after_power_cut(World& world, Twists& /*twists*/) {
     survivor.node.headless = true;
     world.schedule.after(world.random.between(0s, 15s), [&survivor] { survivor.node.headless = false; });
     world.actors.sleep(world.random.between(0s, 8s));
-    require_done(command(survivor, {"override", "on", survivor.id, "--i-fenced-the-others"}), "override on");
+    Words words{"override", "on", survivor.id};
+    // Some operators add it from the start. It must not cost a block that the command can save.
+    if (survivor.log_opens_at < world.schedule.now() + 8s && world.one_in(3)) words.emplace_back("--force");
+    require_done(insist(survivor, words), "override on");
     require_blocks(hosts, failover_time, "after override on");
     require_one_chain(world);
     mend(hosts);

@@ -18,6 +18,8 @@ namespace conductor::sim::hosts {
         {"fork_sole_voter_trusts_silence", "founder_restored"},
         {"fork_override_beside_a_live_chain", "partition"},
         {"fork_override_trusts_the_applied_head", "override_after_power_cut"},
+        {"fork_override_forgets_its_blocks", "override_repeated"},
+        {"fork_force_skips_a_repair", "override_after_power_cut"},
         {"fork_override_without_known_members", "override_while_log_opens"},
         {"lagging_voter_counts", "rolling_restart"},
         {"fork_several_founders", "bootstrap"},

@@ -476,7 +476,7 @@ void two_operators(World& world, Twists& /*twists*/) {
     mend(hosts);
 }
 
-constexpr std::array<Story, 53> all_stories{
+constexpr std::array<Story, 54> all_stories{
     {{"storm", 5, storm, Setup::no_reports},
      {"override", 6, overridden, Setup::drop_in},
      {"override_ended", 2, override_ended, Setup::drop_in},
@@ -496,6 +496,7 @@ constexpr std::array<Story, 53> all_stories{
      {"witness", 1, with_witness, Setup::priorities},
      {"override_anywhere", 4, override_anywhere, Setup::drop_in},
      {"override_stands_still", 1, override_stands_still, Setup::drop_in},
+     {"override_repeated", 2, override_repeated, Setup::drop_in},
      {"override_replaces_a_block", 1, override_replaces_a_block, Setup::drop_in},
      {"l1_reorganised", 3, l1_reorganised, Setup::readme},
      {"window_expired", 1, window_expired, Setup::drop_in},
