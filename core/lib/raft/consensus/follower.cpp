@@ -9,7 +9,11 @@ namespace conductor::consensus {
 namespace {
 
 constexpr std::size_t connections_remembered = 16;
-constexpr Duration starvation = std::chrono::seconds{2};
+// After a member's absence, hashicorp/raft sends heartbeats at once. Entries follow only after a request has
+// timed out, which takes op-conductor 5 s, and after a backoff of up to 10.24 s.
+constexpr Duration starvation = std::chrono::seconds{16};
+// After such a silence the member was away, and the wait for entries begins again.
+constexpr Duration absence = std::chrono::seconds{2};
 
 // A correct leader sends only well-formed requests. hashicorp/raft stores a gap; this node closes the
 // connection.
@@ -41,7 +45,8 @@ void Raft::State::append_requested(const Received& received, const AppendRequest
         become_follower(request.term, "another member is leader");
     const bool other = leader.id != received.from.id;
     set_leader(received.from);
-    if (other || !request.heartbeat) last_entries_at = now;
+    const bool returned = std::exchange(last_append_at, now) + absence < now;
+    if (other || returned || !request.heartbeat) last_entries_at = now;
 
     if (request.heartbeat) {
         heard_leader();

@@ -244,7 +244,7 @@ struct Output {
     std::vector<ServerId> reconnect;         ///< close the append connections to these; their requests are lost
     std::vector<VoteRefused> votes_refused;  ///< for the log
     std::vector<Sender> votes_waiting;       ///< candidates whose host can be asked whether it lists this node
-    bool starved{false};                     ///< the leader has sent only heartbeats for 2 s
+    bool starved{false};                     ///< the leader has sent only heartbeats for 16 s
     std::vector<ServerId> lost_log;          ///< members that lost entries which they had acknowledged
 };
 

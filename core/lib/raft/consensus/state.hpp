@@ -184,6 +184,7 @@ struct Raft::State {  // NOLINT(clang-analyzer-optin.performance.Padding): one e
     std::deque<Connection> accepted_connections;  ///< connections on which an append of this term succeeded
     Term conflict_term;  ///< the last term in which an append had a conflicting predecessor
     Instant last_entries_at{Instant::max()};  ///< last append other than a heartbeat; max() once reported
+    Instant last_append_at{Instant::min()};   ///< heartbeats included
     Instant snapshot_at;
     std::uint64_t bytes_since_snapshot{0};
 

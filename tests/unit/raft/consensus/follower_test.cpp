@@ -45,7 +45,7 @@ TEST_CASE("another term at the predecessor is refused with the last index, then 
     }
 }
 
-TEST_CASE("a leader that sends only heartbeats for 2 s is reported once", "[consensus][follower]") {
+TEST_CASE("a leader that sends only heartbeats for 16 s is reported once", "[consensus][follower]") {
     Node node{'a', stored("abc", {1})};
     const auto beats_for = [&](Duration span) {
         int alarms = 0;
@@ -55,11 +55,12 @@ TEST_CASE("a leader that sends only heartbeats for 2 s is reported once", "[cons
         }
         return alarms;
     };
-    CHECK(beats_for(1900ms) == 0);
-    CHECK(beats_for(10s) == 1);
+    CHECK(beats_for(15900ms) == 0);
+    CHECK(beats_for(30s) == 1);
     CHECK_FALSE(node.receive('b', append(1, at(1, 2))).starved);
-    CHECK(beats_for(1900ms) == 0);
-    CHECK(beats_for(10s) == 1);
+    node.now += GENERATE(0s, 12s, 60s);  // the member is away
+    CHECK(beats_for(15900ms) == 0);
+    CHECK(beats_for(30s) == 1);
 }
 
 TEST_CASE("an overlong id or address closes the connection", "[consensus][follower]") {
