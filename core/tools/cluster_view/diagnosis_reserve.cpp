@@ -48,12 +48,23 @@ void check_links(Diagnosis& d, const Member& member) {
                   member.id + " gets no status from " + other.id + ", so it cannot choose a healthy successor.",
                   {Action::check_network, {member.id}, {}, "Check peers.rpc too:", true}, {other.id});
     }
-    const auto lag = d.cluster.raft_contact(member).lag.value_or(0);
-    if (lag > d.cluster.tolerated_lag() && !d.has(Code::cut_off, member.id))
-        d.add(Severity::warning, Code::log_behind, &member,
-              "The log of " + member.id + " lacks " + std::to_string(lag) +
-                  " entries. If another voter is lost, commits wait for it.",
-              {Action::inspect, {member.id}, {}, "Check its disk and its network:", true});
+}
+
+// This does not wait until the member has settled: an operator stops the next one as soon as `status` allows
+// it.
+void check_log(Diagnosis& d, const Member& member) {
+    if (!member.voter || !member.report->not_ready.empty() || d.has(Code::cut_off, member.id)) return;
+    const auto missing = missing_log(d.cluster, member);
+    if (missing.empty()) return;
+    d.add(Severity::warning, Code::log_behind, &member,
+          "T" + missing.substr(1) + ". If another voter is lost, commits wait for it.",
+          {Action::inspect,
+           {member.id},
+           {},
+           d.leader->conductord ? "Check its disk and its network:"
+                                : "op-conductor sends entries up to 10 s after a member has returned. If this "
+                                  "lasts longer, check its disk and its network:",
+           true});
 }
 
 // The log hides the fault from this node's head. But nodes outside the cluster have only gossip.
@@ -101,6 +112,7 @@ void check_reserve(Diagnosis& d) {
     check_number_of_voters(d);
     for (const auto* member : d.responding) {
         if (is_settled_voter(*member)) check_links(d, *member);
+        check_log(d, *member);
         check_gossip(d, *member);
     }
     check_builder(d);

@@ -21,6 +21,22 @@ bool follows(const Report& follower, const Report& producer, std::uint64_t toler
     return low == high ? follower.head->hash == producer.head->hash : high - low <= tolerated_lag;
 }
 
+/// The number of the newest block that the leader's log must have, judged without that log. 0 if there is none.
+std::uint64_t newest_committed(const Cluster& cluster, const Report& leader) {
+    std::uint64_t stored = 0, published = 0;
+    // Without its proxy, op-conductor does not tell whether it sequences. No log has the blocks of an override.
+    bool commits = leader.sequencing.value_or(!leader.paused);
+    for (const auto& member : cluster.members) {
+        if (!member.listed || !member.report) continue;
+        const auto& report = *member.report;
+        if (report.overridden || (report.sequencing == true && !report.leader)) commits = false;
+        if (report.stored_head) stored = std::max(stored, report.stored_head->number);
+        if (report.head && (leader.head ? report.leader : !cluster.forked(member)))
+            published = std::max(published, report.head->number);
+    }
+    return commits ? std::max(stored, published) : stored;
+}
+
 /// The members as a leader sees them.
 peer_status::View view_of(const Cluster& cluster, std::span<const Member> members) {
     const bool builders = std::ranges::any_of(
@@ -32,7 +48,7 @@ peer_status::View view_of(const Cluster& cluster, std::span<const Member> member
         row.witness = member.voter && member.is_witness();
         row.known = member.report.has_value();
         row.in_raft = peer_status::tristate(row.known);
-        row.log_lags = cluster.raft_contact(member).lag > cluster.tolerated_lag();
+        row.log_lags = !missing_log(cluster, member).empty();
         if (member.report) row.status = status_of(facts_of(*member.report));
         if (builders) degrade_without_builder(row.status);
     }
@@ -133,6 +149,30 @@ const Member* best_successor(const Cluster& cluster, const std::string& leaving)
         if (best == nullptr || ease(member) > ease(*best)) best = &member;
     }
     return best;
+}
+
+std::string missing_log(const Cluster& cluster, const Member& member) {
+    const auto* leader = cluster.leader();
+    if (leader == nullptr || leader->id == member.id || !member.report || !member.listed) return {};
+    const auto subject = "the log of " + member.id;
+    const auto beyond = [&](std::uint64_t lag, std::uint64_t tolerated) {
+        return lag <= tolerated ? "" : subject + " lacks " + std::to_string(lag) + " entries";
+    };
+    if (!leader->report->contacts.empty()) {
+        const auto lag = cluster.raft_contact(member).lag;
+        return lag ? beyond(*lag, cluster.tolerated_lag())
+                   : subject + " has no entry that it has confirmed to the leader " + leader->id;
+    }
+    // op-conductor reports no lag. It sends a member that returns heartbeats at once, but entries only after up
+    // to 10 s. So contact proves nothing, and only the blocks that the member has applied count.
+    const auto& report = *member.report;
+    const auto newest = newest_committed(cluster, *leader->report);
+    if (!member.conductord || newest == 0) return {};
+    if (!report.stored_head)
+        return leader->conductord ? "" : subject + " has no block from the leader " + leader->id + " yet";
+    // A log that stands still is not catching up. It may lack only the block that is being committed.
+    const bool moves = leader->conductord || stores_blocks(report);
+    return beyond(newest - std::min(newest, report.stored_head->number), moves ? cluster.tolerated_lag() : 1);
 }
 
 std::optional<Hindrance> why_override_must_last(const Cluster& cluster, const Member& member) {

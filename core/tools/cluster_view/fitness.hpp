@@ -20,6 +20,10 @@ struct Hindrance {
 /// is no other.
 [[nodiscard]] const Member* best_successor(const Cluster& cluster, const std::string& leaving);
 
+/// What the member's log lacks of the leader's, as a clause that begins with `the log of ID`. Empty if it keeps
+/// up, or if no report can tell.
+[[nodiscard]] std::string missing_log(const Cluster& cluster, const Member& member);
+
 /// Why no leader could continue from the blocks of this overridden member, however fit it is.
 [[nodiscard]] std::optional<Hindrance> why_override_must_last(const Cluster& cluster, const Member& member);
 

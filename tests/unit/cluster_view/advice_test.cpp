@@ -310,6 +310,41 @@ TEST_CASE_METHOD(Three, "old members do not outvote the one that was recovered",
     CHECK(first().advice == Advice{Action::empty_member, {"a"}});
 }
 
+TEST_CASE_METHOD(Three, "under an op-conductor, only applied blocks show that a voter has the log",
+                 "[cluster_view]") {
+    a.stored_head.reset();
+    a.stored_head_age_ms.reset();
+    if (GENERATE(false, true)) {  // it has no proxy
+        a.sequencing.reset();
+        a.head.reset();
+    }
+    b.watched_ms = 1000;
+    bool lacks = true;
+    SECTION("a settled cluster") {
+        b.stored_head = Block{98, "0x62"};
+        lacks = false;
+    }
+    SECTION("the member has returned without a snapshot") {
+        b.stored_head.reset();
+    }
+    SECTION("it has returned with a recent one") {
+        b.stored_head = Block{97, "0x61"};
+        b.stored_head_age_ms.reset();
+    }
+    SECTION("its node has not told a head") {
+        b.stored_head = Block{40, "0x28"};
+        b.head.reset();
+    }
+    SECTION("the blocks of an override are in no log") {
+        b.stored_head = c.stored_head = Block{40, "0x28"};
+        (GENERATE(false, true) ? a : c).overridden = true;
+        lacks = false;
+    }
+    auto mixed = cluster();
+    mixed.members.at(0).conductord = false;
+    CHECK(std::ranges::count(diagnose(mixed), Code::log_behind, &Problem::code) == (lacks ? 1 : 0));
+}
+
 TEST_CASE("a request names its addressee, whatever the id contains", "[cluster_view]") {
     using namespace conductor::http;
     CHECK(with_addressee("/", "seq-1") == "/?conductor-id=seq-1");

@@ -133,7 +133,7 @@ std::multimap<std::string, void (*)(Trio&)> faults_by_problem() {
              t['b'].sequencing.reset();
          }},
         {"cut_off", [](Trio& t) { t['b'].leader_id.clear(); }},
-        {"log_behind", [](Trio& t) { t['a'].contacts = {{"b", 1, 99}}; }},
+        {"log_behind", [](Trio& t) { t['a'].contacts = {{"b", 1, 99}, {"c", 1, 0}}; }},
         {"peer_unreachable", [](Trio& t) { t['b'].unreachable_peers = {"c"}; }},
         {"peer_unknown", [](Trio& t) { t['b'].unknown_peers = {"c"}; }},
         {"!forked", [](Trio& t) { t['a'].head = Block{100, "0x02"}; }},

@@ -65,6 +65,7 @@ TEST_CASE("the diagnosis names the cause first, with its fix", "[cluster_view]")
     SECTION("an op-conductor without a proxy cannot tell whether it sequences") {
         a.sequencing.reset();
         cluster.members[0].conductord = false;
+        b.stored_head = c.stored_head = b.head;
         CHECK(codes(cluster).empty());
     }
     SECTION("a start error that a transfer would not cure") {

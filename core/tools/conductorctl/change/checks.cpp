@@ -26,23 +26,6 @@ bool is_working_voter(const Member& member) {
     return member.report->leader || !member.report->leader_id.empty();
 }
 
-std::string missing_log(const Cluster& cluster, const Member& member) {
-    const auto* leader = cluster.leader();
-    if (leader == nullptr || leader->id == member.id || !member.report || !member.listed) return {};
-    auto lag = cluster.raft_contact(member).lag;
-    // op-conductor reports no lag. But its blocks reach the member's node by gossip, and the member's log
-    // should have them too.
-    if (leader->report->contacts.empty()) {
-        const auto& report = *member.report;
-        if (leader->report->sequencing != true || !report.stored_head || !above_the_log(report)) return {};
-        lag = report.head->number - report.stored_head->number;
-    }
-    if (!lag) return member.id + " has confirmed no entry to the leader " + leader->id;
-    return *lag <= cluster.tolerated_lag()
-               ? ""
-               : "the log of " + member.id + " lacks " + std::to_string(*lag) + " entries";
-}
-
 // A voter stores entries in their order. If the majority needs one that is behind, the chain stands until it
 // has caught up.
 bool counts_for_quorum(const Cluster& cluster, const Member& member) {

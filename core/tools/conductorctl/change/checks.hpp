@@ -21,11 +21,10 @@ struct Obstacle {
 [[nodiscard]] std::optional<Obstacle> cannot_lead(const Cluster& cluster, const Member& member);
 
 using cluster_view::best_successor;
+using cluster_view::missing_log;
 
 /// The member is a voter that responds, is ready and has contact with a leader.
 [[nodiscard]] bool is_working_voter(const Member& member);
-/// How far the member's log is behind the leader's. Empty if it keeps up, or if no report can tell.
-[[nodiscard]] std::string missing_log(const Cluster& cluster, const Member& member);
 /// The member is a working voter that keeps up with the leader's log, so no commit would wait for it.
 [[nodiscard]] bool counts_for_quorum(const Cluster& cluster, const Member& member);
 
