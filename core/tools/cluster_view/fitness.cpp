@@ -304,13 +304,17 @@ Advice advice_for_silence(const Member& member) {
                     {},
                     "Correct the address of " + id + ", or start its conductor there."};
         case NoReport::other_cluster:
-            return {
-                Action::decide,
-                {id},
-                {},
-                "If this address leads to a host of another cluster, correct it. If " + id +
-                    " was recovered, its cluster is the right one: stop the old members and their sequencers. "
-                    "Otherwise stop its conductor and its sequencer, and move its data directory away."};
+            return {Action::decide,
+                    {id},
+                    {},
+                    "If this address leads to a host of another cluster, correct it. Otherwise keep the "
+                    "cluster that "
+                    "produces the chain's blocks. If that is the one of " +
+                        id +
+                        ", as after recover or a new bootstrap, stop the old members and their sequencers. "
+                        "Only if it is not, stop the "
+                        "conductor and the sequencer of " +
+                        id + ", and move its data directory away."};
         default:
             return {Action::start_conductor, {id}};
     }

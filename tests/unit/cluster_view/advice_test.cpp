@@ -310,6 +310,13 @@ TEST_CASE_METHOD(Three, "old members do not outvote the one that was recovered",
     CHECK(first().advice == Advice{Action::empty_member, {"a"}});
 }
 
+TEST_CASE_METHOD(Three, "a survivor that has bootstrapped anew is not told to give up its data",
+                 "[cluster_view]") {
+    const auto fix =
+        to_text(advice_for_silence({.id = "c", .rpc = "http://c", .cause = NoReport::other_cluster}));
+    CHECK_THAT(fix, Catch::Contains("keep the cluster that produces") && Catch::Contains("new bootstrap"));
+}
+
 TEST_CASE_METHOD(Three, "under an op-conductor, only applied blocks show that a voter has the log",
                  "[cluster_view]") {
     a.stored_head.reset();
