@@ -1,5 +1,6 @@
 // The part of the diagnosis that looks past the present leader: would the chain survive the loss of one member?
 #include <algorithm>
+#include <utility>
 
 #include "core/tools/cluster_view/diagnosis_parts.hpp"
 
@@ -67,6 +68,32 @@ void check_log(Diagnosis& d, const Member& member) {
            true});
 }
 
+// Raft has its majority, and only a node is missing. A promotion is quicker than the repair of one.
+void offer_nonvoter(Diagnosis& d) {
+    const auto halt = std::ranges::find_if(d.problems, &Problem::stopped);
+    const auto has_node = [](const Member* member) {
+        return member->voter && !member->is_witness() && !node_hangs(*member) &&
+               member->report->node_obstacle.empty();
+    };
+    if (halt == d.problems.end() || d.leader->report->paused || std::ranges::any_of(d.responding, has_node) ||
+        !d.select([](const Report& report) {
+              return report.overridden || !report.held_overrides.empty();
+          }).empty())
+        return;
+    for (const auto* member : d.responding) {
+        if (!member->listed || member->voter || member->is_witness() || is_drained(*member) ||
+            !member->report->head || node_hangs(*member) || why_unfit(d.cluster, *member))
+            continue;
+        auto& advice = halt->advice;
+        if (!advice.command.empty()) return;
+        if (std::exchange(advice.doctor, false)) advice.remark += " conductorctl doctor;";
+        advice.remark += std::string{advice.remark.empty() ? "" : " "} + "Or let the node of the nonvoter " +
+                         member->id + " continue the chain: " + command_for("member promote", member->id);
+        halt->fix = to_text(advice);
+        return;
+    }
+}
+
 // The log hides the fault from this node's head. But nodes outside the cluster have only gossip.
 void check_gossip(Diagnosis& d, const Member& member) {
     const auto missing_ms = member.report->gossip_missing_ms.value_or(0);
@@ -116,6 +143,7 @@ void check_reserve(Diagnosis& d) {
         check_gossip(d, *member);
     }
     check_builder(d);
+    offer_nonvoter(d);
 }
 
 }  // namespace conductor::cluster_view

@@ -352,6 +352,21 @@ TEST_CASE_METHOD(Three, "under an op-conductor, only applied blocks show that a 
     CHECK(std::ranges::count(diagnose(mixed), Code::log_behind, &Problem::code) == (lacks ? 1 : 0));
 }
 
+TEST_CASE_METHOD(Three, "a nonvoter is offered if it has the only node that works", "[cluster_view]") {
+    for (auto& [id, report] : reports) {
+        report.servers[2].voter = false;
+        report.head_age_ms = report.stored_head_age_ms = 60'000;
+        report.health = "stalled";
+    }
+    a.sequencing.reset();
+    CHECK_THAT(first().fix, !Catch::Contains("promote"));
+    b.sequencing.reset();
+    CHECK(first().stopped);
+    CHECK_THAT(first().fix, Catch::EndsWith("conductorctl member promote c"));
+    c.head = Block{40, "0x28"};
+    CHECK_THAT(first().fix, !Catch::Contains("promote"));
+}
+
 TEST_CASE("a request names its addressee, whatever the id contains", "[cluster_view]") {
     using namespace conductor::http;
     CHECK(with_addressee("/", "seq-1") == "/?conductor-id=seq-1");
