@@ -244,8 +244,7 @@ TEST_CASE("a store that cannot be taken over is refused before the Raft port ope
     CHECK(ended.code == 1);
     CHECK(printed(ended, (store / file).string()));
     CHECK(printed(ended, "conductord does not read this format"));
-    CHECK(
-        printed(ended, "remove it from the cluster, wipe this directory, add it as non-voter, and promote it"));
+    CHECK(printed(ended, "remove it from the cluster, move its directory away, add it again"));
     CHECK_FALSE(printed(ended, "Raft server network transport is up"));
     CHECK(contents(store) == before);
 }

@@ -35,7 +35,7 @@ std::optional<std::string> wrong_member(const Identity& stored, const ServerId& 
     if (stored.member == self) return std::nullopt;
     return "this is the data directory of member " + stored.member.text() + ", not of " + self.text() +
            ". If this host is " + stored.member.text() +
-           ", correct raft.server.id and the directory's name. If the directory is a copy, empty it: " +
+           ", correct raft.server.id and the directory's name. If the directory is a copy, move it away: " +
            self.text() + " then gets the log from the leader";
 }
 

@@ -40,22 +40,18 @@ Result<void, StoreError> refuse_outdated(FileSystem& files, const std::string& p
     const auto got = read_all(**stable, 0, bytes);
     if (!got) return store_error(got.error());
     if (as_text(ByteSpan{bytes}.first(*got)).find(go_term_key) == std::string_view::npos) return {};
-    return StoreError{
+    return data_lost(
         StoreErrc::foreign, path,
-        path +
-            ": op-conductor (Go) has run here after conductord, so conductord's log lacks later votes and "
-            "entries; nothing was changed. Replace the member: remove it from the cluster, "
-            "wipe this directory, add it as non-voter, and promote it once it has caught up"};
+        "op-conductor (Go) has run here after conductord, so conductord's log lacks later votes and "
+        "entries; nothing was changed");
 }
 
 StoreError unreadable_store(const std::string& path, const char* cause) {
-    return {StoreErrc::foreign, path,
-            path +
-                ": this is op-conductor's (Go) Raft log, and there is no conductord store beside it; nothing "
-                "was changed. " +
-                cause +
-                ", so replace the member: remove it from the cluster, wipe this directory, add it as "
-                "non-voter, and promote it once it has caught up"};
+    return data_lost(
+        StoreErrc::foreign, path,
+        std::string{"this is op-conductor's (Go) Raft log, or the notice in its place, and there is "
+                    "no conductord store beside it; nothing was changed. "} +
+            cause);
 }
 
 }  // namespace

@@ -244,7 +244,7 @@ TEST_CASE("a store is refused and unchanged if op-conductor has run there since"
     REQUIRE_FALSE(store.has_value());
     CHECK(store.error().code == StoreErrc::foreign);
     CHECK(store.error().text.find(theirs) != std::string::npos);
-    CHECK(store.error().text.find("Replace the member") != std::string::npos);
+    CHECK(store.error().text.find("replace the member") != std::string::npos);
     fs::remove(theirs);
     CHECK(must_open(files, store_options(directory / "a"))->recovered().entries.size() == 2);
 }
