@@ -2,6 +2,7 @@
 #include <catch2/catch.hpp>
 #include <cerrno>
 
+#include "core/lib/raft/storage/trial_files.hpp"
 #include "core/lib/raft/takeover/go_store.hpp"
 #include "core/lib/raft/takeover/ownership.hpp"
 #include "tests/support/crash_files.hpp"
@@ -89,6 +90,10 @@ struct Member {
         const bool op_conductor_starts = log != nullptr && log->size() >= 4096;
         CrashFiles reverted{disk}, started{disk};
         if (op_conductor_starts) require_go_store(reverted);
+        storage::TrialFiles trial{reverted};
+        back(trial);
+        require_go_store(trial);
+        REQUIRE(reverted.history().empty());
         back(reverted);
         require_go_store(reverted);
         REQUIRE(names_in(reverted, directory) ==
