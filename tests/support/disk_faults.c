@@ -2,7 +2,8 @@
  * CONDUCTOR_DISK_FAULTS says "fail", every fdatasync fails with EIO; "slow MS" makes each take that much
  * longer; "hang SECONDS" holds all of them until that long after the first, then the disk works again, as
  * after a controller's reset. While it says "hold", none returns. While it says "full", every pwritev and
- * fallocate fails with ENOSPC. A flush that hangs creates the file CONDUCTOR_DISK_HANGS, if that is set. */
+ * fallocate fails with ENOSPC. A flush that hangs creates the file CONDUCTOR_DISK_HANGS, if that is set.
+ * While it says "nfs", an exclusive flock needs a descriptor that may write. */
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <errno.h>
@@ -11,6 +12,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
+#include <sys/syscall.h>
 #include <sys/uio.h>
 #include <time.h>
 #include <unistd.h>
@@ -65,6 +68,16 @@ static int full(void) {
     if (!read_fault(text) || strncmp(text, "full", 4) != 0) return 0;
     errno = ENOSPC;
     return 1;
+}
+
+int flock(int file, int operation) {
+    char text[64];
+    if (read_fault(text) && strncmp(text, "nfs", 3) == 0 && (operation & LOCK_EX) &&
+        (fcntl(file, F_GETFL) & O_ACCMODE) == O_RDONLY) {
+        errno = EBADF;
+        return -1;
+    }
+    return (int)syscall(SYS_flock, file, operation);
 }
 
 int fdatasync(int file) {

@@ -1,26 +1,9 @@
 #include "core/conductor/chain_log/data_directory.hpp"
 
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include "core/lib/raft/consensus/sole_survivor.hpp"
 #include "core/lib/raft/storage/identity_file.hpp"
-#include "core/lib/raft/storage/posix_files.hpp"
-#include "core/lib/raft/storage/volume.hpp"
 
 namespace conductor::chain_log {
-
-Result<DataDirectory, ErrorText> DataDirectory::open(const std::string& path) {
-    struct stat vote{};
-    if (::stat((path + "/vote").c_str(), &vote) == 0 && vote.st_uid != ::geteuid())
-        return ErrorText{path + " belongs to another user; run this command with: sudo -u '#" +
-                         std::to_string(vote.st_uid) + "', or in a container with that --user"};
-    static storage::PosixFiles files;
-    storage::StoreOptions options;
-    options.directory = path;
-    options.background_spares = options.makes_spares = false;
-    return open(files, storage::fit_to_volume(files, options).options);
-}
 
 Result<DataDirectory, ErrorText> DataDirectory::open(storage::FileSystem& files,
                                                      const storage::StoreOptions& options) {
@@ -40,8 +23,8 @@ Result<void, storage::StoreError> DataDirectory::read_contents() {
     const auto readable = [&](const auto& read) {
         if (read) return true;
         if (read.error().code != storage::StoreErrc::corrupt_record) outcome = read.error();
-        contents_.damage = read.error().text +
-                           "; recover another member, or start this one once with storage.give-up-unreadable";
+        contents_.damage = read.error().text;
+        contents_.unreadable = true;
         return false;
     };
 
@@ -51,7 +34,7 @@ Result<void, storage::StoreError> DataDirectory::read_contents() {
         contents_.last = stored.snapshot->last;
         if (const auto bytes = store_->snapshot_payload(); readable(bytes))
             if (const auto restored = state.restore(contents_.last.index, *bytes); !restored)
-                contents_.damage = "the stored snapshot does not decode: " + restored.error().text;
+                contents_.unknown_layout = "the stored snapshot does not decode: " + restored.error().text;
     }
     auto without_resets = state.head();
     const auto covered = contents_.last.index;
@@ -72,9 +55,7 @@ Result<void, storage::StoreError> DataDirectory::read_contents() {
     contents_.term = hard.term;
     const bool catching_up = hard.vote_term == consensus::HardState::held || hard.acked_end > contents_.last;
     if (catching_up && contents_.damage.empty())
-        contents_.damage =
-            "this member was still fetching the leader's log and may lack blocks; recover another member if "
-            "one is left";
+        contents_.damage = "this member was still fetching the leader's log and may lack blocks";
     return outcome;
 }
 

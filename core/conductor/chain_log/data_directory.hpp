@@ -1,4 +1,4 @@
-// Offline access to the data directory of a stopped member, for `conductorctl recover`. Opening takes the
+// Offline access to the data directory of a stopped member, for `recover` and `revert`. Opening takes the
 // directory's lock and runs the same crash recovery as a start of the daemon. Every call blocks.
 #pragma once
 
@@ -18,17 +18,18 @@ struct DirectoryContents {
     Term term;
     consensus::Position last;             ///< of the last log entry
     std::optional<PayloadPosition> head;  ///< the head once the whole log is committed
-    /// Empty, or why the log may lack blocks that this member acknowledged, and what the operator can do.
+    /// Empty, or why the log may lack blocks that this member acknowledged.
     std::string damage;
+    bool unreadable{false};  ///< the damage is a record with a wrong checksum
+    /// Empty, or why this version cannot start from the snapshot, although its checksum is right.
+    std::string unknown_layout;
     bool depends_on_reset{false};  ///< op-conductor skips reset entries, and would arrive at another head
 };
 
 class DataDirectory {
 public:
-    /// Opens `<raft.storage.dir>/<raft.server.id>`. Fails if the directory holds no store, if a daemon is using
-    /// it, or if it belongs to another user: the daemon could not write to the files that this process creates.
-    [[nodiscard]] static Result<DataDirectory, ErrorText> open(const std::string& path);
-    /// The same on another file system, without the check of the user.
+    /// Opens `<raft.storage.dir>/<raft.server.id>`. Fails if the directory holds no store, or if a daemon is
+    /// using it.
     [[nodiscard]] static Result<DataDirectory, ErrorText> open(storage::FileSystem& files,
                                                                const storage::StoreOptions& options);
 

@@ -123,6 +123,11 @@ StoreOpener::Opened StoreOpener::identify(Opened store) {
         logging::error("cannot save the identity of this member",
                        {{"err", written.error().text}, {"event", "identity_unsaved"}});
     }
+    if (const auto marked = takeover::keep_op_conductor_out(files_, options_.directory); !marked) {
+        if (marked.error().code != storage::StoreErrc::no_space) return marked.error();
+        logging::warn("cannot write the notice that keeps op-conductor out, the next start tries again",
+                      {{"err", marked.error().text}});
+    }
     return store;
 }
 

@@ -52,7 +52,8 @@ std::string takeover_permission_problem(const std::string& directory) {
          at.increment(error))
         paths.push_back(at->path());
     for (const auto& path : paths) {
-        const int needed = fs::is_directory(path, error) ? R_OK | W_OK | X_OK : R_OK;
+        const int of_file = path == top / storage::go_log_file ? R_OK | W_OK : R_OK;  // for its lock
+        const int needed = fs::is_directory(path, error) ? R_OK | W_OK | X_OK : of_file;
         if (::faccessat(AT_FDCWD, path.c_str(), needed, AT_EACCESS) == 0 || errno == ENOENT) continue;
         const std::string cause = std::strerror(errno);
         return path.string() + ": " + cause + ", so " + plugin::own_account().shown() +

@@ -14,7 +14,8 @@ class Recover(HostsTest):
         newcomer.start()
         eventually(lambda: newcomer.call("conductor_leader"))
         survivor.set(PEERS_RPC=",".join(f"{host.id}={host.url}" for host in hosts.all))
-        self.assert_prints(survivor.ctl("recover --i-fenced-the-others", 1), "seq-4", "leads a cluster")
+        self.assert_prints(survivor.ctl("recover --i-fenced-the-others", 1), "seq-4", "leads a cluster",
+                           "If that cluster produces")
 
     def test_it_is_refused_on_a_member_that_was_removed(self):
         hosts = self.make_hosts().bootstrap()

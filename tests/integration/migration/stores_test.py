@@ -18,6 +18,12 @@ def files_of(host):
     return {path: path.read_bytes() for path in host.data.rglob("*") if path.is_file() and path.name != "lock"}
 
 
+def damage_segment(host):
+    with next(path for path in (host.data / "segments").iterdir() if "spare" not in path.name).open("r+b") as segment:
+        segment.seek(50_000)
+        segment.write(b"damage")
+
+
 def check_config(host):
     return subprocess.run([*host.wrapper, host.program, "--check-config"], env=ENVIRONMENT | host.variables, text=True,
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=60, check=False)
@@ -49,6 +55,11 @@ class Stores(HostsTest):
         self.assertRegex(host.start(refused=True), pattern)
         self.assertTrue(files_of(host) == before)
 
+    def assert_advises_to_wait(self, host, reason):
+        refusal = host.ctl("revert", 1)
+        self.assert_prints(refusal, reason, "Start conductord again")
+        self.assertNotRegex(refusal.text, "member remove|empty|wipe")
+
     def test_each_shape_of_store_survives_both_ways_and_further_use(self):
         for flags in ("", "-append 30 -snapshot 31 -delete-to 31", "-append 129 -size 3000", "-append 17000 -size 2100",
                       "-append 150 -snapshot 104 -delete-from 35 -delete-to 103 -page-size 16384",
@@ -77,7 +88,7 @@ class Stores(HostsTest):
             host.kill()
         plan = self.assert_shape("revert", hosts[1].ctl("revert --dry-run --output json"))
         self.assertIn("the pause", plan["forgets"][0])
-        self.assertFalse((hosts[1].data / "raft-log.db").exists())
+        self.assertRaisesRegex(OSError, "invalid database", self.stores, hosts[1].data)
         hosts[1].ctl("revert --id seq1", 1)
         self.assert_prints(hosts[1].ctl(f"revert --data-dir {self.work}"), "Nothing to do")
         for host in hosts.all:
@@ -92,11 +103,9 @@ class Stores(HostsTest):
         host.start()
         host.call("conductor_overrideLeader", True)
         host.stop()
-        self.assert_prints(host.ctl("revert", 1), "override off", "member remove", "member add")
-        with next(path for path in (host.data / "segments").iterdir() if "spare" not in path.name).open("r+b") as segment:
-            segment.seek(50_000)
-            segment.write(b"damage")
-        self.assert_prints(host.ctl("revert", 1), "unreadable", "member remove", "member add")
+        self.assert_advises_to_wait(host, "override off")
+        damage_segment(host)
+        self.assert_advises_to_wait(host, "unreadable")
 
     def test_revert_refuses_while_op_conductor_would_undo_a_reset(self):
         host = self.make_hosts(1, PEERS_RPC="", RPC_ENABLE_ADMIN="true")[1]
@@ -108,7 +117,81 @@ class Stores(HostsTest):
         host.restart_node(False, 3)
         host.call("conductor_resetUnsafeHead", host.sim("status")["own_head"]["hash"])
         host.stop()
-        self.assert_prints(host.ctl("revert", 1), "blocks that a reset gave up", "member remove")
+        self.assert_advises_to_wait(host, "blocks that a reset gave up")
+        given_up = self.hosts.published()[-1]["number"]
+        host.start()
+        host.ctl("resume")
+        eventually(lambda: host.sim("status")["own_head"]["number"] > given_up + 1)
+        host.stop()
+        self.assert_prints(host.ctl("revert"), "Done")
+
+    def test_a_snapshot_of_unknown_layout_goes_back(self):
+        (self.work / "block").write_bytes(b"a later layout")
+        host = self.follower(f"-append 5 -snapshot 4 -payload {self.work / 'block'}")
+        self.assertIn("does not decode", host.start(refused=True))
+        self.assert_prints(host.ctl("recover --i-fenced-the-others", 1), "conductorctl revert")
+        host.ctl("revert")
+        self.assertEqual(self.stores(host.data), self.written)
+
+    def test_a_dry_run_changes_no_byte(self):
+        host = self.follower()
+        host.start()
+        host.kill()
+        shutil.rmtree(host.data / "index")
+        before = files_of(host), (host.data / "lock").read_text()
+        for line, code in (("revert --dry-run", 0), ("recover --dry-run", 0), ("recover", 1)):
+            self.assert_prints(host.ctl(line, code), "nothing was changed")
+            self.assertTrue((files_of(host), (host.data / "lock").read_text()) == before, line)
+
+    def test_an_interrupted_revert_is_no_damage(self):
+        for moved in ([], ["identity", "index", "segments"], ["identity", "index", "segments", "vote"]):
+            host = self.follower()
+            go_vote = (host.data / "raft-stable.db").read_bytes()
+            host.start()
+            host.kill()
+            (host.data / "raft-stable.db").write_bytes(go_vote)
+            for name in moved:
+                (host.data / "conversion").mkdir(exist_ok=True)
+                (host.data / name).rename(host.data / "conversion" / name)
+            before = files_of(host)
+            for command in ("revert", "recover"):
+                self.assert_prints(host.ctl(f"{command} --dry-run"), "Dry run")
+            self.assertTrue(files_of(host) == before)
+            self.assert_prints(host.ctl("recover --i-fenced-the-others"), "Done")
+
+    def test_revert_does_nothing_only_if_no_store_of_ours_is_below_the_folder(self):
+        host = self.follower()
+        self.assert_prints(host.ctl("recover --dry-run", 1), "Start conductord once")
+        host.start()
+        host.kill()
+        volume = self.work / "volume"
+        (volume / "lost+found").mkdir(parents=True, mode=0)
+        for folder in (volume, volume / "raft", volume / "op/raft"):
+            self.assert_prints(host.ctl(f"revert --data-dir {folder}"), "Nothing to do")
+        host.ctl("revert --data-dir /not-mounted/raft", 1)
+        (volume / "raft").symlink_to(host.data.parent)
+        (host.data.parent / "empty").mkdir()
+        self.stores(host.data.parent / "old")
+        for flags in (volume, volume / "typo", host.folder, *(f"{volume}/raft --id {name}" for name in ("typo", "empty", "old"))):
+            self.assert_prints(host.ctl(f"revert --data-dir {flags}", 1), "Check --data-dir and --id")
+        self.assert_prints(host.ctl(f"revert --data-dir {host.data.parent}/old"), "Nothing to do")
+
+    def test_recover_leads_past_an_unreadable_entry(self):
+        host = self.make_hosts(1, PEERS_RPC="")[1]
+        self.stores(host.data, f"-address {host.raft} -other 127.0.0.1:{self.port()} -append 60 -size 3000")
+        host.start()
+        host.stop()
+        damage_segment(host)
+        self.assert_prints(host.ctl("recover --i-fenced-the-others", 1), "--force", "another member")
+        self.assert_prints(host.ctl("recover --i-fenced-the-others --force"), "storage.give-up-unreadable=true")
+        host.set(STORAGE_GIVE_UP_UNREADABLE="true")
+        host.start()
+        self.hosts.leader()
+
+    def test_the_lock_is_taken_as_nfs_demands(self):
+        host = self.follower()
+        host.preload("disk_faults", "CONDUCTOR_DISK_FAULTS").write_text("nfs")
+        self.there_and_back(host)
 
     def test_damage_is_refused(self):
         def zero_pages(path):
@@ -138,6 +221,9 @@ class Stores(HostsTest):
         host = self.make_hosts(1, PEERS_RPC="")[1]
         host.start()
         host.stop()
+        self.assertRaisesRegex(OSError, "invalid database", self.stores, host.data)
+        for notice in host.data.glob("raft-*.db"):  # as an earlier version leaves the directory
+            notice.unlink()
         self.stores(host.data, f"-address {host.raft}")
         self.assert_refused(host, "has run here after conductord")
         self.assert_prints(host.ctl("revert", 1), "has run here after conductord")
@@ -177,7 +263,8 @@ class Stores(HostsTest):
         before = files_of(host)
         if os.geteuid() == 0:
             host.wrapper = ["setpriv", "--bounding-set=-dac_override,-dac_read_search"]
-        for path, mode in ((host.data / "raft-log.db", 0), (next(host.data.glob("snapshots/*")), 0o500)):
+        for path, mode in ((host.data / "raft-log.db", 0), (host.data / "raft-log.db", 0o400),
+                           (next(host.data.glob("snapshots/*")), 0o500)):
             path.chmod(mode)
             foreseen, refusal = check_config(host), host.start(refused=True)
             path.chmod(0o700)

@@ -82,7 +82,8 @@ TEST_CASE("a survivor recovers the members and the head that only its snapshot h
     const auto before = contents_of(files);
     CHECK(before.configuration == members);
     if (!decodes) {
-        CHECK_THAT(before.damage, Catch::Contains("the stored snapshot does not decode"));
+        CHECK_THAT(before.unknown_layout, Catch::Contains("the stored snapshot does not decode"));
+        CHECK(before.damage.empty());
         return;
     }
     REQUIRE(DataDirectory::open(files, store_options())->make_sole_voter(ServerId{"a"}, "a:50050").has_value());

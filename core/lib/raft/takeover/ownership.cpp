@@ -129,14 +129,23 @@ Result<void, StoreError> finish_conversion(FileSystem& files, const std::string&
     });
 }
 
+// The log comes last, so that tidy() has nothing left to write on a volume that has filled up meanwhile.
+Result<void, StoreError> keep_op_conductor_out(FileSystem& files, const std::string& directory) {
+    return attempt([&] {
+        put_notice(files, directory, storage::go_vote_file);
+        put_notice(files, directory, storage::go_log_file);
+    });
+}
+
 Result<void, StoreError> check_space(FileSystem& files, const std::string& directory, std::uint64_t bytes) {
     const auto free = files.free_bytes(directory);
     if (!free || *free >= bytes) return {};
-    return StoreError{StoreErrc::no_space, directory,
-                      directory + ": the conversion needs " + std::to_string(bytes) +
-                          " bytes of free space, and the volume has " + std::to_string(*free) +
-                          "; the store was not changed. Enlarge the volume, or replace the member: remove it "
-                          "from the cluster, wipe its directory, add it again"};
+    return StoreError{
+        StoreErrc::no_space, directory,
+        directory + ": the conversion needs " + std::to_string(bytes) +
+            " bytes of free space, and the volume has " + std::to_string(*free) +
+            "; the store was not changed, and the program that wrote it can still start. Enlarge the "
+            "volume, or see migration.md#before-you-begin"};
 }
 
 void convert(FileSystem& files, const std::string& directory, std::uint64_t bytes,

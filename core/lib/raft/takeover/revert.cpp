@@ -61,7 +61,7 @@ std::string why_not_revert(const consensus::StoredState& stored) {
         return "entries that this member has acknowledged are unreadable, and op-conductor would vote without "
                "them";
     if (stored.snapshot && !stored.snapshot_has_payload)
-        return "the snapshot holds no block, and op-conductor cannot start from such a snapshot";
+        return "the snapshot holds no block, and op-conductor can start only from a later one that does";
     return {};
 }
 
@@ -85,7 +85,7 @@ Result<void, StoreError> revert(FileSystem& files, storage::LogStore& store, con
         return must(files.open(path_in(directory, draft_file), OpenMode::create_new));
     };
     const auto steps = [&] {
-        put_notice(files, directory, storage::go_log_file);  // a cluster that began with conductord has none
+        must(keep_op_conductor_out(files, directory));  // a start of version 0.9 or earlier wrote no notice
         tidy(files, directory);
         if (stored.snapshot)
             write_go_snapshot(files, directory, {*stored.snapshot, must(store.snapshot_payload())});

@@ -13,9 +13,10 @@ namespace {
 constexpr std::uint64_t batch_bytes = 16U << 20U;  // bounds the memory
 constexpr std::uint64_t record_overhead = 256;     // in a segment and in the index
 
-// op-conductor locks this file first, and keeps the lock until it exits.
+// op-conductor locks this file first, and keeps the lock until it exits. NFS grants the lock only to a
+// descriptor that may write.
 std::unique_ptr<File> lock_go_store(FileSystem& files, const std::string& directory) {
-    auto log = must(files.open(path_in(directory, storage::go_log_file), OpenMode::read));
+    auto log = must(files.open(path_in(directory, storage::go_log_file), OpenMode::update));
     const auto locked = log->bsd_lock();
     if (!locked && locked.error().code == EWOULDBLOCK)
         fail(StoreError{StoreErrc::locked, log->path(),

@@ -15,7 +15,7 @@ namespace conductor::takeover {
 
 enum class Owner : std::uint8_t {
     op_conductor,  ///< it holds op-conductor's BoltDB store, and no other
-    conductord,    ///< a conversion has marked it so
+    conductord,    ///< it has the notice in place of op-conductor's log
     unmarked,      ///< any other directory, or none; LogStore::open() judges it
 };
 
@@ -32,6 +32,10 @@ enum class Owner : std::uint8_t {
 
 /// Deletes the waste of an interrupted conversion, and puts the owner's files in their places.
 [[nodiscard]] Result<void, StoreError> finish_conversion(FileSystem& files, const std::string& directory);
+
+/// Puts a notice in place of op-conductor's databases, which would otherwise start empty and vote a second
+/// time. The caller has opened conductord's store in this directory.
+[[nodiscard]] Result<void, StoreError> keep_op_conductor_out(FileSystem& files, const std::string& directory);
 
 /// Gets the bytes of entries that are copied, and their total. If it returns false, the takeover fails.
 using Progress = std::function<bool(std::uint64_t copied, std::uint64_t total)>;

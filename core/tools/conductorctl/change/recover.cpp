@@ -46,7 +46,7 @@ void require_silence(Session& session, const config::LocalDaemon& local, const O
         throw CommandError{
             "refused: old members still respond: " + text::join(alive),
             "If the survivors are a majority, start them all, and no recovery is needed. Otherwise "
-            "stop them all and recover the one with the newest log."};
+            "stop their conductors, and recover the one with the newest log."};
 }
 
 // The survivor's log may be too old to list the members that run the chain now.
@@ -66,8 +66,11 @@ void require_no_leader(Session& session, const config::LocalDaemon& local, const
                 "refused: " + asked[i] + " runs, and may lead a cluster: " + responses[i].error().message,
                 session.credentials().hint()};
         if (responses[i] && *responses[i] == "true")
-            throw CommandError{"refused: " + asked[i] + " leads a cluster, and a recovery would fork the chain",
-                               "Empty this member's data directory and add it to that cluster."};
+            throw CommandError{
+                "refused: " + asked[i] + " leads a cluster, and a recovery would fork the chain",
+                "Run conductorctl status there. If that cluster produces the chain's blocks, move this "
+                "member's data directory away, and add the member to it. Otherwise stop that conductor "
+                "and its sequencer, and repeat the command."};
     }
 }
 
@@ -140,10 +143,11 @@ json::Object describe_recovery(const Context& context, const chain_log::Director
         .add("fence", fence);
 }
 
-std::string steps_after_recovery(const std::filesystem::path& directory) {
+std::string steps_after_recovery(const std::filesystem::path& directory, bool unreadable) {
     const std::string restart = "  (restart the node)\n";
     const auto tool = "  " + config::remedies().sudo + "conductorctl ";
     auto out = "  " + config::remedies().start + "\n";
+    if (unreadable) out.insert(0, "  (set storage.give-up-unreadable=true for this one start)\n");
     std::error_code ignored;
     if (std::filesystem::exists(directory / "override", ignored)) {
         out += restart + tool + "override off\n" + tool + "undrain\n";
@@ -160,18 +164,17 @@ std::string steps_after_recovery(const std::filesystem::path& directory) {
 int recover(const Context& context) {
     const auto local = context.local_daemon();
     Session session{context};
-    const auto path = local_directory(context, local);
-    const auto id = context.has("--id") ? context.value("--id") : path.filename().string();
-    become_owner_of(path);
-    auto directory = chain_log::DataDirectory::open(path);
-    if (!directory)
-        throw CommandError{directory.error().text,
-                           "Run this on the survivor's host, after: " + config::remedies().stop};
+    LocalDirectory place{context, local, context.has("--i-fenced-the-others") && !context.has("--dry-run"),
+                         "If the majority is gone for good"};
+    const auto& path = place.path;
+    const auto& id = place.id;
+    if (place.belongs_to_op_conductor())
+        throw CommandError{
+            "refused: " + path.string() + " belongs to op-conductor",
+            "Start conductord once, which takes the directory over. Then stop it, and repeat the command."};
+    auto directory = place.open();
 
-    if (const auto identity = directory->identity_of(ServerId{id}); !identity)
-        throw CommandError{"refused: " + identity.error().text};
-
-    const auto& contents = directory->contents();
+    const auto& contents = directory.contents();
     auto others = contents.configuration.servers;
     const auto self = std::ranges::find(others, ServerId{id}, &consensus::Server::id);
     if (self == others.end())
@@ -188,22 +191,27 @@ int recover(const Context& context) {
         return exit_ok;
     };
     // After a crash within make_sole_voter() the vote may still be held; that counts as damage.
-    if (unchanged && contents.damage.empty())
+    if (unchanged && contents.damage.empty() && contents.unknown_layout.empty())
         return finish("unchanged", "Nothing to do: " + id + " is the only member.");
     require_silence(session, local, others);
     require_no_leader(session, local, id);
     require_no_new_blocks(session, id);
+    if (!contents.unknown_layout.empty() && !context.has("--force"))
+        throw CommandError{
+            "refused: " + contents.unknown_layout + ", so this version could not start afterwards",
+            "Install a release that knows this layout, or go back to op-conductor: conductorctl revert"};
     if (!contents.damage.empty() && !context.has("--force"))
-        throw CommandError{"refused: " + contents.damage + " (--force skips this check)"};
+        throw CommandError{"refused: " + contents.damage + " (--force skips this check)",
+                           "Recover another member if one is left."};
     if (context.has("--dry-run"))
         return finish("planned", "No old member responds. Dry run: nothing was changed.");
     if (!context.has("--i-fenced-the-others"))
         throw CommandError{"nothing was changed: an old member that comes back could fork the chain",
                            "Fence them, then repeat the command with --i-fenced-the-others."};
-    if (const auto written = directory->make_sole_voter(ServerId{id}, address); !written)
+    if (const auto written = directory.make_sole_voter(ServerId{id}, address); !written)
         throw CommandError{written.error().text, "The command can be repeated."};
     return finish("done", "Done: " + id + " is the only voter and has kept its whole log. Next:\n" +
-                              steps_after_recovery(path));
+                              steps_after_recovery(path, contents.unreadable));
 }
 
 }  // namespace conductor::conductorctl

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <array>
 #include <ostream>
+#include <set>
 
 #include "core/conductor/chain_log/data_directory.hpp"
 #include "core/conductor/config/remedies.hpp"
@@ -9,7 +10,7 @@
 #include "core/lib/base/json_write.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/lib/raft/consensus/membership.hpp"
-#include "core/lib/raft/storage/posix_files.hpp"
+#include "core/lib/raft/storage/directory.hpp"
 #include "core/lib/raft/takeover/takeover.hpp"
 #include "core/tools/cluster_view/cluster.hpp"
 #include "core/tools/conductorctl/change/local_directory.hpp"
@@ -27,9 +28,9 @@ struct SavedFact {
 };
 
 constexpr auto saved_facts = std::to_array<SavedFact>({
-    {saved_name::overridden, "this member's override; end it with conductorctl override off", true},
-    {saved_name::override_ended,
-     "that its node may have kept an override; restart the node, and run conductorctl undrain", true},
+    {saved_name::overridden,
+     "this member's override, which conductorctl override off ends once a majority is back", true},
+    {saved_name::override_ended, "that its node may have kept an override", true},
     {saved_name::displaced, "that this member has founded a second cluster", true},
     {saved_name::paused, "the pause; to keep it, start op-conductor with OP_CONDUCTOR_PAUSED=true"},
     {saved_name::unstored, "that its node may have published blocks which the log lacks"},
@@ -39,58 +40,83 @@ constexpr auto saved_facts = std::to_array<SavedFact>({
     {saved_name::problems, "which problems the observers were told"},
 });
 
-[[noreturn]] void refuse_reversion(const std::string& id, const std::string& reason) {
-    throw CommandError{"refused: " + reason,
-                       "Let conductord run until that has passed. Or replace the member: " +
-                           cluster_view::command_for("member remove", id) +
-                           "; empty its directory, start op-conductor, then: " +
-                           cluster_view::command_for("member add", id) + " RAFT_ADDRESS"};
+// Replacing the member is no way around these refusals. An op-conductor with an empty directory skips a reset
+// too, and halts the chain when it leads. And without a majority, this store may be the only one that is left.
+[[noreturn]] void refuse_reversion(const std::string& reason) {
+    throw CommandError{
+        "refused: " + reason,
+        "Start conductord again, and wait until that has ended; conductorctl status names any step "
+        "that it needs. Then repeat the command."};
 }
 
-template <class T>
-// NOLINTNEXTLINE(performance-unnecessary-value-param): the value is moved out, unless T is void
-T unless_failed(Result<T, storage::StoreError> result) {
-    if (!result && result.error().code == storage::StoreErrc::locked)
-        throw CommandError{result.error().text, "Stop conductord first: " + config::remedies().stop};
-    if (!result)
-        throw CommandError{result.error().text, "Remove the cause, and repeat the command " +
-                                                    config::remedies().beside_daemon + "."};
-    if constexpr (!std::is_void_v<T>) return std::move(*result);
-}
-
-// An init container also meets the volume of a new member. A store beside it suggests a mistyped id instead.
-bool is_new_volume(const std::filesystem::path& directory) {
+/// Adds the directories with a store, from `folder` downwards. Throws if a folder cannot be read.
+void find_stores(const std::filesystem::path& folder, std::set<std::filesystem::path>& seen,
+                 std::vector<std::filesystem::path>& found) {
     std::error_code error;
-    if (std::filesystem::exists(directory, error)) return std::filesystem::is_empty(directory, error);
-    if (directory.parent_path() == config::packaged_storage && !config::in_container())
-        return false;  // only a default
-    const std::filesystem::directory_iterator neighbours{directory.parent_path(), error};
-    return !error && std::none_of(begin(neighbours), end(neighbours), holds_store);
+    if (!std::filesystem::is_directory(folder, error) ||
+        !seen.insert(std::filesystem::canonical(folder, error)).second)
+        return;
+    const bool is_store = holds_store(folder);
+    if (is_store) found.push_back(folder);
+    for (std::filesystem::directory_iterator at{folder, error}, end; !error && at != end; at.increment(error)) {
+        const auto name = at->path().filename();
+        if (name != "lost+found" && !(is_store && name == storage::conversion_folder))
+            find_stores(at->path(), seen, found);
+    }
+    if (error && error != std::errc::no_such_file_or_directory)
+        throw CommandError{"cannot tell whether " + folder.string() + " holds a store: " + error.message(),
+                           "Run this " + config::remedies().beside_daemon +
+                               ", and name the member's own directory with --data-dir."};
 }
 
-/// Refuses what op-conductor cannot represent safely, and returns the rest.
+// An init container also meets the volume of a new member, and one that is op-conductor's already. After exit
+// code 0 it starts op-conductor. So a wrong id or folder must fail, or op-conductor would start empty as this
+// member.
+void require_nothing_to_revert(LocalDirectory& local) {
+    auto top = local.given;
+    std::error_code ignored;
+    while (top.has_relative_path() && !std::filesystem::exists(top, ignored)) top = top.parent_path();
+    const bool is_new = !holds_store(local.path);
+    const auto no_store = "there is no store in " + local.path.string();
+    const bool only_default = local.given == config::packaged_storage && !config::in_container();
+    if (is_new && (!top.has_relative_path() || (only_default && !std::filesystem::exists(local.path, ignored))))
+        throw CommandError{no_store, "Run this " + config::remedies().beside_daemon +
+                                         ". Check --data-dir and --id, and that the volume is mounted."};
+    std::set<std::filesystem::path> seen;
+    std::vector<std::filesystem::path> stores;
+    find_stores(top, seen, stores);
+    for (const auto& store : stores) {
+        const auto owner = takeover::owner_of(local.files(), store);
+        if (!is_new && owner && *owner == takeover::Owner::op_conductor) continue;
+        throw CommandError{
+            is_new ? no_store + ", but there is one in " + store.string()
+                   : local.path.string() + " belongs to op-conductor, but " + store.string() + " does not",
+            "Check --data-dir and --id. If several members share the folder, name this member's own directory "
+            "with --data-dir."};
+    }
+}
+
+/// Refuses what op-conductor cannot represent safely, and returns the rest. A snapshot that does not decode is
+/// no obstacle: op-conductor may know its layout, and gets the same bytes.
 std::vector<std::string> forgotten_facts(chain_log::DataDirectory& directory, const std::filesystem::path& path,
                                          const std::string& id) {
     const auto& contents = directory.contents();
-    const auto identity = directory.identity_of(ServerId{id});
-    if (!identity) throw CommandError{"refused: " + identity.error().text};
     if (const auto reason = takeover::why_not_revert(directory.store().recovered()); !reason.empty())
-        refuse_reversion(id, reason);
-    if (!contents.damage.empty())
-        refuse_reversion(id, "the log is unreadable: " + contents.damage.substr(0, contents.damage.find(';')));
+        refuse_reversion(reason);
+    if (!contents.damage.empty()) refuse_reversion("the log is unreadable: " + contents.damage);
     if (contents.depends_on_reset)
-        refuse_reversion(id,
-                         "the chain has not yet passed the blocks that a reset gave up, and op-conductor would "
-                         "return to them");
+        refuse_reversion(
+            "the chain has not yet passed the blocks that a reset gave up, and op-conductor would "
+            "return to them");
     std::vector<std::string> out;
     for (const auto& fact : saved_facts) {
         if (std::error_code ignored; !std::filesystem::exists(path / fact.file, ignored)) continue;
         if (fact.prevents_fork)
             refuse_reversion(
-                id, text::concat("the chain could fork, because op-conductor would forget ", fact.meaning));
+                text::concat("the chain could fork, because op-conductor would forget ", fact.meaning));
         out.emplace_back(fact.meaning);
     }
-    if (!identity->cluster.empty())
+    if (const auto identity = directory.identity_of(ServerId{id}); identity && !identity->cluster.empty())
         out.emplace_back("the cluster's id, which keeps the leaders of other clusters out");
     for (const auto& server : contents.configuration.servers)
         if (server.suffrage == consensus::Suffrage::staging)
@@ -102,8 +128,10 @@ std::vector<std::string> forgotten_facts(chain_log::DataDirectory& directory, co
 }  // namespace
 
 int revert(const Context& context) {
-    const auto path = local_directory(context, context.local_daemon());
-    const auto id = context.has("--id") ? context.value("--id") : path.filename().string();
+    LocalDirectory local{context, context.local_daemon(), !context.has("--dry-run"),
+                         "If conductorctl status shows no problem"};
+    const auto& path = local.path;
+    const auto& id = local.id;
     std::vector<std::string> forgets;
     const auto finish = [&](const char* result, const std::string& message) {
         json::Object summary;
@@ -111,21 +139,17 @@ int revert(const Context& context) {
         context.out << (context.json() ? summary.text() : message) << '\n';
         return exit_ok;
     };
-    become_owner_of(path);
-    storage::PosixFiles files;
-    if (!context.has("--dry-run")) unless_failed(takeover::finish_conversion(files, path));
-    if (unless_failed(takeover::owner_of(files, path)) == takeover::Owner::op_conductor)
-        return finish("unchanged", "Nothing to do: " + path.string() + " belongs to op-conductor.");
-    if (is_new_volume(path))
-        return finish("unchanged", "Nothing to do: there is no data in " + path.string() + ".");
+    if (!holds_store(path) || local.belongs_to_op_conductor()) {
+        require_nothing_to_revert(local);
+        return finish("unchanged", holds_store(path)
+                                       ? "Nothing to do: " + path.string() + " belongs to op-conductor."
+                                       : "Nothing to do: conductord has no data in " + path.string() + ".");
+    }
 
-    auto directory = chain_log::DataDirectory::open(path);
-    if (!directory)
-        throw CommandError{directory.error().text,
-                           "Run this on the member's host, after: " + config::remedies().stop};
-    forgets = forgotten_facts(*directory, path, id);
-    unless_failed(takeover::check_space(files, path, takeover::space_to_revert(directory->store())));
-    const auto& contents = directory->contents();
+    auto directory = local.open();
+    forgets = forgotten_facts(directory, path, id);
+    local.require(takeover::check_space(local.files(), path, takeover::space_to_revert(directory.store())));
+    const auto& contents = directory.contents();
     auto plan = "Plan: give " + path.string() + " to op-conductor, with term " +
                 std::to_string(contents.term.value()) + " and the log up to entry " +
                 std::to_string(contents.last.index.value()) + ".\n";
@@ -138,7 +162,7 @@ int revert(const Context& context) {
     const auto* self = find_server(contents.configuration, ServerId{id});
     takeover::Reversion reversion{path, self != nullptr ? self->address : id};
     for (const auto& fact : saved_facts) reversion.own_files.emplace_back(fact.file);
-    unless_failed(takeover::revert(files, directory->store(), reversion));
+    local.require(takeover::revert(local.files(), directory.store(), reversion));
     return finish("done", "Done: op-conductor can start as " + id +
                               ". A start of conductord would take the directory over again.");
 }
