@@ -308,12 +308,10 @@ Advice advice_for_silence(const Member& member) {
                     {id},
                     {},
                     "If this address leads to a host of another cluster, correct it. Otherwise keep the "
-                    "cluster that "
-                    "produces the chain's blocks. If that is the one of " +
+                    "cluster that produces the chain's blocks. If that is the one of " +
                         id +
                         ", as after recover or a new bootstrap, stop the old members and their sequencers. "
-                        "Only if it is not, stop the "
-                        "conductor and the sequencer of " +
+                        "Only if it is not, stop the conductor and the sequencer of " +
                         id + ", and move its data directory away."};
         default:
             return {Action::start_conductor, {id}};

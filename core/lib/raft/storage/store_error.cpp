@@ -21,8 +21,7 @@ StoreError data_lost(StoreErrc code, const std::string& path, const std::string&
     // Without a leader nothing refills the member, and these files may hold the only copy of the newest blocks.
     constexpr auto remedy =
         "if the other members have a leader, replace the member: remove it from the cluster, move its "
-        "directory "
-        "away, add it again. Otherwise keep the directory, and bring them back first";
+        "directory away, add it again. Otherwise keep the directory, and bring them back first";
     return {code, path, path + ": " + cause + "; " + remedy};
 }
 
