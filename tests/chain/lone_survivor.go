@@ -1,7 +1,11 @@
 package main
 
 import (
+	"cmp"
+	"fmt"
+	"regexp"
 	"slices"
+	"strconv"
 	"time"
 )
 
@@ -14,10 +18,16 @@ func runLoneSurvivor(s settings) bool {
 	s.members = s.become
 	setup := packagedSetup.with(volatileEngines)
 	setup.sharedPools, setup.userBytes = true, 50_000
-	return onNewChain(s, setup, (*Cluster).surviveAlone) == ""
+	plain := onNewChain(s, setup, func(c *Cluster) { c.endOverride(c.surviveAlone("override on")) })
+	hasty := onNewChain(s, setup.with(withOutsider), func(c *Cluster) {
+		survivor, user := c.surviveAlone("override on --force")
+		c.crashUnderOverride(survivor, user)
+		c.endOverride(survivor, user)
+	})
+	return plain == "" && hasty == ""
 }
 
-func (c *Cluster) surviveAlone() {
+func (c *Cluster) surviveAlone(command string) (*Host, *User) {
 	c.saveStates()
 	user := c.startUser(nil)
 	c.testbed.await("receipts", time.Minute, func() bool { return len(user.received()) >= 80 })
@@ -31,10 +41,52 @@ func (c *Cluster) surviveAlone() {
 	}
 
 	begin := time.Now()
-	survivor.ctl("override on " + survivor.id)
-	report("  conductorctl override on is done after %.1f s", time.Since(begin).Seconds())
+	survivor.ctl(command + " " + survivor.id)
+	report("  conductorctl %s is done after %.1f s", command, time.Since(begin).Seconds())
 	user.checkReceipts([]*Host{survivor})
+	return survivor, user
+}
 
+var namedBlocks = regexp.MustCompile(`Get (?:the blocks (\d+) to|block) (\d+) from another node`)
+
+// crashUnderOverride lets the overridden engine lose blocks that no log has, and follows the refusal and docs/recovery.md.
+func (c *Cluster) crashUnderOverride(survivor *Host, user *User) {
+	verifier, receipts := c.outsiders[0], len(user.received())
+	c.testbed.await("receipts under the override", time.Minute, func() bool { return len(user.received()) >= receipts+30 })
+	height := survivor.height()
+	c.testbed.await("a block at the verifier", timeLimit, func() bool { return verifier.height() > height })
+	time.Sleep(c.testbed.blockTime / 2) // the manual names a block between two looks of the conductor as a risk
+	lostHost.strike(survivor)
+	startEngines(survivor)
+	report("SIGKILL: every process of %s under its override, at block %d; it returns with block %d", survivor.id, verifier.height(), survivor.height())
+	if !user.hasReceiptAfter(survivor.height()) {
+		fail("the engine has lost no block with a receipt, so the step would prove nothing")
+	}
+	c.revive(survivor)
+
+	output, err := survivor.tryCtl("override on --wait 15s " + survivor.id)
+	if named := namedBlocks.FindStringSubmatch(output); err != nil && named != nil {
+		report("  conductorctl override on refuses: %s", named[0])
+		first, _ := strconv.ParseUint(cmp.Or(named[1], named[2]), 10, 64)
+		survivor.copyBlocks(verifier, first)
+		survivor.node.stop()
+		c.revive(survivor)
+		survivor.ctl("override on " + survivor.id)
+	} else if err != nil {
+		fail("conductorctl override on names no blocks: %v\n%s", err, output)
+	}
+	user.checkReceipts([]*Host{survivor, verifier})
+}
+
+// copyBlocks gives this host's engine the blocks of another one, from that number on.
+func (h *Host) copyBlocks(from *Host, first uint64) {
+	file := h.testbed.path("blocks.rlp")
+	mustCall[any](from.engineURL(), "admin_exportChain", file, first, from.height())
+	mustCall[any](h.engineURL(), "debug_setHead", fmt.Sprintf("%#x", first-1))
+	mustCall[any](h.engineURL(), "admin_importChain", file)
+}
+
+func (c *Cluster) endOverride(survivor *Host, user *User) {
 	c.revive(c.others(survivor)...)
 	c.testbed.await("the others to follow", 2*time.Minute, func() bool { return c.follows(survivor.height() - 1) })
 	c.step("  the others are back: override off, restart of op-node, undrain", func() {
