@@ -13,6 +13,7 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr Duration sample_period = 250ms;
+constexpr Duration poll_period = 1s;  // `peers.poll-interval`
 // What follows from a crash, a cut or a command is over by then.
 constexpr Duration aftermath = 8s;
 
@@ -202,10 +203,12 @@ void LivenessJudge::sample() {
     world_.schedule.after(sample_period, [this] { sample(); });
     const auto now = world_.schedule.now();
     for (const auto* host : hosts()) {
-        if (is_overridden(*host))
-            last_heard_overridden_.insert(host);
-        else if (host->awake() && !world_.has_cuts())
-            last_heard_overridden_.erase(host);
+        const auto heard = last_heard_overridden_.find(host);
+        const bool remembered = heard != last_heard_overridden_.end();
+        if (is_overridden(*host) || (remembered && (!host->awake() || world_.has_cuts())))
+            last_heard_overridden_[host] = now;
+        else if (remembered && now > heard->second + poll_period)
+            last_heard_overridden_.erase(heard);
     }
     const auto* able = chain_.runs() ? nullptr : member_that_could_produce();
     able_since_ = able == nullptr ? std::nullopt : std::optional{able_since_.value_or(now)};

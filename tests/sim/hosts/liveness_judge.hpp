@@ -3,8 +3,8 @@
 #pragma once
 
 #include <deque>
+#include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -46,7 +46,9 @@ private:
     World& world_;
     const Chain& chain_;
     std::optional<Instant> able_since_;
-    std::set<const Host*> last_heard_overridden_;  ///< the others cannot know that the override has ended
+    /// The others cannot know that the override has ended. The time is the last one at which they could not
+    /// ask.
+    std::map<const Host*, Instant> last_heard_overridden_;
     const Host* calm_leader_{nullptr};
     bool calm_leader_unhealthy_{false};
     Instant calm_since_{};
