@@ -52,9 +52,13 @@ std::string peer_info(const PeerIdentity& peer) {
     return out.done();
 }
 
-// op-node has no name for itself.
+// op-node has no name for itself. Only nodes with different salts differ in their key.
 std::string own_info(const Node& node) {
-    return peer_info({"16Uiu2SimSelf", true, node.is_base() ? "base" : node.is_kona() ? "kona" : ""});
+    const auto salt = node.settings().salt;
+    return peer_info({"16Uiu2SimSelf" + (salt != 0 ? std::to_string(salt) : ""), true,
+                      node.is_base()   ? "base"
+                      : node.is_kona() ? "kona"
+                                       : ""});
 }
 
 std::string peers_info(const Node& node) {

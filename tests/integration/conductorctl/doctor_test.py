@@ -50,6 +50,13 @@ class DoctorTest(HostsTest):
         eventually(lambda: host.call("conductor_leader"))
         return host
 
+    def test_two_members_that_lead_to_one_node_are_an_error(self):
+        first, second, third = self.make_hosts().bootstrap().all
+        third.stop()
+        third.set(NODE_RPC=second.node_url)
+        third.start()
+        self.await_findings(first.url, 3, "node  error: seq-2 and seq-3 lead to the same node")
+
     def test_a_cluster_passes_until_faults_are_planted(self):
         other_chain = self.make_hosts(1, genesis_seed=2)[1]
         first, second, third = self.make_hosts().bootstrap().all

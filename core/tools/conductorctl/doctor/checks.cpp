@@ -93,6 +93,7 @@ public:
         for_each_member("network", "connections", &Examination::check_network);
         compare_networks();
         for (const auto& member : cluster_.members) check_node(member);
+        compare_nodes();
         for (auto& finding : examine_locks(cluster_, facts_)) findings_.push_back(std::move(finding));
         return std::move(findings_);
     }
@@ -487,6 +488,21 @@ private:
         std::map<std::string, std::string> of_any_node;
         for (const auto& [id, times] : forks) of_any_node.insert(times.begin(), times.end());
         for (const auto& [fact, time] : of_any_node) check_fork(fact.substr(fact.find('.') + 1), time);
+    }
+
+    // The conductor of a standby would stop the leader's sequencer as if it were its own.
+    void compare_nodes() {
+        begin("node");
+        Groups members;
+        for (const auto& [id, facts] : facts_)
+            members[string_of(json::View::parse(facts.diagnostics)["connections"]["node"]["peerId"])].push_back(
+                id);
+        for (const auto& [peer_id, ids] : members)
+            if (!peer_id.empty() && ids.size() > 1)
+                add(Grade::error,
+                    text::join(ids, " and ") + " lead to the same node, which has the peer id " + peer_id + ".",
+                    "Point node.rpc and execution.rpc of each member at its own node, and restart the "
+                    "conductor. If the nodes do differ, give each its own peer-to-peer key.");
     }
 
     // If a fork has come and has broken something, `status` says so.
