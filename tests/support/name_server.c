@@ -1,6 +1,7 @@
 /* Preloaded into a real process: the names N.test, where N is a number. While the file named by
  * CONDUCTOR_NAME_SERVER holds the first three parts of an IPv4 address, such as "127.1.2.", N is the fourth.
- * While it says "down" a lookup fails, and while it says "slow" it fails after 5 s. */
+ * While it says "down" a lookup fails, "gone" denies the name, and while it says "slow" it fails after 5 s. The
+ * word "late" behind the three parts and a blank delays each answer by 5 s. */
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <fcntl.h>
@@ -23,7 +24,11 @@ int getaddrinfo(const char* host, const char* service, const struct addrinfo* hi
     const ssize_t got = file < 0 ? 0 : read(file, subnet, sizeof subnet - 1);
     if (file >= 0) close(file);
     if (strcmp(subnet, "slow") == 0) sleep(5);
-    if (got <= 0 || subnet[got - 1] != '.') return EAI_AGAIN;
+    if (strcmp(subnet, "gone") == 0) return EAI_NONAME;
+    char* rest = strchr(subnet, ' ');
+    if (rest) *rest++ = 0;
+    if (got <= 0 || !strchr(subnet, '.')) return EAI_AGAIN;
+    if (rest && strcmp(rest, "late") == 0) sleep(5);
 
     char address[64];
     snprintf(address, sizeof address, "%s%ld", subnet, strtol(host, NULL, 10));

@@ -174,6 +174,7 @@ asio::awaitable<void> Poller::ask(std::shared_ptr<Poll> poll, bool known_as_go) 
     PollResult result;
     if (!known_as_go) {
         auto call = contact.query("conductor_peerStatus", limit, max_status_bytes);
+        call.callee = Callee::member;  // the table compares the id; op-conductor's answers have none
         const auto answer = co_await rpc_.call(std::move(call));
         if (answer) result.status = read_status(*answer);
         result.found_go = !answer && does_not_know(answer.error());

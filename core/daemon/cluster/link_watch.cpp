@@ -38,10 +38,10 @@ void LinkWatch::check(const std::vector<consensus::Server>& servers, const Serve
 
 boost::asio::awaitable<void> LinkWatch::try_link(std::shared_ptr<Link> link, bool connect) {
     if (connect) {
-        const auto socket = co_await transport::dial(link->address, connect_limit);
+        const auto socket = co_await transport::dial(link->address, connect_limit, Callee::member);
         link->failures = socket ? 0 : std::min(link->failures + 1, failures_that_count);
     } else if (const auto place = transport::split_address(link->address)) {
-        (void)co_await resolve(place->host, place->port);
+        (void)co_await resolve(place->host, place->port, Callee::member);
     }
     link->due = link->failures > 0 ? now() : now() + check_period;
 }

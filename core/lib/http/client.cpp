@@ -176,7 +176,8 @@ asio::awaitable<Result<Answer, Failure>> Client::attempts(Exchange& exchange) {
 
 asio::awaitable<Result<Client::ConnectionPtr, Failure>> Client::dial(Exchange& exchange) {
     const auto& call = exchange.call;
-    const auto endpoints = co_await resolve_(call.url.host, call.url.port);
+    const auto dialled = now();
+    const auto endpoints = co_await resolve_(call.url.host, call.url.port, call.callee);
     if (!endpoints || endpoints->empty()) co_return lookup_failure(call.url.host, endpoints.error());
     auto socket = co_await connect_any(*endpoints, exchange.until - now());
     if (!socket) {
@@ -187,7 +188,7 @@ asio::awaitable<Result<Client::ConnectionPtr, Failure>> Client::dial(Exchange& e
     }
     exchange.connected = true;
     auto connection =
-        std::make_unique<ClientConnection>(std::move(*socket), call, exchange.proof, exchange.own);
+        std::make_unique<ClientConnection>(std::move(*socket), call, exchange.proof, exchange.own, dialled);
     if (exchange.proof == Proof::none) co_return std::move(connection);
 
     auto& stream = connection->stream();
@@ -222,6 +223,7 @@ asio::awaitable<Result<Answer, Failure>> Client::attempt(ConnectionPtr connectio
     const bool may_see_token = exchange.own && (call.member.named || exchange.proof == Proof::member);
     const auto request = request_text(call, may_see_token ? std::string_view{exchange.own->token} : "");
     const std::array<asio::const_buffer, 1> buffers{asio::buffer(request)};
+    connection->name().call_begins();
     const auto written = co_await stream.write(buffers);
     // Read even after a write error: a server may respond and close before it has read the whole request.
     ResponseReader reader{call.answer_limit};
@@ -251,6 +253,7 @@ asio::awaitable<Result<Answer, Failure>> Client::attempt(ConnectionPtr connectio
         co_return Failure{Errc::too_large,
                           "answer of more than " + std::to_string(call.answer_limit) + " bytes"};
 
+    connection->name().answered();
     const auto same_server = std::ranges::count_if(
         pool_, [&](const auto& idle) { return idle->serves(call, exchange.proof, exchange.own); });
     if (reader.reusable() && written && pool_.size() < max_idle_connections &&
@@ -270,8 +273,8 @@ Client::ConnectionPtr Client::take_idle(const Exchange& exchange) {
         return exchange.proof == Proof::member && idle->serves(exchange.call, Proof::none, exchange.own);
     };
     std::erase_if(pool_, [&](const auto& idle) {
-        return now() - idle->idle_since >= idle_limit || idle->outdated() || superseded(idle) ||
-               (fits(idle) && !idle->usable());
+        return now() - idle->idle_since >= idle_limit || idle->outdated() || idle->name().is_spent() ||
+               superseded(idle) || (fits(idle) && !idle->usable());
     });
     // Take the newest one, because the server is least likely to close it.
     const auto found = std::find_if(pool_.rbegin(), pool_.rend(), fits);

@@ -62,6 +62,7 @@ struct CallOptions {
     Repeat repeat{Repeat::never};
     std::shared_ptr<const TlsTrust> trust;  ///< the trusted certificate authorities; null for plain HTTP
     MemberAccess member;                    ///< for a conductor
+    Callee callee{Callee::other};
 };
 
 struct Call : CallOptions {
@@ -73,7 +74,7 @@ struct Call : CallOptions {
     std::string body;
 };
 
-using Resolve = std::function<boost::asio::awaitable<Result<Endpoints>>(std::string, std::uint16_t)>;
+using Resolve = std::function<boost::asio::awaitable<Result<Endpoints>>(std::string, std::uint16_t, Callee)>;
 
 class ClientConnection;
 class Fallbacks;

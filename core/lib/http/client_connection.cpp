@@ -10,8 +10,9 @@
 namespace conductor::http {
 
 ClientConnection::ClientConnection(boost::asio::ip::tcp::socket socket, const Call& call, Proof proof,
-                                   std::shared_ptr<const OwnCredentials> own)
+                                   std::shared_ptr<const OwnCredentials> own, Instant dialled)
     : stream_{std::move(socket)},
+      name_{call.url.host, call.callee, dialled, stream_.socket()},
       server_{call.url.place()},
       member_id_{call.member.id},
       proof_{proof},
@@ -22,7 +23,7 @@ ClientConnection::ClientConnection(boost::asio::ip::tcp::socket socket, const Ca
 bool ClientConnection::serves(const Call& call, Proof proof,
                               const std::shared_ptr<const OwnCredentials>& own) const {
     return proof_ == proof && trust_ == call.trust && own_ == own && server_ == call.url.place() &&
-           (proof != Proof::member || member_id_ == call.member.id);
+           (proof != Proof::member || member_id_ == call.member.id) && name_.serves(call.callee);
 }
 
 bool ClientConnection::usable() {

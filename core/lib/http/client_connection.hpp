@@ -20,11 +20,12 @@ enum class Proof : std::uint8_t {
 
 class ClientConnection {
 public:
-    /// `own` is null for an ordinary call.
+    /// `own` is null for an ordinary call. `dialled` is as in NamedConnection.
     ClientConnection(boost::asio::ip::tcp::socket socket, const Call& call, Proof proof,
-                     std::shared_ptr<const OwnCredentials> own);
+                     std::shared_ptr<const OwnCredentials> own, Instant dialled);
 
     [[nodiscard]] tls::Stream& stream() noexcept { return stream_; }
+    [[nodiscard]] NamedConnection& name() noexcept { return name_; }
     /// A call that demands another proof, or proves itself in another way, must not use this connection.
     [[nodiscard]] bool serves(const Call& call, Proof proof,
                               const std::shared_ptr<const OwnCredentials>& own) const;
@@ -40,6 +41,7 @@ public:
 
 private:
     tls::Stream stream_;
+    NamedConnection name_;
     std::string server_;
     std::string member_id_;
     Proof proof_;

@@ -10,7 +10,6 @@
 #include <boost/asio/use_awaitable.hpp>
 #include <cstring>
 #include <functional>
-#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -18,6 +17,7 @@
 #include <thread>
 #include <utility>
 
+#include "core/lib/runtime/clock.hpp"
 #include "core/lib/runtime/deadline.hpp"
 #include "core/lib/runtime/loopback.hpp"
 
@@ -29,15 +29,16 @@ using boost::system::error_code;
 namespace {
 
 constinit LookupBudget common_budget{16};
-constexpr std::chrono::milliseconds wait_for_known_name{50};
+constexpr std::chrono::milliseconds slow_lookup{50};
 
 // Shared by the caller and the lookup thread. The mutex prevents the thread from using the caller's executor
 // after the caller has returned.
 struct Lookup {
-    using Channel = asio::experimental::concurrent_channel<void(error_code, Endpoints)>;
+    using Channel = asio::experimental::concurrent_channel<void(error_code)>;
     explicit Lookup(const asio::any_io_executor& executor) : answer{std::in_place, executor, 1} {}
     std::mutex mutex;
-    std::optional<Channel> answer;
+    std::optional<Channel> answer;  ///< wakes the caller
+    std::optional<Result<Addresses>> result;
 };
 
 // Destroys the channel when the caller returns or is cancelled.
@@ -55,7 +56,7 @@ private:
     std::shared_ptr<Lookup> lookup_;
 };
 
-std::pair<error_code, Endpoints> look_up(const std::string& host, std::uint16_t port) {
+Result<Addresses> look_up(const std::string& host) {
     addrinfo hints{};
     hints.ai_socktype = SOCK_STREAM;
     // The flag drops a family in which the host has no address, whose error would hide a refusal. It does not
@@ -63,114 +64,97 @@ std::pair<error_code, Endpoints> look_up(const std::string& host, std::uint16_t 
     hints.ai_flags = is_loopback_host(text::lower(host)) ? 0 : AI_ADDRCONFIG;
     addrinfo* found = nullptr;
     const auto code = getaddrinfo(host.c_str(), nullptr, &hints, &found);
-    if (code == EAI_AGAIN) return {asio::error::host_not_found_try_again, {}};
-    if (code != 0) return {asio::error::host_not_found, {}};
+    if (code == EAI_AGAIN) return error_code{asio::error::host_not_found_try_again};
+    if (code != 0) return error_code{asio::error::host_not_found};
 
     const std::unique_ptr<addrinfo, void (*)(addrinfo*)> list{found, &freeaddrinfo};
-    Endpoints endpoints;
+    Addresses addresses;
     for (const auto* item = list.get(); item != nullptr; item = item->ai_next) {
         asio::ip::tcp::endpoint endpoint;
         if (item->ai_addrlen > endpoint.capacity()) continue;
         std::memcpy(endpoint.data(), item->ai_addr, item->ai_addrlen);
         endpoint.resize(item->ai_addrlen);
-        endpoint.port(port);
-        endpoints.push_back(endpoint);
+        addresses.push_back(endpoint.address());
     }
-    return {endpoints.empty() ? error_code{asio::error::host_not_found} : error_code{}, endpoints};
-}
-
-/// The last addresses of the names that were found. Any thread.
-class KnownNames {
-public:
-    struct Name {
-        Endpoints endpoints;
-        bool refreshing{false};
-    };
-    /// Empty for an unknown name. Unless the result is `refreshing`, the caller must call ended().
-    std::optional<Name> begin(const std::string& host) {
-        const std::lock_guard lock{mutex_};
-        const auto found = names_.find(host);
-        if (found == names_.end()) return std::nullopt;
-        return Name{found->second.endpoints, std::exchange(found->second.refreshing, true)};
-    }
-    /// `found` is empty after a failure.
-    void ended(const std::string& host, const Endpoints& found) {
-        const std::lock_guard lock{mutex_};
-        if (!names_.contains(host) && (found.empty() || names_.size() >= most_names)) return;
-        auto& name = names_[host];
-        name.refreshing = false;
-        if (!found.empty()) name.endpoints = found;
-    }
-
-private:
-    static constexpr std::size_t most_names = 1024;
-    std::mutex mutex_;
-    std::map<std::string, Name> names_;
-};
-
-// Never destroyed, because abandoned threads use it at any later time.
-KnownNames& known_names() {
-    static auto* const names = new KnownNames;
-    return *names;
+    if (addresses.empty()) return error_code{asio::error::host_not_found};
+    return addresses;
 }
 
 void run_lookup(LookupBudget& lookups, const std::shared_ptr<Lookup>& lookup, const std::string& host,
-                std::uint16_t port) {
-    auto [error, endpoints] = look_up(host, port);
-    known_names().ended(host, endpoints);
+                Instant begun) {
+    auto found = look_up(host);
+    lookup_ends(host, begun, found ? *found : Addresses{});
     lookups.running.fetch_sub(1);
     const std::lock_guard lock{lookup->mutex};
-    if (lookup->answer) lookup->answer->try_send(error, std::move(endpoints));
+    lookup->result = std::move(found);
+    if (lookup->answer) lookup->answer->try_send(error_code{});
 }
 
-bool start_lookup(LookupBudget& lookups, const std::shared_ptr<Lookup>& lookup, const std::string& host,
-                  std::uint16_t port) {
+void start_lookup(LookupBudget& lookups, const std::shared_ptr<Lookup>& lookup, const std::string& host,
+                  Instant begun) {
+    lookup_begins(host, begun);
     try {
-        if (lookups.running.fetch_add(1) < lookups.limit) {
-            std::thread{run_lookup, std::ref(lookups), lookup, host, port}.detach();
-            return true;
-        }
+        if (lookups.running.fetch_add(1) < lookups.limit)
+            return std::thread{run_lookup, std::ref(lookups), lookup, host, begun}.detach();
     } catch (const std::system_error&) {  // no further thread
     }
     lookups.running.fetch_sub(1);
-    known_names().ended(host, {});
-    return false;
+    lookup_ends(host, begun, {});
+    lookup->result = error_code{asio::error::try_again};
 }
 
-// within() cannot return a Result.
-asio::awaitable<void> receive(std::shared_ptr<Lookup> lookup, Result<Endpoints>& found) {
-    auto [error, endpoints] = co_await lookup->answer->async_receive(asio::as_tuple(asio::use_awaitable));
-    found = error ? Result<Endpoints>{error} : Result<Endpoints>{std::move(endpoints)};
+std::optional<Result<Addresses>> result_of(Lookup& lookup) {
+    const std::lock_guard lock{lookup.mutex};
+    return lookup.result;
+}
+
+asio::awaitable<void> await_result(std::shared_ptr<Lookup> lookup) {
+    (void)co_await lookup->answer->async_receive(asio::as_tuple(asio::use_awaitable));
+}
+
+asio::awaitable<Result<Addresses>> find_addresses(LookupBudget& lookups, std::string host, Callee callee) {
+    const auto begun = now();
+    if (lookup_runs_since(host, begun - slow_lookup))
+        if (auto known = addresses_without_lookup(host, callee); !known.empty()) co_return known;
+
+    const auto executor = co_await asio::this_coro::executor;
+    const auto lookup = std::make_shared<Lookup>(executor);
+    const ChannelGuard guard{lookup};
+    start_lookup(lookups, lookup, host, begun);
+    while (true) {
+        if (!result_of(*lookup)) {
+            auto waiting = await_result(lookup);
+            (void)co_await within(slow_lookup, std::move(waiting));
+        }
+        auto result = result_of(*lookup);
+        if (result && result->has_value()) co_return std::move(*result);
+        // If each lookup takes longer than a call may, only that of an earlier call can end in time.
+        auto found = addresses_found_since(host, begun);
+        const bool denied = result && result->error() == asio::error::host_not_found;
+        if (found.empty() && (!denied || callee == Callee::member))
+            found = addresses_without_lookup(host, callee);
+        if (!found.empty()) co_return found;
+        if (result) co_return std::move(*result);
+    }
 }
 
 }  // namespace
 
 asio::awaitable<Result<Endpoints>> resolve_with_budget(LookupBudget& lookups, std::string host,
-                                                       std::uint16_t port) {
+                                                       std::uint16_t port, Callee callee) {
     error_code not_literal;
-    const auto address = asio::ip::make_address(host, not_literal);
-    if (!not_literal) co_return Endpoints(1, asio::ip::tcp::endpoint{address, port});
+    const auto literal = asio::ip::make_address(host, not_literal);
+    if (!not_literal) co_return Endpoints(1, asio::ip::tcp::endpoint{literal, port});
 
-    const auto executor = co_await asio::this_coro::executor;
-    const auto lookup = std::make_shared<Lookup>(executor);
-    const ChannelGuard guard{lookup};
-    auto known = known_names().begin(host);
-    Result<Endpoints> found = error_code{asio::error::try_again};
-    if (!(known && known->refreshing) && start_lookup(lookups, lookup, host, port)) {
-        auto receiving = receive(lookup, found);
-        if (known) {
-            (void)co_await within(wait_for_known_name, std::move(receiving));
-        } else {
-            co_await std::move(receiving);
-        }
-    }
-    if (found || !known) co_return found;
-    for (auto& endpoint : known->endpoints) endpoint.port(port);
-    co_return std::move(known->endpoints);
+    const auto found = co_await find_addresses(lookups, std::move(host), callee);
+    if (!found) co_return found.error();
+    Endpoints endpoints;
+    for (const auto& address : *found) endpoints.emplace_back(address, port);
+    co_return endpoints;
 }
 
-asio::awaitable<Result<Endpoints>> resolve(std::string host, std::uint16_t port) {
-    return resolve_with_budget(common_budget, std::move(host), port);
+asio::awaitable<Result<Endpoints>> resolve(std::string host, std::uint16_t port, Callee callee) {
+    return resolve_with_budget(common_budget, std::move(host), port, callee);
 }
 
 }  // namespace conductor

@@ -1,6 +1,5 @@
 // Resolves host names. getaddrinfo cannot be cancelled, so each lookup runs on its own thread, which is
-// abandoned if the caller is cancelled or times out. A literal address needs no thread. The process remembers
-// the last addresses of each name, so that a name server that is slow or down delays no failover. Any thread.
+// abandoned if the caller is cancelled or times out. A literal address needs no thread. Any thread.
 #pragma once
 
 #include <atomic>
@@ -10,6 +9,7 @@
 #include <vector>
 
 #include "core/lib/base/result.hpp"
+#include "core/lib/runtime/known_names.hpp"
 
 namespace conductor {
 
@@ -22,14 +22,16 @@ struct LookupBudget {
     std::atomic<std::size_t> running{0};
 };
 
-/// Resumes on the caller's executor, which must outlive the call. If a lookup fails or takes more than 50 ms,
-/// the result is that of the last successful one; the late lookup still counts for the next call. A name that
-/// has never been found fails with the error of getaddrinfo, or immediately with `try_again` if the budget is
-/// used up.
+/// Resumes on the caller's executor, which must outlive the call. If the lookup fails or takes more than 50 ms,
+/// the result is addresses_without_lookup(), so that the name server delays no failover. Without such an
+/// address the call waits, and fails with the error of getaddrinfo, or at once with `try_again` if the budget
+/// is used up.
 [[nodiscard]] boost::asio::awaitable<Result<Endpoints>> resolve_with_budget(LookupBudget& lookups,
                                                                             std::string host,
-                                                                            std::uint16_t port);
+                                                                            std::uint16_t port,
+                                                                            Callee callee = Callee::other);
 /// Uses the common budget of 16 lookups.
-[[nodiscard]] boost::asio::awaitable<Result<Endpoints>> resolve(std::string host, std::uint16_t port);
+[[nodiscard]] boost::asio::awaitable<Result<Endpoints>> resolve(std::string host, std::uint16_t port,
+                                                                Callee callee = Callee::other);
 
 }  // namespace conductor

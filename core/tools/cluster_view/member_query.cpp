@@ -20,8 +20,10 @@ public:
         : rpc_{client}, deadline_{std::chrono::steady_clock::now() + timeout} {}
 
     /// The result as JSON. If it is empty, error() has the reason.
-    awaitable<std::string> ask(const http::Endpoint& endpoint, const char* method) {
+    awaitable<std::string> ask(const http::Endpoint& endpoint, const char* method,
+                               Callee callee = Callee::other) {
         http::RpcCall call{endpoint, method};
+        call.callee = callee;
         call.limit =
             std::max<Duration>(deadline_ - std::chrono::steady_clock::now(), std::chrono::milliseconds{1});
         call.repeat = http::Repeat::once;
@@ -184,7 +186,9 @@ awaitable<std::vector<Report>> query_cluster(http::Client& client, const Contact
 
 awaitable<void> query_member(http::Client& client, const Contact& contact, Duration timeout, Member& member) {
     Calls calls{client, timeout};
-    const auto status = co_await calls.ask(contact.conductor, "conductor_status");
+    // The survey compares the id in this answer.
+    const auto callee = contact.id.empty() ? Callee::other : Callee::member;
+    const auto status = co_await calls.ask(contact.conductor, "conductor_status", callee);
     member.report = read_report(status);
     member.conductord = member.report.has_value();
     if (calls.method_missing()) member.report = co_await query_op_conductor(calls, contact);

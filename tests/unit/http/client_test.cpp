@@ -65,7 +65,7 @@ TEST_CASE("the header Host has no default port", "[runtime][http]") {
             line.send(ok("yes"));
         }}};
         asio::io_context context;
-        Client client{[&peer](std::string, std::uint16_t) -> asio::awaitable<Result<Endpoints>> {
+        Client client{[&peer](std::string, std::uint16_t, Callee) -> asio::awaitable<Result<Endpoints>> {
             Endpoints only;
             only.emplace_back(asio::ip::address_v4::loopback(), peer.port());
             co_return only;
@@ -343,7 +343,7 @@ TEST_CASE("a header field with a line break is not sent", "[runtime][http]") {
 
 TEST_CASE("the timeout includes name resolution", "[runtime][http]") {
     asio::io_context context;
-    Client client{[](std::string, std::uint16_t) -> asio::awaitable<Result<Endpoints>> {
+    Client client{[](std::string, std::uint16_t, Callee) -> asio::awaitable<Result<Endpoints>> {
         asio::steady_timer never{co_await asio::this_coro::executor, std::chrono::hours{1}};
         co_await never.async_wait(asio::use_awaitable);
         co_return Endpoints{};
@@ -362,7 +362,7 @@ TEST_CASE("a failed lookup has its own error code and text", "[runtime][http]") 
         {asio::error::host_not_found_try_again, "dial tcp: lookup gone.example: server misbehaving"},
         {asio::error::try_again, "dial tcp: lookup gone.example: too many lookups under way"},
     }));
-    Client client{[failure = error](std::string, std::uint16_t) -> asio::awaitable<Result<Endpoints>> {
+    Client client{[failure = error](std::string, std::uint16_t, Callee) -> asio::awaitable<Result<Endpoints>> {
         co_return failure;
     }};
     const auto answer = test::run(context, client.exchange(Call{*read_url("http://gone.example")}));
@@ -375,7 +375,7 @@ TEST_CASE("when the first address refuses the second is tried", "[runtime][http]
     Peer peer{{answer_all}};
     asio::io_context context;
     const auto closed_port = test::free_port();
-    Client client{[closed_port](std::string, std::uint16_t port) -> asio::awaitable<Result<Endpoints>> {
+    Client client{[closed_port](std::string, std::uint16_t port, Callee) -> asio::awaitable<Result<Endpoints>> {
         Endpoints both;
         both.emplace_back(asio::ip::address_v4::loopback(), closed_port);
         both.emplace_back(asio::ip::address_v4::loopback(), port);
@@ -390,7 +390,7 @@ TEST_CASE("an address that drops packets leaves time for the next one", "[runtim
     Peer peer{{answer_all}};
     asio::io_context context;
     const bool both_drop = GENERATE(false, true);
-    Client client{[&](std::string, std::uint16_t port) -> asio::awaitable<Result<Endpoints>> {
+    Client client{[&](std::string, std::uint16_t port, Callee) -> asio::awaitable<Result<Endpoints>> {
         Endpoints both;
         both.emplace_back(asio::ip::address_v4::loopback(), black_hole.port());
         both.emplace_back(asio::ip::address_v4::loopback(), both_drop ? black_hole.port() : port);

@@ -21,7 +21,8 @@ std::string ok_response(const std::string& body) {
 struct TlsClientFixture {
     boost::asio::io_context context;  // outlives the client, whose sockets live in it
     // Every host leads to the test's server.
-    http::Client client{[](const std::string&, std::uint16_t port) { return resolve("127.0.0.1", port); }};
+    http::Client client{
+        [](const std::string&, std::uint16_t port, Callee) { return resolve("127.0.0.1", port); }};
     std::shared_ptr<const TlsTrust> trust;
 
     explicit TlsClientFixture(const std::string& ca) : trust{*TlsTrust::make(ca)} {

@@ -7,6 +7,7 @@
 #include <mutex>
 #include <thread>
 
+#include "core/lib/runtime/clock.hpp"
 #include "core/lib/runtime/deadline.hpp"
 #include "core/lib/runtime/resolver.hpp"
 #include "tests/unit/http/run.hpp"
@@ -70,4 +71,38 @@ TEST_CASE("hanging lookups exhaust only their own budget", "[runtime][resolver]"
     }
     while (exhausted.running != 0) std::this_thread::sleep_for(1ms);
     CHECK(ask(exhausted, "localhost") == error_code{});
+}
+
+TEST_CASE("without a lookup, only a member is dialled at an address that no open connection confirms",
+          "[runtime][resolver]") {
+    using boost::asio::ip::tcp;
+    const std::string host{"moves.example"};
+    const Addresses address{boost::asio::ip::address_v4::loopback()};
+    const auto begun = now();
+    lookup_begins(host, begun);
+    lookup_ends(host, begun, address);
+    CHECK(addresses_without_lookup(host, Callee::member) == address);
+    CHECK(addresses_without_lookup(host, Callee::other).empty());
+
+    boost::asio::io_context context;
+    tcp::acceptor server{context, {address.front(), 0}};
+    tcp::socket socket{context};
+    socket.connect(server.local_endpoint());
+    auto accepted = server.accept();
+
+    SECTION("an answer confirms it, until the server closes") {
+        NamedConnection connection{host, Callee::other, begun, socket};
+        CHECK(addresses_without_lookup(host, Callee::other).empty());
+        connection.answered();
+        CHECK(addresses_without_lookup(host, Callee::other) == address);
+        accepted.close();
+        socket.wait(tcp::socket::wait_read);
+        CHECK(addresses_without_lookup(host, Callee::other).empty());
+    }
+    SECTION("an answer at a remembered address confirms nothing") {
+        NamedConnection connection{host, Callee::member, now() + 1s, socket};
+        connection.answered();
+        CHECK(addresses_without_lookup(host, Callee::other).empty());
+        CHECK_FALSE(connection.serves(Callee::other));
+    }
 }

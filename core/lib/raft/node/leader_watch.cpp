@@ -21,7 +21,7 @@ constexpr int refusals_needed = 2;
 }  // namespace
 
 asio::awaitable<bool> refuses_connections(std::string address) {
-    const auto socket = co_await transport::dial(std::move(address), dial_limit);
+    const auto socket = co_await transport::dial(std::move(address), dial_limit, Callee::member);
     co_return !socket && socket.error() == asio::error::connection_refused;
 }
 

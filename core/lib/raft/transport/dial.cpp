@@ -16,8 +16,8 @@ namespace {
 // about 20 lookups. A separate, larger budget keeps the names of other members and of the node resolvable.
 constinit LookupBudget lookups{64};
 
-asio::awaitable<void> look_up(HostPort place, Result<Endpoints>& found) {
-    found = co_await resolve_with_budget(lookups, place.host, place.port);
+asio::awaitable<void> look_up(HostPort place, Callee callee, Result<Endpoints>& found) {
+    found = co_await resolve_with_budget(lookups, place.host, place.port, callee);
 }
 
 // PeerLink infers from one timeout that a firewall has forgotten the idle connections too, but a busy host
@@ -46,12 +46,12 @@ std::optional<HostPort> split_address(std::string_view address) {
     return HostPort{std::string{host}, port};
 }
 
-asio::awaitable<Result<tcp::socket>> dial(std::string address, Duration limit) {
+asio::awaitable<Result<tcp::socket>> dial(std::string address, Duration limit, Callee callee) {
     const auto until = now() + limit;
     auto place = split_address(address);
     if (!place) co_return error_code{asio::error::invalid_argument};
     Result<Endpoints> found;
-    const auto in_time = co_await within(limit, look_up(std::move(*place), found));
+    const auto in_time = co_await within(limit, look_up(std::move(*place), callee, found));
     if (!in_time) co_return in_time.error();
     if (!found) co_return found.error();
     auto socket = co_await connect_any(std::move(*found), until - now());

@@ -24,6 +24,7 @@ struct HostPort {
 /// Resolves and connects within `limit` in total. Fails with `invalid_argument` for a malformed address, with
 /// the resolver's error, with `timed_out`, or with the code of a ConnectError.
 [[nodiscard]] boost::asio::awaitable<Result<boost::asio::ip::tcp::socket>> dial(std::string address,
-                                                                                Duration limit);
+                                                                                Duration limit,
+                                                                                Callee callee = Callee::other);
 
 }  // namespace conductor::transport

@@ -103,7 +103,7 @@ asio::awaitable<Result<Dialled, ErrorText>> Dialler::open(Duration limit) {
     const auto address = peer_.address;
     // After a stall of this process, the limit may be over although the peer has had no time.
     const auto rest = std::max<Duration>(until - now(), limit / 2);
-    auto socket = co_await dial(address, rest);
+    auto socket = co_await dial(address, rest, Callee::member);
     if (!socket) co_return ErrorText{failed_dial(address, socket.error())};
     co_return Dialled{tls::Stream{std::move(*socket)}, nullptr};
 }
@@ -112,7 +112,7 @@ asio::awaitable<Dialler::Attempt> Dialler::try_tls(std::shared_ptr<const TlsTrus
     const auto until = now() + limit;
     const auto address = peer_.address;
     Attempt attempt;
-    auto socket = co_await dial(address, limit);
+    auto socket = co_await dial(address, limit, Callee::member);
     if (!socket) {
         attempt.why = failed_dial(address, socket.error());
         co_return attempt;

@@ -1,0 +1,119 @@
+"""Conductors that reach their nodes by name, as in containers: all nodes have one port, and addresses move."""
+# ctest: COST 70
+import contextlib
+import socket
+import threading
+import time
+import unittest
+from urllib.parse import urlsplit
+
+from rig.harness import reserve_port
+from rig.hosts import HostsTest, eventually
+
+
+class Address:
+    """One port of a container's address. It passes connections on to the program that has the address now."""
+
+    def __init__(self, case, ip, port, url):
+        self.url, self.accepted, self.open = url, 0, []
+        self.listener = socket.create_server((ip, port), reuse_port=True)
+        case.addCleanup(self.close)
+        threading.Thread(target=self.serve, daemon=True).start()
+
+    def serve(self):
+        with contextlib.suppress(OSError):
+            while True:
+                caller = self.listener.accept()[0]
+                self.accepted += 1
+                target = urlsplit(self.url)
+                program = socket.create_connection((target.hostname, target.port))
+                self.open += [caller, program]
+                for pair in ((caller, program), (program, caller)):
+                    threading.Thread(target=self.copy, args=pair, daemon=True).start()
+
+    @staticmethod
+    def copy(source, sink):
+        with contextlib.suppress(OSError):
+            while data := source.recv(65536):
+                sink.sendall(data)
+        for end in (source, sink):
+            with contextlib.suppress(OSError):
+                end.shutdown(socket.SHUT_RDWR)
+
+    def give_to(self, url):
+        """The old program exits first."""
+        for end in list(self.open):
+            with contextlib.suppress(OSError):
+                end.shutdown(socket.SHUT_RDWR)
+        self.url, self.accepted = url, 0
+
+    def close(self):
+        self.listener.shutdown(socket.SHUT_RDWR)
+        self.give_to(self.url)
+        for end in (self.listener, *self.open):
+            end.close()
+
+
+class NodeNames(HostsTest):
+    def named_nodes(self, **variables):
+        """The node of seq-N is 1N.test, and its engine 2N.test. The members know each other by address."""
+        hosts = self.make_hosts(**variables)
+        port = reserve_port(self.enterContext)
+        for number, host in enumerate(hosts.all, 1):
+            host.names = host.preload("name_server", "CONDUCTOR_NAME_SERVER")
+            host.names.write_text(hosts.subnet)
+            host.node_address = Address(self, f"{hosts.subnet}1{number}", port, host.node_url)
+            Address(self, f"{hosts.subnet}2{number}", port, host.engine_url)
+            host.set(NODE_RPC=f"http://1{number}.test:{port}", EXECUTION_RPC=f"http://2{number}.test:{port}")
+        return hosts
+
+    def test_a_standby_does_not_follow_the_address_of_its_node_to_the_leaders(self):
+        hosts = self.named_nodes().bootstrap()
+        leader, *standbys = hosts.roles()
+        stops = leader.sim("status")["cl_calls"].get("admin_stopSequencer", 0)
+        for standby, state in zip(standbys, ("gone", "slow"), strict=True):
+            standby.names.write_text(state)
+            standby.node_address.give_to(leader.node_url)
+        eventually(lambda: all(host.node_address.accepted or not host.call("conductor_sequencerHealthy") for host in standbys))
+        self.assert_stays(lambda: not any(host.node_address.accepted for host in standbys))
+        self.assertEqual(leader.sim("status")["cl_calls"].get("admin_stopSequencer", 0), stops)
+
+        for standby in standbys:
+            standby.node_address.give_to(standby.node_url)
+            standby.names.write_text(hosts.subnet)
+        hosts.await_readiness()
+        self.assert_one_growing_chain()
+
+    def fail_over_with(self, state):
+        hosts = self.named_nodes().bootstrap()
+        hosts.await_readiness()
+        leader, *others = hosts.roles()
+        for host in hosts.all:
+            host.names.write_text(state)
+        for host in others:
+            host.node_address.accepted = 0
+            # The driver gives up this call, and so its connection.
+            host.sim("fault", "cl", {"method": "optimism_syncStatus", "kind": "hang", "ms": 600, "times": 3})
+        time.sleep(7)  # longer than a connection lives that was made without a lookup
+        eventually(lambda: all(host.node_address.accepted for host in others))
+        leader.crash()
+        self.await_block_from(*others)
+        self.assert_one_growing_chain()
+
+    def test_a_failover_needs_no_name_server(self):
+        self.fail_over_with("down")
+
+    def test_a_failover_does_not_wait_for_a_slow_one(self):
+        self.fail_over_with("slow")
+
+    def test_a_lookup_that_takes_longer_than_a_call_still_finds_the_node(self):
+        hosts = self.named_nodes(HEALTHCHECK_TIMEOUT="2s", NODE_RPC_TIMEOUT="2s").bootstrap()
+        standby = hosts.roles()[1]
+        standby.names.write_text(f"{hosts.subnet} late")
+        standby.node_address.give_to(standby.node_url)
+        eventually(lambda: standby.node_address.accepted)
+        hosts.await_readiness()
+
+
+if __name__ == "__main__":
+    unittest.main()
