@@ -90,6 +90,13 @@ def names(case, host):
     return lambda way: control.write_text({"refusal": "down", "hang": "slow", "": hosts.subnet}[way])
 
 
+def node_names(_, host):
+    control = host.preload("name_server", "CONDUCTOR_NAME_SERVER")
+    host.set(NODE_RPC=host.node_url.replace("127.0.0.1", "1.test"), EXECUTION_RPC=host.engine_url.replace("127.0.0.1", "1.test"))
+    control.write_text("127.0.0.")
+    return lambda way: control.write_text({"refusal": "down", "hang": "slow", "": "127.0.0."}[way])
+
+
 def server(case, host):
     service = Service(case)
     configure(host, f'endpoints.own.url = "{service.url}"\n[[health]]\nname = "own"\nplugin = "io.conductord.http"\noptions.endpoint = "own"\n')
@@ -139,4 +146,4 @@ def library(case, host):
     return lambda way: hold.touch() if way else hold.unlink()
 
 
-NEIGHBOURS = {each.__name__: each for each in (node, engine, builder, peers, names, server, script, webhook, processor, library)}
+NEIGHBOURS = {each.__name__: each for each in (node, engine, builder, peers, names, node_names, server, script, webhook, processor, library)}
