@@ -21,7 +21,7 @@ install(FILES systemd/10-conductord.conf DESTINATION lib/sysctl.d COMPONENT daem
 install(FILES man/conductord.8 DESTINATION share/man/man8 COMPONENT daemon)
 install(FILES etc/conductord.env etc/conductord.toml DESTINATION etc/conductord COMPONENT daemon)
 install(FILES ../config/conductord.example.toml ../config/haproxy.cfg ../config/proxyd.toml ../config/our-chain.toml
-  dashboards/conductord.json dashboards/conductord.rules.yml
+  ../config/compose.yaml dashboards/conductord.json dashboards/conductord.rules.yml
   DESTINATION share/doc/conductord/examples COMPONENT daemon)
 install(DIRECTORY ../config/two-networks DESTINATION share/doc/conductord/examples COMPONENT daemon)
 install(DIRECTORY ../docs/images DESTINATION share/doc/conductord COMPONENT daemon)

@@ -1,0 +1,45 @@
+# Three members on one host, which is for trials. Production takes one member for each host.
+# container.md in the manual describes the file .env, from which the variables come, and the rolling restart.
+name: conductord
+
+x-member: &member
+  image: conductord
+  restart: unless-stopped
+  stop_grace_period: 20s  # a leader transfers leadership before it exits
+  read_only: true
+  cap_drop: [ALL]
+  healthcheck: {test: [CMD, curl, -fsS, "http://127.0.0.1:8547/readyz?caught-up"], interval: 2s, timeout: 2s, start_period: 5m}
+
+x-variables: &variables
+  OP_CONDUCTOR_NETWORK: ${NETWORK:?}
+  OP_CONDUCTOR_PEERS_RPC: seq-1=http://seq-1:8547,seq-2=http://seq-2:8547,seq-3=http://seq-3:8547
+  OP_CONDUCTOR_CONSENSUS_ADDR: 0.0.0.0
+  OP_CONDUCTOR_RPC_PORT: 8547
+  OP_CONDUCTOR_RAFT_STORAGE_DIR: /var/lib/conductord
+  OP_CONDUCTOR_PAUSED_PERSIST: "true"
+  OP_CONDUCTOR_LOG_COMPAT: "false"
+
+services:
+  seq-1:
+    <<: *member
+    volumes: [seq-1:/var/lib/conductord, ./etc:/etc/conductord:ro]
+    environment: {<<: *variables, OP_CONDUCTOR_RAFT_SERVER_ID: seq-1, OP_CONDUCTOR_CONSENSUS_ADVERTISED: "seq-1:50050",
+                  OP_CONDUCTOR_NODE_RPC: "${NODE_1:?}", OP_CONDUCTOR_EXECUTION_RPC: "${ENGINE_1:?}"}
+  seq-2:
+    <<: *member
+    volumes: [seq-2:/var/lib/conductord, ./etc:/etc/conductord:ro]
+    environment: {<<: *variables, OP_CONDUCTOR_RAFT_SERVER_ID: seq-2, OP_CONDUCTOR_CONSENSUS_ADVERTISED: "seq-2:50050",
+                  OP_CONDUCTOR_NODE_RPC: "${NODE_2:?}", OP_CONDUCTOR_EXECUTION_RPC: "${ENGINE_2:?}"}
+  seq-3:
+    <<: *member
+    volumes: [seq-3:/var/lib/conductord, ./etc:/etc/conductord:ro]
+    environment: {<<: *variables, OP_CONDUCTOR_RAFT_SERVER_ID: seq-3, OP_CONDUCTOR_CONSENSUS_ADVERTISED: "seq-3:50050",
+                  OP_CONDUCTOR_NODE_RPC: "${NODE_3:?}", OP_CONDUCTOR_EXECUTION_RPC: "${ENGINE_3:?}"}
+  bootstrap:  # only until it has succeeded: a later run would resume the members that an operator has paused
+    image: conductord
+    depends_on: [seq-1, seq-2, seq-3]
+    volumes: [bootstrap:/var/lib/conductord]
+    working_dir: /var/lib/conductord
+    command: [sh, -ec, "test -e done || conductorctl bootstrap --wait 10m --rpc http://seq-1:8547,http://seq-2:8547,http://seq-3:8547; touch done"]
+
+volumes: {seq-1: {}, seq-2: {}, seq-3: {}, bootstrap: {}}
