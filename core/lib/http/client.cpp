@@ -11,6 +11,7 @@
 #include "core/lib/runtime/connect.hpp"
 #include "core/lib/runtime/deadline.hpp"
 #include "core/lib/runtime/errno_text.hpp"
+#include "core/lib/runtime/late_connection.hpp"
 #include "core/lib/runtime/logging.hpp"
 
 namespace conductor::http {
@@ -179,6 +180,7 @@ asio::awaitable<Result<Client::ConnectionPtr, Failure>> Client::dial(Exchange& e
     const auto dialled = now();
     const auto endpoints = co_await resolve_(call.url.host, call.url.port, call.callee);
     if (!endpoints || endpoints->empty()) co_return lookup_failure(call.url.host, endpoints.error());
+    const auto found_at = now();
     auto socket = co_await connect_any(*endpoints, exchange.until - now());
     if (!socket) {
         if (now() >= exchange.until) co_return deadline_exceeded();
@@ -186,6 +188,10 @@ asio::awaitable<Result<Client::ConnectionPtr, Failure>> Client::dial(Exchange& e
         co_return Failure{failed.code == asio::error::connection_refused ? Errc::refused : Errc::unreachable,
                           "dial tcp " + shown(failed.endpoint) + ": connect: " + errno_text(failed.code)};
     }
+    const auto look_up = [&] { return resolve_(call.url.host, call.url.port, call.callee); };
+    const bool moved = co_await address_has_moved(*socket, found_at, look_up);
+    if (moved)
+        co_return Failure{Errc::no_address, "dial tcp: lookup " + call.url.host + ": the address has moved"};
     exchange.connected = true;
     auto connection =
         std::make_unique<ClientConnection>(std::move(*socket), call, exchange.proof, exchange.own, dialled);

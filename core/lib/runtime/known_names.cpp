@@ -24,13 +24,14 @@ constexpr Duration life_without_lookup = std::chrono::seconds{5};
 struct OpenSocket {
     boost::asio::ip::address address;
     Instant answered_at{Instant::min()};
+    bool left{false};  ///< the last lookup has not returned this address
 };
 
 // A server that exits closes its connections before its host gives up the address. Only a host that vanishes
 // closes none, and then no answer comes either.
 bool has_just_answered(int descriptor, const OpenSocket& socket) {
     pollfd closed{descriptor, POLLRDHUP, 0};
-    return socket.answered_at > now() - answer_counts_for && ::poll(&closed, 1, 0) == 0;
+    return !socket.left && socket.answered_at > now() - answer_counts_for && ::poll(&closed, 1, 0) == 0;
 }
 
 struct KnownName {
@@ -114,6 +115,9 @@ void lookup_ends(const std::string& host, Instant begun, const Addresses& found)
     if (found.empty()) return;
     name->found = found;
     name->found_at = now();
+    // The name has left the servers at the other addresses.
+    for (auto& [descriptor, socket] : name->sockets)
+        socket.left = std::ranges::count(found, socket.address) == 0;
     name->close_abandoned();
 }
 
@@ -149,7 +153,8 @@ bool NamedConnection::serves(Callee callee) const {
 }
 
 bool NamedConnection::is_spent() const {
-    return now() - answer_counts_for > expires_;
+    return now() - answer_counts_for > expires_ ||
+           (tells_address_ && LockedName { host_ } -> sockets[descriptor_].left);
 }
 
 void NamedConnection::answered() {

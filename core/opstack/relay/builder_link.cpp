@@ -9,6 +9,7 @@
 #include "core/lib/runtime/clock.hpp"
 #include "core/lib/runtime/connect.hpp"
 #include "core/lib/runtime/deadline.hpp"
+#include "core/lib/runtime/late_connection.hpp"
 #include "core/lib/runtime/logging.hpp"
 
 namespace conductor::relay {
@@ -31,8 +32,15 @@ std::string shown_url(const http::Endpoint& builder) {
     return (builder.trust ? "wss://" : "ws://") + builder.url.place();
 }
 
-asio::awaitable<void> look_up(const http::Url& url, Result<Endpoints>& found) {
+asio::awaitable<void> look_up_into(const http::Url& url, Result<Endpoints>& found) {
     found = co_await resolve_with_budget(builder_lookups, url.host, url.port);
+}
+
+asio::awaitable<Result<Endpoints>> look_up_builder(const http::Url& url) {
+    Result<Endpoints> found;
+    const auto in_time = co_await within(connect_limit, look_up_into(url, found));
+    if (!in_time) co_return in_time.error();
+    co_return found;
 }
 
 }  // namespace
@@ -98,12 +106,14 @@ asio::awaitable<void> BuilderLink::run() {
 }
 
 asio::awaitable<std::string> BuilderLink::connect(const http::Endpoint& builder) {
-    Result<Endpoints> endpoints;
-    const auto in_time = co_await within(connect_limit, look_up(builder.url, endpoints));
-    if (!in_time) endpoints = in_time.error();
+    const auto look_up = [&] { return look_up_builder(builder.url); };
+    const auto endpoints = co_await look_up();
     if (!endpoints) co_return "lookup " + builder.url.host + ": " + endpoints.error().message();
+    const auto found_at = now();
     auto connected = co_await connect_any(*endpoints, connect_limit);
     if (!connected) co_return "dial tcp " + builder.url.place() + ": " + connected.error().code.message();
+    const bool moved = co_await address_has_moved(*connected, found_at, look_up);
+    if (moved) co_return "lookup " + builder.url.host + ": the address has moved";
     if (stopping_) co_return std::string{};
 
     socket_ = std::make_unique<WebSocket>(std::move(*connected));

@@ -1,5 +1,5 @@
 """Conductors that reach their nodes by name, as in containers: all nodes have one port, and addresses move."""
-# ctest: COST 70
+# ctest: COST 80
 import contextlib
 import socket
 import threading
@@ -17,19 +17,27 @@ class Address:
     def __init__(self, case, ip, port, url):
         self.url, self.accepted, self.open = url, 0, []
         self.listener = socket.create_server((ip, port), reuse_port=True)
+        self.reachable = threading.Event()
+        self.reachable.set()
         case.addCleanup(self.close)
         threading.Thread(target=self.serve, daemon=True).start()
 
     def serve(self):
         with contextlib.suppress(OSError):
-            while True:
-                caller = self.listener.accept()[0]
-                self.accepted += 1
-                target = urlsplit(self.url)
-                program = socket.create_connection((target.hostname, target.port))
-                self.open += [caller, program]
-                for pair in ((caller, program), (program, caller)):
-                    threading.Thread(target=self.copy, args=pair, daemon=True).start()
+            while self.reachable.wait():
+                self.listener.listen(64)
+                self.open.append(caller := self.listener.accept()[0])
+                threading.Thread(target=self.pass_on, args=[caller], daemon=True).start()
+
+    def pass_on(self, caller):
+        with contextlib.suppress(OSError):
+            if not caller.recv(1, socket.MSG_PEEK):
+                return
+            self.accepted += 1
+            target = urlsplit(self.url)
+            self.open.append(program := socket.create_connection((target.hostname, target.port)))
+            threading.Thread(target=self.copy, args=(caller, program), daemon=True).start()
+            self.copy(program, caller)
 
     @staticmethod
     def copy(source, sink):
@@ -40,12 +48,25 @@ class Address:
             with contextlib.suppress(OSError):
                 end.shutdown(socket.SHUT_RDWR)
 
-    def give_to(self, url):
-        """The old program exits first."""
+    def vanish(self):
+        """The kernel drops a new connection's first packet while the queue is full, and the caller repeats that packet."""
+        self.reachable.clear()
+        self.listener.listen(0)
+        with contextlib.suppress(TimeoutError):
+            while True:
+                self.open.append(socket.create_connection(self.listener.getsockname(), timeout=0.5))
+        self.end_connections()
+
+    def end_connections(self):
         for end in list(self.open):
             with contextlib.suppress(OSError):
                 end.shutdown(socket.SHUT_RDWR)
+
+    def give_to(self, url):
+        """The old program exits first."""
+        self.end_connections()
         self.url, self.accepted = url, 0
+        self.reachable.set()
 
     def close(self):
         self.listener.shutdown(socket.SHUT_RDWR)
@@ -83,6 +104,16 @@ class NodeNames(HostsTest):
             standby.names.write_text(hosts.subnet)
         hosts.await_readiness()
         self.assert_one_growing_chain()
+
+    def test_a_connection_that_was_begun_before_the_address_moved_gets_no_call(self):
+        hosts = self.named_nodes().bootstrap()
+        leader, standby, _ = hosts.roles()
+        standby.node_address.vanish()
+        time.sleep(2)  # the conductor looks the name up, and dials
+        standby.names.write_text("gone")
+        time.sleep(1)
+        standby.node_address.give_to(leader.node_url)
+        self.assert_stays(lambda: not standby.node_address.accepted, 8)
 
     def fail_over_with(self, state):
         hosts = self.named_nodes().bootstrap()
