@@ -11,7 +11,7 @@ import unittest
 from rig.case import Program
 from rig.harness import ROOT, rpc, until
 from rig.hosts import HostsTest
-from rig.servers import Server
+from rig.servers import Handler, Server
 
 CHECK_BY_RPC = re.search(r"```haproxy\n(.*?)```", (ROOT / "docs/traffic.md").read_text(), re.S)[1]
 
@@ -20,13 +20,18 @@ class Engine(Server):
     request_queue_size = 2000
 
 
+class KeepAlive(Handler):
+    protocol_version = "HTTP/1.1"
+
+
 class Haproxy(HostsTest):
-    def start(self, check="option httpchk GET /leaderz"):
+    def start(self, check="option httpchk GET /leaderz", hard_stop="1m"):
         """Each engine answers with the id of its member."""
         hosts = self.make_hosts().bootstrap()
         self.engines = {host: Engine(self, {"jsonrpc": "2.0", "id": 1, "result": host.id}, self.port()) for host in hosts.all}
         self.address = f"127.0.0.1:{self.port()}"
         text = hosts[1].localize((ROOT / "config/haproxy.cfg").read_text()).replace("option httpchk GET /leaderz", check)
+        text = text.replace("hard-stop-after 1m", f"hard-stop-after {hard_stop}")
         for ip, url in {f"{hosts.subnet}10": self.address, **{host.ip: engine.url for host, engine in self.engines.items()}}.items():
             text = text.replace(f"{ip}:8545", url.removeprefix("http://"))
         (self.work / "haproxy.cfg").write_text(text)
@@ -41,6 +46,10 @@ class Haproxy(HostsTest):
         until(lambda: {self.send() for _ in range(3)} == {self.hosts.leader().id})
         until(lambda: rpc(f"http://{self.hosts.subnet}10:{self.hosts.rpc_port}", "conductor_leader"))
 
+    def reload(self):
+        self.proxy.child.send_signal(signal.SIGUSR2)
+        until(lambda: self.proxy.log().count("New worker") == 2)
+
     def test_a_slow_answer_is_no_failure_and_both_ports_follow_a_transfer(self):
         leader = self.start(CHECK_BY_RPC)[0]
         self.engines[leader].delay = 1.5
@@ -49,14 +58,16 @@ class Haproxy(HostsTest):
         leader.ctl("transfer")
         self.await_route_to_leader()
 
-    def test_a_sender_waits_while_the_engine_of_the_leader_is_away(self):
+    def test_a_sender_waits_through_a_reload_while_the_engine_of_the_leader_is_away(self):
         leader = self.start()[0]
         engine = self.engines[leader]
         engine.shutdown()
         engine.server_close()
         with concurrent.futures.ThreadPoolExecutor() as pool:
             answer = pool.submit(self.send)
-            self.assertRaises(concurrent.futures.TimeoutError, answer.result, 2)
+            self.assertRaises(concurrent.futures.TimeoutError, answer.result, 1)
+            self.reload()
+            self.assertRaises(concurrent.futures.TimeoutError, answer.result, 1)
             leader.ctl("transfer")
         self.assertEqual(answer.result(), self.hosts.leader().id)
 
@@ -72,6 +83,44 @@ class Haproxy(HostsTest):
             sender.request("POST", "/", "{}", {"Content-Type": "application/json", "Connection": "close"})
         self.assertEqual({json.load(sender.getresponse())["result"] for sender in senders}, {successor.id})
         leader.kill()
+
+    def test_a_sender_gets_a_slow_answer_through_a_reload(self):
+        leader = self.start()[0]
+        engine = self.engines[leader]
+        engine.delay, before = 2, len(engine.requests)
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            answer = pool.submit(self.send)
+            until(lambda: len(engine.requests) > before)
+            self.reload()
+        self.assertEqual(answer.result(), leader.id)
+
+    def test_long_lived_connections_follow_a_transfer_after_a_reload(self):
+        """A client connects again only if HAProxy closes its connection. The test shortens the old process's minute."""
+        leader = self.start(hard_stop="3s")[0]
+        for engine in self.engines.values():
+            engine.RequestHandlerClass = KeepAlive
+        batcher = http.client.HTTPConnection(f"{self.hosts.subnet}10:{self.hosts.rpc_port}", timeout=10)
+        sender = http.client.HTTPConnection(self.address, timeout=10)
+        self.addCleanup(batcher.close)
+        self.addCleanup(sender.close)
+
+        def ask(connection, method):
+            try:
+                connection.request("POST", "/", json.dumps({"jsonrpc": "2.0", "id": 1, "method": method}), {"Content-Type": "application/json"})
+                return json.load(connection.getresponse())["result"]
+            except ConnectionError:
+                return connection.close()
+
+        def answers():
+            return ask(batcher, "conductor_leader"), ask(sender, "eth_sendRawTransaction")
+
+        self.assertEqual(answers(), (True, leader.id))
+        self.reload()
+        until(lambda: answers() == (True, leader.id))
+        leader.ctl("transfer")
+        successor = self.hosts.leader()
+        self.assertIsNot(successor, leader)
+        until(lambda: answers() == (True, successor.id))
 
     def test_a_reload_sends_nothing_to_a_standby(self):
         (leader, silent, _), over = self.start(), threading.Event()
