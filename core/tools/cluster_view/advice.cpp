@@ -31,7 +31,8 @@ std::string action_sentence(const Advice& advice) {
         case Action::resync_node:
             return "Restart " + advice.node + " on " + ids +
                    ", so that it syncs from the other nodes. If it does not reach their chain, rewind its "
-                   "execution client to a block that they share, or restore it from another node.";
+                   "execution client to a block that they share, or restore it from another node. "
+                   "recovery.md has the commands.";
         case Action::empty_member:
             return "On " + ids + ", stop the conductor, restart " + advice.node +
                    " with its sequencer stopped, and " +

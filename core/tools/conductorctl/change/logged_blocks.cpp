@@ -98,7 +98,8 @@ void check_node_follows_log(Change& change, const std::string& id) {
     const auto report = change.report(id);
     const auto& end = report.log_end;
     const auto* const rewind =
-        "Rewind its execution client to a block of the replicated chain, then repeat this command.";
+        "Rewind its execution client to a block of the replicated chain; recovery.md has the commands. "
+        "Then repeat this command.";
     if (report.off_log && end && report.head)
         return change.refuse("the node of " + id + " is on another branch than its log, or L1 has dropped " +
                                  numbers_text(report.head->number + 1, end->block.number) + " of the log",

@@ -58,11 +58,9 @@ std::string way_to_regain(const Cluster& cluster, const OverrideGap& gap, const 
         fix += "The driver of " + id + " reports: " + report->node_obstacle + ". ";
     const auto first = (report->head ? report->head->number : gap.reached) + 1;
     return fix + "Get " + numbers_text(first, gap.last.number) +
-           " from another node, such as a verifier: export them there and import them into the execution "
-           "client of " +
-           id + ", or let that client sync to " + gap.last.hash +
-           ". recovery.md has the commands. Then restart " + cluster.node_name({id}) + " on " + id +
-           ", and repeat this command.";
+           " from another node, such as a verifier, so that the execution client of " + id + " has block " +
+           gap.last.hash + ". recovery.md has the commands for each client. Then restart " +
+           cluster.node_name({id}) + " on " + id + ", and repeat this command.";
 }
 
 }  // namespace
