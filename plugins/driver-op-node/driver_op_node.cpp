@@ -76,8 +76,10 @@ public:
                                            : admin::PartialCall{host_, call, 2, admin::short_status_wait});
         // A killed engine loses its newest blocks. op-node keeps its head, and skips them when they are posted.
         if (heads && heads->node.number > heads->engine.number) {
-            const std::string why = "the execution client has lost blocks that op-node has";
-            if (resets_.may_ask(now())) discard_blocks_without_state(call, *heads);
+            const std::string why = heads->safe > heads->engine.number
+                                        ? "the execution client lacks blocks that op-node calls safe"
+                                        : "the execution client has lost blocks that op-node has";
+            if (resets_.may_ask(now())) prepare_engine(call, *heads);
             reset_derivation(call, why);
             throw Failure(CONDUCTOR_REMOTE_ERROR, why + ", so op-node must reset first");
         }
@@ -97,7 +99,7 @@ public:
         check_reset(status, newest);
         reset_orphan(call, admin::hash_of(status.unsafe));
         explain_first_reset();
-        refuse_unstored_blocks(call, status, newest);
+        explain_engine(call, status, newest);
         if (const auto obstacle = resets_.obstacle(now(), node_name()); !obstacle.empty())
             throw Failure(CONDUCTOR_BAD_CONFIG, obstacle);
         return evidence_in(call, newest, status);
@@ -109,6 +111,7 @@ private:
 
     struct Heads {
         conductor_block node, engine;
+        std::uint64_t safe;  ///< the number of op-node's safe head
     };
 
     // The status is read first, because a block reaches the engine before it shows there.
@@ -116,7 +119,7 @@ private:
         const auto status = sync_status(call);
         const auto engine = engine_head(call);
         check_reset(status, engine);
-        return Heads{status.unsafe, engine};
+        return Heads{status.unsafe, engine, status.safe.number};
     } catch (const Failure&) {
         return std::nullopt;  // the post may work all the same
     }
@@ -147,19 +150,75 @@ private:
     // After a power failure op-geth has blocks above its head without their state. It calls them known, and
     // never executes them again. debug_setHead erases them all, so the log must have each of them: it lacks
     // those of an override, and they may exist nowhere else.
-    enum class Stateless : std::uint8_t { none, stored, unstored };
+    enum class Engine : std::uint8_t { ordinary, syncing, stateless_stored, stateless_unstored };
 
-    /// `sample` is a number above `head`. Throws if the engine or the log cannot tell.
-    Stateless blocks_without_state(const conductor_call& call, std::uint64_t head, std::uint64_t sample) {
-        auto top = find_block(call, sample);
-        if (!top || engine_head(call).number != head) return Stateless::none;
+    /// The one judgement of an engine that may not follow its node. `sample` is a number above `head`. Throws
+    /// if the engine or the log cannot tell.
+    Engine judge_engine(const conductor_call& call, std::uint64_t head, std::uint64_t sample) {
+        const auto sync = ask_about_engine(call, "eth_syncing");
+        const bool claims_sync = sync.ok() && sync.kind() == CONDUCTOR_JSON_OBJECT;
+        // op-reth claims a sync from each start until its first block. If that counted, the blocks that it has
+        // lost in a crash would never be posted. In a real sync it stores blocks before it executes them.
+        if (claims_sync && sync.kind("/stages") == CONDUCTOR_JSON_ARRAY)
+            return has_headers_ahead(sync) || block_above(call, head, head + 1) ? Engine::syncing
+                                                                                : Engine::ordinary;
+        // op-geth claims a sync while it builds an index, and keeps the target of one that has failed. So its
+        // claim never delays a repair that the log allows.
+        const bool fetches = claims_sync &&
+                             number_in(sync, "/highestBlock") > number_in(sync, "/currentBlock") &&
+                             is_outside_log(call, head);
+        // Only a snap sync has its current block above the head, and stores blocks without their state.
+        if (fetches && number_in(sync, "/currentBlock") > head) return Engine::syncing;
+        auto top = block_above(call, head, sample);
+        if (!top || !may_be_geth(call)) return fetches ? Engine::syncing : Engine::ordinary;
         for (std::uint64_t step = 1; step > 0;) {
             const auto higher = find_block(call, top->number + step);
             if (higher) top = higher;
             step = higher ? 2 * step : step / 2;
         }
-        return stored_.hash_at(call, head + 1) && stored_.has(call, *top) ? Stateless::stored
-                                                                          : Stateless::unstored;
+        return stored_.hash_at(call, head + 1) && stored_.has(call, *top) ? Engine::stateless_stored
+                                                                          : Engine::stateless_unstored;
+    }
+
+    // A refusal is an answer, but a silence is none.
+    conductor::Answer ask_about_engine(const conductor_call& call, const char* method) {
+        auto answer = ask_engine(admin::PartialCall{host_, call, 2}, method, "[]");
+        if (!answer.ok() && answer.status != CONDUCTOR_REMOTE_ERROR) admin::fail(answer, method);
+        return answer;
+    }
+
+    /// 0 if it is missing: an unknown form of answer must not prevent a repair.
+    static std::uint64_t number_in(const conductor::Json& json, const std::string& pointer) {
+        return json.kind(pointer) == CONDUCTOR_JSON_MISSING ? 0 : json.natural(pointer);
+    }
+
+    static bool has_headers_ahead(const conductor::Json& sync) {
+        for (std::uint64_t i = 0; i < sync.length("/stages"); ++i) {
+            const auto stage = sync.at("/stages/" + std::to_string(i));
+            if (stage.kind("/name") == CONDUCTOR_JSON_STRING && stage.string("/name") == "Headers")
+                return number_in(stage, "/block") > number_in(sync, "/currentBlock");
+        }
+        return false;
+    }
+
+    // Without the API `web3`, op-geth refuses in other words than op-reth. An engine that gives no sign counts
+    // as op-geth, which would otherwise never be repaired.
+    bool may_be_geth(const conductor_call& call) {
+        const auto version = ask_about_engine(call, "web3_clientVersion");
+        if (!version.ok()) return !admin::contains(version.why(), "Method not found");
+        return version.kind() != CONDUCTOR_JSON_STRING || admin::contains(version.string(), "Geth") ||
+               admin::contains(version.string(), "geth");
+    }
+
+    bool is_outside_log(const conductor_call& call, std::uint64_t head) {
+        return !stored_.hash_at(call, head) && !stored_.hash_at(call, head + 1);
+    }
+
+    /// Empty also if the engine's head has moved meanwhile.
+    std::optional<conductor_block> block_above(const conductor_call& call, std::uint64_t head,
+                                               std::uint64_t number) {
+        const auto found = find_block(call, number);
+        return found && engine_head(call).number == head ? found : std::nullopt;
     }
 
     std::optional<conductor_block> find_block(const conductor_call& call, std::uint64_t number) try {
@@ -176,32 +235,43 @@ private:
                " and admin_importChain(FILE), and restart " + node_name();
     }
 
-    // Neither leader nor standby may get as far as a post, so this is asked whenever the node stands outside of
-    // the log or above its engine. An op-node without a head lets its engine sync, which also has such blocks.
-    void refuse_unstored_blocks(const conductor_call& call, const admin::SyncStatus& status,
-                                const conductor_block& engine) {
+    static std::string syncing_obstacle(std::uint64_t head) {
+        return "the execution client is syncing from its peers, and has reached block " + std::to_string(head) +
+               "; wait until it has caught up. If its log shows no progress, check its peers";
+    }
+
+    // Neither leader nor standby may get as far as a post, so this is asked whenever the node is apart from its
+    // engine, or stands outside of the log. A node that keeps step costs no request.
+    void explain_engine(const conductor_call& call, const admin::SyncStatus& status,
+                        const conductor_block& engine) {
         const auto head = engine.number;
-        const auto heads = head + status.unsafe.number;
-        if (last_heads_.exchange(heads) != heads || !status.has_head() || status.unsafe.number < head) return;
+        const auto own = status.unsafe.number;
+        const bool stands = last_heads_.exchange(head + own) == head + own;
+        const bool apart = !status.has_head() || own > head + 1 || head > own + 1;
+        if (!stands && !apart) return;
+        auto found = Engine::ordinary;
         try {
-            if (status.unsafe.number == head &&
-                (stored_.hash_at(call, head) || stored_.hash_at(call, head + 1)))
+            // A sync of op-reth leaves both heads where they were, which may be in the log.
+            if (!apart && own == head && stored_.hash_at(call, head) && !stored_.hash_at(call, head + 2))
                 return;
-            if (blocks_without_state(call, head, std::max(status.unsafe.number, head + 1)) !=
-                Stateless::unstored)
-                return;
+            found = judge_engine(call, head, std::max(own, head + 1));
         } catch (const Failure&) {
             return;
         }
-        throw Failure(CONDUCTOR_BAD_CONFIG, unstored_obstacle(head));
+        if (found == Engine::syncing) throw Failure(CONDUCTOR_BAD_CONFIG, syncing_obstacle(head));
+        // An op-node without a head lets its engine sync, which may then have blocks without state.
+        if (found == Engine::stateless_unstored && stands && status.has_head() &&
+            (own > head || (own == head && is_outside_log(call, head))))
+            throw Failure(CONDUCTOR_BAD_CONFIG, unstored_obstacle(head));
     }
 
-    // An engine that is syncing has blocks above its head too, but not op-node's head.
-    void discard_blocks_without_state(const conductor_call& call, const Heads& heads) {
+    // Comes before a reset of an op-node that is above its engine, and throws if that reset would not help.
+    void prepare_engine(const conductor_call& call, const Heads& heads) {
         const auto head = heads.engine.number;
-        const auto blocks = blocks_without_state(call, head, heads.node.number);
-        if (blocks == Stateless::none) return;
-        if (blocks == Stateless::unstored) throw Failure(CONDUCTOR_REMOTE_ERROR, unstored_obstacle(head));
+        const auto found = judge_engine(call, head, heads.node.number);
+        if (found == Engine::ordinary) return;
+        if (found == Engine::syncing) throw Failure(CONDUCTOR_REMOTE_ERROR, syncing_obstacle(head));
+        if (found == Engine::stateless_unstored) throw Failure(CONDUCTOR_REMOTE_ERROR, unstored_obstacle(head));
         const auto answer = ask_engine(call, "debug_setHead", "[\"" + admin::quantity(head) + "\"]");
         host_.log(CONDUCTOR_LOG_WARN, "asked the execution client to discard its blocks without state",
                   {{"head", std::to_string(head)},
@@ -226,14 +296,14 @@ private:
     admin::SyncStatus status_or_cause_of_exit(const conductor_call& call, std::uint64_t head) try {
         return sync_status(call);
     } catch (const Failure& failure) {
-        auto blocks = Stateless::none;
+        auto found = Engine::ordinary;
         try {
-            if (failure.status == CONDUCTOR_UNREACHABLE) blocks = blocks_without_state(call, head, head + 1);
+            if (failure.status == CONDUCTOR_UNREACHABLE) found = judge_engine(call, head, head + 1);
         } catch (const Failure&) {
             throw failure;
         }
-        if (blocks == Stateless::none) throw;
-        if (blocks == Stateless::unstored) throw Failure(CONDUCTOR_BAD_CONFIG, unstored_obstacle(head));
+        if (found == Engine::ordinary || found == Engine::syncing) throw;
+        if (found == Engine::stateless_unstored) throw Failure(CONDUCTOR_BAD_CONFIG, unstored_obstacle(head));
         throw Failure(CONDUCTOR_BAD_CONFIG, lost_state(head) + ", which makes " + node_name() +
                                                 " exit; call debug_setHead with " + admin::quantity(head) +
                                                 " on that client, then restart it and " + node_name() +
@@ -276,7 +346,7 @@ private:
         if (outcome == done)
             host_.log(CONDUCTOR_LOG_INFO, "op-node has a usable head again",
                       {{"head", head}, {"event", "node_reset_done"}});
-        if (outcome == ignored)
+        if (outcome == ignored && !resets_.node_follows_source())
             host_.log(CONDUCTOR_LOG_ERROR, "op-node has not reset, restart it",
                       {{"head", head}, {"event", "node_reset_ignored"}});
     }

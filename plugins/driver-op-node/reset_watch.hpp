@@ -28,6 +28,9 @@ public:
 
     /// At its last answer.
     [[nodiscard]] bool node_is_headless() const;
+    /// op-node has ignored a reset, and calls a block safe that its engine was never seen to have. It takes
+    /// that head from its source, so a restart would lead it there again.
+    [[nodiscard]] bool node_follows_source() const;
     /// A cause, `; ` and its remedy. Empty while the node may recover by itself.
     [[nodiscard]] std::string obstacle(Time now, const std::string& node = "op-node") const;
 
@@ -37,11 +40,15 @@ private:
         std::string why;
         bool ignored{false};
     };
+    [[nodiscard]] bool follows_source() const;
+
     mutable std::mutex mutex_;
     std::optional<Request> request_;
     std::optional<Time> headless_since_;
     std::string engine_obstacle_;
     std::uint64_t engine_stuck_at_{0};
+    std::uint64_t highest_engine_head_{0};
+    std::uint64_t safe_head_{0};
     Time seen_at_{};
 };
 

@@ -55,9 +55,10 @@ std::string sync_status(const Node& node) {
     const auto& chain = node.chain();
     const auto l1 = l1_json(node, node.misbehaviour.hides_l1 ? 0 : chain.own_head().number.value() + 1);
     const auto unsafe = l2_json(node, node.own_head(), node.misbehaviour.unsafe_skew_s);
+    const auto& safe_head = node.misbehaviour.safe_at_head ? node.own_head() : chain.safe_head();
     const auto safe = node.first_reset.lacks_safe_head()
                           ? zero_l2_json()
-                          : l2_json(node, chain.safe_head(), node.misbehaviour.safe_skew_s);
+                          : l2_json(node, safe_head, node.misbehaviour.safe_skew_s);
     const auto unless_reset = [&](const std::string& block) {
         return node.resetting() ? zero_l2_json() : block;
     };

@@ -324,10 +324,15 @@ void add_node_commands(rpc::MethodTable& table, Node& node, Access write) {
     add_flag("sim_behindL1", ill.behind_l1);
     add_flag("sim_headless", ill.headless);
     add_flag("sim_light", ill.light);
+    add_flag("sim_safeAtHead", ill.safe_at_head);
     add_flag("sim_stall", ill.stalled);
     add_flag("sim_sync", ill.syncs);
     add_flag("sim_falseBlocks", ill.false_blocks);
     add_flag("sim_buildInvalid", ill.builds_invalid);
+    table.add<json::RawValue>("sim_claimSync", write, [&ill](const json::RawValue& result) {
+        ill.sync_claim = result.raw;
+        return done();
+    });
     table.add<bool>("sim_conductorEnabled", write, [&ill](bool enabled) {
         ill.conductor_enabled = enabled;
         return done();

@@ -113,7 +113,7 @@ void add_execution_methods(RpcPort& rpc_port, Node& node) {
         return done();
     });
     table.add<>("eth_chainId", read, []() -> Answer { return std::string{"\"0x385\""}; });
-    table.add<>("eth_syncing", read, []() -> Answer { return std::string{"false"}; });
+    table.add<>("eth_syncing", read, [&node]() -> Answer { return node.misbehaviour.sync_claim; });
     table.add<>("net_peerCount", read, [&node]() -> Answer { return '"' + quantity(node.peer_count()) + '"'; });
     table.add<>("admin_peers", read, [&node]() -> Answer { return peers_json(node); });
     table.add<json::RawValue, json::RawValue>(

@@ -82,7 +82,9 @@ public:
         bool headless{false};        ///< a reset does not end: the node has no head, and builds nothing
         std::chrono::milliseconds build_time{0};  ///< of each block; a stop discards the work
         bool light{false};                        ///< accepts a request to reset, and does nothing
-        std::uint64_t heavy_every{0};  ///< blocks whose number is a multiple take `heavy_time` to build
+        bool safe_at_head{false};  ///< its safe head is its own head, even if the engine lacks that block
+        std::string sync_claim{"false"};  ///< the result of eth_syncing
+        std::uint64_t heavy_every{0};     ///< blocks whose number is a multiple take `heavy_time` to build
         std::chrono::milliseconds heavy_time{0};
         std::chrono::milliseconds import_time{0};  ///< of each block that another node has built
         std::chrono::milliseconds gossip_delay{0};

@@ -2,11 +2,18 @@
 # ctest: COST 100
 import unittest
 
+from rig.harness import until
 from rig.hosts import HostsTest, eventually
 
 
 def height(host):
     return host.sim("status")["head"]["number"]
+
+
+def reth_claim(head, headers):
+    """op-reth's result of eth_syncing, which it gives from each start until its first block, and during a sync."""
+    stages = [{"name": "Finish", "block": hex(head)}, {"name": "Headers", "block": hex(headers)}]
+    return {"currentBlock": hex(head), "highestBlock": hex(head), "stages": stages}
 
 
 class ShortEngines(HostsTest):
@@ -32,7 +39,19 @@ class ShortEngines(HostsTest):
         self.assertIn(remedy, words)
         self.assertNotIn("reset-head", words)
 
+    def assert_told_to_wait(self, cause):
+        def advice():
+            words = " ".join(self.hosts[1].ctl("status", None).text.split())
+            self.assertNotRegex(words, "debug_setHead|exportChain|op-geth")
+            return cause in words and words
+        words = until(advice)
+        self.assertRegex(words, r"On seq-\d, wait until")
+        self.assertNotIn("lost", words)
+        for host in self.hosts.all:
+            self.assertNotIn("debug_setHead", host.sim("status")["el_calls"])
+
     def test_all_engines_come_back_short(self):
+        self.on_all("claimSync", reth_claim(1, 1))
         self.kill_engines()
         self.assert_one_growing_chain()
         self.assertRegex("".join(host.log() for host in self.hosts.all), r"(?s)event=node_reset\b.*event=node_reset_done")
@@ -51,7 +70,32 @@ class ShortEngines(HostsTest):
         eventually(lambda: height(standby) > before + 10)
         self.assert_one_growing_chain()
 
+    def test_a_syncing_op_reth_is_left_alone(self):
+        standby = next(host for host in self.hosts.all if host is not self.hosts.leader())
+        standby.sim("claimSync", reth_claim(1, 1000))
+        standby.sim("restartEngine", 5, True)
+        self.assert_told_to_wait("is syncing")
+        self.assertNotIn("admin_resetDerivationPipeline", standby.sim("status")["cl_calls"])
+
+    def test_an_idle_engine_of_another_kind_gets_no_remedy_of_op_geth(self):
+        standby = next(host for host in self.hosts.all if host is not self.hosts.leader())
+        standby.sim("fault", "el", {"method": "web3_clientVersion", "kind": "error", "code": -32601, "text": "Method not found"})
+        standby.sim("restartEngine", 5, True)
+        until(lambda: "admin_resetDerivationPipeline" in standby.sim("status")["cl_calls"])
+        self.assertNotIn("debug_setHead", standby.sim("status")["el_calls"])
+
+    def test_a_light_node_that_catches_up_is_not_to_be_restarted(self):
+        standby = next(host for host in self.hosts.all if host is not self.hosts.leader())
+        standby.kill()  # its conductor must not see the engine with these blocks
+        standby.sim("light", True)
+        standby.sim("safeAtHead", True)
+        standby.sim("restartEngine", 5)
+        standby.start()
+        self.assert_told_to_wait("catches up in light mode")
+        self.assertNotIn("event=node_reset_ignored", standby.log())
+
     def test_blocks_without_state_are_discarded_once_the_engine_allows_it(self):
+        self.on_all("claimSync", {"currentBlock": "0x1", "highestBlock": "0x1000"})  # the target of a sync that has failed
         self.on_all("fault", "el", {"method": "debug_setHead", "kind": "error", "code": -32601, "text": "no such method"})
         self.kill_engines(keeps_blocks=True)
         self.assert_stuck("lost the state", "debug in --http.api")
@@ -101,6 +145,19 @@ class ShortEngines(HostsTest):
         self.assertEqual(posts(), before)
         self.on_all("headless", False)
         self.assert_one_growing_chain()
+
+
+class BeyondTheLog(HostsTest):
+    def test_status_advises_to_wait_for_a_syncing_op_geth(self):
+        hosts = self.make_hosts(block_ms=100, RAFT_SNAPSHOT_INTERVAL="200ms", RAFT_SNAPSHOT_THRESHOLD="1", RAFT_TRAILING_LOGS="1").bootstrap()
+        leader, standby, _ = hosts.roles()
+        standby.kill()
+        standby.sim("lag", True)
+        head = height(standby)
+        eventually(lambda: height(leader) > head + 80)  # the log keeps at least 64 blocks
+        standby.sim("claimSync", {"currentBlock": hex(head), "highestBlock": hex(head + 80)})
+        standby.start()
+        eventually(lambda: "is syncing" in self.problem(leader, "node_stuck")["text"])
 
 
 if __name__ == "__main__":
