@@ -19,6 +19,11 @@ func newChain(testbed *Testbed) *Cluster {
 		c.oldSequencer().alone = true
 	}
 	all := c.mesh()
+	if !testbed.unpeered {
+		for _, h := range all {
+			h.enginePeers = slices.DeleteFunc(c.mesh(), func(peer *Host) bool { return peer == h })
+		}
+	}
 	if testbed.light {
 		source := testbed.host("source", len(all)+1) // it has no peers, and only derives
 		all = append(all, source)

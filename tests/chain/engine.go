@@ -1,9 +1,13 @@
 package main
 
 import (
+	"crypto/sha256"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
+
+	"github.com/decred/dcrd/dcrec/secp256k1/v4"
 )
 
 const (
@@ -24,8 +28,8 @@ func startEngines(hosts ...*Host) {
 		}
 		// An unoptimised op-reth needs large stacks.
 		h.engine = s.start(s.engine+"-"+h.id, s.program(s.engine), []string{"HOME=" + s.dir, "RUST_MIN_STACK=33554432"},
-			slices.Concat(arguments(), s.engineFlags[s.engine], []string{"--datadir=" + s.path("engine-"+h.id),
-				"--http", "--http.addr=127.0.0.1", fmt.Sprintf("--http.port=%d", h.engineRPC), "--http.api=eth,net,web3,debug,miner,admin",
+			slices.Concat(arguments(), s.engineFlags[s.engine], h.engineFlags, []string{"--datadir=" + s.path("engine-"+h.id),
+				"--http", "--http.addr=127.0.0.1", fmt.Sprintf("--http.port=%d", h.engineRPC),
 				"--authrpc.addr=127.0.0.1", fmt.Sprintf("--authrpc.port=%d", h.engineAuth), "--authrpc.jwtsecret=" + s.path("jwt"),
 				"--nat=none", "--ipcdisable"})...)
 	}
@@ -34,16 +38,50 @@ func startEngines(hosts ...*Host) {
 	}
 }
 
+// rethArguments has the flags that docs/nodes.md and docs/traffic.md recommend.
 func (h *Host) rethArguments() []string {
-	arguments := []string{"node", "--chain=" + h.testbed.path("genesis.json"), "--addr=127.0.0.1", fmt.Sprintf("--port=%d", h.engineP2P),
-		"--disable-discovery", "--no-persist-peers", "--rollup.disable-tx-pool-gossip", "--log.file.max-files=0", "--color=never",
+	s := h.testbed
+	arguments := []string{"node", "--chain=" + s.path("genesis.json"), "--addr=127.0.0.1", fmt.Sprintf("--port=%d", h.engineP2P),
+		"--http.api=eth,net,miner", "--disable-discovery", "--trusted-only", fmt.Sprintf("--p2p-secret-key-hex=%x", h.engineKey()),
+		"--no-persist-peers", "--log.file.max-files=0", "--color=never",
 		// These keep it small.
 		"--db.max-size=4GB", "--db.growth-step=16MB", "--engine.cross-block-cache-size=16", "--engine.legacy-state-root",
 		"--engine.disable-prewarming"}
-	if h.testbed.rewinding {
+	var peers []string
+	for _, peer := range h.enginePeers {
+		key := secp256k1.PrivKeyFromBytes(peer.engineKey()).PubKey().SerializeUncompressed()[1:]
+		peers = append(peers, fmt.Sprintf("enode://%x@%s", key, address(peer.engineP2P)))
+	}
+	if len(peers) > 0 && !h.peerless {
+		arguments = append(arguments, "--trusted-peers="+strings.Join(peers, ","))
+	}
+	if !slices.Contains(s.engineFlags[opReth], lazyThreshold) {
+		arguments = append(arguments, "--engine.persistence-threshold=0")
+	}
+	if s.onlyCase != withFewSlots {
+		arguments = append(arguments, "--txpool.max-account-slots=10000")
+	}
+	if s.onlyCase == withoutGossip {
+		arguments = append(arguments, "--rollup.disable-tx-pool-gossip")
+	}
+	if s.rewinding {
 		arguments = append(arguments, "--engine.allow-unwind-canonical-header")
 	}
 	return arguments
+}
+
+// engineKey is op-reth's identity, which its peers must know before it starts.
+func (h *Host) engineKey() []byte {
+	key := sha256.Sum256([]byte(h.id))
+	return key[:]
+}
+
+// restartEngine stops the engine cleanly, and starts it with these further flags.
+func (h *Host) restartEngine(flags ...string) {
+	h.engine.stop()
+	h.engineFlags = flags
+	startEngines(h)
+	h.engineFlags = nil
 }
 
 func (h *Host) tryNewest() (Block, error) {

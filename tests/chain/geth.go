@@ -43,7 +43,12 @@ func (h *Host) peerPortOption() string {
 }
 
 func (h *Host) gethArguments() []string {
+	peers := 50
+	if h.peerless {
+		peers = 0
+	}
 	return []string{h.peerPortOption(), "--networkid=901", "--nodiscover", smallCache, "--syncmode=full", "--gcmode=archive",
+		"--http.api=eth,net,web3,debug,miner,admin", fmt.Sprint("--maxpeers=", peers),
 		fmt.Sprintf("--rollup.disabletxpoolgossip=%t", !h.testbed.sharedPools || h.testbed.onlyCase == withoutGossip)}
 }
 

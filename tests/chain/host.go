@@ -17,6 +17,9 @@ type Host struct {
 	ip             string   // of its conductor
 	rpcPort        int      // of its conductor; no other member could guess it
 	nodeFlags      []string // further flags of its op-node
+	engineFlags    []string // further flags of its engine
+	enginePeers    []*Host  // whom its engine knows
+	peerless       bool     // its engine starts without them, and accepts none
 	nodeVariables  []string // the environment of its op-node
 	peers          string   // where each conductor answers
 	proxyURL       string   // the URL that its op-node uses for the conductor; empty if it has none

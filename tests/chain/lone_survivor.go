@@ -17,7 +17,10 @@ func runLoneSurvivor(s settings) bool {
 	}
 	s.members = s.become
 	setup := packagedSetup.with(volatileEngines)
-	setup.sharedPools, setup.userBytes = true, 50_000
+	setup.sharedPools = true
+	if s.engine == opGeth { // an unoptimised op-reth cannot keep up with such blocks, and loses small ones too
+		setup.userBytes = 50_000
+	}
 	plain := onNewChain(s, setup, func(c *Cluster) { c.endOverride(c.surviveAlone("override on")) })
 	hasty := onNewChain(s, setup.with(withOutsider), func(c *Cluster) {
 		survivor, user := c.surviveAlone("override on --force")
@@ -80,6 +83,16 @@ func (c *Cluster) crashUnderOverride(survivor *Host, user *User) {
 
 // copyBlocks gives this host's engine the blocks of another one, from that number on.
 func (h *Host) copyBlocks(from *Host, first uint64) {
+	if h.testbed.engine == opReth { // the other one is among its trusted peers
+		last := from.newest().Hash
+		h.restartEngine("--debug.tip=" + last)
+		h.testbed.await("op-reth to sync to "+last, 2*time.Minute, func() bool {
+			head, _ := h.tryNewest()
+			return head.Hash == last
+		})
+		h.restartEngine()
+		return
+	}
 	file := h.testbed.path("blocks.rlp")
 	mustCall[any](from.engineURL(), "admin_exportChain", file, first, from.height())
 	mustCall[any](h.engineURL(), "debug_setHead", fmt.Sprintf("%#x", first-1))

@@ -81,6 +81,9 @@ func main() {
 	if (s.only == "" || s.only == partTransactions) && !runTransactions(s) {
 		os.Exit(1)
 	}
+	if (s.only == "" || s.only == partCatchUp) && !runCatchUp(s) {
+		os.Exit(1)
+	}
 	if (s.only == "" || s.only == partBase) && !runBase(s) {
 		os.Exit(1)
 	}

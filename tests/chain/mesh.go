@@ -18,7 +18,7 @@ func (c *Cluster) connect() {
 			if from == to || !from.node.runs() || !to.node.runs() {
 				continue
 			}
-			if !c.testbed.unpeered && from.engine.runs() && to.engine.runs() {
+			if c.testbed.engine == opGeth && !c.testbed.unpeered && from.engine.runs() && to.engine.runs() {
 				enode := mustCall[struct{ Enode string }](to.engineURL(), "admin_nodeInfo").Enode
 				key, _, _ := strings.Cut(enode, "@")
 				mustCall[any](from.engineURL(), "admin_addPeer", key+"@"+address(to.engineP2P))
@@ -30,6 +30,9 @@ func (c *Cluster) connect() {
 			})
 		}
 	}
+	if c.testbed.engine == opReth { // it has no API `admin`, and dials its trusted peers by itself
+		c.testbed.await("the engines to connect", time.Minute, c.enginesAreConnected)
+	}
 	c.testbed.await("the nodes to connect", time.Minute, func() bool {
 		running := slices.DeleteFunc(c.mesh(), func(h *Host) bool { return !h.node.runs() })
 		for _, h := range running {
@@ -40,6 +43,17 @@ func (c *Cluster) connect() {
 		}
 		return true
 	})
+}
+
+func (c *Cluster) enginesAreConnected() bool {
+	absent := func(h *Host) bool { return !h.engine.runs() || h.peerless }
+	for _, h := range slices.DeleteFunc(c.mesh(), absent) {
+		count, _ := try[quantity](time.Second, h.engineURL(), "net_peerCount")
+		if int(count) < len(slices.DeleteFunc(slices.Clone(h.enginePeers), absent)) {
+			return false
+		}
+	}
+	return true
 }
 
 func (h *Host) peerID() string {

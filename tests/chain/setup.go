@@ -15,7 +15,7 @@ type Setup struct {
 	standbyFlags   []string            // further flags of every op-node but the first
 	engineFlags    map[string][]string // further flags, by engine
 	unpeered       bool                // the engines do not know each other
-	sharedPools    bool                // the engines gossip transactions, and the steps send their own
+	sharedPools    bool                // the steps send their own transactions, and op-geth gossips them; op-reth always does
 	userBytes      int                 // of each transaction of a User; 0: small ones
 	noBatcher      bool
 	nodesMayExit   bool
@@ -93,9 +93,12 @@ func expiringWindow(blocks int) Trait {
 	return func(s *Setup) { s.window, s.noBatcher = blocks, true }
 }
 
-// lazyEngines makes a killed op-reth lose 3 to 5 blocks. By default version 1.11 loses 0 to 2, so a kill could test nothing.
+const lazyThreshold = "--engine.persistence-threshold=5"
+
+// lazyEngines replaces the recommended threshold of 0, so that a killed op-reth loses 3 to 5 blocks. The second flag is the
+// threshold's lower mark: without it each write leaves no block in memory, and a kill could test nothing.
 func lazyEngines(s *Setup) {
-	s.engineFlags = map[string][]string{opReth: {"--engine.persistence-threshold=5", "--engine.memory-block-buffer-target=3"}}
+	s.engineFlags = map[string][]string{opReth: {lazyThreshold, "--engine.memory-block-buffer-target=3"}}
 }
 
 // volatileEngines also makes a killed op-geth lose the state of all blocks since its last clean stop.

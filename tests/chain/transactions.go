@@ -14,6 +14,7 @@ import (
 const (
 	proxyd        = "proxyd"
 	withoutGossip = "no-gossip" // this case must fail
+	withFewSlots  = "few-slots" // and this one on op-reth
 )
 
 func runTransactions(s settings) bool {
@@ -21,12 +22,13 @@ func runTransactions(s settings) bool {
 		report("no transactions beside op-conductor or with --locked")
 		return true
 	}
-	s.members, s.engine = s.become, opGeth
+	s.members = s.become
 	setup := packagedSetup
 	setup.blockTime, setup.column, setup.sharedPools = comparedBlockTime, columnReadme, true
-	setup.engineFlags = map[string][]string{opGeth: {"--rollup.sequencertxconditionalenabled"}}
+	setup.engineFlags = map[string][]string{opGeth: {"--rollup.sequencertxconditionalenabled"}, opReth: {"--rollup.enable-tx-conditional"}}
 	return onNewChain(s, setup, func(c *Cluster) {
 		c.awaitPresent()
+		c.transferWithPending()
 		c.sendThrough("haproxy.cfg", "/usr/sbin/haproxy", "-db", "-f")
 		if isProgram(s.programs, proxyd) {
 			c.sendThrough("proxyd.toml", c.testbed.program(proxyd))
@@ -35,6 +37,24 @@ func runTransactions(s settings) bool {
 		}
 		c.finalCheck()
 	}) == "" && runVerifier(s, setup)
+}
+
+// transferWithPending lets the leader's engine accept 100 transactions of one sender and include none, so that the next
+// leader needs each of them from gossip.
+func (c *Cluster) transferWithPending() {
+	leader := c.sequencer()
+	c.holdBatches() // the batcher would lift the limit
+	defer c.batcher.signal(syscall.SIGCONT)
+	mustCall[any](leader.engineURL(), "miner_setMaxDASize", "0x1", "0x0")
+	c.testbed.watch(c.testbed.blockTime) // the block that has begun has the old limit
+	nonce := mustCall[quantity](leader.engineURL(), "eth_getTransactionCount", "0x"+signer, "latest")
+	sent := send(leader.engineURL(), uint64(nonce), 0)
+	if included, _ := leader.transactions("latest"); included != uint64(nonce) {
+		fail("the leader has included some transactions, so the step would prove nothing")
+	}
+	leader.callConductor("transferLeader")
+	c.judge("a transfer with 100 pending transactions of one sender", sent, c.leaderOtherThan(leader), c.hosts)
+	mustCall[any](leader.engineURL(), "miner_setMaxDASize", "0x0", "0x0")
 }
 
 // runVerifier has no batcher, so only the peers of its engine can give a verifier the block that gossip has lost.
@@ -90,7 +110,7 @@ func (c *Cluster) sendThrough(file, program string, flags ...string) {
 		}
 		nonce := mustCall[quantity](leader.engineURL(), "eth_getTransactionCount", "0x"+signer, "latest")
 		done := make(chan Sent, 1)
-		go func() { done <- send(url(port), uint64(nonce)) }()
+		go func() { done <- send(url(port), uint64(nonce), senderPause) }()
 		c.testbed.watch(3 * time.Second)
 		event.strike(leader)
 		c.judge(file+", "+event.name, <-done, c.leaderOtherThan(leader), survivors)
@@ -107,11 +127,9 @@ func (c *Cluster) sendBesideStaleMember(file, proxy string) {
 	stale := c.hosts[0]
 	stale.ctl("drain " + stale.id)
 	stale.node.stop()
-	stale.engine.stop()
-	flags := c.testbed.engineFlags[opGeth]
-	c.testbed.engineFlags[opGeth] = []string{"--maxpeers=0"}
-	startEngines(stale)
-	c.testbed.engineFlags[opGeth] = flags
+	stale.peerless = true
+	stale.restartEngine()
+	stale.peerless = false
 	c.testbed.watch(2 * time.Second) // proxyd probes once a second
 
 	leader := c.sequencer()
@@ -131,7 +149,7 @@ func (c *Cluster) sendBesideStaleMember(file, proxy string) {
 	}
 	if !strings.HasPrefix(file, proxyd) { // it tries the standbys during an election
 		done := make(chan Sent, 1)
-		go func() { done <- send(proxy, nonce+1) }()
+		go func() { done <- send(proxy, nonce+1, senderPause) }()
 		c.testbed.watch(3 * time.Second)
 		leader.conductor.kill()
 		c.judge(file+", a stale member", <-done, c.leaderOtherThan(leader), c.hosts)
@@ -154,8 +172,10 @@ type Sent struct {
 	err      error
 }
 
-// send sends each transaction once, ten a second.
-func send(proxy string, nonce uint64) (sent Sent) {
+const senderPause = 100 * time.Millisecond
+
+// send sends 100 transactions, each once.
+func send(proxy string, nonce uint64, pause time.Duration) (sent Sent) {
 	for i := range uint64(100) {
 		signed, began := transaction(nonce+i, 100), time.Now()
 		_, err := try[string](timeLimit, proxy, "eth_sendRawTransaction", signed)
@@ -165,7 +185,7 @@ func send(proxy string, nonce uint64) (sent Sent) {
 			break
 		}
 		sent.accepted = append(sent.accepted, signed)
-		time.Sleep(100 * time.Millisecond)
+		time.Sleep(pause)
 	}
 	return sent
 }
