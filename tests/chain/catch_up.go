@@ -13,7 +13,7 @@ const (
 	beyondTheLog = "beyond-log"
 	inLightMode  = "light"
 
-	missedBlocks = 90 // the log keeps at least 64. Above 32, op-reth stores the blocks before it executes them
+	missedBlocks = 90 // the log keeps at least 64.
 )
 
 var (

@@ -15,7 +15,7 @@ const (
 	opReth = "op-reth"
 )
 
-// startEngines starts those that do not run, side by side.
+// startEngines starts those that do not run.
 func startEngines(hosts ...*Host) {
 	for _, h := range hosts {
 		if h.engine.runs() {
@@ -32,10 +32,17 @@ func startEngines(hosts ...*Host) {
 				"--http", "--http.addr=127.0.0.1", fmt.Sprintf("--http.port=%d", h.engineRPC),
 				"--authrpc.addr=127.0.0.1", fmt.Sprintf("--authrpc.port=%d", h.engineAuth), "--authrpc.jwtsecret=" + s.path("jwt"),
 				"--nat=none", "--ipcdisable"})...)
+		if s.engine == opReth { // two that dial each other at the same moment can stay apart for more than a minute
+			h.awaitEngine()
+		}
 	}
 	for _, h := range hosts {
-		h.testbed.await("the engine of "+h.id, time.Minute, func() bool { return answers(h.engineURL(), "eth_chainId") })
+		h.awaitEngine()
 	}
+}
+
+func (h *Host) awaitEngine() {
+	h.testbed.await("the engine of "+h.id, time.Minute, func() bool { return answers(h.engineURL(), "eth_chainId") })
 }
 
 // rethArguments has the flags that docs/nodes.md and docs/traffic.md recommend.

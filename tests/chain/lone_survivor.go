@@ -9,6 +9,8 @@ import (
 	"time"
 )
 
+const withForce = "force" // only the second chain
+
 // runLoneSurvivor plays a power failure after which one host returns, with an engine that lacks its last blocks.
 func runLoneSurvivor(s settings) bool {
 	if slices.Contains(s.become, opConductor) {
@@ -21,7 +23,10 @@ func runLoneSurvivor(s settings) bool {
 	if s.engine == opGeth { // an unoptimised op-reth cannot keep up with such blocks, and loses small ones too
 		setup.userBytes = 50_000
 	}
-	plain := onNewChain(s, setup, func(c *Cluster) { c.endOverride(c.surviveAlone("override on")) })
+	plain := ""
+	if s.onlyCase != withForce {
+		plain = onNewChain(s, setup, func(c *Cluster) { c.endOverride(c.surviveAlone("override on")) })
+	}
 	hasty := onNewChain(s, setup.with(withOutsider), func(c *Cluster) {
 		survivor, user := c.surviveAlone("override on --force")
 		c.crashUnderOverride(survivor, user)

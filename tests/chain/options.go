@@ -83,7 +83,7 @@ func (s *settings) selectPart(only string) {
 	part, name, named := strings.Cut(only, ":")
 	parts := []string{partRestarts, partOverrides, partOutages, partSurvivor, partKona, partAdoption, partTakeover, partTransactions, partCatchUp, partBase, partReorganisations}
 	cases := map[string][]string{partBase: comparedOnBase, partReorganisations: reorganisationNames(), partTransactions: {withoutGossip, withFewSlots},
-		partCatchUp: {beyondTheLog, inLightMode}}
+		partSurvivor: {withForce}, partCatchUp: {beyondTheLog, inLightMode}}
 	if part != "" && !slices.Contains(parts, part) || named && !slices.Contains(cases[part], name) {
 		quit(exitUsage, "--only wants %s, %s:CONDUCTOR with %s, or %s:NAME with one of %s", strings.Join(parts, ", "),
 			partBase, strings.Join(cases[partBase], " or "), partReorganisations, strings.Join(cases[partReorganisations], ", "))
