@@ -41,7 +41,7 @@ class IdentityTest(HostsTest):
         hosts[3].stop()
         hosts[3].restore_data(hosts[2].copy_data())
         log = hosts[3].start(refused=True)
-        self.assertRegex(log, "data directory of member seq-2, not of seq-3.*empty it")
+        self.assertRegex(log, "data directory of member seq-2, not of seq-3.*move it away")
         self.assert_prints(hosts[3].ctl("recover --i-fenced-the-others", 1), "data directory of member seq-2")
         hosts[3].wipe()
         hosts[3].start()
