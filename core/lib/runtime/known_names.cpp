@@ -104,9 +104,8 @@ bool lookup_runs_since(const std::string& host, Instant time) {
 }
 
 void lookup_begins(const std::string& host, Instant begun) {
-    LockedName {
-        host
-    } -> lookups.insert(begun);
+    const LockedName name{host};
+    name->lookups.insert(begun);
 }
 
 void lookup_ends(const std::string& host, Instant begun, const Addresses& found) {
@@ -153,8 +152,10 @@ bool NamedConnection::serves(Callee callee) const {
 }
 
 bool NamedConnection::is_spent() const {
-    return now() - answer_counts_for > expires_ ||
-           (tells_address_ && LockedName { host_ } -> sockets[descriptor_].left);
+    if (now() - answer_counts_for > expires_) return true;
+    if (!tells_address_) return false;
+    const LockedName name{host_};
+    return name->sockets[descriptor_].left;
 }
 
 void NamedConnection::answered() {
