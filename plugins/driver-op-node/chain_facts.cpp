@@ -61,7 +61,13 @@ ChainFacts Driver::chain_facts(const conductor_call& call) {
     } else {
         facts.emplace_back("execution.error", "the response names no chain");
     }
-    if (!rollup.ok() || !chain_id.ok()) return facts;
+    if (!rollup.ok()) return facts;
+
+    // A node without peer-to-peer cannot tell who it is.
+    const auto self = ask(PartialCall{host_, call, 4}, "opp2p_self");
+    if (self.ok() && self.kind("/peerID") == CONDUCTOR_JSON_STRING)
+        facts.emplace_back("peer_id", in_one_line(self.string("/peerID")));
+    if (!chain_id.ok()) return facts;
 
     // Test networks often share a chain id, so the block that the consensus node calls genesis is read too.
     const auto genesis = quantity(number_at(rollup, "/genesis/l2/number").value_or(0));

@@ -66,6 +66,8 @@ ChainReport chain_in_lines(std::string_view lines) {
             part->unreachable = key == "unreachable";
         } else if (part != &out.node && key == "genesis_l2_hash") {
             out.execution_genesis = std::move(value);
+        } else if (part == &out.node && key == "peer_id") {
+            out.peer_id = std::move(value);
         } else if (key.starts_with(fork_prefix)) {
             part->facts[normalized(plugin::sanitize_text(key))] = normalized(value);
         } else {

@@ -37,7 +37,6 @@ public:
             start(shake_hands_on_rpc(contact));
         }
         start_certificate_checks(contacts);
-        if (!settings_.witness && !settings_.node.url.empty()) start(identify_node());
         const auto until = std::chrono::steady_clock::now() + chain_limit + 1s;
         auto asked = ask_for_chain();
         io_.run();
@@ -51,7 +50,9 @@ public:
         if (!targets_.chain.empty())
             out.add("network", network.profile.empty() ? "rollup.config" : network.profile);
         if (chain.not_offered) out.add("networkNotChecked", chain.node.error);
-        return out.add("node", facts_json(&chain.node).add("peerId", peer_id_)).add("engine", engine).text();
+        return out.add("node", facts_json(&chain.node).add("peerId", chain.peer_id))
+            .add("engine", engine)
+            .text();
     }
 
 private:
@@ -122,12 +123,6 @@ private:
                                reply.error().message);
         const auto responder = json::View::parse(*reply)["id"].string().value_or(id.text());
         add_link(id, "rpc", peer->shown(), responder == id.text() ? "ok" : "other_member", responder);
-    }
-
-    // A node without peer-to-peer, or with another API, cannot tell.
-    asio::awaitable<void> identify_node() {
-        const auto reply = co_await call(node_, "opp2p_self", "[]");
-        if (reply) peer_id_ = json::View::parse(*reply)["peerID"].string().value_or("");
     }
 
     void start_certificate_checks(const std::vector<peer_status::Contact>& contacts) {
@@ -202,7 +197,6 @@ private:
     const Target node_;
     const Target engine_;
     const tls::Policy tls_{tls::current(targets_.tls)};
-    std::string peer_id_;
     json::Array links_;
     json::Array handshakes_;
     json::Array certificates_;
