@@ -63,7 +63,7 @@ ChainFacts Driver::chain_facts(const conductor_call& call) {
     }
     if (!rollup.ok()) return facts;
 
-    // A node without peer-to-peer cannot tell who it is.
+    // A node that runs without peer-to-peer has no peer id.
     const auto self = ask(PartialCall{host_, call, 4}, "opp2p_self");
     if (self.ok() && self.kind("/peerID") == CONDUCTOR_JSON_STRING)
         facts.emplace_back("peer_id", in_one_line(self.string("/peerID")));
