@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "loop_hash.hpp"
 #include "mutations/hunt.hpp"
 #include "mutations/planted.hpp"
 #include "shrink.hpp"
@@ -25,6 +26,7 @@ struct Arguments {
     bool single{false};
     bool trace{false};
     bool twice{false};
+    bool hashes{false};
     bool shrink{false};
     bool planted{false};
     bool names{false};
@@ -36,7 +38,7 @@ struct Arguments {
 constexpr const char* usage =
     "usage: sim [--seeds N] [--first S] [--seed S] [--trace] [--shrink] [--twice] [--control] [--fault NAME]\n"
     "           [--span-ms MS] [--without TROUBLE[,TROUBLE]…] [--skip TROUBLE:N[,TROUBLE:N]…] [--voters N]\n"
-    "           [--spares N] [--planted [--hunt NAME[,NAME]…]] [--names]\n";
+    "           [--spares N] [--planted [--hunt NAME[,NAME]…]] [--names] [--hashes]\n";
 constexpr std::size_t max_runs = 3000;  // while shrinking
 constexpr std::chrono::minutes max_time{2};
 constexpr std::uint64_t max_failures = 20;
@@ -141,6 +143,8 @@ Arguments read(int argc, char** argv) {
             planted_fault = fault_named(option, value());
         } else if (option == "--twice") {
             arguments.twice = true;
+        } else if (option == "--hashes") {
+            arguments.hashes = true;
         } else if (option == "--shrink") {
             arguments.shrink = true;
         } else {
@@ -210,7 +214,9 @@ int run_seeds(const Arguments& arguments) {
         std::snprintf(replay_line, sizeof replay_line, "sim: seed %llu aborts; %s\n",
                       static_cast<unsigned long long>(seed), command.c_str());
         try {
+            if (arguments.hashes) loop_hash.emplace();
             const auto one = World{plan, arguments.trace ? &std::cout : nullptr}.run();
+            if (loop_hash) std::cout << "hash " << seed << ' ' << (loop_hash->value() ^ one.trace) << '\n';
             if (arguments.twice && World{plan}.run().trace != one.trace)
                 throw Violation{"two runs of one seed differ"};
             sum.span += one.span;

@@ -5,6 +5,7 @@
 
 #include "block.hpp"
 #include "core/conductor/control/describe.hpp"
+#include "loop_hash.hpp"
 
 namespace conductor::sim {
 
@@ -153,6 +154,7 @@ void SequencerHost::wake_at(Instant when, std::function<void()> work) {
 }
 
 void SequencerHost::write_log(const control::Line& line) {
+    hash_line(now(), line);
     if (!env_.trace.enabled()) return;
     std::ostringstream text;
     text << node_.sender().id << " logs: " << line.message;

@@ -2,6 +2,8 @@
 
 #include <sstream>
 
+#include "tests/sim/cluster/loop_hash.hpp"
+
 namespace conductor::sim::hosts {
 
 using namespace std::chrono_literals;
@@ -152,6 +154,7 @@ void Conductor::wake_at(Instant when, std::function<void()> work) {
 }
 
 void Conductor::write_log(const control::Line& line) {
+    hash_line(now(), line);
     if (!world.trace.enabled() || line.level < control::Level::info) return;
     std::ostringstream text;
     text << host.id << " logs: " << line.message;

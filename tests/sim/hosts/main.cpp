@@ -11,6 +11,7 @@
 #include "planted_stories.hpp"
 #include "scene.hpp"
 #include "stories.hpp"
+#include "tests/sim/cluster/loop_hash.hpp"
 #include "tests/sim/cluster/mutations/planted.hpp"
 #include "twins.hpp"
 
@@ -19,7 +20,7 @@ namespace {
 
 constexpr const char* usage =
     "usage: sim_hosts [--seeds N] [--first S] [--every K] [--story NAME] [--setup NAME] [--fault NAME] "
-    "[--twice]\n"
+    "[--twice] [--hashes]\n"
     "       sim_hosts --seed S [--story NAME] [--trace] [--shrink] [--skip N,...]\n"
     "       sim_hosts --advice [--seed CASE [--trace]] [--every K]\n"
     "       sim_hosts --advice --case NAME [--seeds N]\n"
@@ -38,6 +39,7 @@ struct Options {
     std::string fault;
     std::set<unsigned> skipped;
     bool trace{false}, shrink{false}, twice{false}, advice{false}, planted{false}, twins{false}, chat{false};
+    bool hashes{false};
 };
 
 struct Run {
@@ -111,6 +113,14 @@ Run run_seed(const Options& options, std::uint64_t seed) {
     return run;
 }
 
+Run run_with_hash(const Options& options, std::uint64_t seed) {
+    loop_hash.emplace();
+    auto run = run_seed(options, seed);
+    loop_hash->add(run.hash, run.violation, run.ending);
+    run.hash = std::exchange(loop_hash, std::nullopt)->value();
+    return run;
+}
+
 std::string rule_of(const Run& run) {
     return run.violation.substr(0, run.violation.find(':'));
 }
@@ -149,8 +159,9 @@ int run_seeds(const Options& options) {
     std::map<std::string, std::uint64_t> endings;
     std::uint64_t ran = 0, failed = 0;
     for (auto seed = options.first; seed < end; seed += options.every) {
-        auto run = run_seed(options, seed);
-        if (options.twice && run_seed(options, seed).hash != run.hash)
+        auto run = options.hashes || options.twice ? run_with_hash(options, seed) : run_seed(options, seed);
+        if (options.hashes) std::cout << "hash " << seed << ' ' << run.hash << '\n';
+        if (options.twice && run_with_hash(options, seed).hash != run.hash)
             run.violation = "replay: the runs differ";
         ++ran;
         if (run.violation.empty()) {
@@ -239,7 +250,7 @@ int run_program(const std::vector<std::string>& words) {
     const std::map<std::string, bool*> flags{{"--trace", &options.trace}, {"--shrink", &options.shrink},
                                              {"--twice", &options.twice}, {"--advice", &options.advice},
                                              {"--twins", &options.twins}, {"--planted", &options.planted},
-                                             {"--chat", &options.chat}};
+                                             {"--chat", &options.chat},   {"--hashes", &options.hashes}};
     for (std::size_t i = 0; i < words.size(); ++i) {
         if (const auto flag = flags.find(words[i]); flag != flags.end()) {
             *flag->second = true;

@@ -33,6 +33,14 @@ function(plant name file original planted)
   set(planted_misplaced "${planted_misplaced}" PARENT_SCOPE)
 endfunction()
 
+# No fault, but placed like one: every step of a control loop goes into the hash of its run.
+plant(loop_hash conductor/control/control_loop.cpp
+  [[#include <algorithm>]] [[#include <algorithm>
+#include "tests/sim/cluster/loop_hash.hpp"]])
+plant(loop_hash conductor/control/control_loop.cpp
+  [[(const Decision& decision) {]] [[(const Decision& decision) { sim::hash_step(deps_.core.now(), policy_, decision);]])
+set(planted_names "")
+
 # Registers faults that are written directly in the simulator's own node loop.
 macro(plant_in_node_loop)
   list(APPEND planted_names ${ARGN})
