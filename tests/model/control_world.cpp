@@ -21,6 +21,7 @@ PolicySettings settings(const InitialState& initial) {
     made.succession = {.settle = 1s, .priority_wait = 1s, .pace = 2s};
     made.recovery_grace = made.catchup_timeout = made.long_turn = 2s;
     made.turn = 1s;
+    made.election_refill = 2s;
     made.start.insert_limit = 2s;
     made.start.poll_period = 1s;
     made.backoff = {.min = least_wait, .max = 2s, .tolerable_min = 1s, .tolerable_max = 2s, .jitter = false};

@@ -85,7 +85,8 @@ bool ControlLoop::admits(Term term, const Head& offered, const std::optional<Hea
     if (admitted_in_ == term) return true;
     const auto& situation = policy_.situation();
     // The node offers its block again, so it need not be stopped for the short time of the first poll.
-    if (policy_.goes_by_ancestry() && situation.active == Active::yes && !situation.peers.first_poll_ended())
+    if (policy_.added_rules().guards_first_block && situation.active == Active::yes &&
+        !situation.peers.first_poll_ended())
         return false;
     if (!policy_.uncontested(offered, newest)) {
         sibling_refused();

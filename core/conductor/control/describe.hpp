@@ -13,6 +13,7 @@
 
 #include "core/lib/base/clock.hpp"
 #include "core/lib/base/log_line.hpp"
+#include "core/lib/base/ordinal.hpp"
 
 namespace conductor::control {
 

@@ -119,7 +119,7 @@ Orders::Effects Orders::loop_paused(const OrderFacts& facts, std::optional<Opera
 
 // No second sequencer can start beside a sole voter. `facts.sequencing` proves nothing: it lags behind a stop.
 bool Orders::needs_probe(const OrderFacts& facts) const {
-    const bool exempt = facts.sole_voter || settings_.compat_go;
+    const bool exempt = facts.sole_voter || !settings_.guards_overrides;
     return state_.ended && state_.ended->needs_probe && !exempt;
 }
 
@@ -179,7 +179,7 @@ Orders::Effects Orders::override_leader(const OrderFacts& facts, OperatorRequest
         waiting_.push_back({request, facts.now + end_limit});
         if (ending_) {
             ending_->retry_at = facts.now;
-        } else if (settings_.compat_go) {
+        } else if (!settings_.guards_overrides) {
             finish_end(facts, order.by);
         } else {
             begin_end(facts, {true, order.by});
@@ -340,7 +340,7 @@ Orders::Effects Orders::advance(const OrderFacts& facts) {
     // second sequencer. So it counts as an override that ends now. The facts lag behind a stop, hence the
     // delay.
     if (open_ && !state_.overridden && facts.publishes_unstored && facts.sequencing && facts.others_may_start &&
-        !settings_.compat_go && facts.now >= unstored_at_) {
+        settings_.guards_overrides && facts.now >= unstored_at_) {
         out_.emplace_back(
             Line{Level::error,
                  "stopping a node that publishes blocks without committing them; restart the node",

@@ -92,7 +92,9 @@ using Effects = std::vector<Effect>;
 
 struct OrderSettings {
     bool keep_pause{false};  ///< `paused.persist`
-    bool compat_go{false};
+    /// A node that publishes without commits is stopped, at the end of an override or without one. A resume
+    /// then checks that the node has kept no override of its own.
+    bool guards_overrides{true};
     Duration reminder{std::chrono::minutes{1}};
 };
 

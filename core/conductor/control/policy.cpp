@@ -13,23 +13,11 @@ namespace {
 
 constexpr Duration shortest_gossip_grace = std::chrono::milliseconds{500};
 constexpr Duration longest_gossip_grace = std::chrono::seconds{2};
-// Elections are faster here than op-conductor's, so its table would move leadership hundreds of times a second.
-constexpr Duration go_table_pace = std::chrono::milliseconds{100};
 // Beyond so many elections, each needs one `pace`. That allows 10 in the first minute, and 6 in each later one.
 constexpr int unpaced_elections = 5;
 constexpr Duration time_to_stop = std::chrono::seconds{3};
 
 }  // namespace
-
-void apply_go_compat(PolicySettings& settings) {
-    settings.yield_when_idle = false;
-    settings.rules.go_table = true;
-    settings.rules.hold_partial = false;
-    settings.transfer_at_shutdown = false;
-    settings.rules.startup_grace_span = {};
-    settings.start.repairs = false;
-    settings.start.waits_for_peers = false;
-}
 
 Policy::Policy(PolicySettings settings, Instant now)
     : settings_{std::move(settings)},
@@ -82,7 +70,7 @@ void Policy::check_invariants() const {
 
 void Policy::on(const RoleChanged& event) {
     watch_.leader_changed(now_, s_.hears_leader);
-    const auto pace = settings_.rules.go_table ? go_table_pace : settings_.succession.pace;
+    const auto pace = settings_.election_refill;
     if (event.leader_known)
         paced_until_ = std::clamp(paced_until_ + pace, now_ - (unpaced_elections - 2) * pace, now_ + pace);
     s_.hears_leader = event.leader_known || event.leads;
@@ -227,8 +215,8 @@ void Policy::on(const NodeSeen& event) {
     feed_.node_seen(now_, event);
     // An op-node whose engine has come back short stays active, and builds nothing. It is repaired as after a
     // rival.
-    const bool controls =
-        s_.leads && s_.sequencing() && !paused_or_not_ready() && !s_.overridden && goes_by_ancestry();
+    const bool controls = s_.leads && s_.sequencing() && !paused_or_not_ready() && !s_.overridden &&
+                          settings_.added.repairs_active_node;
     if (controls && s_.node.may_lead() && feed_.node_has_lost_blocks()) s_.sibling = true;
 }
 
@@ -260,7 +248,7 @@ void Policy::on(const SiblingRefused&) {
 }
 
 void Policy::on(const NodeJudged& event) {
-    if (!goes_by_ancestry()) return;
+    if (!settings_.added.judges_ancestry) return;
     if (s_.leads && event.standing.may_lead() != s_.node.may_lead()) retry_at_.reset();
     if (reign_.start_failure && reign_.start_failure->why == StartRefusal::other_sequencer) retry_at_.reset();
     s_.node = event.standing;
@@ -504,7 +492,7 @@ bool Policy::refreshing() const {
 // A sequencer that survives the restart of its conductor, or that an operator starts, has passed none of the
 // checks of a start. Its first block must not compete with blocks that were published under an override.
 bool Policy::uncontested(const Head& offered, const std::optional<Head>& newest) const {
-    if (!goes_by_ancestry()) return true;
+    if (!settings_.added.guards_first_block) return true;
     if (awaits_end_of_override()) return false;
     if (!newest || reign_.waived) return true;
     if (other_sequencer(now_, {newest, *newest}, start_inputs())) return false;

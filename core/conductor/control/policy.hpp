@@ -18,6 +18,7 @@
 #include "core/conductor/control/feed.hpp"
 #include "core/conductor/control/handover.hpp"
 #include "core/conductor/control/lag_watch.hpp"
+#include "core/conductor/control/policy_settings.hpp"
 #include "core/conductor/control/protections.hpp"
 #include "core/conductor/control/sequencer_start.hpp"
 #include "core/conductor/control/sparing_poll.hpp"
@@ -28,45 +29,6 @@ namespace conductor::control {
 
 /// Identifies an operator's request. The caller chooses it and never reuses it.
 using OperatorRequestId = Ordinal<struct OperatorRequestIdTag>;
-
-struct PolicySettings {
-    ServerId self;
-    bool paused{false};   ///< at start
-    bool ready{true};     ///< at start; if false, NodeReady follows
-    bool witness{false};  ///< it has no node, so NodeReady never comes
-    Active active{Active::unknown};
-    LoopRules rules;
-    StartSettings start;
-    BackoffSettings backoff;
-    SuccessionRules succession;
-    ProtectionChoices protection;
-    std::uint64_t priority{0};
-    bool builder{false};         ///< a gate checks its builder
-    bool strategy_binds{false};  ///< the operator has chosen the transfer strategy, so it may leave members out
-    bool yield_when_idle{true};  ///< `paused.yield-leadership`
-    bool transfer_at_shutdown{true};   ///< `shutdown.transfer-leadership`
-    bool warn_active_sequencer{true};  ///< warn about another active sequencer
-    /// `unsafe-repair-depth`: a leader that lacks more blocks gives way to a ready member. 1: no standby is
-    /// fed.
-    std::uint64_t depth{32};
-    bool depth_by_block_time{false};         ///< `depth` is for blocks of 2 s, and grows with faster ones
-    Duration block_timeout{};                ///< `control.block-timeout`; zero: off
-    Duration turn{std::chrono::seconds{5}};  ///< of a leader without a block; see BlockWatch
-    /// Of a leader whose node may be slow. op-node allows itself 10 s to begin a block, and 10 s to seal it.
-    Duration long_turn{std::chrono::seconds{23}};
-    Duration catchup_timeout{std::chrono::seconds{9}};  ///< `control.catchup-timeout`
-    Duration recovery_grace{std::chrono::seconds{30}};  ///< `control.recovery-grace`
-    Duration node_limit{std::chrono::seconds{10}};      ///< `node.rpc-timeout`: one call to the node
-    Duration confirm_limit{std::chrono::seconds{5}};    ///< `raft.apply-timeout`
-    Duration transfer_limit{std::chrono::seconds{5}};   ///< `raft.transfer-timeout`
-    Duration rank_limit{std::chrono::milliseconds{500}};
-    Duration settle_limit{std::chrono::seconds{1}};  ///< for stepping down after a successful transfer
-    Duration shutdown_limit{std::chrono::seconds{5}};
-    Duration wedged_after{std::chrono::seconds{10}};   ///< failing starts raise `start_wedged` after this
-    Duration target_memory{std::chrono::seconds{30}};  ///< a failed transfer target is avoided this long
-};
-/// Applies `compat=go`: turns off the rules that op-conductor lacks, except those that protect data.
-void apply_go_compat(PolicySettings& settings);
 
 // ---- events ------------------------------------------------------------------------------------------------
 
@@ -196,10 +158,9 @@ public:
     [[nodiscard]] bool stop_in_flight() const {
         return node_ && std::holds_alternative<StopSequencer>(node_->task);
     }
-    /// As stop_in_flight(), but never under `compat=go`.
-    [[nodiscard]] bool stops_node() const { return goes_by_ancestry() && stop_in_flight(); }
-    /// False under `compat=go`.
-    [[nodiscard]] bool goes_by_ancestry() const { return settings_.start.waits_for_peers; }
+    /// See ControlLoop::stops_node().
+    [[nodiscard]] bool stops_node() const { return settings_.added.unblocks_stop && stop_in_flight(); }
+    [[nodiscard]] const AddedRules& added_rules() const { return settings_.added; }
     /// The state relative to `now`: policies with equal texts behave equally. Defined in
     /// tests/model/fingerprint.cpp.
     [[nodiscard]] std::string fingerprint(Instant now) const;

@@ -59,8 +59,8 @@ void Policy::follow() {
     const bool doomed = std::ranges::any_of(s_.peers.rows, [this](const auto& row) {
         return row.status.first_left && feed_.node_head() < row.status.first_left->number;
     });
-    const bool feeds = goes_by_ancestry() && settings_.depth > 1 && !s_.overridden && !s_.node_silent &&
-                       s_.node.may_lead() && !doomed && !drops_posted(now_);
+    const bool feeds = settings_.added.feeds_standby && settings_.depth > 1 && !s_.overridden &&
+                       !s_.node_silent && s_.node.may_lead() && !doomed && !drops_posted(now_);
     if (!feeds) feed_.abandon();
     // The post goes first, because on a slow node the next query is always due.
     auto task = node_ || !feeds ? std::nullopt : feed_.next(now_, head_is_published());
@@ -104,7 +104,7 @@ std::optional<StartFailure> Policy::head_refusal() const {
 void Policy::fill(Instant now, peer_status::Status& status) const {
     status.gave_up_in = watch_.gave_up_in(now);
     status.gave_up = status.gave_up_in != Term{};
-    if (!goes_by_ancestry()) return;
+    if (!settings_.added.reports_rank) return;
     status.successors = known_successors(s_.peers);
     if (settings_.witness) return;
     status.priority = settings_.priority;

@@ -59,7 +59,7 @@ Overdue Policy::what_is_overdue() const {
         return overdue;
     // The standbys have the same old head, so no rank shows that they are better than a slow leader.
     const bool too_old = !s_.health.healthy && s_.health.fault == FaultClass::stale;
-    if (!too_old || !expects_blocks() || settings_.rules.go_table || !reign_.lag.falls_behind())
+    if (!too_old || !expects_blocks() || !settings_.added.replaces_slow_leader || !reign_.lag.falls_behind())
         return Overdue::nothing;
     // A leader that was never healthy probably shares the fault of the last one.
     return reign_.healthy_at ? Overdue::slowed : Overdue::slow;
@@ -160,7 +160,8 @@ bool Policy::overrules_log() const {
 }
 
 Successors Policy::members_that_follow_l1() const {
-    if (!newest_ || !goes_by_ancestry() || (overrules_log() && !reign_.start_failure)) return {};
+    if (!newest_ || !settings_.added.follows_reorganisations || (overrules_log() && !reign_.start_failure))
+        return {};
     const auto own = feed_.node_head() && !s_.node.forked_at ? OwnNode::keeps : OwnNode::undecided;
     return followers_of_l1(s_.peers, *newest_, settings_.witness ? OwnNode::none : own);
 }
@@ -198,7 +199,8 @@ bool Policy::expects_blocks() const {
 
 // An early transfer meets the seal of the next block, which kona-node publishes without a commit.
 std::optional<Duration> Policy::commit_wait() const {
-    if (!s_.leads || !s_.sequencing() || !watch_.block_time() || settings_.rules.go_table) return std::nullopt;
+    if (!s_.leads || !s_.sequencing() || !watch_.block_time() || !settings_.added.awaits_commit)
+        return std::nullopt;
     return longest_commit_wait;
 }
 
@@ -261,7 +263,7 @@ void Policy::step_aside() {
     // Raft takes the first of equal voters, so two broken members would keep leadership between them. Its
     // choice is only the last resort, if no member reports or this node is down.
     const bool blind = std::ranges::none_of(s_.peers.rows, &peer_status::PeerEntry::known);
-    if (blind && settings_.rules.go_table) request.successors.clear();
+    if (blind && !settings_.added.chooses_target) request.successors.clear();
     for (const auto& row : s_.peers.rows)
         if (motive == Motive::overdue && row.status.gave_up) request.had_turns.push_back(row.member.id);
     request.raft_may_choose =

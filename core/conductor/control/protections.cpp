@@ -12,7 +12,8 @@ constexpr Duration guarded_stop_wait = std::chrono::seconds{10};
 Protections protections_for(const NodeTraits& node, const ProtectionChoices& chosen) {
     Protections out;
     // A longer wait than the default is how an operator speaks for a node whose driver does not.
-    out.guards_commits = node.refusal_harms || (chosen.stop_wait > out.stop_wait && !chosen.compat_go);
+    out.guards_commits =
+        node.refusal_harms || (chosen.stop_wait > out.stop_wait && chosen.long_wait_guards_commits);
     if (chosen.stop_wait || out.guards_commits)
         out.stop_wait = out.overdue_stop_wait = chosen.stop_wait.value_or(guarded_stop_wait);
     out.spares_polls = node.polling_disturbs;

@@ -18,7 +18,7 @@ inline constexpr Duration brief_stop_wait = std::chrono::milliseconds{100};
 /// What the operator has set. It wins over the traits.
 struct ProtectionChoices {
     std::optional<Duration> stop_wait{};  ///< `control.stop-soft-timeout`
-    bool compat_go{false};                ///< a long `stop_wait` then only restores op-conductor's
+    bool long_wait_guards_commits{true};  ///< off: a long `stop_wait` only restores op-conductor's
     bool demands_fast_failover{false};    ///< `raft.fast-failover=true`, and not only by default
 };
 

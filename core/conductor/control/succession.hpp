@@ -44,7 +44,7 @@ struct SuccessionRules {
     /// The members notice a common fault up to a check and a poll apart.
     Duration settle{std::chrono::seconds{3}};
     Duration priority_wait{std::chrono::seconds{30}};
-    /// Between two handovers that repeat themselves, and between two tries of one successor.
+    /// Between two tries of one successor.
     Duration pace{std::chrono::seconds{10}};
 };
 

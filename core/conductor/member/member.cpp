@@ -239,7 +239,7 @@ void Member::poll_sooner() {
     const auto pause = std::max(settings_.policy.block_timeout / 4, shortest_poll_pause);
     const auto& policy = loop_.policy();
     if (settings_.policy.block_timeout == Duration::zero() || pause >= settings_.peers.poll_interval ||
-        !policy.situation().leads || !policy.goes_by_ancestry())
+        !policy.situation().leads || !policy.added_rules().polls_for_gossip)
         return;
     after(pause, [this, poll = ++polls_] {
         if (poll == polls_) ports_.peers.poll_again();
@@ -330,7 +330,7 @@ void Member::tick() {
     check_catch_up();
     if (raft_runs()) committed_before_ = std::exchange(committed_at_last_tick_, raft().commit_index());
     const auto& policy = loop_.policy();
-    const bool paced = policy.situation().sequencing() && !settings_.orders.compat_go;
+    const bool paced = policy.situation().sequencing() && policy.added_rules().tells_raft_block_time;
     if (raft_runs())
         ports_.raft.set_proposal_interval(paced ? policy.block_watch().block_time() : std::nullopt);
     watch_.glance([this] { check_reminders(); });

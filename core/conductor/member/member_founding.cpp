@@ -49,7 +49,7 @@ void Member::leader_called(const consensus::Sender& leader) {
         after(caller_query_pause, [this] { asks_caller_ = false; });
         // After a start, another chain's leader often calls before the node has told its first block. That
         // leader calls again. The wait is bounded, because the node may never tell.
-        if (caller && caller->genesis && !watch_.genesis() && loop_.policy().goes_by_ancestry() &&
+        if (caller && caller->genesis && !watch_.genesis() && loop_.policy().added_rules().judges_ancestry &&
             node().watched(now()) < genesis_wait)
             return;
         const bool unattended = settings_.membership.bootstrap && loop_.paused();

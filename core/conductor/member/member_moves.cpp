@@ -21,7 +21,7 @@ void Member::choose_successor(const OperatorMoves::Chosen& done) {
     // There is only one try, so the successor must have answered just now.
     control::mark_contacts(view, contacts_within(settings_.peers.lease_timeout));
     const auto successors = control::best_members(view, peer_status::Continuation::behind);
-    if (policy.rules.go_table) return done({}, "it has compat=go");
+    if (!policy.added.chooses_target) return done({}, "it has compat=go");
     if (successors.empty()) return done({}, "no member is known to be ready to lead");
     const control::HandOverRequest request{.successors = successors,
                                            .strategy_binds = policy.strategy_binds,

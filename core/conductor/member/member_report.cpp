@@ -105,7 +105,8 @@ peer_status::Health Member::checked_health() const {
     // After an override all nodes are above the replicated head, or beside it if the override has replaced that
     // block. If that made them unfit, a chain that has stood still for a while would find no member to continue
     // it. The branch is reported on its own.
-    if (needed && head && head->number >= needed->number && loop_.policy().goes_by_ancestry()) needed = head;
+    if (needed && head && head->number >= needed->number && loop_.policy().added_rules().judges_ancestry)
+        needed = head;
     return control::own_health(loop_.policy().situation().health, head, needed);
 }
 
@@ -140,7 +141,7 @@ cluster_view::Facts Member::current_facts() const {
     out.witness = policy.witness();
     out.guards_commits = policy.protections().guards_commits && !out.witness;
     out.builder = peer_status::tristate(settings_.peers.builder);
-    out.compat_go = !policy.goes_by_ancestry();
+    out.compat_go = !policy.added_rules().judges_ancestry;
     out.relapse_wait = wait_after_relapses(history_.events(), event_stamp().unix_ms);
     if (!out.compat_go) out.node_seen = now() - watch_.seen_at();
     policy.fill(now(), out);

@@ -114,7 +114,7 @@ void NodeWatch::head_read(const control::Link& head) {
 
 // A consensus node that hangs must not delay every report of the head, so no look waits for an older question.
 void NodeWatch::ask_for_evidence(const control::Link& newest) {
-    if (!deps_.loop.policy().goes_by_ancestry() || evidence_.open) return end_look();
+    if (!deps_.loop.policy().added_rules().judges_ancestry || evidence_.open) return end_look();
     ask(evidence_);
     const auto stored = standing_.stored_head();
     deps_.node.read_evidence(newest, [this, newest, stored, began = *look_began_](const auto& evidence) {

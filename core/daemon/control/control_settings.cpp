@@ -12,13 +12,11 @@ using namespace std::chrono_literals;
 
 namespace {
 
-control::ProtectionChoices protection_choices(const config::Settings& settings) {
+void add_protection_choices(const config::Settings& settings, control::ProtectionChoices& out) {
     constexpr std::string_view stop_wait = "control.stop-soft-timeout";
     const auto& values = settings.values;
-    control::ProtectionChoices out{.compat_go = settings.compat_go};
     if (values.given(stop_wait) || settings.compat_go) out.stop_wait = values.duration(stop_wait);
     out.demands_fast_failover = settings.raft.fast_failover && values.given("raft.fast-failover");
-    return out;
 }
 
 }  // namespace
@@ -67,7 +65,7 @@ control::PolicySettings policy_settings(const config::Settings& settings, std::u
     out.block_timeout = values.duration("control.block-timeout");
     out.transfer_at_shutdown = values.flag("shutdown.transfer-leadership");
     out.warn_active_sequencer = values.flag("control.warn-active-sequencer");
-    out.protection = protection_choices(settings);
+    add_protection_choices(settings, out.protection);
     out.node_limit = settings.node.timeout;
     out.confirm_limit = values.duration("raft.apply-timeout");
     out.transfer_limit = settings.raft.transfer_timeout;
@@ -96,10 +94,11 @@ member::MembershipSettings membership_settings(const config::Settings& settings)
 
 member::Settings member_settings(const config::Settings& settings, std::string version, std::uint64_t seed,
                                  const opstack::ChainFacts& chain, std::vector<control::CheckPlan> plans) {
+    const auto policy = policy_settings(settings, seed, chain);
     return {std::move(version),
-            policy_settings(settings, seed, chain),
+            policy,
             health_scheduler_settings(settings, std::move(plans)),
-            {settings.values.flag("paused.persist"), settings.compat_go},
+            {settings.values.flag("paused.persist"), policy.added.guards_overrides},
             membership_settings(settings),
             {ServerId{settings.raft.server_id}, settings.peers.poll_interval, settings.raft.lease_timeout,
              opstack::checks_builder(settings)},

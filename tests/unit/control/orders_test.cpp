@@ -223,7 +223,7 @@ TEST_CASE("a pause under an override outlasts a restart, also if the node never 
 
 TEST_CASE("an override ends without a stop on a leader that commits, and with compat=go", "[orders]") {
     const bool go = GENERATE(false, true);
-    OrderedMember member{{.compat_go = go}};
+    OrderedMember member{{.guards_overrides = !go}};
     member.facts.leads = member.facts.sequencing = true;
     member.facts.commits = !go;
     (void)member.set({true});
