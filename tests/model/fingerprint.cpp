@@ -13,17 +13,19 @@ std::string capped(Duration span, Duration cap) {
     return std::to_string(std::clamp(span, Duration::zero(), cap).count()) + ",";
 }
 
+std::string until(Instant now, const std::optional<Instant>& when) {
+    return when ? capped(*when - now, Duration::max()) : "-,";
+}
+
+std::string since(Instant now, const std::optional<Instant>& when, Duration cap) {
+    return when ? capped(now - *when, cap) : "-,";
+}
+
 }  // namespace
 
 std::string Policy::fingerprint(Instant now) const {
     std::string text;
     const auto put = [&](auto value) { text += std::to_string(value) + ","; };
-    const auto until = [&](const std::optional<Instant>& when) {
-        text += when ? std::to_string(std::max<std::int64_t>(0, (*when - now).count())) + "," : "-,";
-    };
-    const auto since = [&](const std::optional<Instant>& when, Duration cap) {
-        text += when ? std::to_string(std::min(now - *when, cap).count()) + "," : "-,";
-    };
     const auto& rules = settings_.rules;
     for (const bool flag : {s_.leads,
                             s_.leader_known,
@@ -61,28 +63,25 @@ std::string Policy::fingerprint(Instant now) const {
     put(static_cast<int>(plan_));
     put(static_cast<int>(action_));
     put(backoff_.tries());
-    if (!s_.leader_known) since(s_.grace_from, rules.startup_grace_span);
+    if (!s_.leader_known) text += since(now, s_.grace_from, rules.startup_grace_span);
     if (s_.leads)
-        since(reign_.elected_at,
-              std::max({settings_.recovery_grace, settings_.catchup_timeout, settings_.succession.pace}));
-    since(fault_transfer_at_, s_.health.fault_cooldown);
+        text +=
+            since(now, reign_.elected_at,
+                  std::max({settings_.recovery_grace, settings_.catchup_timeout, settings_.succession.pace}));
+    text += since(now, fault_transfer_at_, s_.health.fault_cooldown);
     // The allowance of elections is left out until it is used up, which takes more of them than a search has.
-    if (s_.leads && reign_.paced && paced_until_ > now) until(paced_until_);
+    if (s_.leads && reign_.paced && paced_until_ > now) text += until(now, paced_until_);
     if (s_.leads && fitness() == Fitness::aged) text += "a";
     put(std::min(at_head_.futile_starts, 2U));
-    if (at_head_.futile_starts >= 2) since(at_head_.futile_at, settings_.target_memory);
+    if (at_head_.futile_starts >= 2) text += since(now, at_head_.futile_at, settings_.target_memory);
     if (reign_.start_failure) text += name_of(reign_.start_failure->why);
-    for (const auto* pending : {&node_, &raft_}) {
-        if (!*pending) continue;
-        text += name_of((*pending)->task);
-        until((*pending)->deadline);
-    }
-    until(start_wait_);
-    until(dead_at());
-    until(retry_at_);
-    until(recheck_at_);
-    until(reign_.settle_until);
-    until(shutdown_deadline_);
+    text += calls_.fingerprint(now);
+    text += until(now, start_wait_);
+    text += until(now, dead_at());
+    text += until(now, retry_at_);
+    text += until(now, recheck_at_);
+    text += until(now, reign_.settle_until);
+    text += until(now, shutdown_deadline_);
     if (newest_) put(newest_->number.value());
     for (const auto& [id, when] : failed_targets_)
         if (now - when < settings_.target_memory) text += id.text() + std::to_string((now - when).count());
@@ -97,6 +96,13 @@ std::string Policy::fingerprint(Instant now) const {
     text += start_.fingerprint(now) + watch_.fingerprint(now) + feed_.fingerprint(now);
     if (s_.leads) text += reign_.succession.fingerprint(now);
     if (run_) text += run_->fingerprint(now);
+    return text;
+}
+
+std::string PendingCalls::fingerprint(Instant now) const {
+    std::string text;
+    for (const auto& slot : slots_)
+        if (slot) text += name_of(slot->task) + until(now, slot->deadline);
     return text;
 }
 
@@ -132,8 +138,8 @@ std::string SequencerStart::fingerprint(Instant now) const {
 
 std::string Succession::fingerprint(Instant now) const {
     std::string text = "S";
-    for (const auto& [id, since] : better_since_)
-        text += id.text() + capped(now - since, std::max(rules_.settle, rules_.priority_wait));
+    for (const auto& [id, from] : better_since_)
+        text += id.text() + since(now, from, std::max(rules_.settle, rules_.priority_wait));
     return text;
 }
 

@@ -49,6 +49,8 @@ Decision Policy::step(Instant now, const Event& event) {
     advance();
     check_invariants();
     health_is_new_ = false;
+    out_.abandon = calls_.take_abandoned();
+    out_.actions = calls_.take_issued();
     out_.finished = finished_;
     return std::move(out_);
 }
@@ -63,7 +65,7 @@ void Policy::check_invariants() const {
     // Every run, wait and call to Raft has its plan.
     CONDUCTOR_CHECK(run_.has_value() == (plan_ == Plan::hand_over || plan_ == Plan::yield));
     CONDUCTOR_CHECK(!start_wait_ || plan_ == Plan::start);
-    CONDUCTOR_CHECK(!raft_ || plan_ != Plan::none);
+    CONDUCTOR_CHECK(!calls_.busy(CallTarget::raft) || plan_ != Plan::none);
 }
 
 // ---- events ------------------------------------------------------------------------------------------------
@@ -106,7 +108,7 @@ void Policy::leadership_lost() {
     // The transfer has succeeded or is no longer possible. A running stop continues as a plan of its own.
     if (run_->transfer_begun() && !run_->transfer_ended()) out_.counts.push_back({Counter::transfers, true});
     run_->leadership_lost();
-    abandon(raft_);
+    calls_.abandon(CallTarget::raft);
     if (run_->ended()) return conclude_hand_over();
     if (s_.stopping) return;
     action_succeeded();
@@ -199,7 +201,7 @@ void Policy::on(const HeadMoved& event) {
     const bool goes_on = s_.leads && s_.active == Active::yes && plan_ == Plan::none && !reign_.settle_until;
     watch_.block_stored(now_, event.head.number, event.timestamp_s, goes_on);
     // The first block can come before the answer to the start.
-    const bool starts = node_ && std::holds_alternative<StartSequencer>(node_->task);
+    const bool starts = calls_.has<StartSequencer>();
     if (goes_on || starts) reign_.lag.block_stored(now_, event.timestamp_s);
     if (goes_on) poll_.own_block_stored(now_);
     feed_.block_stored(now_, event.head.number);
@@ -277,10 +279,8 @@ void Policy::on(const ResumeRequest& event) {
         reset_backoff();
         return;
     }
-    // A query that began before the resume may return an outdated state.
-    if (refreshing()) abandon(node_);
     resumes_.push_back(event.request_id);
-    issue(AskActive{});
+    issue(AskActive{});  // it replaces an earlier query, which may return an outdated state
 }
 
 void Policy::on(const WaivePeerCheckRequest& event) {
@@ -303,21 +303,15 @@ void Policy::on(const StopRequest&) {
 }
 
 void Policy::on(const Answered& event) {
-    for (auto* pending : {&node_, &raft_}) {
-        if (!*pending || (*pending)->call != event.call) continue;
-        const auto task = (*pending)->task;
-        const auto took = now_ + limit_of(task) - (*pending)->deadline;
-        pending->reset();
-        if (const auto* head = std::get_if<HeadIs>(&event.answer);
-            head && std::holds_alternative<AskHead>(task)) {
-            const auto number = s_.node.own_head(head->head).number;
-            if (feed_.node_head() && number > feed_.node_head()) watch_.node_worked(now_);
-            feed_.node_seen(now_, {number, took});
-        }
-        deliver(task, event.answer);
-        return;
+    const auto ended = calls_.answered(now_, event.call);
+    if (!ended) return;
+    if (const auto* head = std::get_if<HeadIs>(&event.answer);
+        head && std::holds_alternative<AskHead>(ended->task)) {
+        const auto number = s_.node.own_head(head->head).number;
+        if (feed_.node_head() && number > feed_.node_head()) watch_.node_worked(now_);
+        feed_.node_seen(now_, {number, ended->took});
     }
-    // The call was abandoned, so its response is ignored.
+    deliver(ended->task, event.answer);
 }
 
 void Policy::deliver(const Task& task, const Answer& answer) {
@@ -331,7 +325,7 @@ void Policy::deliver(const Task& task, const Answer& answer) {
             carry_out(start_.answered(now_, answer, start_inputs()));
             // The start goes back to Raft when the node has taken the posted blocks. Behind a slow port a look
             // may have seen that first.
-            if (plan_ == Plan::start && raft_ && std::holds_alternative<AskHead>(task))
+            if (plan_ == Plan::start && calls_.busy(CallTarget::raft) && std::holds_alternative<AskHead>(task))
                 watch_.node_worked(now_);
             return;
         case Plan::consult:
@@ -356,12 +350,9 @@ void Policy::reset_backoff() {
 
 // The policy enforces the time limits itself, so that a port that never responds cannot block it.
 void Policy::expire() {
-    for (auto* pending : {&node_, &raft_}) {
-        if (!*pending || now_ < (*pending)->deadline) continue;
-        const auto task = (*pending)->task;
-        abandon(*pending);
-        deliver(task, Failed{FailureKind::timed_out, "context deadline exceeded"});
-    }
+    for (const auto target : {CallTarget::node, CallTarget::raft})
+        if (const auto task = calls_.expire(now_, target))
+            deliver(*task, Failed{FailureKind::timed_out, "context deadline exceeded"});
     if (start_wait_ && now_ >= *start_wait_) {
         start_wait_.reset();
         carry_out(start_.waited());
@@ -381,8 +372,8 @@ std::optional<Instant> Policy::next_deadline() const {
     const auto consider = [&](const std::optional<Instant>& when) {
         if (when && (!next || *when < *next)) next = when;
     };
-    if (node_) consider(node_->deadline);
-    if (raft_) consider(raft_->deadline);
+    consider(calls_.deadline(CallTarget::node));
+    consider(calls_.deadline(CallTarget::raft));
     consider(start_wait_);
     if (run_) consider(run_->next_deadline());
     consider(shutdown_deadline_);
@@ -441,8 +432,7 @@ void Policy::cancel_outdated_plan(const Choice& choice) {
     if (choice.action != LoopAction::follow) feed_.abandon();
     // If a leader has something else to do, its stop does not get the full `node_limit`.
     const bool stopping = choice.action == LoopAction::stop || choice.action == LoopAction::stop_sibling;
-    if (plan_ == Plan::stop && !stopping && s_.leads && node_)
-        node_->deadline = std::min(node_->deadline, now_ + stop_wait());
+    if (plan_ == Plan::stop && !stopping && s_.leads) calls_.shorten(CallTarget::node, now_ + stop_wait());
 }
 
 void Policy::apply_choice(const Choice& choice) {
@@ -460,7 +450,7 @@ void Policy::apply_choice(const Choice& choice) {
         case LoopAction::leave_running:
             return refresh_if_due();
         case LoopAction::ask_active:
-            if (!refreshing()) issue(AskActive{});
+            if (!calls_.has<AskActive>()) issue(AskActive{});
             return;
         case LoopAction::stop:
         case LoopAction::stop_sibling:
@@ -476,17 +466,13 @@ void Policy::apply_choice(const Choice& choice) {
 
 // Asks the node whether it sequences: after every round of health checks, and after a stop.
 void Policy::refresh_if_due() {
-    if (!refresh_due_ || node_) return;
+    if (!refresh_due_ || calls_.busy(CallTarget::node)) return;
     issue(AskActive{});
 }
 
 bool Policy::poll_is_due() const {
     if (!spares_polls() || s_.active == Active::unknown) return true;
     return s_.node_silent ? !s_.node.refuses : poll_.is_due(now_, watch_.block_time());
-}
-
-bool Policy::refreshing() const {
-    return node_ && std::holds_alternative<AskActive>(node_->task);
 }
 
 // A sequencer that survives the restart of its conductor, or that an operator starts, has passed none of the

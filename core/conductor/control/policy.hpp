@@ -18,6 +18,7 @@
 #include "core/conductor/control/feed.hpp"
 #include "core/conductor/control/handover.hpp"
 #include "core/conductor/control/lag_watch.hpp"
+#include "core/conductor/control/pending_calls.hpp"
 #include "core/conductor/control/policy_settings.hpp"
 #include "core/conductor/control/protections.hpp"
 #include "core/conductor/control/sequencer_start.hpp"
@@ -155,9 +156,7 @@ public:
     [[nodiscard]] bool awaits_end_of_override() const { return start_.override_obstacle(s_.peers).has_value(); }
     /// As leader, this member would make the log follow L1.
     [[nodiscard]] bool overrules_log() const;
-    [[nodiscard]] bool stop_in_flight() const {
-        return node_ && std::holds_alternative<StopSequencer>(node_->task);
-    }
+    [[nodiscard]] bool stop_in_flight() const { return calls_.has<StopSequencer>(); }
     /// See ControlLoop::stops_node().
     [[nodiscard]] bool stops_node() const { return settings_.added.unblocks_stop && stop_in_flight(); }
     [[nodiscard]] const AddedRules& added_rules() const { return settings_.added; }
@@ -167,11 +166,6 @@ public:
 
 private:
     enum class Plan : std::uint8_t { none, feed, stop, start, consult, hand_over, yield };
-    struct PendingCall {
-        Call call;
-        Task task;
-        Instant deadline;
-    };
 
     /// What holds for one term as leader. Its beginning and its end both replace it.
     struct Reign {
@@ -289,7 +283,6 @@ private:
 
     // Calls, retries and log lines (policy_calls.cpp).
     void issue(Task task);
-    void abandon(std::optional<PendingCall>& pending);
     void abort_plan();
     void answer_resumes(const std::string& error);
     void action_succeeded();
@@ -300,7 +293,6 @@ private:
     void log_step(const char* message, const char* event);
     void log_failed_step(const std::string& error, const char* event);
     [[nodiscard]] bool paused_or_not_ready() const { return s_.paused || !s_.ready; }
-    [[nodiscard]] bool refreshing() const;
     [[nodiscard]] StartInputs start_inputs() const;
     [[nodiscard]] Duration limit_of(const Task& task) const;
     [[nodiscard]] std::vector<FailedTarget> failed_targets() const;
@@ -312,13 +304,11 @@ private:
     Decision out_;
     Reign reign_{Succession{settings_.succession}};
     AtHead at_head_;
-    std::uint64_t calls_{0};
+    PendingCalls calls_;
 
     Plan plan_{Plan::none};
     LoopAction action_{LoopAction::follow};  ///< the action that the plan carries out
     LoopState entry_;                        ///< the state in which that action began
-    std::optional<PendingCall> node_;
-    std::optional<PendingCall> raft_;
     SequencerStart start_;
     std::optional<Instant> start_wait_;
     std::optional<HandOverRun> run_;

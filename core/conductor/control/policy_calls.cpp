@@ -8,11 +8,6 @@
 namespace conductor::control {
 
 void Policy::issue(Task task) {
-    const auto target = target_of(task);
-    auto& pending = target == CallTarget::node ? node_ : raft_;
-    if (target == CallTarget::node && refreshing()) abandon(node_);  // any call replaces AskActive
-    CONDUCTOR_CHECK(!pending.has_value());
-
     const bool starts = std::holds_alternative<StartSequencer>(task);
     const bool stops = std::holds_alternative<StopSequencer>(task);
     if (starts || stops) CONDUCTOR_CHECK(!paused_or_not_ready());  // invariant "quiet pause"
@@ -24,8 +19,7 @@ void Policy::issue(Task task) {
         log(Level::debug,
             start_.names_op_node() ? "posting unsafe head to op-node" : "posting a block to the node", "", {});
     const auto limit = limit_of(task);
-    pending = PendingCall{Call{++calls_}, std::move(task), now_ + limit};
-    out_.actions.push_back({pending->call, pending->task, limit});
+    calls_.issue(now_, std::move(task), limit);
 }
 
 Duration Policy::limit_of(const Task& task) const {
@@ -38,24 +32,15 @@ Duration Policy::limit_of(const Task& task) const {
     return settings_.confirm_limit;
 }
 
-void Policy::abandon(std::optional<PendingCall>& pending) {
-    if (!pending) return;
-    // A call from the current step has not been made yet, so it is simply removed.
-    const auto is_this_call = [&](const Action& action) { return action.call == pending->call; };
-    if (std::erase_if(out_.actions, is_this_call) == 0) out_.abandon.push_back(pending->call);
-    pending.reset();
-}
-
 void Policy::abort_plan() {
-    if (node_ && (std::holds_alternative<StartSequencer>(node_->task) ||
-                  std::holds_alternative<StopSequencer>(node_->task))) {
+    if (calls_.has<StartSequencer>() || stop_in_flight()) {
         s_.active = Active::unknown;
         refresh_due_ = true;
         log(Level::warn, "call to the sequencer was given up, its outcome is unknown", "",
-            {{"action", std::string{name_of(node_->task)}}});
+            {{"action", std::string{stop_in_flight() ? "stop" : "start"}}});
     }
-    abandon(node_);
-    abandon(raft_);
+    calls_.abandon(CallTarget::node);
+    calls_.abandon(CallTarget::raft);
     start_wait_.reset();
     start_.abandon();
     run_.reset();

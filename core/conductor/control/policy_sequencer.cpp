@@ -63,7 +63,7 @@ void Policy::follow() {
                        !s_.node_silent && s_.node.may_lead() && !doomed && !drops_posted(now_);
     if (!feeds) feed_.abandon();
     // The post goes first, because on a slow node the next query is always due.
-    auto task = node_ || !feeds ? std::nullopt : feed_.next(now_, head_is_published());
+    auto task = calls_.busy(CallTarget::node) || !feeds ? std::nullopt : feed_.next(now_, head_is_published());
     if (!task) return refresh_if_due();
     if (const auto* post = std::get_if<PostPayload>(&*task)) {
         out_.counts.push_back({Counter::fed, true});
