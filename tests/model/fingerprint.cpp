@@ -62,7 +62,7 @@ std::string Policy::fingerprint(Instant now) const {
     put(static_cast<int>(s_.started_by));
     put(static_cast<int>(plan_));
     put(static_cast<int>(action_));
-    put(backoff_.tries());
+    text += retries_.fingerprint(now);
     if (!s_.leader_known) text += since(now, s_.grace_from, rules.startup_grace_span);
     if (s_.leads)
         text +=
@@ -78,7 +78,6 @@ std::string Policy::fingerprint(Instant now) const {
     text += calls_.fingerprint(now);
     text += until(now, start_wait_);
     text += until(now, dead_at());
-    text += until(now, retry_at_);
     text += until(now, recheck_at_);
     text += until(now, reign_.settle_until);
     text += until(now, shutdown_deadline_);
@@ -104,6 +103,10 @@ std::string PendingCalls::fingerprint(Instant now) const {
     for (const auto& slot : slots_)
         if (slot) text += name_of(slot->task) + until(now, slot->deadline);
     return text;
+}
+
+std::string Retries::fingerprint(Instant now) const {
+    return std::to_string(backoff_.tries()) + "," + until(now, next_try_);
 }
 
 std::string HandOverRun::fingerprint(Instant now) const {

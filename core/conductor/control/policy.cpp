@@ -23,7 +23,7 @@ Policy::Policy(PolicySettings settings, Instant now)
     : settings_{std::move(settings)},
       now_{now},
       start_{settings_.start},
-      backoff_{settings_.backoff},
+      retries_{settings_.backoff},
       // Lost gossip must show within the block timeout.
       feed_{settings_.block_timeout > Duration::zero()
                 ? std::clamp<Duration>(settings_.block_timeout / 2, shortest_gossip_grace, longest_gossip_grace)
@@ -91,7 +91,7 @@ void Policy::leadership_lost() {
     watch_.expect(now_, false);
     // A transfer is counted here and not at its response, after which this member may still lead.
     if (reign_.settle_until || (run_ && run_->transfer_begun())) handed_over_at_ = now_;
-    reset_backoff();
+    retries_.reset();
     log(Level::info, "Leadership status changed", "leader_lost",
         {{"server", settings_.self.text()}, {"leader", false}, {"term", s_.term.value()}});
     mark(Milestone::leadership_lost);
@@ -120,7 +120,7 @@ void Policy::leadership_lost() {
 
 void Policy::leadership_gained(const RoleChanged& event) {
     s_.leads = true;
-    reset_backoff();
+    retries_.reset();
     log(Level::info, "Leadership status changed", "leader_gained",
         {{"server", settings_.self.text()}, {"leader", true}, {"term", s_.term.value()}});
     reign_ = {.succession = Succession{settings_.succession},
@@ -163,7 +163,7 @@ void Policy::on(const HealthReported& event) {
             {{"old", before.healthy}, {"new", event.health.healthy}});
         mark(Milestone::health_changed);
     }
-    if (event.health.healthy != before.healthy || event.health.fault != before.fault) reset_backoff();
+    if (event.health.healthy != before.healthy || event.health.fault != before.fault) retries_.reset();
 }
 
 void Policy::on(const PeersSeen& event) {
@@ -171,13 +171,12 @@ void Policy::on(const PeersSeen& event) {
         return a.asked == b.asked && a.status.overridden == b.status.overridden &&
                a.status.active == b.status.active && a.status.forked == b.status.forked;
     };
-    // The obstacle to a start may be gone, so retry now. The backoff keeps its length, so that a flapping
-    // member cannot cause a busy loop.
+    // The obstacle to a start may be gone, so retry now.
     const bool changed = !std::ranges::equal(s_.peers.rows, event.view.rows, same);
     s_.peers = event.view;
     s_.peers.expire(now_);
     if (contacts_) mark_contacts(s_.peers, *contacts_);
-    if (changed && reign_.start_failure && reign_.start_failure->hold) retry_at_.reset();
+    if (changed && reign_.start_failure && reign_.start_failure->hold) retries_.end_wait();
     warn_of_active_sequencers();
 }
 
@@ -191,7 +190,7 @@ void Policy::on(const HeadMoved& event) {
     if (reset && plan_ == Plan::start) abort_plan();  // it would post the blocks that were given up
     if (reign_.start_failure) {
         reign_.start_failure.reset();  // it was about another head
-        reset_backoff();
+        retries_.reset();
     }
     at_head_ = {.offered = event.head.number};
     if (!s_.leads) last_target_ = {};
@@ -232,7 +231,7 @@ void Policy::on(const NodeReady&) {
     s_.ready = true;
     s_.grace_from = now_;  // the startup grace period begins now
     refresh_due_ = true;
-    reset_backoff();
+    retries_.reset();
 }
 
 void Policy::on(const MembershipChanged& event) {
@@ -251,8 +250,8 @@ void Policy::on(const SiblingRefused&) {
 
 void Policy::on(const NodeJudged& event) {
     if (!settings_.added.judges_ancestry) return;
-    if (s_.leads && event.standing.may_lead() != s_.node.may_lead()) retry_at_.reset();
-    if (reign_.start_failure && reign_.start_failure->why == StartRefusal::other_sequencer) retry_at_.reset();
+    if (s_.leads && event.standing.may_lead() != s_.node.may_lead()) retries_.end_wait();
+    if (reign_.start_failure && reign_.start_failure->why == StartRefusal::other_sequencer) retries_.end_wait();
     s_.node = event.standing;
     // No poll would notice that such a node has ended, or has returned.
     if (spares_polls() && s_.active == Active::no) s_.node_silent = node_refuses_ = s_.node.refuses;
@@ -262,7 +261,7 @@ void Policy::on(const PauseRequest& event) {
     s_.paused = true;
     abort_plan();
     finished_ = finished_ || s_.stopping;  // a paused member has nothing to do at shutdown
-    reset_backoff();
+    retries_.reset();
     out_.replies.push_back({event.request_id, {}});
     answer_resumes("cannot resume because it was paused meanwhile");
     log(Level::info, "OpConductor has been paused", "paused", {});
@@ -276,7 +275,7 @@ void Policy::on(const ResumeRequest& event) {
     if (!s_.paused) {
         out_.replies.push_back({event.request_id, {}});
         log(Level::info, "OpConductor has been resumed", "resumed", {});
-        reset_backoff();
+        retries_.reset();
         return;
     }
     resumes_.push_back(event.request_id);
@@ -289,7 +288,7 @@ void Policy::on(const WaivePeerCheckRequest& event) {
         return;
     }
     reign_.waived = true;
-    reset_backoff();
+    retries_.reset();
     out_.replies.push_back({event.request_id, {}});
     log(Level::warn, "the check of the peers is waived until the next start", "peers_waived", {});
 }
@@ -339,13 +338,6 @@ void Policy::deliver(const Task& task, const Answer& answer) {
     CONDUCTOR_CHECK(plan_ != Plan::none);  // every other call belongs to a plan
 }
 
-/// Ends the backoff after a success or a change of state, because a failed action may work now.
-void Policy::reset_backoff() {
-    backoff_.reset();
-    retry_at_.reset();
-    errors_.reset();
-}
-
 // ---- time --------------------------------------------------------------------------------------------------
 
 // The policy enforces the time limits itself, so that a port that never responds cannot block it.
@@ -378,10 +370,10 @@ std::optional<Instant> Policy::next_deadline() const {
     if (run_) consider(run_->next_deadline());
     consider(shutdown_deadline_);
     for (const auto& row : s_.peers.rows) consider(row.expires);
-    if (s_.stopping && plan_ == Plan::none) consider(retry_at_);
+    if (s_.stopping && plan_ == Plan::none) consider(retries_.next_try());
     if (paused_or_not_ready() || s_.stopping) return next;
     consider(reign_.settle_until ? reign_.settle_until
-                                 : retry_at_);  // no retry begins while a transfer settles
+                                 : retries_.next_try());  // no retry begins while a transfer settles
     consider(recheck_at_);
     if (const auto due = watch_.deadline(fitness()); due > now_) consider(due);
     if (const auto due = dead_at(); due > now_) consider(due);
@@ -396,7 +388,7 @@ void Policy::advance() {
     watch_.expect(now_, expects_blocks());
     if (s_.stopping) {
         // During shutdown only a failed stop is retried.
-        if (plan_ == Plan::none && (!retry_at_ || now_ >= *retry_at_)) begin_stop(LoopAction::stop);
+        if (plan_ == Plan::none && !retries_.waits(now_)) begin_stop(LoopAction::stop);
         return;
     }
     if (paused_or_not_ready()) return while_idle();
@@ -411,9 +403,9 @@ void Policy::advance() {
     cancel_outdated_plan(choice);
     if (plan_ != Plan::none) return;
     // The failure of a start must not delay the successor.
-    if (choice.action == LoopAction::hand_over && action_ != LoopAction::hand_over) retry_at_.reset();
-    if (reign_.settle_until || (retry_at_ && now_ < *retry_at_)) return refresh_if_due();
-    retry_at_.reset();
+    if (choice.action == LoopAction::hand_over && action_ != LoopAction::hand_over) retries_.end_wait();
+    if (reign_.settle_until || retries_.waits(now_)) return refresh_if_due();
+    retries_.end_wait();
     apply_choice(choice);
 }
 
@@ -445,7 +437,8 @@ void Policy::apply_choice(const Choice& choice) {
             if (s_.health.healthy)
                 action_succeeded();
             else if (!s_.health.only_partial)
-                log_failed_step("waiting for sequencing to become healthy by itself", "waiting");
+                log(retries_.failure_line(now_, "waiting for sequencing to become healthy by itself", "waiting",
+                                          entry_));
             return refresh_if_due();
         case LoopAction::leave_running:
             return refresh_if_due();

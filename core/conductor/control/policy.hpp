@@ -13,7 +13,6 @@
 #include <vector>
 
 #include "core/conductor/control/action.hpp"
-#include "core/conductor/control/backoff.hpp"
 #include "core/conductor/control/describe.hpp"
 #include "core/conductor/control/feed.hpp"
 #include "core/conductor/control/handover.hpp"
@@ -21,6 +20,7 @@
 #include "core/conductor/control/pending_calls.hpp"
 #include "core/conductor/control/policy_settings.hpp"
 #include "core/conductor/control/protections.hpp"
+#include "core/conductor/control/retries.hpp"
 #include "core/conductor/control/sequencer_start.hpp"
 #include "core/conductor/control/sparing_poll.hpp"
 #include "core/conductor/control/state_table.hpp"
@@ -219,7 +219,6 @@ private:
     void check_invariants() const;
     void leadership_lost();
     void leadership_gained(const RoleChanged& event);
-    void reset_backoff();
     void expire();
     void deliver(const Task& task, const Answer& answer);
     void warn_of_active_sequencers();
@@ -288,10 +287,10 @@ private:
     void action_succeeded();
     void action_failed(const std::string& error, const char* action, const char* reason);
     void log(Level level, const char* message, const char* event, std::vector<LogField> fields);
+    void log(std::optional<Line> line);
     /// Marks the line that was logged last.
     void mark(Milestone milestone, std::string cause = {});
     void log_step(const char* message, const char* event);
-    void log_failed_step(const std::string& error, const char* event);
     [[nodiscard]] bool paused_or_not_ready() const { return s_.paused || !s_.ready; }
     [[nodiscard]] StartInputs start_inputs() const;
     [[nodiscard]] Duration limit_of(const Task& task) const;
@@ -313,7 +312,7 @@ private:
     std::optional<Instant> start_wait_;
     std::optional<HandOverRun> run_;
 
-    Backoff backoff_;
+    Retries retries_;
     BlockWatch watch_{settings_.block_timeout, settings_.turn, settings_.long_turn};
     Feed feed_;
     SparingPoll poll_;
@@ -322,7 +321,6 @@ private:
     bool node_refuses_{false};                      ///< the last AskActive got an error, and not only silence
     Instant paced_until_{Instant::min()};           ///< the election of any member moves it
     std::optional<Instant> handed_over_at_;
-    std::optional<Instant> retry_at_;
     std::optional<Instant> recheck_at_;
     std::optional<Instant> shutdown_deadline_;
     bool finished_{false};
@@ -339,7 +337,6 @@ private:
     std::map<ServerId, Instant> failed_targets_;
     ServerId last_target_;  ///< of a transfer that no block has followed
 
-    RepeatFilter errors_;
     RepeatFilter feed_lines_;
 };
 

@@ -52,7 +52,7 @@ void Policy::answer_resumes(const std::string& error) {
 }
 
 void Policy::action_succeeded() {
-    reset_backoff();
+    retries_.reset();
     if (entry_ == s_.prev) return;
     log(Level::info, "state changed", "state_changed",
         {{"prev_state", to_text(s_.prev)}, {"new_state", to_text(entry_)}});
@@ -65,26 +65,20 @@ void Policy::action_failed(const std::string& error, const char* action, const c
     const bool produces = s_.leads && s_.health.healthy && s_.active == Active::yes;
     const bool other_leads = !s_.leads && s_.hears_leader;
     const bool has_time = (produces || other_leads) && !s_.stopping;
-    retry_at_ = now_ + backoff_.next(has_time ? Urgency::tolerable : Urgency::halted);
+    retries_.back_off(now_, has_time ? Urgency::tolerable : Urgency::halted);
     out_.counts.push_back(
         {.counter = Counter::failures, .success = false, .loop_state = {}, .action = action, .reason = reason});
     log(Level::debug, "exiting action with status and error", "",
         {{"status", to_text(entry_)}, {"err", error}});
-    log_failed_step(error, "step_failed");
-}
-
-void Policy::log_failed_step(const std::string& error, const char* event) {
-    const auto held = errors_.pass(now_, error);
-    if (!held) return;
-    const LogField err{"err", error};
-    const LogField status{"status", to_text(entry_)};
-    const auto fields =
-        *held == 0 ? std::vector{err, status} : std::vector{err, status, LogField{"repeated", *held}};
-    log(Level::error, "failed to execute step, queueing another one to retry", event, fields);
+    log(retries_.failure_line(now_, error, "step_failed", entry_));
 }
 
 void Policy::log(Level level, const char* message, const char* event, std::vector<LogField> fields) {
     out_.lines.push_back({level, message, event, std::move(fields)});
+}
+
+void Policy::log(std::optional<Line> line) {
+    if (line) out_.lines.push_back(std::move(*line));
 }
 
 void Policy::mark(Milestone milestone, std::string cause) {

@@ -222,17 +222,17 @@ void Policy::active_reported(const Answer& answer) {
         log(Level::info, "sequencer active status updated", "active_changed", {{"active", reported->active}});
         // Learning the outcome of a failed start is no change of state, so repeated failures keep their
         // backoff.
-        if (before != Active::unknown || action_ == LoopAction::ask_active) reset_backoff();
+        if (before != Active::unknown || action_ == LoopAction::ask_active) retries_.reset();
     }
     // If the node keeps sequencing after a confirmed stop, the stop is repeated: once immediately, then with
     // backoff.
     const bool denies = reported->active && before == Active::no && !s_.leads;
-    if (denies && stop_denied_) retry_at_ = now_ + backoff_.next(Urgency::tolerable);
+    if (denies && stop_denied_) retries_.back_off(now_, Urgency::tolerable);
     stop_denied_ = denies || (stop_denied_ && reported->active);
     if (resumes_.empty()) return;
     answer_resumes({});
     s_.paused = founder_ = false;
-    reset_backoff();
+    retries_.reset();
     log(Level::info, "OpConductor has been resumed", "resumed", {});
 }
 

@@ -386,7 +386,7 @@ void Policy::conclude_hand_over() {
 // its sequencer by hand.
 void Policy::consider_yield() {
     using enum peer_status::Continuation;
-    if (!s_.leads || plan_ != Plan::none || retry_at_ > now_) return;
+    if (!s_.leads || plan_ != Plan::none || retries_.waits(now_)) return;
     // Scripts for op-conductor add all voters at the founder, and start its sequencer, before they resume it.
     if (founder_ && !settings_.witness) return;
     const bool idle = s_.active == Active::no || (!s_.ready && s_.active != Active::yes);
@@ -410,7 +410,7 @@ void Policy::consider_yield() {
     // The successor may fail and return leadership at once. The next round of health checks tries again.
     if (now_ < held_until()) return;
     reign_.yielded = true;
-    if (insists) retry_at_ = now_ + settings_.settle_limit;
+    if (insists) retries_.wait_until(now_ + settings_.settle_limit);
     begin_hand_over(Plan::yield, {Cause::policy, false, successors}, Duration::zero());
 }
 
