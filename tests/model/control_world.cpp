@@ -324,7 +324,8 @@ void World::carry_out(CallTarget callee, bool effect, bool respond) {
     if (failed && std::holds_alternative<StopSequencer>(action.task)) failed_stop_ = now_;
     if (std::holds_alternative<StartSequencer>(action.task) && !failed) waived_ = false;
     if (const auto* reported = std::get_if<ActiveIs>(&answer)) {
-        if (peer_status::tristate(reported->active) != policy_.situation().active) forget_failures();
+        if (peer_status::tristate(reported->active) != policy_.situation().sequencer.active())
+            forget_failures();
     }
     if (led && !leads_) {
         forget_failures();
@@ -444,8 +445,9 @@ bool World::settled(bool as_leader) const {
     if (stopping_) return finished_;
     if (!in_flight_.empty()) return false;
     const auto& s = policy_.situation();
-    if (as_leader) return producing_ && s.active == Active::yes && s.prev == LoopState{true, true, true};
-    return !producing_ && s.active == Active::no && s.prev == LoopState{false, true, false};
+    if (as_leader)
+        return producing_ && s.sequencer.active() == Active::yes && s.prev == LoopState{true, true, true};
+    return !producing_ && s.sequencer.active() == Active::no && s.prev == LoopState{false, true, false};
 }
 
 std::string World::liveness_error(bool as_leader) const {

@@ -41,13 +41,10 @@ std::string Policy::fingerprint(Instant now) const {
                             s_.ready,
                             s_.stopping,
                             s_.sibling,
-                            s_.node_silent,
                             at_head_.started,
                             s_.leads && reign_.healthy_at,
                             finished_,
                             s_.hears_leader,
-                            refresh_due_,
-                            stop_denied_,
                             reign_.waived,
                             prev_presumed_,
                             reign_.elected_idle,
@@ -58,8 +55,7 @@ std::string Policy::fingerprint(Instant now) const {
                             entry_.active})
         text += flag ? '1' : '0';
     put(static_cast<int>(s_.health.fault));
-    put(static_cast<int>(s_.active));
-    put(static_cast<int>(s_.started_by));
+    text += s_.sequencer.fingerprint();
     put(static_cast<int>(plan_));
     put(static_cast<int>(action_));
     text += retries_.fingerprint(now);
@@ -107,6 +103,11 @@ std::string PendingCalls::fingerprint(Instant now) const {
 
 std::string Retries::fingerprint(Instant now) const {
     return std::to_string(backoff_.tries()) + "," + until(now, next_try_);
+}
+
+std::string SequencerState::fingerprint() const {
+    return std::to_string(static_cast<int>(active_)) + std::to_string(static_cast<int>(started_by_)) +
+           (silent_ ? "s" : "") + (query_due_ ? "q" : "") + (ignored_stop_ ? "i," : ",");
 }
 
 std::string HandOverRun::fingerprint(Instant now) const {

@@ -85,7 +85,7 @@ bool ControlLoop::admits(Term term, const Head& offered, const std::optional<Hea
     if (admitted_in_ == term) return true;
     const auto& situation = policy_.situation();
     // The node offers its block again, so it need not be stopped for the short time of the first poll.
-    if (policy_.added_rules().guards_first_block && situation.active == Active::yes &&
+    if (policy_.added_rules().guards_first_block && situation.sequencer.active() == Active::yes &&
         !situation.peers.first_poll_ended())
         return false;
     if (!policy_.uncontested(offered, newest)) {

@@ -29,7 +29,7 @@ OrderFacts order_facts(Instant now, OrderRecord::Wall wall, const Situation& sit
                        const std::optional<peer_status::Head>& stored_head, bool publishes_unstored) {
     OrderFacts facts{now, wall, situation.leads, situation.paused, situation.sequencing()};
     facts.publishes_unstored = publishes_unstored;
-    facts.node_met = situation.ready || situation.active != Active::unknown;
+    facts.node_met = situation.ready || situation.sequencer.active() != Active::unknown;
     // kona-node moves its head before it commits.
     facts.commits = facts.leads && !facts.paused && facts.sequencing && !publishes_unstored && node_head &&
                     stored_head && node_head->number <= stored_head->number.next();

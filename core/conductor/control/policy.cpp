@@ -31,10 +31,10 @@ Policy::Policy(PolicySettings settings, Instant now)
     s_.grace_from = now;
     s_.paused = settings_.paused;
     s_.ready = settings_.ready;
-    s_.active = settings_.active;
+    s_.sequencer = SequencerState{settings_.active};
     // As in op-conductor, the initial state is follower and healthy.
-    s_.prev = {false, true, s_.active == Active::yes};
-    prev_presumed_ = s_.active == Active::unknown;
+    s_.prev = {false, true, s_.sequencer.active() == Active::yes};
+    prev_presumed_ = s_.sequencer.active() == Active::unknown;
 }
 
 Decision Policy::step(Instant now, const Event& event) {
@@ -151,7 +151,7 @@ void Policy::warn_of_active_sequencers() {
 void Policy::on(const HealthReported& event) {
     const auto before = std::exchange(s_.health, event.health);
     health_is_new_ = !event.again;
-    refresh_due_ = refresh_due_ || poll_is_due();
+    s_.sequencer.health_round_ended(now_, spares_polls(), s_.node.refuses, watch_.block_time());
     if (event.again) return;
     const auto error = event.health.healthy ? LogField{"error", nullptr} : LogField{"error", event.health.text};
     log(Level::debug, "received health update", "", {{"server", settings_.self.text()}, error});
@@ -185,7 +185,7 @@ void Policy::on(const HeadMoved& event) {
     // Only a reset moves the head without raising it. Nodes above the new head are on the abandoned branch and
     // must not prevent the start, until the new branch has a block.
     const bool reset = !rises && event.head != *newest_;
-    if (s_.leads && (reset || s_.active == Active::yes)) reign_.waived = reset;
+    if (s_.leads && (reset || s_.sequencer.active() == Active::yes)) reign_.waived = reset;
     if (!rises && !reset) return;
     if (reset && plan_ == Plan::start) abort_plan();  // it would post the blocks that were given up
     if (reign_.start_failure) {
@@ -197,12 +197,13 @@ void Policy::on(const HeadMoved& event) {
     if (paused_or_not_ready()) handed_over_at_.reset();  // its successor works, so leadership does not circle
     founder_ = founder_ && s_.leads;
     newest_ = event.head;
-    const bool goes_on = s_.leads && s_.active == Active::yes && plan_ == Plan::none && !reign_.settle_until;
+    const bool goes_on =
+        s_.leads && s_.sequencer.active() == Active::yes && plan_ == Plan::none && !reign_.settle_until;
     watch_.block_stored(now_, event.head.number, event.timestamp_s, goes_on);
     // The first block can come before the answer to the start.
     const bool starts = calls_.has<StartSequencer>();
     if (goes_on || starts) reign_.lag.block_stored(now_, event.timestamp_s);
-    if (goes_on) poll_.own_block_stored(now_);
+    if (goes_on) s_.sequencer.own_block_stored(now_);
     feed_.block_stored(now_, event.head.number);
 }
 
@@ -227,10 +228,9 @@ void Policy::on(const NodeDescribed& event) {
 }
 
 void Policy::on(const NodeReady&) {
-    s_.node_silent = false;  // earlier queries may have failed only because the node was still starting
+    s_.sequencer.node_became_ready();
     s_.ready = true;
     s_.grace_from = now_;  // the startup grace period begins now
-    refresh_due_ = true;
     retries_.reset();
 }
 
@@ -253,8 +253,7 @@ void Policy::on(const NodeJudged& event) {
     if (s_.leads && event.standing.may_lead() != s_.node.may_lead()) retries_.end_wait();
     if (reign_.start_failure && reign_.start_failure->why == StartRefusal::other_sequencer) retries_.end_wait();
     s_.node = event.standing;
-    // No poll would notice that such a node has ended, or has returned.
-    if (spares_polls() && s_.active == Active::no) s_.node_silent = node_refuses_ = s_.node.refuses;
+    if (spares_polls()) s_.sequencer.node_looked_at(s_.node.refuses);
 }
 
 void Policy::on(const PauseRequest& event) {
@@ -314,7 +313,7 @@ void Policy::on(const Answered& event) {
 }
 
 void Policy::deliver(const Task& task, const Answer& answer) {
-    if (std::holds_alternative<AskActive>(task)) return active_reported(answer);
+    if (std::holds_alternative<AskActive>(task)) return query_answered(answer);
     switch (plan_) {
         case Plan::feed:
             return feed_answered(answer);
@@ -393,9 +392,10 @@ void Policy::advance() {
     }
     if (paused_or_not_ready()) return while_idle();
     reign_.elected_idle = false;
-    if (s_.leads) s_.started_by = StartedBy::loop;
+    if (s_.leads) s_.sequencer.set_started_by(StartedBy::loop);
     // A new process asks first, or it would start a sequencer that has survived the restart.
-    if (s_.leads && prev_presumed_ && s_.active == Active::unknown && !s_.node_silent) return refresh_if_due();
+    if (s_.leads && prev_presumed_ && s_.sequencer.active() == Active::unknown && !s_.sequencer.silent())
+        return query_if_due();
 
     judge_succession();
     const auto choice = next_action(now_, s_, settings_.rules);
@@ -404,7 +404,7 @@ void Policy::advance() {
     if (plan_ != Plan::none) return;
     // The failure of a start must not delay the successor.
     if (choice.action == LoopAction::hand_over && action_ != LoopAction::hand_over) retries_.end_wait();
-    if (reign_.settle_until || retries_.waits(now_)) return refresh_if_due();
+    if (reign_.settle_until || retries_.waits(now_)) return query_if_due();
     retries_.end_wait();
     apply_choice(choice);
 }
@@ -413,7 +413,7 @@ void Policy::while_idle() {
     recheck_at_.reset();
     feed_.abandon();
     consider_yield();
-    refresh_if_due();
+    query_if_due();
 }
 
 // A plan continues only while the state table still asks for that kind of action.
@@ -439,9 +439,9 @@ void Policy::apply_choice(const Choice& choice) {
             else if (!s_.health.only_partial)
                 log(retries_.failure_line(now_, "waiting for sequencing to become healthy by itself", "waiting",
                                           entry_));
-            return refresh_if_due();
+            return query_if_due();
         case LoopAction::leave_running:
-            return refresh_if_due();
+            return query_if_due();
         case LoopAction::ask_active:
             if (!calls_.has<AskActive>()) issue(AskActive{});
             return;
@@ -458,14 +458,9 @@ void Policy::apply_choice(const Choice& choice) {
 }
 
 // Asks the node whether it sequences: after every round of health checks, and after a stop.
-void Policy::refresh_if_due() {
-    if (!refresh_due_ || calls_.busy(CallTarget::node)) return;
+void Policy::query_if_due() {
+    if (!s_.sequencer.query_is_due() || calls_.busy(CallTarget::node)) return;
     issue(AskActive{});
-}
-
-bool Policy::poll_is_due() const {
-    if (!spares_polls() || s_.active == Active::unknown) return true;
-    return s_.node_silent ? !s_.node.refuses : poll_.is_due(now_, watch_.block_time());
 }
 
 // A sequencer that survives the restart of its conductor, or that an operator starts, has passed none of the

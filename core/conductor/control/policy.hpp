@@ -22,7 +22,6 @@
 #include "core/conductor/control/protections.hpp"
 #include "core/conductor/control/retries.hpp"
 #include "core/conductor/control/sequencer_start.hpp"
-#include "core/conductor/control/sparing_poll.hpp"
 #include "core/conductor/control/state_table.hpp"
 #include "core/lib/base/clock.hpp"
 
@@ -125,7 +124,7 @@ public:
     /// Reports a commit that has arrived. Its time on the way to a quorum is not the node's fault.
     void block_offered(Instant at, BlockNumber number);
     /// Reports any commit, also one that is refused at once.
-    void commit_offered() { poll_.commit_offered(); }
+    void commit_offered() { s_.sequencer.commit_offered(); }
     /// See BlockWatch::stalled().
     bool conductor_stalled(Instant now, Duration late) { return watch_.stalled(now, late); }
     /// See BlockWatch::set_stall_limit().
@@ -206,7 +205,7 @@ private:
     void on(const NodeSeen& event);
     void on(const NodeDescribed& event);
     void on(const MembershipChanged& event);
-    void on(const StartedByHand&) { s_.started_by = StartedBy::other; }
+    void on(const StartedByHand&) { s_.sequencer.set_started_by(StartedBy::other); }
     void on(const Founded&) { founder_ = true; }
     void on(const OverrideSet& event) { s_.overridden = event.on; }
     void on(const PauseRequest& event);
@@ -229,10 +228,9 @@ private:
     void cancel_outdated_plan(const Choice& choice);
     void apply_choice(const Choice& choice);
     void follow();
-    void refresh_if_due();
+    void query_if_due();
     /// A node that is not ready may have no conductor, so its commits tell nothing.
     [[nodiscard]] bool spares_polls() const { return protections_.spares_polls && s_.ready; }
-    [[nodiscard]] bool poll_is_due() const;
 
     // Actions (policy_sequencer.cpp, policy_transfer.cpp).
     void begin_stop(LoopAction action);
@@ -276,7 +274,8 @@ private:
     [[nodiscard]] bool expects_blocks() const;
     void consider_yield();
     void begin_shutdown();
-    void active_reported(const Answer& answer);
+    void query_answered(const Answer& answer);
+    void query_failed(const Failed& failed);
     /// Records the result of a stop in state, metrics and log. Returns the error, if any.
     std::string note_stop(const Answer& answer);
 
@@ -315,17 +314,13 @@ private:
     Retries retries_;
     BlockWatch watch_{settings_.block_timeout, settings_.turn, settings_.long_turn};
     Feed feed_;
-    SparingPoll poll_;
     Verdict verdict_;
     std::optional<std::vector<Contact>> contacts_;  ///< empty until set_contacts()
-    bool node_refuses_{false};                      ///< the last AskActive got an error, and not only silence
     Instant paced_until_{Instant::min()};           ///< the election of any member moves it
     std::optional<Instant> handed_over_at_;
     std::optional<Instant> recheck_at_;
     std::optional<Instant> shutdown_deadline_;
     bool finished_{false};
-    bool refresh_due_{true};
-    bool stop_denied_{false};  ///< the node confirmed a stop but kept sequencing
     bool health_is_new_{false};
     std::vector<OperatorRequestId> resumes_;
     std::vector<OperatorRequestId> transfers_;  ///< they wait for the stop

@@ -12,7 +12,7 @@ void Policy::issue(Task task) {
     const bool stops = std::holds_alternative<StopSequencer>(task);
     if (starts || stops) CONDUCTOR_CHECK(!paused_or_not_ready());  // invariant "quiet pause"
     if (starts) CONDUCTOR_CHECK(s_.leads);                         // invariant "confirmed start"
-    if (std::holds_alternative<AskActive>(task)) refresh_due_ = false;
+    if (std::holds_alternative<AskActive>(task)) s_.sequencer.query_sent();
     if (starts) log_step("starting sequencer", "seq_start");
     if (stops) log_step("stopping sequencer", "seq_stop");
     if (std::holds_alternative<PostPayload>(task))
@@ -34,8 +34,8 @@ Duration Policy::limit_of(const Task& task) const {
 
 void Policy::abort_plan() {
     if (calls_.has<StartSequencer>() || stop_in_flight()) {
-        s_.active = Active::unknown;
-        refresh_due_ = true;
+        s_.sequencer.outcome_unknown();
+        s_.sequencer.make_query_due();
         log(Level::warn, "call to the sequencer was given up, its outcome is unknown", "",
             {{"action", std::string{stop_in_flight() ? "stop" : "start"}}});
     }
@@ -62,7 +62,7 @@ void Policy::action_succeeded() {
 }
 
 void Policy::action_failed(const std::string& error, const char* action, const char* reason) {
-    const bool produces = s_.leads && s_.health.healthy && s_.active == Active::yes;
+    const bool produces = s_.leads && s_.health.healthy && s_.sequencer.active() == Active::yes;
     const bool other_leads = !s_.leads && s_.hears_leader;
     const bool has_time = (produces || other_leads) && !s_.stopping;
     retries_.back_off(now_, has_time ? Urgency::tolerable : Urgency::halted);

@@ -26,20 +26,14 @@ void Policy::stop_ended(const Answer& answer) {
 
 std::string Policy::note_stop(const Answer& answer) {
     if (const auto* failed = std::get_if<Failed>(&answer)) {
-        // The sequencer counts as active until the node reports otherwise.
-        s_.active = Active::yes;
-        if (failed->kind == FailureKind::unreachable || failed->kind == FailureKind::timed_out)
-            s_.node_silent = true;
-        refresh_due_ = true;
+        s_.sequencer.stop_failed(failed->kind);
         out_.counts.push_back({Counter::stop_failures, false});
         return "failed to stop sequencer: " + failed->text;
     }
     const auto* done = std::get_if<Done>(&answer);
     CONDUCTOR_CHECK(done != nullptr);
-    s_.active = Active::no;
-    s_.node_silent = s_.sibling = false;
-    poll_.state_known(now_, false);
-    refresh_due_ = !spares_polls() && (refresh_due_ || !s_.leads);  // a follower verifies the stop
+    s_.sequencer.stopped(now_, s_.leads, spares_polls());
+    s_.sibling = false;
     out_.counts.push_back({Counter::stops, !done->already});
     if (done->already)
         log(Level::warn, "sequencer already stopped", "seq_stop_ok", {});
@@ -60,11 +54,11 @@ void Policy::follow() {
         return row.status.first_left && feed_.node_head() < row.status.first_left->number;
     });
     const bool feeds = settings_.added.feeds_standby && settings_.depth > 1 && !s_.overridden &&
-                       !s_.node_silent && s_.node.may_lead() && !doomed && !drops_posted(now_);
+                       !s_.sequencer.silent() && s_.node.may_lead() && !doomed && !drops_posted(now_);
     if (!feeds) feed_.abandon();
     // The post goes first, because on a slow node the next query is always due.
     auto task = calls_.busy(CallTarget::node) || !feeds ? std::nullopt : feed_.next(now_, head_is_published());
-    if (!task) return refresh_if_due();
+    if (!task) return query_if_due();
     if (const auto* post = std::get_if<PostPayload>(&*task)) {
         out_.counts.push_back({Counter::fed, true});
         if (feed_lines_.pass(now_, "posted"))
@@ -111,10 +105,9 @@ void Policy::fill(Instant now, peer_status::Status& status) const {
     status.drops_head = at_head_.refusal && at_head_.refusal->why == StartRefusal::left;
     const bool lacks_head = status.drops_head || (newest_ && feed_.node_head() < newest_->number);
     using enum peer_status::Continuation;
-    const bool unusable =
-        (s_.node_silent && node_refuses_) || !s_.node.may_lead() || (drops_posted(now) && lacks_head);
+    const bool unusable = s_.sequencer.refuses() || !s_.node.may_lead() || (drops_posted(now) && lacks_head);
     // Silence excludes no member. It may be the only one that is left, and merely slow.
-    const bool doubtful = s_.active == Active::unknown || s_.node_silent || s_.node.headless;
+    const bool doubtful = s_.sequencer.active() == Active::unknown || s_.sequencer.silent() || s_.node.headless;
     status.continuation =
         unusable ? cannot : std::min(feed_.continuation(now, head_is_published()), doubtful ? behind : ready);
     if (!s_.leads) status.gossip_missing = feed_.gossip_missing(now);
@@ -161,9 +154,8 @@ void Policy::carry_out(StartStep step) {
 
 void Policy::started(const Started& started) {
     plan_ = Plan::none;
-    s_.active = Active::yes;
-    s_.node_silent = s_.sibling = false;
-    poll_.state_known(now_, true);
+    s_.sequencer.started(now_);
+    s_.sibling = false;
     if (!started.already) watch_.begin_anew(now_);
     reign_.waived = false;
     at_head_.started = !started.already;
@@ -183,7 +175,7 @@ void Policy::refused(const StartFailure& refusal) {
     plan_ = Plan::none;
     reign_.start_failure = refusal;
     if (!reign_.start_failing_since) reign_.start_failing_since = now_;
-    if (refusal.outcome_unknown) s_.active = Active::unknown;
+    if (refusal.outcome_unknown) s_.sequencer.outcome_unknown();
     out_.counts.push_back({Counter::start_failures, false});
     using enum StartRefusal;
     const auto why = refusal.why;
@@ -199,36 +191,32 @@ void Policy::refused(const StartFailure& refusal) {
     step_aside();
 }
 
-void Policy::active_reported(const Answer& answer) {
-    s_.node_silent = std::holds_alternative<Failed>(answer);
-    node_refuses_ = s_.node_silent && std::get<Failed>(answer).kind != FailureKind::timed_out;
-    if (const auto* failed = std::get_if<Failed>(&answer)) {
-        answer_resumes("cannot resume because failed to get sequencer active status: " + failed->text);
-        if (!paused_or_not_ready() && plan_ == Plan::none && action_ == LoopAction::ask_active &&
-            s_.active == Active::unknown)
-            action_failed("failed to get sequencer active status: " + failed->text, "active",
-                          name_of(failed->kind));
-        return;
-    }
-    const auto* reported = std::get_if<ActiveIs>(&answer);
-    CONDUCTOR_CHECK(reported != nullptr);
-    const auto before = std::exchange(s_.active, peer_status::tristate(reported->active));
-    poll_.state_known(now_, reported->active);
-    if (reported->active && before != Active::yes) s_.active_since = now_;
-    if (!reported->active && (!s_.leads || paused_or_not_ready())) s_.started_by = StartedBy::other;
+void Policy::query_failed(const Failed& failed) {
+    s_.sequencer.query_failed(failed.kind);
+    answer_resumes("cannot resume because failed to get sequencer active status: " + failed.text);
+    const bool is_the_action =
+        !paused_or_not_ready() && plan_ == Plan::none && action_ == LoopAction::ask_active;
+    if (is_the_action && s_.sequencer.active() == Active::unknown)
+        action_failed("failed to get sequencer active status: " + failed.text, "active", name_of(failed.kind));
+}
+
+void Policy::query_answered(const Answer& answer) {
+    if (const auto* failed = std::get_if<Failed>(&answer)) return query_failed(*failed);
+    CONDUCTOR_CHECK(std::holds_alternative<ActiveIs>(answer));
+    const bool active = std::get<ActiveIs>(answer).active;
+    const auto before = s_.sequencer.active();
+    const bool ignores_stops = s_.sequencer.query_answered(now_, active, s_.leads);
+    if (!active && (!s_.leads || paused_or_not_ready())) s_.sequencer.set_started_by(StartedBy::other);
     // op-conductor asks the node before its loop begins, so the first response also sets the previous state.
-    if (std::exchange(prev_presumed_, false)) s_.prev.active = reported->active;
-    if (before != s_.active) {
-        log(Level::info, "sequencer active status updated", "active_changed", {{"active", reported->active}});
+    if (std::exchange(prev_presumed_, false)) s_.prev.active = active;
+    if (before != s_.sequencer.active()) {
+        log(Level::info, "sequencer active status updated", "active_changed", {{"active", active}});
         // Learning the outcome of a failed start is no change of state, so repeated failures keep their
         // backoff.
         if (before != Active::unknown || action_ == LoopAction::ask_active) retries_.reset();
     }
-    // If the node keeps sequencing after a confirmed stop, the stop is repeated: once immediately, then with
-    // backoff.
-    const bool denies = reported->active && before == Active::no && !s_.leads;
-    if (denies && stop_denied_) retries_.back_off(now_, Urgency::tolerable);
-    stop_denied_ = denies || (stop_denied_ && reported->active);
+    // A stop that the node has ignored is repeated: once immediately, then with backoff.
+    if (ignores_stops) retries_.back_off(now_, Urgency::tolerable);
     if (resumes_.empty()) return;
     answer_resumes({});
     s_.paused = founder_ = false;

@@ -67,7 +67,8 @@ Overdue Policy::what_is_overdue() const {
 
 bool Policy::may_be_outranked(const peer_status::Rank& own) const {
     // op-conductor's table leaves only one question open: how long an unhealthy sequencer may run.
-    if (settings_.rules.go_table) return s_.active == Active::yes && !s_.health.healthy && health_has_settled();
+    if (settings_.rules.go_table)
+        return s_.sequencer.active() == Active::yes && !s_.health.healthy && health_has_settled();
     // The blocks of a node above the log are lost unless this member stores them.
     const bool keeps_blocks = s_.node.unstored || (newest_ && feed_.node_head() > newest_->number);
     return !keeps_blocks || own.continuation != peer_status::Continuation::ready;
@@ -113,7 +114,7 @@ peer_status::Rank Policy::own_rank() const {
     const auto factor = usual / std::clamp(block_time, usual / 10, usual);
     const auto head = feed_.node_head();
     const bool far_behind =
-        head && newest_ && !s_.node.left_since && s_.active != Active::yes &&
+        head && newest_ && !s_.node.left_since && s_.sequencer.active() != Active::yes &&
         head->value() + settings_.depth * static_cast<std::uint64_t>(factor) < newest_->number.value();
     if (far_behind || (!health.healthy && health.fault == FaultClass::node_down)) rank.continuation = behind;
     // A stop does not make a node that offers rivals drop its block.
@@ -150,7 +151,7 @@ std::optional<Instant> Policy::dead_at() const {
 bool Policy::guesses() const {
     const bool has_failed = reign_.start_failure || s_.node.silent_since <= now_ - settings_.node_limit;
     const bool down = !s_.health.healthy && s_.health.fault == FaultClass::node_down;
-    return !s_.node.refuses && !down && !(has_failed && s_.active != Active::yes);
+    return !s_.node.refuses && !down && !(has_failed && s_.sequencer.active() != Active::yes);
 }
 
 bool Policy::overrules_log() const {
@@ -258,8 +259,8 @@ void Policy::step_aside() {
     const bool gives_up = motive == Motive::overdue || motive == Motive::gossip || motive == Motive::slow;
     if (gives_up) watch_.give_up(now_, s_.term);
     if (s_.health.only_faults) fault_transfer_at_ = now_;
-    HandOverRequest request{s_.health.healthy ? Cause::policy : Cause::unhealthy, s_.active != Active::no,
-                            verdict_.successors};
+    HandOverRequest request{s_.health.healthy ? Cause::policy : Cause::unhealthy,
+                            s_.sequencer.active() != Active::no, verdict_.successors};
     // Raft takes the first of equal voters, so two broken members would keep leadership between them. Its
     // choice is only the last resort, if no member reports or this node is down.
     const bool blind = std::ranges::none_of(s_.peers.rows, &peer_status::PeerEntry::known);
@@ -281,7 +282,7 @@ void Policy::explain_hand_over() {
     };
     // Alert rules match this line of op-conductor, whichever rule has ended the attempt here.
     const bool lacks_blocks = newest_ && feed_.node_head() && feed_.node_head() < newest_->number;
-    if (!s_.health.healthy && (reign_.start_failure || (lacks_blocks && s_.active == Active::no)))
+    if (!s_.health.healthy && (reign_.start_failure || (lacks_blocks && s_.sequencer.active() == Active::no)))
         log(Level::error, "failed to start sequencer, transferring leadership instead", "seq_start_failed",
             {{"server", settings_.self.text()},
              {"err", reign_.start_failure ? reign_.start_failure->text : "unsafe head mismatch"}});
@@ -294,9 +295,9 @@ void Policy::explain_hand_over() {
             gossip ? "gossip_lost" : "block_overdue", {{"timeout", limit}, {"head", newest_->number.value()}});
         auto cause = (gossip ? "no other node has received a block for " : "no block has come for ") + limit;
         // An op-node that cannot reach its conductor answers everything but the start.
-        if (reign_.start_failure && s_.active != Active::yes)
+        if (reign_.start_failure && s_.sequencer.active() != Active::yes)
             cause += ": " + reign_.start_failure->text;
-        else if (s_.active == Active::unknown && !s_.node_silent && !s_.node.silent_since)
+        else if (s_.sequencer.active() == Active::unknown && !s_.sequencer.silent() && !s_.node.silent_since)
             cause += ": failed to start sequencer: the node has not answered";
         mark(Milestone::start_given_up, cause);
     } else if (motive == Motive::slow) {
@@ -366,7 +367,7 @@ void Policy::conclude_hand_over() {
     const auto error = run.error();
     if (s_.stopping) {
         // Leadership may end during the wait for a commit. The stop is still due then.
-        finished_ = s_.active == Active::no;
+        finished_ = s_.sequencer.active() == Active::no;
         if (run.stop_failed()) action_failed(error, "stop", "failed");
         return;
     }
@@ -389,12 +390,13 @@ void Policy::consider_yield() {
     if (!s_.leads || plan_ != Plan::none || retries_.waits(now_)) return;
     // Scripts for op-conductor add all voters at the founder, and start its sequencer, before they resume it.
     if (founder_ && !settings_.witness) return;
-    const bool idle = s_.active == Active::no || (!s_.ready && s_.active != Active::yes);
+    const bool idle =
+        s_.sequencer.active() == Active::no || (!s_.ready && s_.sequencer.active() != Active::yes);
     if (!settings_.witness && !(settings_.yield_when_idle && reign_.elected_idle && idle)) return;
     // A pause may be meant for the whole cluster. But a member without its node, once it has had time to meet
     // it, is worse than any unknown one.
     const bool lacks_node =
-        !s_.paused && s_.node_silent && newest_ && now_ >= s_.grace_from + settings_.settle_limit;
+        !s_.paused && s_.sequencer.silent() && newest_ && now_ >= s_.grace_from + settings_.settle_limit;
     // No operator has asked such a member to stop the chain, so it repeats a transfer that has failed.
     const bool insists = settings_.witness || lacks_node;
     if (reign_.yielded && !insists) return;
@@ -432,9 +434,10 @@ void Policy::begin_shutdown() {
     }
     entry_ = s_.loop_state();
     shutdown_deadline_ = now_ + settings_.shutdown_limit;
-    begin_hand_over(Plan::hand_over,
-                    {Cause::shutdown, s_.active != Active::no, successors, {}, true, commit_wait().has_value()},
-                    stop_wait());
+    begin_hand_over(
+        Plan::hand_over,
+        {Cause::shutdown, s_.sequencer.active() != Active::no, successors, {}, true, commit_wait().has_value()},
+        stop_wait());
 }
 
 std::vector<FailedTarget> Policy::failed_targets() const {

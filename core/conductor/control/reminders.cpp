@@ -108,7 +108,7 @@ std::vector<Line> Reminders::check(Instant now, const Situation& situation, cons
                 {fix_field("conductorctl resume " + paused_voters)}});
 
     // A bootstrap starts the paused leader's node, and resumes that leader after it has added the members.
-    if (s.sequencing() && s.paused && s.in_cluster && (s.started_by != StartedBy::loop || !s.leads))
+    if (s.sequencing() && s.paused && s.in_cluster && (s.sequencer.started_by() != StartedBy::loop || !s.leads))
         remind(s.leads ? reminder_period : Duration{},
                {Level::warn,
                 "the node sequences outside the control of this paused conductor",
@@ -116,7 +116,8 @@ std::vector<Line> Reminders::check(Instant now, const Situation& situation, cons
                 {{"leader", s.leads},
                  fix_field("if that is not intended, run conductorctl sequencer stop, and configure the "
                            "node to start with its sequencer stopped")}});
-    if (s.sequencing() && !s.paused && s.in_cluster && s.started_by == StartedBy::other && !s.hears_leader)
+    if (s.sequencing() && !s.paused && s.in_cluster && s.sequencer.started_by() == StartedBy::other &&
+        !s.hears_leader)
         remind({}, {Level::warn,
                     "the sequencer was started by hand, it keeps running until a leader is known",
                     "started_by_hand",

@@ -7,15 +7,15 @@ namespace {
 constexpr Duration leader_contact_poll = std::chrono::milliseconds{50};
 
 Choice as_follower(Instant now, const Situation& s, const LoopRules& rules) {
-    if (s.active == Active::unknown) return {LoopAction::ask_active};
-    if (s.active == Active::no) return {LoopAction::follow};
+    if (s.sequencer.active() == Active::unknown) return {LoopAction::ask_active};
+    if (s.sequencer.active() == Active::no) return {LoopAction::follow};
     // A sequencer that the loop has not started may be all that keeps the chain going: that of a member which
     // is just being set up, or one that an operator has started after the loss of the majority.
-    if (!s.in_cluster && s.started_by != StartedBy::loop) return {LoopAction::leave_running};
-    if (s.started_by == StartedBy::other) {
+    if (!s.in_cluster && s.sequencer.started_by() != StartedBy::loop) return {LoopAction::leave_running};
+    if (s.sequencer.started_by() == StartedBy::other) {
         if (!s.hears_leader) return {LoopAction::leave_running};
         // The leader may have died just before the start. Wait for its next heartbeat.
-        if (s.leader_contact && *s.leader_contact < s.active_since)
+        if (s.leader_contact && *s.leader_contact < s.sequencer.active_since())
             return {LoopAction::leave_running, now + leader_contact_poll};
     }
     // A member that restarts beside its running sequencer may be elected in a moment.
@@ -42,9 +42,9 @@ Choice next_action(Instant now, const Situation& s, const LoopRules& rules) {
     if (rules.go_table && op_conductor_hands_over(s, rules))
         return {s.may_hand_over ? LoopAction::hand_over : LoopAction::leave_running};
     // A start would succeed, but bring no block, and the stop that follows would get no answer.
-    if (s.stuck && s.active != Active::yes) return {LoopAction::leave_running};
+    if (s.stuck && s.sequencer.active() != Active::yes) return {LoopAction::leave_running};
     // A sequencer that fails its checks is better than none.
-    if (s.active != Active::yes) return {LoopAction::start};
+    if (s.sequencer.active() != Active::yes) return {LoopAction::start};
     return {s.sibling ? LoopAction::stop_sibling : LoopAction::sequence};
 }
 

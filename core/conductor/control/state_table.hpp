@@ -9,20 +9,11 @@
 #include "core/conductor/control/ancestry.hpp"
 #include "core/conductor/control/describe.hpp"
 #include "core/conductor/control/health_status.hpp"
+#include "core/conductor/control/sequencer_state.hpp"
 #include "core/conductor/peer_status/table.hpp"
 #include "core/lib/base/clock.hpp"
 
 namespace conductor::control {
-
-/// Whether the node sequences. It is unknown before the first response, and after a start or stop without one.
-using Active = peer_status::Tristate;
-
-/// If the node sequences: how it came to do so.
-enum class StartedBy : std::uint8_t {
-    unknown,  ///< it has not been seen stopped since this process began
-    loop,     ///< this member has led unpaused since it last saw the node stopped
-    other,    ///< an operator, or the node itself
-};
 
 struct LoopRules {
     bool go_table{false};                                  ///< an unhealthy leader acts as op-conductor does
@@ -36,10 +27,7 @@ struct Situation {
     bool leader_known{false};  ///< a leader has been known at some time since the start
     Term term;
     HealthStatus health;
-    Active active{Active::unknown};
-    StartedBy started_by{StartedBy::unknown};
-    Instant active_since{};                 ///< when the node was first seen sequencing
-    bool node_silent{false};                ///< the node does not respond, so `active` may be out of date
+    SequencerState sequencer{Active::unknown};
     bool in_cluster{true};                  ///< the Raft configuration lists this member
     bool hears_leader{false};               ///< a leader is known now
     std::optional<Instant> leader_contact;  ///< last message from the leader; empty if not reported
@@ -60,11 +48,12 @@ struct Situation {
     peer_status::View peers;
 
     /// The node has confirmed that it sequences, and still responds.
-    [[nodiscard]] bool sequencing() const { return active == Active::yes && !node_silent; }
+    [[nodiscard]] bool sequencing() const { return sequencer.active() == Active::yes && !sequencer.silent(); }
 
     [[nodiscard]] LoopState loop_state() const {
         // Unknown counts as active if that leads to a stop, and as stopped if that leads to a start. Both calls
         // are harmless if the node is in that state already.
+        const auto active = sequencer.active();
         const bool presumed = !(leads && health.healthy);
         return {leads, health.healthy, active == Active::yes || (active == Active::unknown && presumed)};
     }

@@ -355,8 +355,8 @@ void Member::check_reminders() {
 
     // The next process must not stop a sequencer that an operator has started in an emergency.
     const bool by_hand = readiness_.listed().has_value() && !situation.hears_leader &&
-                         situation.started_by == control::StartedBy::other &&
-                         situation.active != control::Active::no;
+                         situation.sequencer.started_by() == control::StartedBy::other &&
+                         situation.sequencer.active() != control::Active::no;
     if (std::exchange(saved_by_hand_, by_hand) == by_hand) return;
     ports_.saved.store(saved_name::started_by_hand,
                        by_hand ? std::optional{to_text(OrderRecord{order_facts().wall})} : std::nullopt);

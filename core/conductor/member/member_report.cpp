@@ -134,10 +134,11 @@ cluster_view::Facts Member::current_facts() const {
 
     out.health = checked_health();
     out.unproven_gate = loop_.has_unproven_gate();
-    if (situation.active == control::Active::no || situation.sequencing()) out.active = situation.active;
+    if (situation.sequencer.active() == control::Active::no || situation.sequencing())
+        out.active = situation.sequencer.active();
     // A stop has a long time limit. Until it ends, a frozen node would look like a second sequencer.
     const bool stop_hangs = policy.stop_in_flight() && watch_.node_is_silent();
-    out.node_answers = !situation.node_silent && !watch_.node_hangs() && !stop_hangs;
+    out.node_answers = !situation.sequencer.silent() && !watch_.node_hangs() && !stop_hangs;
     out.witness = policy.witness();
     out.guards_commits = policy.protections().guards_commits && !out.witness;
     out.builder = peer_status::tristate(settings_.peers.builder);
@@ -164,7 +165,7 @@ cluster_view::Report Member::full_report(const cluster_view::Facts& facts) const
     out.health_reason = failing_gates(out.checks);
     if (const auto time = policy.block_watch().block_time())
         out.block_time_ms = *time / std::chrono::milliseconds{1};
-    const bool refused = policy.start_refusal() && situation.active != control::Active::yes;
+    const bool refused = policy.start_refusal() && situation.sequencer.active() != control::Active::yes;
     if (const auto failure = refused ? policy.start_refusal() : policy.head_refusal()) {
         out.start_obstacle = reported_obstacle(*failure);
         out.start_error = start_error_text(*failure);

@@ -229,9 +229,9 @@ bool NodeStanding::offers_rival(Instant now) const {
 
 // Without a leader a sequencer can be started only if the node itself is overridden, so that counts too.
 void NodeStanding::follow(const control::Situation& situation) {
-    const bool by_hand = situation.active == control::Active::yes && !situation.hears_leader &&
-                         situation.started_by == control::StartedBy::other;
-    sequenced_ = situation.active == control::Active::yes;
+    const bool by_hand = situation.sequencer.active() == control::Active::yes && !situation.hears_leader &&
+                         situation.sequencer.started_by() == control::StartedBy::other;
+    sequenced_ = situation.sequencer.active() == control::Active::yes;
     const auto head = node_head();
     if (situation.overridden || by_hand) {
         unstored_ = true;

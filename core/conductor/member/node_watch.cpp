@@ -23,7 +23,7 @@ void NodeWatch::open(bool unstored) {
 void NodeWatch::stored_moved(const control::Head& head) {
     standing_.stored_moved(deps_.clock.now(), head);
     const auto& situation = deps_.loop.policy().situation();
-    if (situation.leads && situation.active == control::Active::yes) built_at_ = deps_.clock.now();
+    if (situation.leads && situation.sequencer.active() == control::Active::yes) built_at_ = deps_.clock.now();
     if (passed_on_.forked_at || passed_on_.silent_since) pass_on();
 }
 
@@ -37,7 +37,7 @@ void NodeWatch::offered(bool rival) {
 
 void NodeWatch::check_skip(const control::Head& stored, std::function<void(bool)> done) {
     deps_.node.read_block(stored.number, [this, stored, done = std::move(done)](const control::Answer& block) {
-        done(control::may_skip(stored, block, deps_.loop.policy().situation().active));
+        done(control::may_skip(stored, block, deps_.loop.policy().situation().sequencer.active()));
     });
 }
 
@@ -172,7 +172,7 @@ void NodeWatch::end_look() {
 
 void NodeWatch::pass_on() {
     standing_.follow(deps_.loop.policy().situation());
-    if (deps_.loop.policy().situation().active == control::Active::no) built_at_ = Instant::min();
+    if (deps_.loop.policy().situation().sequencer.active() == control::Active::no) built_at_ = Instant::min();
     auto current = standing_.standing(deps_.clock.now());
     for (const auto* questions : {&evidence_, &head_}) {
         if (current.refuses || !is_silent(*questions) || built_at_ > *questions->missed_from + last_commit_time)

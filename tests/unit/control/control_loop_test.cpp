@@ -93,7 +93,7 @@ TEST_CASE("a second answer to one call changes nothing", "[control][conductor]")
     done(Done{});
     done(Failed{FailureKind::remote_error, "boom"});
     fixture.core.run();
-    CHECK(fixture.conductor->policy().situation().active == Active::yes);
+    CHECK(fixture.conductor->policy().situation().sequencer.active() == Active::yes);
 }
 
 TEST_CASE("a call that is answered and given up in the same turn is abandoned without harm",

@@ -177,7 +177,7 @@ public:
     void sequence() {
         attempt();
         answer(node, "start", Done{});
-        REQUIRE(conductor->policy().situation().active == Active::yes);
+        REQUIRE(conductor->policy().situation().sequencer.active() == Active::yes);
     }
 
     FakeCoreLoop core;

@@ -78,7 +78,7 @@ TEST_CASE("a refused sibling is also repaired without a builder, if no healthy v
     loop.pass(10s);
     CHECK(loop.count_of("stop") == 1);
     CHECK(loop.count_of("rank") == 0);
-    CHECK(loop.policy.situation().active == Active::yes);
+    CHECK(loop.policy.situation().sequencer.active() == Active::yes);
 }
 
 TEST_CASE("after a reset of the head a voter on the abandoned branch does not get leadership",
@@ -121,7 +121,7 @@ TEST_CASE("a failed query keeps the last known state", "[control][policy]") {
     loop.sequence();
     loop.report_health(healthy_status());
     loop.fail("active");
-    CHECK(loop.policy.situation().active == Active::yes);
+    CHECK(loop.policy.situation().sequencer.active() == Active::yes);
     CHECK(loop.in_flight.empty());
 }
 

@@ -37,7 +37,7 @@ TEST_CASE("a stopped node that polling disturbs is asked only when it offers a c
     standby.send(NodeJudged{{.refuses = true}});
     CHECK(standby.report().continuation == peer_status::Continuation::cannot);
     standby.send(NodeJudged{});
-    CHECK_FALSE(standby.policy.situation().node_silent);
+    CHECK_FALSE(standby.policy.situation().sequencer.silent());
     CHECK(standby.polls_within(60s, false) == 0);
 
     standby.policy.commit_offered();

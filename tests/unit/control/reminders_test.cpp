@@ -45,22 +45,21 @@ TEST_CASE("the status line appears once a minute, with null for an unknown head"
 TEST_CASE("a paused leader warns every minute while its node is stopped or silent", "[control][reminders]") {
     RemindersFixture member;
     member.situation.leads = member.situation.paused = true;
-    member.situation.active = Active::no;
+    member.situation.sequencer = SequencerState{Active::no};
     CHECK(member.during(3s, "paused_leader_idle").empty());
     CHECK(member.during(3min, "paused_leader_idle").size() == 3);
-    member.situation.active = Active::yes;
+    member.situation.sequencer = SequencerState{Active::yes};
     CHECK(member.during(3min, "paused_leader_idle").empty());
-    member.situation.node_silent = true;
+    member.situation.sequencer.query_failed(FailureKind::timed_out);
     CHECK(member.during(3min, "paused_leader_idle").size() == 3);
 }
 
 TEST_CASE("a paused leader warns about an active node only if it has not started it", "[control][reminders]") {
     RemindersFixture member;
     member.situation.leads = member.situation.paused = true;
-    member.situation.active = Active::yes;
-    member.situation.started_by = StartedBy::loop;
+    member.situation.sequencer = SequencerState{Active::yes, StartedBy::loop};
     CHECK(member.during(2min, "active_while_paused").empty());
-    member.situation.started_by = GENERATE(StartedBy::unknown, StartedBy::other);
+    member.situation.sequencer.set_started_by(GENERATE(StartedBy::unknown, StartedBy::other));
     CHECK(member.during(55s, "active_while_paused").empty());  // a bootstrap
     CHECK(member.during(2min, "active_while_paused").size() == 2);
 }
@@ -68,7 +67,7 @@ TEST_CASE("a paused leader warns about an active node only if it has not started
 TEST_CASE("a node runs ahead only if its head grows while the replicated head stays", "[control][reminders]") {
     RemindersFixture member;
     member.situation.leads = true;
-    member.situation.active = Active::yes;
+    member.situation.sequencer = SequencerState{Active::yes};
     const auto errors = [&](std::uint64_t node, std::uint64_t stored) {
         member.facts = {.node_head = block(node), .stored_head = block(stored)};
         return member.during(2min, "publishes_unstored").size();

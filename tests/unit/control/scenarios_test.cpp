@@ -319,7 +319,7 @@ TEST_CASE("a pause during a hanging start is acknowledged in the same step, and 
     CHECK(decision.replies[0].error.empty());
     CHECK(decision.abandon == std::vector<Call>{hanging});
     loop.send(Answered{hanging, Done{}});  // too late, so it is ignored
-    CHECK(loop.policy.situation().active == Active::unknown);
+    CHECK(loop.policy.situation().sequencer.active() == Active::unknown);
     loop.refreshed(true);
     loop.called.clear();
     loop.pass(60s);

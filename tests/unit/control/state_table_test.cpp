@@ -16,7 +16,7 @@ Situation at(bool leads, const HealthStatus& health, Active active, LoopState pr
     situation.leads = leads;
     situation.leader_known = true;
     situation.health = health;
-    situation.active = active;
+    situation.sequencer = SequencerState{active};
     situation.prev = prev;
     situation.grace_from = start_of_time;
     return situation;

@@ -177,7 +177,7 @@ public:
         answer_until_start();
         answer("start", Done{});
         refreshed(true);
-        REQUIRE(policy.situation().active == Active::yes);
+        REQUIRE(policy.situation().sequencer.active() == Active::yes);
         called.clear();
         lines.clear();
         counts.clear();
