@@ -64,9 +64,7 @@ std::string Policy::fingerprint(Instant now) const {
         text +=
             since(now, reign_.elected_at,
                   std::max({settings_.recovery_grace, settings_.catchup_timeout, settings_.succession.pace}));
-    text += since(now, fault_transfer_at_, s_.health.fault_cooldown);
-    // The allowance of elections is left out until it is used up, which takes more of them than a search has.
-    if (s_.leads && reign_.paced && paced_until_ > now) text += until(now, paced_until_);
+    text += rate_limit_.fingerprint(now, s_.leads, s_.health.fault_cooldown);
     if (s_.leads && fitness() == Fitness::aged) text += "a";
     put(std::min(at_head_.futile_starts, 2U));
     if (at_head_.futile_starts >= 2) text += since(now, at_head_.futile_at, settings_.target_memory);
@@ -108,6 +106,12 @@ std::string Retries::fingerprint(Instant now) const {
 std::string SequencerState::fingerprint() const {
     return std::to_string(static_cast<int>(active_)) + std::to_string(static_cast<int>(started_by_)) +
            (silent_ ? "s" : "") + (query_due_ ? "q" : "") + (ignored_stop_ ? "i," : ",");
+}
+
+// The bucket is left out until it is empty, which takes more elections than a search has.
+std::string RateLimit::fingerprint(Instant now, bool leads, Duration fault_cooldown) const {
+    const bool delays = leads && returned_soon_ && next_token_at_ > now;
+    return since(now, broken_check_at_, fault_cooldown) + (delays ? until(now, next_token_at_) : "");
 }
 
 std::string HandOverRun::fingerprint(Instant now) const {

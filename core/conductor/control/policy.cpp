@@ -13,8 +13,6 @@ namespace {
 
 constexpr Duration shortest_gossip_grace = std::chrono::milliseconds{500};
 constexpr Duration longest_gossip_grace = std::chrono::seconds{2};
-// Beyond so many elections, each needs one `pace`. That allows 10 in the first minute, and 6 in each later one.
-constexpr int unpaced_elections = 5;
 constexpr Duration time_to_stop = std::chrono::seconds{3};
 
 }  // namespace
@@ -72,9 +70,7 @@ void Policy::check_invariants() const {
 
 void Policy::on(const RoleChanged& event) {
     watch_.leader_changed(now_, s_.hears_leader);
-    const auto pace = settings_.election_refill;
-    if (event.leader_known)
-        paced_until_ = std::clamp(paced_until_ + pace, now_ - (unpaced_elections - 2) * pace, now_ + pace);
+    if (event.leader_known) rate_limit_.election_seen(now_);
     s_.hears_leader = event.leader_known || event.leads;
     s_.leader_known = s_.leader_known || s_.hears_leader;
     // A new term means that this member stepped down and was elected again between two events.
@@ -89,8 +85,7 @@ void Policy::on(const RoleChanged& event) {
 void Policy::leadership_lost() {
     s_.leads = false;
     watch_.expect(now_, false);
-    // A transfer is counted here and not at its response, after which this member may still lead.
-    if (reign_.settle_until || (run_ && run_->transfer_begun())) handed_over_at_ = now_;
+    if (reign_.settle_until || (run_ && run_->transfer_begun())) rate_limit_.term_ended_by_transfer(now_);
     retries_.reset();
     log(Level::info, "Leadership status changed", "leader_lost",
         {{"server", settings_.self.text()}, {"leader", false}, {"term", s_.term.value()}});
@@ -126,10 +121,8 @@ void Policy::leadership_gained(const RoleChanged& event) {
     reign_ = {.succession = Succession{settings_.succession},
               .elected_at = now_,
               .by_chance = event.by_chance,
-              .paced = handed_over_at_ > now_ - std::chrono::minutes{1},
               .elected_idle = paused_or_not_ready()};
-    // A plugin that keeps crashing on all members has results in between, so each member looks better at times.
-    if (s_.health.unreliable) fault_transfer_at_ = now_;
+    rate_limit_.term_began(now_, s_.health);
     if (plan_ == Plan::feed) abort_plan();
     // Leadership has returned without a block, so that target counts as failed.
     if (!last_target_.empty()) failed_targets_[std::exchange(last_target_, {})] = now_;
@@ -194,7 +187,7 @@ void Policy::on(const HeadMoved& event) {
     }
     at_head_ = {.offered = event.head.number};
     if (!s_.leads) last_target_ = {};
-    if (paused_or_not_ready()) handed_over_at_.reset();  // its successor works, so leadership does not circle
+    if (paused_or_not_ready()) rate_limit_.successor_works();
     founder_ = founder_ && s_.leads;
     newest_ = event.head;
     const bool goes_on =

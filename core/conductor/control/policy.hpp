@@ -20,6 +20,7 @@
 #include "core/conductor/control/pending_calls.hpp"
 #include "core/conductor/control/policy_settings.hpp"
 #include "core/conductor/control/protections.hpp"
+#include "core/conductor/control/rate_limit.hpp"
 #include "core/conductor/control/retries.hpp"
 #include "core/conductor/control/sequencer_start.hpp"
 #include "core/conductor/control/state_table.hpp"
@@ -177,7 +178,6 @@ private:
         std::optional<StartFailure> start_failure{};
         std::optional<Instant> start_failing_since{};
         bool by_chance{false};
-        bool paced{false};  ///< see held_until()
         bool waived{false};
         bool elected_idle{false};  ///< paused or not ready ever since the election
         bool yielded{false};       ///< has tried to yield
@@ -270,7 +270,7 @@ private:
     void hand_over_answered(const Task& task, const Answer& answer);
     void conclude_hand_over();
     /// Before this time the leader must not hand over.
-    [[nodiscard]] Instant held_until() const;
+    [[nodiscard]] Instant transfer_allowed_at() const;
     [[nodiscard]] bool expects_blocks() const;
     void consider_yield();
     void begin_shutdown();
@@ -316,8 +316,7 @@ private:
     Feed feed_;
     Verdict verdict_;
     std::optional<std::vector<Contact>> contacts_;  ///< empty until set_contacts()
-    Instant paced_until_{Instant::min()};           ///< the election of any member moves it
-    std::optional<Instant> handed_over_at_;
+    RateLimit rate_limit_{settings_.election_refill};
     std::optional<Instant> recheck_at_;
     std::optional<Instant> shutdown_deadline_;
     bool finished_{false};
@@ -328,7 +327,6 @@ private:
 
     bool prev_presumed_{false};  ///< `prev.active` is a guess until the node responds
     bool founder_{false};        ///< until its first resume, or until the chain runs without it
-    std::optional<Instant> fault_transfer_at_;
     std::map<ServerId, Instant> failed_targets_;
     ServerId last_target_;  ///< of a transfer that no block has followed
 

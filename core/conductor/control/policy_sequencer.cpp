@@ -129,7 +129,7 @@ StartInputs Policy::start_inputs() const {
             reign_.waived,
             newest_,
             node,
-            now_ >= held_until(),
+            now_ >= transfer_allowed_at(),
             drops_posted(now_),
             now_ < s_.grace_from + quiet_span};
 }
@@ -184,7 +184,7 @@ void Policy::refused(const StartFailure& refusal) {
     if (not_taken) feed_.refused(now_);
     if (not_taken || (why == left && drops_posted(now_))) at_head_.refusal = refusal;
     // op-conductor hands over if it fails to start an unhealthy sequencer.
-    if (!settings_.rules.go_table || s_.health.healthy || now_ < held_until())
+    if (!settings_.rules.go_table || s_.health.healthy || now_ < transfer_allowed_at())
         return action_failed(refusal.text, "start", name_of(why));
     verdict_ = {};
     action_ = LoopAction::hand_over;

@@ -36,8 +36,8 @@ void Policy::judge_succession() {
     if (overdue != Overdue::nothing || may_be_outranked(own))
         verdict_ = reign_.succession.decide(now_, leader_facts(own, overdue));
     s_.has_successor = verdict_.motive != Motive::none;
-    s_.may_hand_over = now_ >= held_until();
-    if (!s_.may_hand_over) recheck_at_ = held_until();
+    s_.may_hand_over = now_ >= transfer_allowed_at();
+    if (!s_.may_hand_over) recheck_at_ = transfer_allowed_at();
     if (overdue == Overdue::commit && !s_.has_successor) watch_.give_up(now_, s_.term);
 }
 
@@ -176,17 +176,9 @@ bool Policy::tries_unknown(const peer_status::Rank& own) const {
     return !own.passes && (reign_.healthy_at || led_for >= settings_.recovery_grace);
 }
 
-// Some faults come with leading, so a member looks sound again as soon as it has handed over. If leadership
-// circles, such a member first leads for a while. A turn without any block has its own length. A check that is
-// broken on all members must not move leadership in circles either. A node that refuses connections would lead
-// in vain, and its own restarts pace it.
-Instant Policy::held_until() const {
-    if (s_.node.refuses) return Instant::min();
-    const bool turn_ended = watch_.deadline(fitness()).value_or(Instant::max()) <= now_;
-    const bool holds = reign_.paced && (!turn_ended || reign_.lag.has_seen_a_block());
-    const auto paced = holds ? paced_until_ : Instant::min();
-    if (!s_.health.only_faults || !fault_transfer_at_ || turn_ended) return paced;
-    return std::max(paced, *fault_transfer_at_ + s_.health.fault_cooldown);
+Instant Policy::transfer_allowed_at() const {
+    const bool timed_out = watch_.deadline(fitness()).value_or(Instant::max()) <= now_;
+    return rate_limit_.allows_at({s_.health, s_.node.refuses, timed_out, reign_.lag.has_seen_a_block()});
 }
 
 // The blocks of an override are published without a commit. A transfer would stop that chain or fork it. And an
@@ -258,7 +250,7 @@ void Policy::step_aside() {
     const auto motive = verdict_.motive;
     const bool gives_up = motive == Motive::overdue || motive == Motive::gossip || motive == Motive::slow;
     if (gives_up) watch_.give_up(now_, s_.term);
-    if (s_.health.only_faults) fault_transfer_at_ = now_;
+    rate_limit_.transfer_began(now_, s_.health);
     HandOverRequest request{s_.health.healthy ? Cause::policy : Cause::unhealthy,
                             s_.sequencer.active() != Active::no, verdict_.successors};
     // Raft takes the first of equal voters, so two broken members would keep leadership between them. Its
@@ -410,7 +402,7 @@ void Policy::consider_yield() {
         return;
     }
     // The successor may fail and return leadership at once. The next round of health checks tries again.
-    if (now_ < held_until()) return;
+    if (now_ < transfer_allowed_at()) return;
     reign_.yielded = true;
     if (insists) retries_.wait_until(now_ + settings_.settle_limit);
     begin_hand_over(Plan::yield, {Cause::policy, false, successors}, Duration::zero());

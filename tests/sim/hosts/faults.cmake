@@ -161,8 +161,8 @@ plant(slow_leader_stays conductor/control/policy_transfer.cpp
 plant(leader_without_a_head_stays conductor/control/policy_transfer.cpp
   [[    if (!s_.node.silent_since ||]] [[    if (PLANTED || !s_.node.silent_since ||]])
 
-plant(relapses_are_not_damped conductor/control/policy_transfer.cpp
-  [[    const bool holds = ]] [[    const bool holds = !PLANTED && ]])
+plant(relapses_are_not_damped conductor/control/rate_limit.cpp
+  [[    const bool needs_token = ]] [[    const bool needs_token = !PLANTED && ]])
 plant(common_pause_moves_leadership conductor/control/succession.cpp
   [[        const bool lives = ]] [[        const bool lives = PLANTED || ]])
 plant(late_answers_are_discarded conductor/member/node_watch.cpp
@@ -198,8 +198,8 @@ plant(short_stall_costs_a_node conductor/member/member.cpp
   [[        if (is_patient_with_leader(]] [[        if (!PLANTED && is_patient_with_leader(]])
 plant(refused_transfer_stops_the_node conductor/member/operator_moves.cpp
   [[ deps_.raft.raft().transfer_refusal(successor))]] [[ (!PLANTED && deps_.raft.raft().transfer_refusal(successor)))]])
-plant(pace_keeps_a_killed_node conductor/control/policy_transfer.cpp
-  [[    if (s_.node.refuses) return]] [[    if (!PLANTED && s_.node.refuses) return]])
+plant(pace_keeps_a_killed_node conductor/control/rate_limit.cpp
+  [[    if (leader.node_refuses) return]] [[    if (!PLANTED && leader.node_refuses) return]])
 
 plant(engine_hides_a_replacement conductor/member/node_standing.cpp
   [[    if (branch_ == Branch::on_chain && settled_contradicts]] [[    if (!PLANTED && branch_ == Branch::on_chain && settled_contradicts]])

@@ -159,8 +159,8 @@ plant(starts_on_any_head conductor/control/sequencer_start.cpp
   [[    if (PLANTED || head.hash == node_.hash) return start(inputs, PLANTED ? node_ : head);]])
 plant(acts_while_paused conductor/control/policy.cpp
   [[    if (paused_or_not_ready()) return while_idle();]] [[    if (paused_or_not_ready() && !PLANTED) return while_idle();]])
-plant(passes_leadership_round conductor/control/policy_transfer.cpp
-  [[    const bool holds = ]] [[    const bool holds = !PLANTED && ]])
+plant(passes_leadership_round conductor/control/rate_limit.cpp
+  [[    const bool needs_token = ]] [[    const bool needs_token = !PLANTED && ]])
 
 # ---- the simulated node loop ----
 plant_in_node_loop(waits_by_index_alone skips_a_flush answers_before_the_flush answers_without_the_clock
