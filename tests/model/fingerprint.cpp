@@ -76,9 +76,7 @@ std::string Policy::fingerprint(Instant now) const {
     text += until(now, reign_.settle_until);
     text += until(now, shutdown_deadline_);
     if (newest_) put(newest_->number.value());
-    for (const auto& [id, when] : failed_targets_)
-        if (now - when < settings_.target_memory) text += id.text() + std::to_string((now - when).count());
-    text += "L" + last_target_.text();
+    text += failed_targets_.fingerprint(now);
     for (const auto& row : s_.peers.rows)
         text += (row.known ? "k" : "u") + std::to_string(static_cast<int>(row.status.health)) +
                 std::to_string(static_cast<int>(row.status.paused)) +
@@ -112,6 +110,12 @@ std::string SequencerState::fingerprint() const {
 std::string RateLimit::fingerprint(Instant now, bool leads, Duration fault_cooldown) const {
     const bool delays = leads && returned_soon_ && next_token_at_ > now;
     return since(now, broken_check_at_, fault_cooldown) + (delays ? until(now, next_token_at_) : "");
+}
+
+std::string FailedTargets::fingerprint(Instant now) const {
+    std::string text;
+    for (const auto& [id, age] : recent(now)) text += id.text() + std::to_string(age.count());
+    return text + "L" + unproven_.text();
 }
 
 std::string HandOverRun::fingerprint(Instant now) const {

@@ -124,8 +124,7 @@ void Policy::leadership_gained(const RoleChanged& event) {
               .elected_idle = paused_or_not_ready()};
     rate_limit_.term_began(now_, s_.health);
     if (plan_ == Plan::feed) abort_plan();
-    // Leadership has returned without a block, so that target counts as failed.
-    if (!last_target_.empty()) failed_targets_[std::exchange(last_target_, {})] = now_;
+    failed_targets_.term_began(now_);
 }
 
 // The last leader stops its sequencer only after the election, so an earlier report proves nothing. The start
@@ -186,7 +185,7 @@ void Policy::on(const HeadMoved& event) {
         retries_.reset();
     }
     at_head_ = {.offered = event.head.number};
-    if (!s_.leads) last_target_ = {};
+    if (!s_.leads) failed_targets_.other_leader_produced();
     if (paused_or_not_ready()) rate_limit_.successor_works();
     founder_ = founder_ && s_.leads;
     newest_ = event.head;
@@ -446,7 +445,7 @@ void Policy::apply_choice(const Choice& choice) {
         case LoopAction::hand_over:
             if (!settings_.strategy_binds || verdict_.motive != Motive::planned) return step_aside();
             plan_ = Plan::consult;
-            return issue(RankTargets{Cause::policy, failed_targets()});
+            return issue(RankTargets{Cause::policy, failed_targets_.recent(now_)});
     }
 }
 

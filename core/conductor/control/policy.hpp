@@ -6,7 +6,6 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <string>
 #include <variant>
@@ -14,6 +13,7 @@
 
 #include "core/conductor/control/action.hpp"
 #include "core/conductor/control/describe.hpp"
+#include "core/conductor/control/failed_targets.hpp"
 #include "core/conductor/control/feed.hpp"
 #include "core/conductor/control/handover.hpp"
 #include "core/conductor/control/lag_watch.hpp"
@@ -249,7 +249,6 @@ private:
     [[nodiscard]] Overdue what_is_overdue() const;
     /// Whether a better member is a reason to hand over while nothing is overdue.
     [[nodiscard]] bool may_be_outranked(const peer_status::Rank& own) const;
-    [[nodiscard]] std::vector<ServerId> targets_to_avoid() const;
     [[nodiscard]] LeaderFacts leader_facts(const peer_status::Rank& own, Overdue overdue) const;
     [[nodiscard]] peer_status::Rank own_rank() const;
     [[nodiscard]] Fitness fitness() const;
@@ -293,7 +292,6 @@ private:
     [[nodiscard]] bool paused_or_not_ready() const { return s_.paused || !s_.ready; }
     [[nodiscard]] StartInputs start_inputs() const;
     [[nodiscard]] Duration limit_of(const Task& task) const;
-    [[nodiscard]] std::vector<FailedTarget> failed_targets() const;
 
     PolicySettings settings_;
     Protections protections_{protections_for({}, settings_.protection)};
@@ -327,8 +325,7 @@ private:
 
     bool prev_presumed_{false};  ///< `prev.active` is a guess until the node responds
     bool founder_{false};        ///< until its first resume, or until the chain runs without it
-    std::map<ServerId, Instant> failed_targets_;
-    ServerId last_target_;  ///< of a transfer that no block has followed
+    FailedTargets failed_targets_{settings_.target_memory};
 
     RepeatFilter feed_lines_;
 };

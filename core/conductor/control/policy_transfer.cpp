@@ -74,21 +74,12 @@ bool Policy::may_be_outranked(const peer_status::Rank& own) const {
     return !keeps_blocks || own.continuation != peer_status::Continuation::ready;
 }
 
-// If a member reports its state, a new report outdates the failed transfer sooner.
-std::vector<ServerId> Policy::targets_to_avoid() const {
-    std::vector<ServerId> ids;
-    for (const auto& [id, age] : failed_targets())
-        if (const auto* row = s_.peers.find(id); age < settings_.succession.pace || !row || !row->known)
-            ids.push_back(id);
-    return ids;
-}
-
 LeaderFacts Policy::leader_facts(const peer_status::Rank& own, Overdue overdue) const {
     return {.peers = s_.peers,
             .own = own,
             .overdue = overdue,
             .tries_unknown = tries_unknown(own),
-            .failed = targets_to_avoid(),
+            .failed = failed_targets_.to_avoid(now_, s_.peers, settings_.succession.pace),
             .lacks_builder = !own.passes && s_.health.only_partial,
             .followers_of_l1 = members_that_follow_l1(),
             .has_produced = reign_.lag.has_seen_a_block(),
@@ -322,7 +313,7 @@ void Policy::explain_hand_over() {
 
 void Policy::begin_hand_over(Plan plan, HandOverRequest request, Duration wait) {
     plan_ = plan;
-    request.failed = failed_targets();
+    request.failed = failed_targets_.recent(now_);
     request.merit = merit_of_best(s_.peers, request.successors);
     request.strategy_binds = settings_.strategy_binds;
     run_.emplace(settings_.self, std::move(request), wait);
@@ -332,11 +323,11 @@ void Policy::begin_hand_over(Plan plan, HandOverRequest request, Duration wait) 
 void Policy::carry_out(HandOverStep step) {
     for (auto& line : step.lines) out_.lines.push_back(std::move(line));
     for (auto& count : step.counts) out_.counts.push_back(count);
-    for (const auto& id : step.failed) failed_targets_[id] = now_;
+    for (const auto& id : step.failed) failed_targets_.failed(now_, id);
     if (step.node) issue(std::move(*step.node));
     if (step.raft) {
         if (const auto* transfer = std::get_if<TransferLeadership>(&*step.raft))
-            last_target_ = transfer->target;
+            failed_targets_.transfer_sent(transfer->target);
         issue(std::move(*step.raft));
     }
 }
@@ -367,7 +358,7 @@ void Policy::conclude_hand_over() {
     if (!run.transferred()) {
         // No member has taken over, so this member's own node gets another try.
         for (const auto& group : verdict_.successors)
-            for (const auto& id : group) failed_targets_[id] = now_;
+            for (const auto& id : group) failed_targets_.failed(now_, id);
         if (reign_.start_failure && !reign_.start_failure->hold) reign_.start_failure.reset();
     }
     if (error.empty()) return action_succeeded();
@@ -430,13 +421,6 @@ void Policy::begin_shutdown() {
         Plan::hand_over,
         {Cause::shutdown, s_.sequencer.active() != Active::no, successors, {}, true, commit_wait().has_value()},
         stop_wait());
-}
-
-std::vector<FailedTarget> Policy::failed_targets() const {
-    std::vector<FailedTarget> failed;
-    for (const auto& [id, when] : failed_targets_)
-        if (now_ - when < settings_.target_memory) failed.push_back({id, now_ - when});
-    return failed;
 }
 
 }  // namespace conductor::control

@@ -1,0 +1,41 @@
+// The members to which a transfer of leadership has lately failed
+// (docs/design/control-loop.md#transfer-of-leadership). It outlasts a term, because a transfer has also failed
+// if leadership returns without a block. Invariant: no member stays listed for longer than `memory`. Pure.
+#pragma once
+
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/conductor/control/action.hpp"
+
+namespace conductor::control {
+
+class FailedTargets {
+public:
+    explicit FailedTargets(Duration memory) : memory_{memory} {}
+
+    void failed(Instant now, const ServerId& id) { failed_at_[id] = now; }
+    /// `target` is empty if Raft chooses.
+    void transfer_sent(const ServerId& target) { unproven_ = target; }
+    void other_leader_produced() { unproven_ = {}; }
+    void term_began(Instant now) {
+        if (!unproven_.empty()) failed(now, std::exchange(unproven_, {}));
+    }
+
+    /// For the transfer strategy.
+    [[nodiscard]] std::vector<FailedTarget> recent(Instant now) const;
+    /// A member that reports its state is avoided only for `pause`, because a new report outdates the failure.
+    [[nodiscard]] std::vector<ServerId> to_avoid(Instant now, const peer_status::View& peers,
+                                                 Duration pause) const;
+    /// See Policy::fingerprint().
+    [[nodiscard]] std::string fingerprint(Instant now) const;
+
+private:
+    Duration memory_;
+    std::map<ServerId, Instant> failed_at_;
+    ServerId unproven_;  ///< the target of a transfer that no block has followed
+};
+
+}  // namespace conductor::control
