@@ -46,7 +46,7 @@ std::string Policy::fingerprint(Instant now) const {
                             finished_,
                             s_.hears_leader,
                             reign_.waived,
-                            prev_presumed_,
+                            s_.prev_presumed,
                             reign_.elected_idle,
                             reign_.yielded,
                             resumes_.empty(),
@@ -75,7 +75,7 @@ std::string Policy::fingerprint(Instant now) const {
     text += until(now, recheck_at_);
     text += until(now, reign_.settle_until);
     text += until(now, shutdown_deadline_);
-    if (newest_) put(newest_->number.value());
+    if (s_.head) put(s_.head->number.value());
     text += failed_targets_.fingerprint(now);
     for (const auto& row : s_.peers.rows)
         text += (row.known ? "k" : "u") + std::to_string(static_cast<int>(row.status.health)) +

@@ -302,7 +302,7 @@ Eligibility ControlLoop::eligibility() const {
     now.other_eligible = std::ranges::any_of(candidates(situation.peers), &peer_status::Candidate::eligible);
     if (!now.eligible) now.why = situation.paused ? "paused" : "not ready";
     if (policy_.witness()) now.why = "a witness";
-    if (now.eligible && !situation.node.may_lead() && !policy_.overrules_log()) {
+    if (now.eligible && !situation.node.may_lead() && !situation.overrules_log()) {
         now.eligible = false;
         now.why =
             situation.node.forked_at ? "its node is on another branch" : "its node commits a conflicting block";

@@ -26,27 +26,27 @@ Policy::Policy(PolicySettings settings, Instant now)
       feed_{settings_.block_timeout > Duration::zero()
                 ? std::clamp<Duration>(settings_.block_timeout / 2, shortest_gossip_grace, longest_gossip_grace)
                 : longest_gossip_grace} {
+    s_.protections = protections_for({}, settings_.protection);
     s_.grace_from = now;
     s_.paused = settings_.paused;
     s_.ready = settings_.ready;
     s_.sequencer = SequencerState{settings_.active};
     // As in op-conductor, the initial state is follower and healthy.
     s_.prev = {false, true, s_.sequencer.active() == Active::yes};
-    prev_presumed_ = s_.sequencer.active() == Active::unknown;
+    s_.prev_presumed = s_.sequencer.active() == Active::unknown;
 }
 
 Decision Policy::step(Instant now, const Event& event) {
     now_ = now;
     out_ = {};
     s_.peers.expire(now);
-    if (contacts_) mark_contacts(s_.peers, *contacts_);
+    if (s_.contacts) mark_contacts(s_.peers, *s_.contacts);
     std::visit([this](const auto& alternative) { on(alternative); }, event);
-    s_.stuck = protections_.guards_commits && s_.node.offers_rival;
     expire();
     release_transfers();
     advance();
     check_invariants();
-    health_is_new_ = false;
+    s_.health_is_new = false;
     out_.abandon = calls_.take_abandoned();
     out_.actions = calls_.take_issued();
     out_.finished = finished_;
@@ -59,7 +59,7 @@ void Policy::check_invariants() const {
                     !(reign_.waived || reign_.settle_until || reign_.start_failing_since || reign_.yielded));
     CONDUCTOR_CHECK(s_.leads || (plan_ != Plan::start && plan_ != Plan::consult && plan_ != Plan::yield));
     CONDUCTOR_CHECK(!reign_.start_failure || reign_.start_failing_since);
-    CONDUCTOR_CHECK(!newest_ || at_head_.offered >= newest_->number);
+    CONDUCTOR_CHECK(!s_.head || at_head_.offered >= s_.head->number);
     // Every run, wait and call to Raft has its plan.
     CONDUCTOR_CHECK(run_.has_value() == (plan_ == Plan::hand_over || plan_ == Plan::yield));
     CONDUCTOR_CHECK(!start_wait_ || plan_ == Plan::start);
@@ -121,7 +121,7 @@ void Policy::leadership_gained(const RoleChanged& event) {
     reign_ = {.succession = Succession{settings_.succession},
               .elected_at = now_,
               .by_chance = event.by_chance,
-              .elected_idle = paused_or_not_ready()};
+              .elected_idle = s_.paused_or_not_ready()};
     rate_limit_.term_began(now_, s_.health);
     if (plan_ == Plan::feed) abort_plan();
     failed_targets_.term_began(now_);
@@ -142,8 +142,8 @@ void Policy::warn_of_active_sequencers() {
 
 void Policy::on(const HealthReported& event) {
     const auto before = std::exchange(s_.health, event.health);
-    health_is_new_ = !event.again;
-    s_.sequencer.health_round_ended(now_, spares_polls(), s_.node.refuses, watch_.block_time());
+    s_.health_is_new = !event.again;
+    s_.sequencer.health_round_ended(now_, s_.spares_polls(), s_.node.refuses, watch_.block_time());
     if (event.again) return;
     const auto error = event.health.healthy ? LogField{"error", nullptr} : LogField{"error", event.health.text};
     log(Level::debug, "received health update", "", {{"server", settings_.self.text()}, error});
@@ -167,16 +167,16 @@ void Policy::on(const PeersSeen& event) {
     const bool changed = !std::ranges::equal(s_.peers.rows, event.view.rows, same);
     s_.peers = event.view;
     s_.peers.expire(now_);
-    if (contacts_) mark_contacts(s_.peers, *contacts_);
+    if (s_.contacts) mark_contacts(s_.peers, *s_.contacts);
     if (changed && reign_.start_failure && reign_.start_failure->hold) retries_.end_wait();
     warn_of_active_sequencers();
 }
 
 void Policy::on(const HeadMoved& event) {
-    const bool rises = !newest_ || event.head.number > newest_->number;
+    const bool rises = !s_.head || event.head.number > s_.head->number;
     // Only a reset moves the head without raising it. Nodes above the new head are on the abandoned branch and
     // must not prevent the start, until the new branch has a block.
-    const bool reset = !rises && event.head != *newest_;
+    const bool reset = !rises && event.head != *s_.head;
     if (s_.leads && (reset || s_.sequencer.active() == Active::yes)) reign_.waived = reset;
     if (!rises && !reset) return;
     if (reset && plan_ == Plan::start) abort_plan();  // it would post the blocks that were given up
@@ -186,9 +186,9 @@ void Policy::on(const HeadMoved& event) {
     }
     at_head_ = {.offered = event.head.number};
     if (!s_.leads) failed_targets_.other_leader_produced();
-    if (paused_or_not_ready()) rate_limit_.successor_works();
-    founder_ = founder_ && s_.leads;
-    newest_ = event.head;
+    if (s_.paused_or_not_ready()) rate_limit_.successor_works();
+    s_.founder = s_.founder && s_.leads;
+    s_.head = event.head;
     const bool goes_on =
         s_.leads && s_.sequencer.active() == Active::yes && plan_ == Plan::none && !reign_.settle_until;
     watch_.block_stored(now_, event.head.number, event.timestamp_s, goes_on);
@@ -201,7 +201,7 @@ void Policy::on(const HeadMoved& event) {
 
 void Policy::block_offered(Instant at, BlockNumber number) {
     // The node repeats a commit whose answer came too late, and can begin its next block only now.
-    if (newest_ && number == newest_->number) watch_.begin_anew(at);
+    if (s_.head && number == s_.head->number) watch_.begin_anew(at);
     if (std::exchange(at_head_.offered, std::max(at_head_.offered, number)) < number) watch_.node_worked(at);
 }
 
@@ -209,13 +209,13 @@ void Policy::on(const NodeSeen& event) {
     feed_.node_seen(now_, event);
     // An op-node whose engine has come back short stays active, and builds nothing. It is repaired as after a
     // rival.
-    const bool controls = s_.leads && s_.sequencing() && !paused_or_not_ready() && !s_.overridden &&
+    const bool controls = s_.leads && s_.sequencing() && !s_.paused_or_not_ready() && !s_.overridden &&
                           settings_.added.repairs_active_node;
     if (controls && s_.node.may_lead() && feed_.node_has_lost_blocks()) s_.sibling = true;
 }
 
 void Policy::on(const NodeDescribed& event) {
-    protections_ = protections_for(event.traits, settings_.protection);
+    s_.protections = protections_for(event.traits, settings_.protection);
     if (event.traits.name == "op-node") start_.name_op_node();
 }
 
@@ -233,7 +233,7 @@ void Policy::on(const MembershipChanged& event) {
 
 void Policy::on(const SiblingRefused&) {
     // While paused, the operator controls the sequencer. Its next conflicting payload is refused too.
-    if (!s_.leads || paused_or_not_ready()) return;
+    if (!s_.acts_as_leader()) return;
     s_.sibling = true;
     if (!std::exchange(at_head_.started, false)) return;
     ++at_head_.futile_starts;
@@ -245,7 +245,7 @@ void Policy::on(const NodeJudged& event) {
     if (s_.leads && event.standing.may_lead() != s_.node.may_lead()) retries_.end_wait();
     if (reign_.start_failure && reign_.start_failure->why == StartRefusal::other_sequencer) retries_.end_wait();
     s_.node = event.standing;
-    if (spares_polls()) s_.sequencer.node_looked_at(s_.node.refuses);
+    if (s_.spares_polls()) s_.sequencer.node_looked_at(s_.node.refuses);
 }
 
 void Policy::on(const PauseRequest& event) {
@@ -340,7 +340,7 @@ void Policy::expire() {
         start_wait_.reset();
         carry_out(start_.waited());
     }
-    if (run_ && s_.stuck) run_->limit_stop_wait(now_ + stop_wait());
+    if (run_ && s_.stuck()) run_->limit_stop_wait(now_ + stop_wait());
     if (run_) carry_out(run_->tick(now_));
     if (reign_.settle_until && now_ >= *reign_.settle_until) reign_.settle_until.reset();
     if (shutdown_deadline_ && now_ >= *shutdown_deadline_) {
@@ -362,7 +362,7 @@ std::optional<Instant> Policy::next_deadline() const {
     consider(shutdown_deadline_);
     for (const auto& row : s_.peers.rows) consider(row.expires);
     if (s_.stopping && plan_ == Plan::none) consider(retries_.next_try());
-    if (paused_or_not_ready() || s_.stopping) return next;
+    if (s_.paused_or_not_ready() || s_.stopping) return next;
     consider(reign_.settle_until ? reign_.settle_until
                                  : retries_.next_try());  // no retry begins while a transfer settles
     consider(recheck_at_);
@@ -382,11 +382,11 @@ void Policy::advance() {
         if (plan_ == Plan::none && !retries_.waits(now_)) begin_stop(LoopAction::stop);
         return;
     }
-    if (paused_or_not_ready()) return while_idle();
+    if (s_.paused_or_not_ready()) return while_idle();
     reign_.elected_idle = false;
     if (s_.leads) s_.sequencer.set_started_by(StartedBy::loop);
     // A new process asks first, or it would start a sequencer that has survived the restart.
-    if (s_.leads && prev_presumed_ && s_.sequencer.active() == Active::unknown && !s_.sequencer.silent())
+    if (s_.leads && s_.prev_presumed && s_.sequencer.active() == Active::unknown && !s_.sequencer.silent())
         return query_if_due();
 
     judge_succession();

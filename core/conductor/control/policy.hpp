@@ -121,7 +121,7 @@ public:
     /// Reports the time of the last message from the leader, for the following steps.
     void set_leader_contact(Instant at) { s_.leader_contact = at; }
     /// Reports the members that answer this leader in Raft, for the following steps.
-    void set_contacts(std::vector<Contact> members) { contacts_ = std::move(members); }
+    void set_contacts(std::vector<Contact> members) { s_.contacts = std::move(members); }
     /// Reports a commit that has arrived. Its time on the way to a quorum is not the node's fault.
     void block_offered(Instant at, BlockNumber number);
     /// Reports any commit, also one that is refused at once.
@@ -131,7 +131,7 @@ public:
     /// See BlockWatch::set_stall_limit().
     void set_stall_limit(Duration limit) { watch_.set_stall_limit(limit); }
 
-    [[nodiscard]] const Protections& protections() const { return protections_; }
+    [[nodiscard]] const Protections& protections() const { return s_.protections; }
     [[nodiscard]] const BlockWatch& block_watch() const { return watch_; }
     /// Adds what this member's rank consists of, apart from its health.
     void fill(Instant now, peer_status::Status& status) const;
@@ -154,8 +154,6 @@ public:
     [[nodiscard]] bool uncontested(const Head& offered, const std::optional<Head>& newest) const;
     /// As leader, this member would not start its sequencer, because another member is overridden.
     [[nodiscard]] bool awaits_end_of_override() const { return start_.override_obstacle(s_.peers).has_value(); }
-    /// As leader, this member would make the log follow L1.
-    [[nodiscard]] bool overrules_log() const;
     [[nodiscard]] bool stop_in_flight() const { return calls_.has<StopSequencer>(); }
     /// See ControlLoop::stops_node().
     [[nodiscard]] bool stops_node() const { return settings_.added.unblocks_stop && stop_in_flight(); }
@@ -206,7 +204,7 @@ private:
     void on(const NodeDescribed& event);
     void on(const MembershipChanged& event);
     void on(const StartedByHand&) { s_.sequencer.set_started_by(StartedBy::other); }
-    void on(const Founded&) { founder_ = true; }
+    void on(const Founded&) { s_.founder = true; }
     void on(const OverrideSet& event) { s_.overridden = event.on; }
     void on(const PauseRequest& event);
     void on(const ResumeRequest& event);
@@ -229,8 +227,6 @@ private:
     void apply_choice(const Choice& choice);
     void follow();
     void query_if_due();
-    /// A node that is not ready may have no conductor, so its commits tell nothing.
-    [[nodiscard]] bool spares_polls() const { return protections_.spares_polls && s_.ready; }
 
     // Actions (policy_sequencer.cpp, policy_transfer.cpp).
     void begin_stop(LoopAction action);
@@ -289,12 +285,10 @@ private:
     /// Marks the line that was logged last.
     void mark(Milestone milestone, std::string cause = {});
     void log_step(const char* message, const char* event);
-    [[nodiscard]] bool paused_or_not_ready() const { return s_.paused || !s_.ready; }
     [[nodiscard]] StartInputs start_inputs() const;
     [[nodiscard]] Duration limit_of(const Task& task) const;
 
     PolicySettings settings_;
-    Protections protections_{protections_for({}, settings_.protection)};
     Situation s_;
     Instant now_;
     Decision out_;
@@ -313,18 +307,13 @@ private:
     BlockWatch watch_{settings_.block_timeout, settings_.turn, settings_.long_turn};
     Feed feed_;
     Verdict verdict_;
-    std::optional<std::vector<Contact>> contacts_;  ///< empty until set_contacts()
     RateLimit rate_limit_{settings_.election_refill};
     std::optional<Instant> recheck_at_;
     std::optional<Instant> shutdown_deadline_;
     bool finished_{false};
-    bool health_is_new_{false};
     std::vector<OperatorRequestId> resumes_;
     std::vector<OperatorRequestId> transfers_;  ///< they wait for the stop
-    std::optional<Head> newest_;
 
-    bool prev_presumed_{false};  ///< `prev.active` is a guess until the node responds
-    bool founder_{false};        ///< until its first resume, or until the chain runs without it
     FailedTargets failed_targets_{settings_.target_memory};
 
     RepeatFilter feed_lines_;

@@ -10,8 +10,8 @@ namespace conductor::control {
 void Policy::issue(Task task) {
     const bool starts = std::holds_alternative<StartSequencer>(task);
     const bool stops = std::holds_alternative<StopSequencer>(task);
-    if (starts || stops) CONDUCTOR_CHECK(!paused_or_not_ready());  // invariant "quiet pause"
-    if (starts) CONDUCTOR_CHECK(s_.leads);                         // invariant "confirmed start"
+    if (starts || stops) CONDUCTOR_CHECK(!s_.paused_or_not_ready());  // invariant "quiet pause"
+    if (starts) CONDUCTOR_CHECK(s_.leads);                            // invariant "confirmed start"
     if (std::holds_alternative<AskActive>(task)) s_.sequencer.query_sent();
     if (starts) log_step("starting sequencer", "seq_start");
     if (stops) log_step("stopping sequencer", "seq_stop");
@@ -24,7 +24,7 @@ void Policy::issue(Task task) {
 
 Duration Policy::limit_of(const Task& task) const {
     if (std::holds_alternative<StopSequencer>(task))
-        return std::max(settings_.node_limit, protections_.stop_wait);
+        return std::max(settings_.node_limit, s_.protections.stop_wait);
     if (target_of(task) == CallTarget::node) return settings_.node_limit;
     if (std::holds_alternative<AwaitCommit>(task)) return commit_wait().value_or(Duration::zero());
     if (std::holds_alternative<RankTargets>(task)) return settings_.rank_limit;
@@ -58,7 +58,7 @@ void Policy::action_succeeded() {
         {{"prev_state", to_text(s_.prev)}, {"new_state", to_text(entry_)}});
     out_.counts.push_back({.counter = Counter::state_changes, .success = true, .loop_state = entry_});
     s_.prev = entry_;
-    prev_presumed_ = false;
+    s_.prev_presumed = false;
 }
 
 void Policy::action_failed(const std::string& error, const char* action, const char* reason) {

@@ -32,7 +32,7 @@ std::string Policy::note_stop(const Answer& answer) {
     }
     const auto* done = std::get_if<Done>(&answer);
     CONDUCTOR_CHECK(done != nullptr);
-    s_.sequencer.stopped(now_, s_.leads, spares_polls());
+    s_.sequencer.stopped(now_, s_.leads, s_.spares_polls());
     s_.sibling = false;
     out_.counts.push_back({Counter::stops, !done->already});
     if (done->already)
@@ -45,7 +45,7 @@ std::string Policy::note_stop(const Answer& answer) {
 }
 
 void Policy::follow() {
-    if (!s_.health.healthy && health_is_new_)
+    if (!s_.health.healthy && s_.health_is_new)
         log(Level::error, "server (follower) is not healthy", "follower_unhealthy",
             {{"server", settings_.self.text()}});
     action_succeeded();
@@ -78,7 +78,7 @@ void Policy::feed_answered(const Answer& answer) {
 }
 
 bool Policy::head_is_published() const {
-    return newest_ && any_node_has(s_.peers, *newest_, false);
+    return s_.head && any_node_has(s_.peers, *s_.head, false);
 }
 
 // One rival after a start may be a crash of the node. After two it drops what it is given, for a reason that
@@ -90,8 +90,8 @@ bool Policy::drops_posted(Instant now) const {
 // The members keep trying in turn. Meanwhile a node that drops the head has it again for a moment, and a new
 // leader has not failed yet. The operator must get the same diagnosis at every moment.
 std::optional<StartFailure> Policy::head_refusal() const {
-    if (!at_head_.refusal || !newest_) return std::nullopt;
-    const bool holds = at_head_.refusal->why == StartRefusal::left || feed_.node_head() < newest_->number;
+    if (!at_head_.refusal || !s_.head) return std::nullopt;
+    const bool holds = at_head_.refusal->why == StartRefusal::left || feed_.node_head() < s_.head->number;
     return holds ? at_head_.refusal : std::nullopt;
 }
 
@@ -103,7 +103,7 @@ void Policy::fill(Instant now, peer_status::Status& status) const {
     if (settings_.witness) return;
     status.priority = settings_.priority;
     status.drops_head = at_head_.refusal && at_head_.refusal->why == StartRefusal::left;
-    const bool lacks_head = status.drops_head || (newest_ && feed_.node_head() < newest_->number);
+    const bool lacks_head = status.drops_head || (s_.head && feed_.node_head() < s_.head->number);
     using enum peer_status::Continuation;
     const bool unusable = s_.sequencer.refuses() || !s_.node.may_lead() || (drops_posted(now) && lacks_head);
     // Silence excludes no member. It may be the only one that is left, and merely slow.
@@ -123,11 +123,11 @@ void Policy::begin_start() {
 StartInputs Policy::start_inputs() const {
     // A member that was elected to reset the log needs time for that, however long ago its node has left.
     auto node = s_.node;
-    if (node.left_since && overrules_log()) node.left_since = std::max(*node.left_since, reign_.elected_at);
+    if (node.left_since && s_.overrules_log()) node.left_since = std::max(*node.left_since, reign_.elected_at);
     return {s_.term,
             s_.peers,
             reign_.waived,
-            newest_,
+            s_.head,
             node,
             now_ >= transfer_allowed_at(),
             drops_posted(now_),
@@ -195,7 +195,7 @@ void Policy::query_failed(const Failed& failed) {
     s_.sequencer.query_failed(failed.kind);
     answer_resumes("cannot resume because failed to get sequencer active status: " + failed.text);
     const bool is_the_action =
-        !paused_or_not_ready() && plan_ == Plan::none && action_ == LoopAction::ask_active;
+        !s_.paused_or_not_ready() && plan_ == Plan::none && action_ == LoopAction::ask_active;
     if (is_the_action && s_.sequencer.active() == Active::unknown)
         action_failed("failed to get sequencer active status: " + failed.text, "active", name_of(failed.kind));
 }
@@ -206,9 +206,9 @@ void Policy::query_answered(const Answer& answer) {
     const bool active = std::get<ActiveIs>(answer).active;
     const auto before = s_.sequencer.active();
     const bool ignores_stops = s_.sequencer.query_answered(now_, active, s_.leads);
-    if (!active && (!s_.leads || paused_or_not_ready())) s_.sequencer.set_started_by(StartedBy::other);
+    if (!active && !s_.acts_as_leader()) s_.sequencer.set_started_by(StartedBy::other);
     // op-conductor asks the node before its loop begins, so the first response also sets the previous state.
-    if (std::exchange(prev_presumed_, false)) s_.prev.active = active;
+    if (std::exchange(s_.prev_presumed, false)) s_.prev.active = active;
     if (before != s_.sequencer.active()) {
         log(Level::info, "sequencer active status updated", "active_changed", {{"active", active}});
         // Learning the outcome of a failed start is no change of state, so repeated failures keep their
@@ -219,7 +219,7 @@ void Policy::query_answered(const Answer& answer) {
     if (ignores_stops) retries_.back_off(now_, Urgency::tolerable);
     if (resumes_.empty()) return;
     answer_resumes({});
-    s_.paused = founder_ = false;
+    s_.paused = s_.founder = false;
     retries_.reset();
     log(Level::info, "OpConductor has been resumed", "resumed", {});
 }

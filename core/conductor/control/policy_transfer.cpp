@@ -70,7 +70,7 @@ bool Policy::may_be_outranked(const peer_status::Rank& own) const {
     if (settings_.rules.go_table)
         return s_.sequencer.active() == Active::yes && !s_.health.healthy && health_has_settled();
     // The blocks of a node above the log are lost unless this member stores them.
-    const bool keeps_blocks = s_.node.unstored || (newest_ && feed_.node_head() > newest_->number);
+    const bool keeps_blocks = s_.node.unstored || (s_.head && feed_.node_head() > s_.head->number);
     return !keeps_blocks || own.continuation != peer_status::Continuation::ready;
 }
 
@@ -105,9 +105,9 @@ peer_status::Rank Policy::own_rank() const {
     const auto factor = usual / std::clamp(block_time, usual / 10, usual);
     const auto head = feed_.node_head();
     const bool far_behind =
-        head && newest_ && !s_.node.left_since && s_.sequencer.active() != Active::yes &&
-        head->value() + settings_.depth * static_cast<std::uint64_t>(factor) < newest_->number.value();
-    if (far_behind || (!health.healthy && health.fault == FaultClass::node_down)) rank.continuation = behind;
+        head && s_.head && !s_.node.left_since && s_.sequencer.active() != Active::yes &&
+        head->value() + settings_.depth * static_cast<std::uint64_t>(factor) < s_.head->number.value();
+    if (far_behind || s_.node_down()) rank.continuation = behind;
     // A stop does not make a node that offers rivals drop its block.
     if (node_is_dead() || s_.node.offers_rival ||
         (reign_.start_failure && rules_out_node(reign_.start_failure->why)))
@@ -131,7 +131,7 @@ std::optional<Instant> Policy::dead_at() const {
     const auto late_at = *idle_since + silence_limit * 9 / 8;
     if (!guesses()) return late_at;
     // A stalled seal may outlast the stop, and its commit would then be refused.
-    if (protections_.guards_commits) return std::nullopt;
+    if (s_.protections.guards_commits) return std::nullopt;
     // A handover discards the block in progress. If load makes each leader silent, a heavy block would never be
     // finished. So a leader that was handed this block does not guess.
     if (!reign_.by_chance && !reign_.lag.has_seen_a_block()) return std::nullopt;
@@ -141,28 +141,22 @@ std::optional<Instant> Policy::dead_at() const {
 // If a call to a stopped node has failed, that node cannot be started, and a handover discards nothing.
 bool Policy::guesses() const {
     const bool has_failed = reign_.start_failure || s_.node.silent_since <= now_ - settings_.node_limit;
-    const bool down = !s_.health.healthy && s_.health.fault == FaultClass::node_down;
+    const bool down = s_.node_down();
     return !s_.node.refuses && !down && !(has_failed && s_.sequencer.active() != Active::yes);
 }
 
-bool Policy::overrules_log() const {
-    const auto& first = s_.node.first_left;
-    const auto own = s_.node.abandoned ? OwnNode::left_for_abandoned : OwnNode::left;
-    return first && newest_ && protocol_overrules(s_.peers, *first, *newest_, own);
-}
-
 Successors Policy::members_that_follow_l1() const {
-    if (!newest_ || !settings_.added.follows_reorganisations || (overrules_log() && !reign_.start_failure))
+    if (!s_.head || !settings_.added.follows_reorganisations || (s_.overrules_log() && !reign_.start_failure))
         return {};
     const auto own = feed_.node_head() && !s_.node.forked_at ? OwnNode::keeps : OwnNode::undecided;
-    return followers_of_l1(s_.peers, *newest_, settings_.witness ? OwnNode::none : own);
+    return followers_of_l1(s_.peers, *s_.head, settings_.witness ? OwnNode::none : own);
 }
 
 // Nothing shows that such a member is better. If this one was elected in its present state, the last leader has
 // probably had the same fault, so leadership moves on only slowly.
 bool Policy::tries_unknown(const peer_status::Rank& own) const {
     const auto led_for = now_ - reign_.elected_at;
-    if (!s_.health.healthy && s_.health.fault == FaultClass::node_down) return true;
+    if (s_.node_down()) return true;
     if (own.continuation == peer_status::Continuation::behind) return led_for >= settings_.catchup_timeout;
     return !own.passes && (reign_.healthy_at || led_for >= settings_.recovery_grace);
 }
@@ -175,8 +169,8 @@ Instant Policy::transfer_allowed_at() const {
 // The blocks of an override are published without a commit. A transfer would stop that chain or fork it. And an
 // obstacle that is not the node's would hold back the next leader too.
 bool Policy::expects_blocks() const {
-    if (!s_.leads || paused_or_not_ready() || s_.stopping || !newest_) return false;
-    if (s_.overridden || s_.node.unstored || feed_.node_head() > newest_->number) return false;
+    if (!s_.acts_as_leader() || s_.stopping || !s_.head) return false;
+    if (s_.overridden || s_.node.unstored || feed_.node_head() > s_.head->number) return false;
     return !reign_.start_failure || reign_.start_failure->why == StartRefusal::head_unreadable ||
            reign_.start_failure->why == StartRefusal::start_failed || rules_out_node(reign_.start_failure->why);
 }
@@ -200,7 +194,7 @@ std::optional<Duration> Policy::seal_wait(Instant now) const {
 // the next leader's block on every node. Base's node offers it for ever. A start that is under way has the same
 // effect.
 void Policy::on(const TransferRequest& event) {
-    const bool stops = protections_.guards_commits && !s_.stuck && s_.leads && !paused_or_not_ready() &&
+    const bool stops = s_.protections.guards_commits && !s_.stuck() && s_.leads && !s_.paused_or_not_ready() &&
                        !s_.overridden && !s_.stopping;
     if (!stops) return out_.replies.push_back({event.request_id, {}});
     transfers_.push_back(event.request_id);
@@ -211,7 +205,7 @@ void Policy::on(const TransferRequest& event) {
 
 // If the transfer fails, the sequencer is started again after `settle_limit`.
 void Policy::release_transfers() {
-    if (transfers_.empty() || (stop_in_flight() && !s_.stuck)) return;
+    if (transfers_.empty() || (stop_in_flight() && !s_.stuck())) return;
     if (s_.leads) reign_.settle_until = now_ + settings_.settle_limit;
     for (const auto request : std::exchange(transfers_, {})) out_.replies.push_back({request, {}});
 }
@@ -232,8 +226,8 @@ void Policy::consulted(const Answer& answer) {
 
 // A stuck node answers no stop, and its block is lost already.
 Duration Policy::stop_wait(bool overdue) const {
-    if (s_.stuck) return std::min(brief_stop_wait, protections_.stop_wait);
-    return overdue ? protections_.overdue_stop_wait : protections_.stop_wait;
+    if (s_.stuck()) return std::min(brief_stop_wait, s_.protections.stop_wait);
+    return overdue ? s_.protections.overdue_stop_wait : s_.protections.stop_wait;
 }
 
 void Policy::step_aside() {
@@ -250,8 +244,7 @@ void Policy::step_aside() {
     if (blind && !settings_.added.chooses_target) request.successors.clear();
     for (const auto& row : s_.peers.rows)
         if (motive == Motive::overdue && row.status.gave_up) request.had_turns.push_back(row.member.id);
-    request.raft_may_choose =
-        blind || request.successors.empty() || (!s_.health.healthy && s_.health.fault == FaultClass::node_down);
+    request.raft_may_choose = blind || request.successors.empty() || s_.node_down();
     request.after_commit = motive == Motive::planned && commit_wait();
     begin_hand_over(Plan::hand_over, std::move(request), stop_wait(gives_up || node_is_dead()));
 }
@@ -264,7 +257,7 @@ void Policy::explain_hand_over() {
         mark(Milestone::start_given_up, error);
     };
     // Alert rules match this line of op-conductor, whichever rule has ended the attempt here.
-    const bool lacks_blocks = newest_ && feed_.node_head() && feed_.node_head() < newest_->number;
+    const bool lacks_blocks = s_.head && feed_.node_head() && feed_.node_head() < s_.head->number;
     if (!s_.health.healthy && (reign_.start_failure || (lacks_blocks && s_.sequencer.active() == Active::no)))
         log(Level::error, "failed to start sequencer, transferring leadership instead", "seq_start_failed",
             {{"server", settings_.self.text()},
@@ -275,7 +268,7 @@ void Policy::explain_hand_over() {
         log(Level::error,
             gossip ? "no other node receives the blocks, transferring leadership"
                    : "no block comes, transferring leadership",
-            gossip ? "gossip_lost" : "block_overdue", {{"timeout", limit}, {"head", newest_->number.value()}});
+            gossip ? "gossip_lost" : "block_overdue", {{"timeout", limit}, {"head", s_.head->number.value()}});
         auto cause = (gossip ? "no other node has received a block for " : "no block has come for ") + limit;
         // An op-node that cannot reach its conductor answers everything but the start.
         if (reign_.start_failure && s_.sequencer.active() != Active::yes)
@@ -285,7 +278,7 @@ void Policy::explain_hand_over() {
         mark(Milestone::start_given_up, cause);
     } else if (motive == Motive::slow) {
         log(Level::error, "the blocks fall ever further behind the clock, transferring leadership",
-            "falls_behind", {{"head", newest_->number.value()}});
+            "falls_behind", {{"head", s_.head->number.value()}});
         mark(Milestone::start_given_up, "its blocks fall ever further behind the clock");
     } else if (motive == Motive::overruled) {
         hands_on("overruled", "other nodes have followed a reorganisation of L1, and this one has not");
@@ -372,14 +365,14 @@ void Policy::consider_yield() {
     using enum peer_status::Continuation;
     if (!s_.leads || plan_ != Plan::none || retries_.waits(now_)) return;
     // Scripts for op-conductor add all voters at the founder, and start its sequencer, before they resume it.
-    if (founder_ && !settings_.witness) return;
+    if (s_.founder && !settings_.witness) return;
     const bool idle =
         s_.sequencer.active() == Active::no || (!s_.ready && s_.sequencer.active() != Active::yes);
     if (!settings_.witness && !(settings_.yield_when_idle && reign_.elected_idle && idle)) return;
     // A pause may be meant for the whole cluster. But a member without its node, once it has had time to meet
     // it, is worse than any unknown one.
     const bool lacks_node =
-        !s_.paused && s_.sequencer.silent() && newest_ && now_ >= s_.grace_from + settings_.settle_limit;
+        !s_.paused && s_.sequencer.silent() && s_.head && now_ >= s_.grace_from + settings_.settle_limit;
     // No operator has asked such a member to stop the chain, so it repeats a transfer that has failed.
     const bool insists = settings_.witness || lacks_node;
     if (reign_.yielded && !insists) return;
@@ -403,7 +396,7 @@ void Policy::consider_yield() {
 // is if it is paused or not ready, if no member can take over, or if `shutdown.transfer-leadership` is off.
 void Policy::begin_shutdown() {
     // A member that has just lost leadership stops its sequencer first, or two sequencers would run.
-    if (settings_.transfer_at_shutdown && !paused_or_not_ready() && !s_.leads &&
+    if (settings_.transfer_at_shutdown && !s_.paused_or_not_ready() && !s_.leads &&
         (plan_ == Plan::stop || next_action(now_, s_, settings_.rules).action == LoopAction::stop)) {
         shutdown_deadline_ = now_ + settings_.shutdown_limit;
         if (plan_ == Plan::stop) return;
@@ -411,7 +404,7 @@ void Policy::begin_shutdown() {
         return begin_stop(LoopAction::stop);
     }
     const auto successors = best_members(s_.peers, peer_status::Continuation::ready);
-    if (!settings_.transfer_at_shutdown || !s_.leads || paused_or_not_ready() || successors.empty()) {
+    if (!settings_.transfer_at_shutdown || !s_.acts_as_leader() || successors.empty()) {
         finished_ = true;
         return;
     }

@@ -28,7 +28,7 @@ Choice as_follower(Instant now, const Situation& s, const LoopRules& rules) {
 // has stalled then, and only new blocks make a head young again.
 bool op_conductor_hands_over(const Situation& s, const LoopRules& rules) {
     if (s.health.healthy || (rules.hold_partial && s.health.only_partial)) return false;
-    if (s.health.fault == FaultClass::node_down) return true;
+    if (s.node_down()) return true;
     if (!s.loop_state().active) return s.prev.leader || s.prev.active;
     return s.health.fault == FaultClass::builder_partial ||
            s.prev != LoopState{.leader = true, .healthy = false, .active = false};
@@ -42,7 +42,7 @@ Choice next_action(Instant now, const Situation& s, const LoopRules& rules) {
     if (rules.go_table && op_conductor_hands_over(s, rules))
         return {s.may_hand_over ? LoopAction::hand_over : LoopAction::leave_running};
     // A start would succeed, but bring no block, and the stop that follows would get no answer.
-    if (s.stuck && s.sequencer.active() != Active::yes) return {LoopAction::leave_running};
+    if (s.stuck() && s.sequencer.active() != Active::yes) return {LoopAction::leave_running};
     // A sequencer that fails its checks is better than none.
     if (s.sequencer.active() != Active::yes) return {LoopAction::start};
     return {s.sibling ? LoopAction::stop_sibling : LoopAction::sequence};

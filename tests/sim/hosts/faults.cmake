@@ -187,10 +187,10 @@ plant(silent_port_is_a_dead_node conductor/member/node_watch.cpp
   [[    auto current = standing_]] [[    if (PLANTED) built_at_ = Instant::min();
     auto current = standing_]])
 plant(silent_port_is_a_dead_node conductor/control/policy_transfer.cpp
-  [[    const bool down = ]] [[    if (PLANTED && !protections_.guards_commits) return false;
+  [[    const bool down = ]] [[    if (PLANTED && !s_.protections.guards_commits) return false;
     const bool down = ]])
 plant(stall_refuses_a_commit conductor/control/policy_transfer.cpp
-  [[    if (protections_.guards_commits) return]] [[    if (!PLANTED && protections_.guards_commits) return]])
+  [[    if (s_.protections.guards_commits) return]] [[    if (!PLANTED && s_.protections.guards_commits) return]])
 plant(stall_refuses_a_commit conductor/control/policy_transfer.cpp
   [[    plan_ = plan;]] [[    plan_ = plan;
     if (PLANTED && node_is_dead()) wait = {};]])
