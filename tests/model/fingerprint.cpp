@@ -41,7 +41,6 @@ std::string Policy::fingerprint(Instant now) const {
                             s_.ready,
                             s_.stopping,
                             s_.sibling,
-                            at_head_.started,
                             s_.leads && reign_.healthy_at,
                             finished_,
                             s_.hears_leader,
@@ -66,8 +65,7 @@ std::string Policy::fingerprint(Instant now) const {
                   std::max({settings_.recovery_grace, settings_.catchup_timeout, settings_.succession.pace}));
     text += rate_limit_.fingerprint(now, s_.leads, s_.health.fault_cooldown);
     if (s_.leads && fitness() == Fitness::aged) text += "a";
-    put(std::min(at_head_.futile_starts, 2U));
-    if (at_head_.futile_starts >= 2) text += since(now, at_head_.futile_at, settings_.target_memory);
+    text += at_head_.fingerprint(now);
     if (reign_.start_failure) text += name_of(reign_.start_failure->why);
     text += calls_.fingerprint(now);
     text += until(now, start_wait_);
@@ -116,6 +114,11 @@ std::string FailedTargets::fingerprint(Instant now) const {
     std::string text;
     for (const auto& [id, age] : recent(now)) text += id.text() + std::to_string(age.count());
     return text + "L" + unproven_.text();
+}
+
+std::string HeadAttempts::fingerprint(Instant now) const {
+    const auto text = std::to_string(std::min(futile_starts_, 2U)) + (started_ ? "s," : ",");
+    return futile_starts_ >= 2 ? text + since(now, futile_at_, pause_) : text;
 }
 
 std::string HandOverRun::fingerprint(Instant now) const {

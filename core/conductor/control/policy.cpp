@@ -59,7 +59,6 @@ void Policy::check_invariants() const {
                     !(reign_.waived || reign_.settle_until || reign_.start_failing_since || reign_.yielded));
     CONDUCTOR_CHECK(s_.leads || (plan_ != Plan::start && plan_ != Plan::consult && plan_ != Plan::yield));
     CONDUCTOR_CHECK(!reign_.start_failure || reign_.start_failing_since);
-    CONDUCTOR_CHECK(!s_.head || at_head_.offered >= s_.head->number);
     // Every run, wait and call to Raft has its plan.
     CONDUCTOR_CHECK(run_.has_value() == (plan_ == Plan::hand_over || plan_ == Plan::yield));
     CONDUCTOR_CHECK(!start_wait_ || plan_ == Plan::start);
@@ -184,7 +183,7 @@ void Policy::on(const HeadMoved& event) {
         reign_.start_failure.reset();  // it was about another head
         retries_.reset();
     }
-    at_head_ = {.offered = event.head.number};
+    at_head_ = {event.head.number, settings_.target_memory};
     if (!s_.leads) failed_targets_.other_leader_produced();
     if (s_.paused_or_not_ready()) rate_limit_.successor_works();
     s_.founder = s_.founder && s_.leads;
@@ -202,7 +201,7 @@ void Policy::on(const HeadMoved& event) {
 void Policy::block_offered(Instant at, BlockNumber number) {
     // The node repeats a commit whose answer came too late, and can begin its next block only now.
     if (s_.head && number == s_.head->number) watch_.begin_anew(at);
-    if (std::exchange(at_head_.offered, std::max(at_head_.offered, number)) < number) watch_.node_worked(at);
+    if (at_head_.block_offered(number)) watch_.node_worked(at);
 }
 
 void Policy::on(const NodeSeen& event) {
@@ -235,9 +234,7 @@ void Policy::on(const SiblingRefused&) {
     // While paused, the operator controls the sequencer. Its next conflicting payload is refused too.
     if (!s_.acts_as_leader()) return;
     s_.sibling = true;
-    if (!std::exchange(at_head_.started, false)) return;
-    ++at_head_.futile_starts;
-    at_head_.futile_at = now_;
+    at_head_.conflicting_block_refused(now_);
 }
 
 void Policy::on(const NodeJudged& event) {

@@ -16,6 +16,7 @@
 #include "core/conductor/control/failed_targets.hpp"
 #include "core/conductor/control/feed.hpp"
 #include "core/conductor/control/handover.hpp"
+#include "core/conductor/control/head_attempts.hpp"
 #include "core/conductor/control/lag_watch.hpp"
 #include "core/conductor/control/pending_calls.hpp"
 #include "core/conductor/control/policy_settings.hpp"
@@ -182,14 +183,6 @@ private:
         bool warned_no_successor{false};
         bool warned_two_active{false};
     };
-    /// What holds until the replicated head moves, whoever leads.
-    struct AtHead {
-        BlockNumber offered{};
-        bool started{false};        ///< on this head, and the node has offered no rival since
-        unsigned futile_starts{0};  ///< each was followed by a rival
-        Instant futile_at{};
-        std::optional<StartFailure> refusal{};  ///< the last one that the node gave
-    };
 
     // Events (policy.cpp).
     void on(const Tick&) {}
@@ -233,7 +226,6 @@ private:
     void stop_ended(const Answer& answer);
     void begin_start();
     void feed_answered(const Answer& answer);
-    [[nodiscard]] bool drops_posted(Instant now) const;
     [[nodiscard]] bool head_is_published() const;
     void carry_out(StartStep step);
     void started(const Started& started);
@@ -293,7 +285,7 @@ private:
     Instant now_;
     Decision out_;
     Reign reign_{Succession{settings_.succession}};
-    AtHead at_head_;
+    HeadAttempts at_head_{{}, settings_.target_memory};
     PendingCalls calls_;
 
     Plan plan_{Plan::none};

@@ -54,7 +54,7 @@ void Policy::follow() {
         return row.status.first_left && feed_.node_head() < row.status.first_left->number;
     });
     const bool feeds = settings_.added.feeds_standby && settings_.depth > 1 && !s_.overridden &&
-                       !s_.sequencer.silent() && s_.node.may_lead() && !doomed && !drops_posted(now_);
+                       !s_.sequencer.silent() && s_.node.may_lead() && !doomed && !at_head_.drops_posted(now_);
     if (!feeds) feed_.abandon();
     // The post goes first, because on a slow node the next query is always due.
     auto task = calls_.busy(CallTarget::node) || !feeds ? std::nullopt : feed_.next(now_, head_is_published());
@@ -81,18 +81,8 @@ bool Policy::head_is_published() const {
     return s_.head && any_node_has(s_.peers, *s_.head, false);
 }
 
-// One rival after a start may be a crash of the node. After two it drops what it is given, for a reason that
-// its driver does not show. It gets another try now and then, because that reason may pass.
-bool Policy::drops_posted(Instant now) const {
-    return at_head_.futile_starts >= 2 && now < at_head_.futile_at + settings_.target_memory;
-}
-
-// The members keep trying in turn. Meanwhile a node that drops the head has it again for a moment, and a new
-// leader has not failed yet. The operator must get the same diagnosis at every moment.
 std::optional<StartFailure> Policy::head_refusal() const {
-    if (!at_head_.refusal || !s_.head) return std::nullopt;
-    const bool holds = at_head_.refusal->why == StartRefusal::left || feed_.node_head() < s_.head->number;
-    return holds ? at_head_.refusal : std::nullopt;
+    return s_.head ? at_head_.refusal(feed_.node_head() < s_.head->number) : std::nullopt;
 }
 
 void Policy::fill(Instant now, peer_status::Status& status) const {
@@ -102,10 +92,11 @@ void Policy::fill(Instant now, peer_status::Status& status) const {
     status.successors = known_successors(s_.peers);
     if (settings_.witness) return;
     status.priority = settings_.priority;
-    status.drops_head = at_head_.refusal && at_head_.refusal->why == StartRefusal::left;
+    status.drops_head = at_head_.drops_head();
     const bool lacks_head = status.drops_head || (s_.head && feed_.node_head() < s_.head->number);
     using enum peer_status::Continuation;
-    const bool unusable = s_.sequencer.refuses() || !s_.node.may_lead() || (drops_posted(now) && lacks_head);
+    const bool unusable =
+        s_.sequencer.refuses() || !s_.node.may_lead() || (at_head_.drops_posted(now) && lacks_head);
     // Silence excludes no member. It may be the only one that is left, and merely slow.
     const bool doubtful = s_.sequencer.active() == Active::unknown || s_.sequencer.silent() || s_.node.headless;
     status.continuation =
@@ -130,7 +121,7 @@ StartInputs Policy::start_inputs() const {
             s_.head,
             node,
             now_ >= transfer_allowed_at(),
-            drops_posted(now_),
+            at_head_.drops_posted(now_),
             now_ < s_.grace_from + quiet_span};
 }
 
@@ -158,7 +149,7 @@ void Policy::started(const Started& started) {
     s_.sibling = false;
     if (!started.already) watch_.begin_anew(now_);
     reign_.waived = false;
-    at_head_.started = !started.already;
+    at_head_.started(started);
     reign_.start_failure.reset();
     reign_.start_failing_since.reset();
     out_.counts.push_back({Counter::starts, !started.already});
@@ -177,15 +168,11 @@ void Policy::refused(const StartFailure& refusal) {
     if (!reign_.start_failing_since) reign_.start_failing_since = now_;
     if (refusal.outcome_unknown) s_.sequencer.outcome_unknown();
     out_.counts.push_back({Counter::start_failures, false});
-    using enum StartRefusal;
-    const auto why = refusal.why;
-    const bool not_taken = why == not_inserted || why == post_failed || why == post_too_large ||
-                           why == payload_corrupt || why == behind;
-    if (not_taken) feed_.refused(now_);
-    if (not_taken || (why == left && drops_posted(now_))) at_head_.refusal = refusal;
+    if (block_not_taken(refusal.why)) feed_.refused(now_);
+    at_head_.start_failed(now_, refusal);
     // op-conductor hands over if it fails to start an unhealthy sequencer.
     if (!settings_.rules.go_table || s_.health.healthy || now_ < transfer_allowed_at())
-        return action_failed(refusal.text, "start", name_of(why));
+        return action_failed(refusal.text, "start", name_of(refusal.why));
     verdict_ = {};
     action_ = LoopAction::hand_over;
     step_aside();

@@ -16,8 +16,7 @@ constexpr Duration longest_commit_wait = std::chrono::seconds{3};
 /// Another attempt on this node would end in the same way.
 bool rules_out_node(StartRefusal why) {
     using enum StartRefusal;
-    return why == behind || why == not_inserted || why == post_failed || why == post_too_large ||
-           why == payload_corrupt || why == fork || why == left || why == payload_unavailable;
+    return block_not_taken(why) || why == fork || why == left || why == payload_unavailable;
 }
 
 }  // namespace

@@ -52,6 +52,12 @@ enum class StartRefusal : std::uint8_t {
     peer_silent,      ///< a member answers in Raft, but does not report whether it is overridden
 };
 [[nodiscard]] const char* name_of(StartRefusal why) noexcept;
+/// The node lacks blocks, and posting has not helped.
+[[nodiscard]] constexpr bool block_not_taken(StartRefusal why) noexcept {
+    using enum StartRefusal;
+    return why == behind || why == not_inserted || why == post_failed || why == post_too_large ||
+           why == payload_corrupt;
+}
 
 struct StartFailure {
     StartRefusal why{};
