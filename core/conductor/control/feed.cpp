@@ -142,4 +142,12 @@ std::optional<Duration> Feed::gossip_missing(Instant now) const {
     return missing_since_ && starved_ >= grace_ * 2 / 5 ? std::optional{now - *missing_since_} : std::nullopt;
 }
 
+std::optional<Line> Feed::line_for(Instant now, const PostPayload& post) {
+    if (!lines_.pass(now, "posted")) return std::nullopt;
+    return Line{Level::warn,
+                "gossip has not delivered a block, posting it from the log",
+                "gossip_missing",
+                {{"number", post.number.value()}}};
+}
+
 }  // namespace conductor::control

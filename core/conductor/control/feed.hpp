@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "core/conductor/control/action.hpp"
+#include "core/conductor/control/describe.hpp"
 
 namespace conductor::control {
 
@@ -34,6 +35,8 @@ public:
 
     /// The next call, if one is due. `published`: a node is known to have the replicated head.
     [[nodiscard]] std::optional<Task> next(Instant now, bool published);
+    /// The warning for a post; empty if there has just been one.
+    [[nodiscard]] std::optional<Line> line_for(Instant now, const PostPayload& post);
     /// When next() should be called, apart from events.
     [[nodiscard]] std::optional<Instant> deadline() const {
         return posted_.empty() ? std::nullopt : std::optional{wait_until_};
@@ -86,6 +89,7 @@ private:
     std::optional<Instant> missing_since_;
     Instant fed_at_{};    ///< when the node last took a posted block
     Duration starved_{};  ///< since `missing_since_`: for how long the node had nothing to import
+    RepeatFilter lines_;
 };
 
 }  // namespace conductor::control

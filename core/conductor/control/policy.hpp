@@ -226,7 +226,6 @@ private:
     void stop_ended(const Answer& answer);
     void begin_start();
     void feed_answered(const Answer& answer);
-    [[nodiscard]] bool head_is_published() const;
     void carry_out(StartStep step);
     void started(const Started& started);
     void refused(const StartFailure& refusal);
@@ -307,8 +306,6 @@ private:
     std::vector<OperatorRequestId> transfers_;  ///< they wait for the stop
 
     FailedTargets failed_targets_{settings_.target_memory};
-
-    RepeatFilter feed_lines_;
 };
 
 }  // namespace conductor::control

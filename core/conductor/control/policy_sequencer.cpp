@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/conductor/control/policy.hpp"
+#include "core/conductor/control/standby.hpp"
 #include "core/lib/base/check.hpp"
 
 namespace conductor::control {
@@ -49,21 +50,15 @@ void Policy::follow() {
         log(Level::error, "server (follower) is not healthy", "follower_unhealthy",
             {{"server", settings_.self.text()}});
     action_succeeded();
-    // op-node would take the blocks of a dropped branch again, and then stay on it.
-    const bool doomed = std::ranges::any_of(s_.peers.rows, [this](const auto& row) {
-        return row.status.first_left && feed_.node_head() < row.status.first_left->number;
-    });
-    const bool feeds = settings_.added.feeds_standby && settings_.depth > 1 && !s_.overridden &&
-                       !s_.sequencer.silent() && s_.node.may_lead() && !doomed && !at_head_.drops_posted(now_);
+    const bool feeds = may_feed({now_, settings_, s_, at_head_}, feed_.node_head());
     if (!feeds) feed_.abandon();
     // The post goes first, because on a slow node the next query is always due.
-    auto task = calls_.busy(CallTarget::node) || !feeds ? std::nullopt : feed_.next(now_, head_is_published());
+    auto task =
+        calls_.busy(CallTarget::node) || !feeds ? std::nullopt : feed_.next(now_, head_is_published(s_));
     if (!task) return query_if_due();
     if (const auto* post = std::get_if<PostPayload>(&*task)) {
         out_.counts.push_back({Counter::fed, true});
-        if (feed_lines_.pass(now_, "posted"))
-            log(Level::warn, "gossip has not delivered a block, posting it from the log", "gossip_missing",
-                {{"number", post->number.value()}});
+        log(feed_.line_for(now_, *post));
     }
     plan_ = Plan::feed;
     issue(std::move(*task));
@@ -77,10 +72,6 @@ void Policy::feed_answered(const Answer& answer) {
     failed->kind == FailureKind::timed_out ? feed_.abandon() : feed_.post_failed(now_);
 }
 
-bool Policy::head_is_published() const {
-    return s_.head && any_node_has(s_.peers, *s_.head, false);
-}
-
 std::optional<StartFailure> Policy::head_refusal() const {
     return s_.head ? at_head_.refusal(feed_.node_head() < s_.head->number) : std::nullopt;
 }
@@ -88,20 +79,7 @@ std::optional<StartFailure> Policy::head_refusal() const {
 void Policy::fill(Instant now, peer_status::Status& status) const {
     status.gave_up_in = watch_.gave_up_in(now);
     status.gave_up = status.gave_up_in != Term{};
-    if (!settings_.added.reports_rank) return;
-    status.successors = known_successors(s_.peers);
-    if (settings_.witness) return;
-    status.priority = settings_.priority;
-    status.drops_head = at_head_.drops_head();
-    const bool lacks_head = status.drops_head || (s_.head && feed_.node_head() < s_.head->number);
-    using enum peer_status::Continuation;
-    const bool unusable =
-        s_.sequencer.refuses() || !s_.node.may_lead() || (at_head_.drops_posted(now) && lacks_head);
-    // Silence excludes no member. It may be the only one that is left, and merely slow.
-    const bool doubtful = s_.sequencer.active() == Active::unknown || s_.sequencer.silent() || s_.node.headless;
-    status.continuation =
-        unusable ? cannot : std::min(feed_.continuation(now, head_is_published()), doubtful ? behind : ready);
-    if (!s_.leads) status.gossip_missing = feed_.gossip_missing(now);
+    report_rank({now, settings_, s_, at_head_}, feed_, status);
 }
 
 void Policy::begin_start() {
