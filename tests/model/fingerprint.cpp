@@ -49,14 +49,14 @@ std::string Policy::fingerprint(Instant now) const {
                             reign_.elected_idle,
                             reign_.yielded,
                             resumes_.empty(),
-                            entry_.leader,
-                            entry_.healthy,
-                            entry_.active})
+                            chosen_.began_in.leader,
+                            chosen_.began_in.healthy,
+                            chosen_.began_in.active})
         text += flag ? '1' : '0';
     put(static_cast<int>(s_.health.fault));
     text += s_.sequencer.fingerprint();
-    put(static_cast<int>(plan_));
-    put(static_cast<int>(action_));
+    put(action_.index());
+    put(static_cast<int>(chosen_.action));
     text += retries_.fingerprint(now);
     if (!s_.leader_known) text += since(now, s_.grace_from, rules.startup_grace_span);
     if (s_.leads)
@@ -68,7 +68,7 @@ std::string Policy::fingerprint(Instant now) const {
     text += at_head_.fingerprint(now);
     if (reign_.start_failure) text += name_of(reign_.start_failure->why);
     text += calls_.fingerprint(now);
-    text += until(now, start_wait_);
+    if (const auto* start = std::get_if<Starting>(&action_)) text += until(now, start->wait_until);
     text += until(now, dead_at());
     text += until(now, recheck_at_);
     text += until(now, reign_.settle_until);
@@ -84,7 +84,8 @@ std::string Policy::fingerprint(Instant now) const {
                 (row.asked ? "a" : "");
     text += start_.fingerprint(now) + watch_.fingerprint(now) + feed_.fingerprint(now);
     if (s_.leads) text += reign_.succession.fingerprint(now);
-    if (run_) text += run_->fingerprint(now);
+    if (const auto* transferring = std::get_if<Transferring>(&action_))
+        text += (transferring->idle ? "Y" : "") + transferring->run.fingerprint(now);
     return text;
 }
 

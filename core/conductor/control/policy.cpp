@@ -57,12 +57,14 @@ void Policy::check_invariants() const {
     // Nothing of a reign outlasts it. A waiver that did would let a later start fork the chain.
     CONDUCTOR_CHECK(s_.leads ||
                     !(reign_.waived || reign_.settle_until || reign_.start_failing_since || reign_.yielded));
-    CONDUCTOR_CHECK(s_.leads || (plan_ != Plan::start && plan_ != Plan::consult && plan_ != Plan::yield));
     CONDUCTOR_CHECK(!reign_.start_failure || reign_.start_failing_since);
-    // Every run, wait and call to Raft has its plan.
-    CONDUCTOR_CHECK(run_.has_value() == (plan_ == Plan::hand_over || plan_ == Plan::yield));
-    CONDUCTOR_CHECK(!start_wait_ || plan_ == Plan::start);
-    CONDUCTOR_CHECK(!calls_.busy(CallTarget::raft) || plan_ != Plan::none);
+    CONDUCTOR_CHECK(s_.leads || !(runs<Starting>() || runs<Consulting>()));
+    CONDUCTOR_CHECK(!calls_.busy(CallTarget::raft) || !runs<NoAction>());
+}
+
+HandOverRun* Policy::transfer() {
+    auto* transferring = std::get_if<Transferring>(&action_);
+    return transferring ? &transferring->run : nullptr;
 }
 
 // ---- events ------------------------------------------------------------------------------------------------
@@ -84,7 +86,8 @@ void Policy::on(const RoleChanged& event) {
 void Policy::leadership_lost() {
     s_.leads = false;
     watch_.expect(now_, false);
-    if (reign_.settle_until || (run_ && run_->transfer_begun())) rate_limit_.term_ended_by_transfer(now_);
+    if (reign_.settle_until || (transfer() && transfer()->transfer_begun()))
+        rate_limit_.term_ended_by_transfer(now_);
     retries_.reset();
     log(Level::info, "Leadership status changed", "leader_lost",
         {{"server", settings_.self.text()}, {"leader", false}, {"term", s_.term.value()}});
@@ -93,23 +96,23 @@ void Policy::leadership_lost() {
     reign_ = {Succession{settings_.succession}};
     s_.sibling = false;
 
-    if (plan_ == Plan::start || plan_ == Plan::consult) abort_plan();
-    if (plan_ == Plan::yield) {
+    if (runs<Starting>() || runs<Consulting>()) abort_action();
+    if (runs<Transferring>()) transfer_outlasted();
+}
+
+// The transfer has succeeded or is no longer possible. A running stop continues as an action of its own.
+void Policy::transfer_outlasted() {
+    auto& [run, idle] = std::get<Transferring>(action_);
+    if (idle || (run.transfer_begun() && !run.transfer_ended()))
         out_.counts.push_back({Counter::transfers, true});
-        abort_plan();
-    }
-    if (plan_ != Plan::hand_over) return;
-    // The transfer has succeeded or is no longer possible. A running stop continues as a plan of its own.
-    if (run_->transfer_begun() && !run_->transfer_ended()) out_.counts.push_back({Counter::transfers, true});
-    run_->leadership_lost();
+    if (idle) return abort_action();
+    run.leadership_lost();
     calls_.abandon(CallTarget::raft);
-    if (run_->ended()) return conclude_hand_over();
+    if (run.ended()) return conclude_hand_over();
     if (s_.stopping) return;
     action_succeeded();
-    run_.reset();
-    plan_ = Plan::stop;
-    action_ = LoopAction::stop;
-    entry_ = s_.loop_state();
+    action_ = Stopping{};
+    chosen_ = {LoopAction::stop, s_.loop_state()};
 }
 
 void Policy::leadership_gained(const RoleChanged& event) {
@@ -122,7 +125,7 @@ void Policy::leadership_gained(const RoleChanged& event) {
               .by_chance = event.by_chance,
               .elected_idle = s_.paused_or_not_ready()};
     rate_limit_.term_began(now_, s_.health);
-    if (plan_ == Plan::feed) abort_plan();
+    if (runs<Feeding>()) abort_action();
     failed_targets_.term_began(now_);
 }
 
@@ -178,7 +181,7 @@ void Policy::on(const HeadMoved& event) {
     const bool reset = !rises && event.head != *s_.head;
     if (s_.leads && (reset || s_.sequencer.active() == Active::yes)) reign_.waived = reset;
     if (!rises && !reset) return;
-    if (reset && plan_ == Plan::start) abort_plan();  // it would post the blocks that were given up
+    if (reset && runs<Starting>()) abort_action();  // it would post the blocks that were given up
     if (reign_.start_failure) {
         reign_.start_failure.reset();  // it was about another head
         retries_.reset();
@@ -189,7 +192,7 @@ void Policy::on(const HeadMoved& event) {
     s_.founder = s_.founder && s_.leads;
     s_.head = event.head;
     const bool goes_on =
-        s_.leads && s_.sequencer.active() == Active::yes && plan_ == Plan::none && !reign_.settle_until;
+        s_.leads && s_.sequencer.active() == Active::yes && runs<NoAction>() && !reign_.settle_until;
     watch_.block_stored(now_, event.head.number, event.timestamp_s, goes_on);
     // The first block can come before the answer to the start.
     const bool starts = calls_.has<StartSequencer>();
@@ -247,7 +250,7 @@ void Policy::on(const NodeJudged& event) {
 
 void Policy::on(const PauseRequest& event) {
     s_.paused = true;
-    abort_plan();
+    abort_action();
     finished_ = finished_ || s_.stopping;  // a paused member has nothing to do at shutdown
     retries_.reset();
     out_.replies.push_back({event.request_id, {}});
@@ -283,8 +286,8 @@ void Policy::on(const WaivePeerCheckRequest& event) {
 
 void Policy::on(const StopRequest&) {
     if (std::exchange(s_.stopping, true)) return;
-    const bool ends_stop = plan_ == Plan::stop && !s_.leads && settings_.transfer_at_shutdown;
-    if (!ends_stop) abort_plan();
+    const bool ends_stop = runs<Stopping>() && !s_.leads && settings_.transfer_at_shutdown;
+    if (!ends_stop) abort_action();
     answer_resumes("cannot resume because the conductor is stopping");
     begin_shutdown();
 }
@@ -303,27 +306,16 @@ void Policy::on(const Answered& event) {
 
 void Policy::deliver(const Task& task, const Answer& answer) {
     if (std::holds_alternative<AskActive>(task)) return query_answered(answer);
-    switch (plan_) {
-        case Plan::feed:
-            return feed_answered(answer);
-        case Plan::stop:
-            return stop_ended(answer);
-        case Plan::start:
-            carry_out(start_.answered(now_, answer, start_inputs()));
-            // The start goes back to Raft when the node has taken the posted blocks. Behind a slow port a look
-            // may have seen that first.
-            if (plan_ == Plan::start && calls_.busy(CallTarget::raft) && std::holds_alternative<AskHead>(task))
-                watch_.node_worked(now_);
-            return;
-        case Plan::consult:
-            return consulted(answer);
-        case Plan::hand_over:
-        case Plan::yield:
-            return hand_over_answered(task, answer);
-        case Plan::none:
-            break;
-    }
-    CONDUCTOR_CHECK(plan_ != Plan::none);  // every other call belongs to a plan
+    if (runs<Feeding>()) return feed_answered(answer);
+    if (runs<Stopping>()) return stop_ended(answer);
+    if (runs<Consulting>()) return consulted(answer);
+    if (runs<Transferring>()) return hand_over_answered(task, answer);
+    CONDUCTOR_CHECK(runs<Starting>());  // every other call belongs to an action
+    carry_out(start_.answered(now_, answer, start_inputs()));
+    // The start goes back to Raft when the node has taken the posted blocks. Behind a slow port a look may have
+    // seen that first.
+    const bool confirms_again = runs<Starting>() && calls_.busy(CallTarget::raft);
+    if (confirms_again && std::holds_alternative<AskHead>(task)) watch_.node_worked(now_);
 }
 
 // ---- time --------------------------------------------------------------------------------------------------
@@ -333,15 +325,18 @@ void Policy::expire() {
     for (const auto target : {CallTarget::node, CallTarget::raft})
         if (const auto task = calls_.expire(now_, target))
             deliver(*task, Failed{FailureKind::timed_out, "context deadline exceeded"});
-    if (start_wait_ && now_ >= *start_wait_) {
-        start_wait_.reset();
+    if (auto* start = std::get_if<Starting>(&action_);
+        start && start->wait_until.value_or(Instant::max()) <= now_) {
+        start->wait_until.reset();
         carry_out(start_.waited());
     }
-    if (run_ && s_.stuck()) run_->limit_stop_wait(now_ + stop_wait());
-    if (run_) carry_out(run_->tick(now_));
+    if (auto* run = transfer()) {
+        if (s_.stuck()) run->limit_stop_wait(now_ + stop_wait());
+        carry_out(run->tick(now_));
+    }
     if (reign_.settle_until && now_ >= *reign_.settle_until) reign_.settle_until.reset();
     if (shutdown_deadline_ && now_ >= *shutdown_deadline_) {
-        abort_plan();
+        abort_action();
         finished_ = true;
     }
 }
@@ -354,11 +349,12 @@ std::optional<Instant> Policy::next_deadline() const {
     };
     consider(calls_.deadline(CallTarget::node));
     consider(calls_.deadline(CallTarget::raft));
-    consider(start_wait_);
-    if (run_) consider(run_->next_deadline());
+    if (const auto* start = std::get_if<Starting>(&action_)) consider(start->wait_until);
+    if (const auto* transferring = std::get_if<Transferring>(&action_))
+        consider(transferring->run.next_deadline());
     consider(shutdown_deadline_);
     for (const auto& row : s_.peers.rows) consider(row.expires);
-    if (s_.stopping && plan_ == Plan::none) consider(retries_.next_try());
+    if (s_.stopping && runs<NoAction>()) consider(retries_.next_try());
     if (s_.paused_or_not_ready() || s_.stopping) return next;
     consider(reign_.settle_until ? reign_.settle_until
                                  : retries_.next_try());  // no retry begins while a transfer settles
@@ -376,7 +372,7 @@ void Policy::advance() {
     watch_.expect(now_, expects_blocks());
     if (s_.stopping) {
         // During shutdown only a failed stop is retried.
-        if (plan_ == Plan::none && !retries_.waits(now_)) begin_stop(LoopAction::stop);
+        if (runs<NoAction>() && !retries_.waits(now_)) begin_stop(LoopAction::stop);
         return;
     }
     if (s_.paused_or_not_ready()) return while_idle();
@@ -389,10 +385,10 @@ void Policy::advance() {
     judge_succession();
     const auto choice = next_action(now_, s_, settings_.rules);
     if (choice.recheck_at) recheck_at_ = choice.recheck_at;
-    cancel_outdated_plan(choice);
-    if (plan_ != Plan::none) return;
+    cancel_outdated_action(choice);
+    if (!runs<NoAction>()) return;
     // The failure of a start must not delay the successor.
-    if (choice.action == LoopAction::hand_over && action_ != LoopAction::hand_over) retries_.end_wait();
+    if (choice.action == LoopAction::hand_over && chosen_.action != LoopAction::hand_over) retries_.end_wait();
     if (reign_.settle_until || retries_.waits(now_)) return query_if_due();
     retries_.end_wait();
     apply_choice(choice);
@@ -405,20 +401,19 @@ void Policy::while_idle() {
     query_if_due();
 }
 
-// A plan continues only while the state table still asks for that kind of action.
-void Policy::cancel_outdated_plan(const Choice& choice) {
-    if (plan_ == Plan::start && choice.action != LoopAction::start) abort_plan();
+// An action continues only while the state table still asks for one of its kind.
+void Policy::cancel_outdated_action(const Choice& choice) {
+    if (runs<Starting>() && choice.action != LoopAction::start) abort_action();
     // The start counts as begun in the present state, which op-conductor's table asks about afterwards.
-    if (plan_ == Plan::start) entry_.healthy = s_.health.healthy;
+    if (runs<Starting>()) chosen_.began_in.healthy = s_.health.healthy;
     if (choice.action != LoopAction::follow) feed_.abandon();
     // If a leader has something else to do, its stop does not get the full `node_limit`.
     const bool stopping = choice.action == LoopAction::stop || choice.action == LoopAction::stop_sibling;
-    if (plan_ == Plan::stop && !stopping && s_.leads) calls_.shorten(CallTarget::node, now_ + stop_wait());
+    if (runs<Stopping>() && !stopping && s_.leads) calls_.shorten(CallTarget::node, now_ + stop_wait());
 }
 
 void Policy::apply_choice(const Choice& choice) {
-    action_ = choice.action;
-    entry_ = s_.loop_state();
+    chosen_ = {choice.action, s_.loop_state()};
     switch (choice.action) {
         case LoopAction::follow:
             return follow();
@@ -427,7 +422,7 @@ void Policy::apply_choice(const Choice& choice) {
                 action_succeeded();
             else if (!s_.health.only_partial)
                 log(retries_.failure_line(now_, "waiting for sequencing to become healthy by itself", "waiting",
-                                          entry_));
+                                          chosen_.began_in));
             return query_if_due();
         case LoopAction::leave_running:
             return query_if_due();
@@ -441,7 +436,7 @@ void Policy::apply_choice(const Choice& choice) {
             return begin_start();
         case LoopAction::hand_over:
             if (!settings_.strategy_binds || verdict_.motive != Motive::planned) return step_aside();
-            plan_ = Plan::consult;
+            action_ = Consulting{};
             return issue(RankTargets{Cause::policy, failed_targets_.recent(now_)});
     }
 }

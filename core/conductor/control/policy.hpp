@@ -15,7 +15,6 @@
 #include "core/conductor/control/describe.hpp"
 #include "core/conductor/control/failed_targets.hpp"
 #include "core/conductor/control/feed.hpp"
-#include "core/conductor/control/handover.hpp"
 #include "core/conductor/control/head_attempts.hpp"
 #include "core/conductor/control/lag_watch.hpp"
 #include "core/conductor/control/pending_calls.hpp"
@@ -23,6 +22,7 @@
 #include "core/conductor/control/protections.hpp"
 #include "core/conductor/control/rate_limit.hpp"
 #include "core/conductor/control/retries.hpp"
+#include "core/conductor/control/running_action.hpp"
 #include "core/conductor/control/sequencer_start.hpp"
 #include "core/conductor/control/state_table.hpp"
 #include "core/lib/base/clock.hpp"
@@ -164,7 +164,11 @@ public:
     [[nodiscard]] std::string fingerprint(Instant now) const;
 
 private:
-    enum class Plan : std::uint8_t { none, feed, stop, start, consult, hand_over, yield };
+    /// The state table's last choice. It outlasts the action, whose failure or success refers to it.
+    struct LastChoice {
+        LoopAction action{LoopAction::follow};
+        LoopState began_in{};
+    };
 
     /// What holds for one term as leader. Its beginning and its end both replace it.
     struct Reign {
@@ -206,6 +210,13 @@ private:
     void release_transfers();
     void on(const StopRequest&);
     void on(const Answered& event);
+    template <class Kind>
+    [[nodiscard]] bool runs() const {
+        return std::holds_alternative<Kind>(action_);
+    }
+    /// Null unless a transfer is running.
+    [[nodiscard]] HandOverRun* transfer();
+    void transfer_outlasted();
     void check_invariants() const;
     void leadership_lost();
     void leadership_gained(const RoleChanged& event);
@@ -216,7 +227,7 @@ private:
     // The choice of the next action (policy.cpp).
     void advance();
     void while_idle();
-    void cancel_outdated_plan(const Choice& choice);
+    void cancel_outdated_action(const Choice& choice);
     void apply_choice(const Choice& choice);
     void follow();
     void query_if_due();
@@ -251,7 +262,7 @@ private:
     void step_aside();
     void consulted(const Answer& answer);
     void explain_hand_over();
-    void begin_hand_over(Plan plan, HandOverRequest request, Duration wait);
+    void begin_hand_over(HandOverRequest request, Duration wait, bool idle = false);
     void carry_out(HandOverStep step);
     void hand_over_answered(const Task& task, const Answer& answer);
     void conclude_hand_over();
@@ -267,7 +278,7 @@ private:
 
     // Calls, retries and log lines (policy_calls.cpp).
     void issue(Task task);
-    void abort_plan();
+    void abort_action();
     void answer_resumes(const std::string& error);
     void action_succeeded();
     void action_failed(const std::string& error, const char* action, const char* reason);
@@ -287,12 +298,9 @@ private:
     HeadAttempts at_head_{{}, settings_.target_memory};
     PendingCalls calls_;
 
-    Plan plan_{Plan::none};
-    LoopAction action_{LoopAction::follow};  ///< the action that the plan carries out
-    LoopState entry_;                        ///< the state in which that action began
+    RunningAction action_;
+    LastChoice chosen_;
     SequencerStart start_;
-    std::optional<Instant> start_wait_;
-    std::optional<HandOverRun> run_;
 
     Retries retries_;
     BlockWatch watch_{settings_.block_timeout, settings_.turn, settings_.long_turn};

@@ -32,7 +32,7 @@ Duration Policy::limit_of(const Task& task) const {
     return settings_.confirm_limit;
 }
 
-void Policy::abort_plan() {
+void Policy::abort_action() {
     if (calls_.has<StartSequencer>() || stop_in_flight()) {
         s_.sequencer.outcome_unknown();
         s_.sequencer.make_query_due();
@@ -41,10 +41,8 @@ void Policy::abort_plan() {
     }
     calls_.abandon(CallTarget::node);
     calls_.abandon(CallTarget::raft);
-    start_wait_.reset();
     start_.abandon();
-    run_.reset();
-    plan_ = Plan::none;
+    action_ = NoAction{};
 }
 
 void Policy::answer_resumes(const std::string& error) {
@@ -53,11 +51,11 @@ void Policy::answer_resumes(const std::string& error) {
 
 void Policy::action_succeeded() {
     retries_.reset();
-    if (entry_ == s_.prev) return;
+    if (chosen_.began_in == s_.prev) return;
     log(Level::info, "state changed", "state_changed",
-        {{"prev_state", to_text(s_.prev)}, {"new_state", to_text(entry_)}});
-    out_.counts.push_back({.counter = Counter::state_changes, .success = true, .loop_state = entry_});
-    s_.prev = entry_;
+        {{"prev_state", to_text(s_.prev)}, {"new_state", to_text(chosen_.began_in)}});
+    out_.counts.push_back({.counter = Counter::state_changes, .success = true, .loop_state = chosen_.began_in});
+    s_.prev = chosen_.began_in;
     s_.prev_presumed = false;
 }
 
@@ -69,8 +67,8 @@ void Policy::action_failed(const std::string& error, const char* action, const c
     out_.counts.push_back(
         {.counter = Counter::failures, .success = false, .loop_state = {}, .action = action, .reason = reason});
     log(Level::debug, "exiting action with status and error", "",
-        {{"status", to_text(entry_)}, {"err", error}});
-    log(retries_.failure_line(now_, error, "step_failed", entry_));
+        {{"status", to_text(chosen_.began_in)}, {"err", error}});
+    log(retries_.failure_line(now_, error, "step_failed", chosen_.began_in));
 }
 
 void Policy::log(Level level, const char* message, const char* event, std::vector<LogField> fields) {

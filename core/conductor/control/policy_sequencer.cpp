@@ -11,14 +11,14 @@
 namespace conductor::control {
 
 void Policy::begin_stop(LoopAction action) {
-    plan_ = Plan::stop;
-    action_ = action;
-    log(Level::debug, "entering action with status", "", {{"status", to_text(entry_)}});
+    action_ = Stopping{};
+    chosen_.action = action;
+    log(Level::debug, "entering action with status", "", {{"status", to_text(chosen_.began_in)}});
     issue(StopSequencer{});
 }
 
 void Policy::stop_ended(const Answer& answer) {
-    plan_ = Plan::none;
+    action_ = NoAction{};
     const auto error = note_stop(answer);
     finished_ = s_.stopping && error.empty();  // the stop was the last step of the shutdown
     if (!error.empty()) return action_failed(error, "stop", name_of(std::get<Failed>(answer).kind));
@@ -60,12 +60,12 @@ void Policy::follow() {
         out_.counts.push_back({Counter::fed, true});
         log(feed_.line_for(now_, *post));
     }
-    plan_ = Plan::feed;
+    action_ = Feeding{};
     issue(std::move(*task));
 }
 
 void Policy::feed_answered(const Answer& answer) {
-    plan_ = Plan::none;
+    action_ = NoAction{};
     if (const auto* done = std::get_if<Done>(&answer)) feed_.post_accepted(now_, done->bytes);
     const auto* failed = std::get_if<Failed>(&answer);
     if (!failed) return;
@@ -83,9 +83,9 @@ void Policy::fill(Instant now, peer_status::Status& status) const {
 }
 
 void Policy::begin_start() {
-    plan_ = Plan::start;
-    entry_.active = false;
-    log(Level::debug, "entering action with status", "", {{"status", to_text(entry_)}});
+    action_ = Starting{};
+    chosen_.began_in.active = false;
+    log(Level::debug, "entering action with status", "", {{"status", to_text(chosen_.began_in)}});
     carry_out(start_.begin(start_inputs()));
 }
 
@@ -107,7 +107,7 @@ void Policy::carry_out(StartStep step) {
     for (auto& line : step.lines) out_.lines.push_back(std::move(line));
     if (const auto* task = std::get_if<Task>(&step.action)) return issue(*task);
     if (const auto* wait = std::get_if<WaitUntil>(&step.action)) {
-        start_wait_ = wait->when;
+        action_ = Starting{wait->when};
         return;
     }
     if (const auto* done = std::get_if<Started>(&step.action)) return started(*done);
@@ -117,12 +117,12 @@ void Policy::carry_out(StartStep step) {
     reign_.start_failure = hand_over.because;
     if (!reign_.start_failing_since) reign_.start_failing_since = now_;
     verdict_ = {Motive::unable, {{hand_over.target}}};
-    action_ = LoopAction::hand_over;
+    chosen_.action = LoopAction::hand_over;
     step_aside();
 }
 
 void Policy::started(const Started& started) {
-    plan_ = Plan::none;
+    action_ = NoAction{};
     s_.sequencer.started(now_);
     s_.sibling = false;
     if (!started.already) watch_.begin_anew(now_);
@@ -141,7 +141,7 @@ void Policy::started(const Started& started) {
 }
 
 void Policy::refused(const StartFailure& refusal) {
-    plan_ = Plan::none;
+    action_ = NoAction{};
     reign_.start_failure = refusal;
     if (!reign_.start_failing_since) reign_.start_failing_since = now_;
     if (refusal.outcome_unknown) s_.sequencer.outcome_unknown();
@@ -152,7 +152,7 @@ void Policy::refused(const StartFailure& refusal) {
     if (!settings_.rules.go_table || s_.health.healthy || now_ < transfer_allowed_at())
         return action_failed(refusal.text, "start", name_of(refusal.why));
     verdict_ = {};
-    action_ = LoopAction::hand_over;
+    chosen_.action = LoopAction::hand_over;
     step_aside();
 }
 
@@ -160,7 +160,7 @@ void Policy::query_failed(const Failed& failed) {
     s_.sequencer.query_failed(failed.kind);
     answer_resumes("cannot resume because failed to get sequencer active status: " + failed.text);
     const bool is_the_action =
-        !s_.paused_or_not_ready() && plan_ == Plan::none && action_ == LoopAction::ask_active;
+        !s_.paused_or_not_ready() && runs<NoAction>() && chosen_.action == LoopAction::ask_active;
     if (is_the_action && s_.sequencer.active() == Active::unknown)
         action_failed("failed to get sequencer active status: " + failed.text, "active", name_of(failed.kind));
 }
@@ -178,7 +178,7 @@ void Policy::query_answered(const Answer& answer) {
         log(Level::info, "sequencer active status updated", "active_changed", {{"active", active}});
         // Learning the outcome of a failed start is no change of state, so repeated failures keep their
         // backoff.
-        if (before != Active::unknown || action_ == LoopAction::ask_active) retries_.reset();
+        if (before != Active::unknown || chosen_.action == LoopAction::ask_active) retries_.reset();
     }
     // A stop that the node has ignored is repeated: once immediately, then with backoff.
     if (ignores_stops) retries_.back_off(now_, Urgency::tolerable);

@@ -118,7 +118,7 @@ Fitness Policy::fitness() const {
     if (s_.health.healthy) return Fitness::healthy;
     const bool aged = s_.health.fault == FaultClass::stale && reign_.healthy_at >= watch_.idle_since();
     // A start takes several calls, and op-conductor allows 10 s for each. A short turn would end it half done.
-    const bool starts = plan_ == Plan::start && !reign_.start_failure;
+    const bool starts = runs<Starting>() && !reign_.start_failure;
     return aged && !starts ? Fitness::aged : Fitness::unhealthy;
 }
 
@@ -198,7 +198,7 @@ void Policy::on(const TransferRequest& event) {
     if (!stops) return out_.replies.push_back({event.request_id, {}});
     transfers_.push_back(event.request_id);
     if (stop_in_flight()) return;
-    abort_plan();
+    abort_action();
     begin_stop(LoopAction::stop);
 }
 
@@ -213,7 +213,7 @@ void Policy::release_transfers() {
 
 // This leader can go on itself, so a better member that the strategy leaves out is no reason to stop.
 void Policy::consulted(const Answer& answer) {
-    plan_ = Plan::none;
+    action_ = NoAction{};
     if (verdict_.motive != Motive::planned) return;
     if (const auto* ranked = std::get_if<Ranked>(&answer))
         for (auto& group : verdict_.successors)
@@ -245,7 +245,7 @@ void Policy::step_aside() {
         if (motive == Motive::overdue && row.status.gave_up) request.had_turns.push_back(row.member.id);
     request.raft_may_choose = blind || request.successors.empty() || s_.node_down();
     request.after_commit = motive == Motive::planned && commit_wait();
-    begin_hand_over(Plan::hand_over, std::move(request), stop_wait(gives_up || node_is_dead()));
+    begin_hand_over(std::move(request), stop_wait(gives_up || node_is_dead()));
 }
 
 void Policy::explain_hand_over() {
@@ -299,17 +299,16 @@ void Policy::explain_hand_over() {
         mark(sound ? Milestone::outranked : Milestone::start_given_up,
              s_.health.degraded ? choice + ", because here " + s_.health.detail : choice);
     } else {
-        log(Level::debug, "entering action with status", "", {{"status", to_text(entry_)}});
+        log(Level::debug, "entering action with status", "", {{"status", to_text(chosen_.began_in)}});
     }
 }
 
-void Policy::begin_hand_over(Plan plan, HandOverRequest request, Duration wait) {
-    plan_ = plan;
+void Policy::begin_hand_over(HandOverRequest request, Duration wait, bool idle) {
     request.failed = failed_targets_.recent(now_);
     request.merit = merit_of_best(s_.peers, request.successors);
     request.strategy_binds = settings_.strategy_binds;
-    run_.emplace(settings_.self, std::move(request), wait);
-    carry_out(run_->begin(now_));
+    action_ = Transferring{{settings_.self, std::move(request), wait}, idle};
+    carry_out(transfer()->begin(now_));
 }
 
 void Policy::carry_out(HandOverStep step) {
@@ -325,19 +324,18 @@ void Policy::carry_out(HandOverStep step) {
 }
 
 void Policy::hand_over_answered(const Task& task, const Answer& answer) {
-    CONDUCTOR_CHECK(run_.has_value());
+    auto& run = *transfer();
     if (std::holds_alternative<StopSequencer>(task)) {
         const auto error = note_stop(answer);
-        carry_out(run_->node_answered(error.empty(), error));
+        carry_out(run.node_answered(error.empty(), error));
     } else {
-        carry_out(run_->raft_answered(now_, answer));
+        carry_out(run.raft_answered(now_, answer));
     }
-    if (run_ && run_->ended()) conclude_hand_over();
+    if (run.ended()) conclude_hand_over();
 }
 
 void Policy::conclude_hand_over() {
-    const auto run = *std::exchange(run_, std::nullopt);
-    const bool yielding = std::exchange(plan_, Plan::none) == Plan::yield;
+    const auto [run, idle] = std::get<Transferring>(std::exchange(action_, NoAction{}));
     if (run.transferred() && s_.leads) reign_.settle_until = now_ + settings_.settle_limit;
     const auto error = run.error();
     if (s_.stopping) {
@@ -346,7 +344,7 @@ void Policy::conclude_hand_over() {
         if (run.stop_failed()) action_failed(error, "stop", "failed");
         return;
     }
-    if (yielding) return;
+    if (idle) return;
     if (!run.transferred()) {
         // No member has taken over, so this member's own node gets another try.
         for (const auto& group : verdict_.successors)
@@ -362,7 +360,7 @@ void Policy::conclude_hand_over() {
 // its sequencer by hand.
 void Policy::consider_yield() {
     using enum peer_status::Continuation;
-    if (!s_.leads || plan_ != Plan::none || retries_.waits(now_)) return;
+    if (!s_.leads || !runs<NoAction>() || retries_.waits(now_)) return;
     // Scripts for op-conductor add all voters at the founder, and start its sequencer, before they resume it.
     if (s_.founder && !settings_.witness) return;
     const bool idle =
@@ -388,7 +386,7 @@ void Policy::consider_yield() {
     if (now_ < transfer_allowed_at()) return;
     reign_.yielded = true;
     if (insists) retries_.wait_until(now_ + settings_.settle_limit);
-    begin_hand_over(Plan::yield, {Cause::policy, false, successors}, Duration::zero());
+    begin_hand_over({Cause::policy, false, successors}, Duration::zero(), true);
 }
 
 // A leader stops its sequencer and transfers leadership, within `shutdown_limit`. It leaves the sequencer as it
@@ -396,10 +394,10 @@ void Policy::consider_yield() {
 void Policy::begin_shutdown() {
     // A member that has just lost leadership stops its sequencer first, or two sequencers would run.
     if (settings_.transfer_at_shutdown && !s_.paused_or_not_ready() && !s_.leads &&
-        (plan_ == Plan::stop || next_action(now_, s_, settings_.rules).action == LoopAction::stop)) {
+        (runs<Stopping>() || next_action(now_, s_, settings_.rules).action == LoopAction::stop)) {
         shutdown_deadline_ = now_ + settings_.shutdown_limit;
-        if (plan_ == Plan::stop) return;
-        entry_ = s_.loop_state();
+        if (runs<Stopping>()) return;
+        chosen_.began_in = s_.loop_state();
         return begin_stop(LoopAction::stop);
     }
     const auto successors = best_members(s_.peers, peer_status::Continuation::ready);
@@ -407,10 +405,9 @@ void Policy::begin_shutdown() {
         finished_ = true;
         return;
     }
-    entry_ = s_.loop_state();
+    chosen_.began_in = s_.loop_state();
     shutdown_deadline_ = now_ + settings_.shutdown_limit;
     begin_hand_over(
-        Plan::hand_over,
         {Cause::shutdown, s_.sequencer.active() != Active::no, successors, {}, true, commit_wait().has_value()},
         stop_wait());
 }

@@ -192,8 +192,8 @@ plant(silent_port_is_a_dead_node conductor/control/policy_transfer.cpp
 plant(stall_refuses_a_commit conductor/control/policy_transfer.cpp
   [[    if (s_.protections.guards_commits) return]] [[    if (!PLANTED && s_.protections.guards_commits) return]])
 plant(stall_refuses_a_commit conductor/control/policy_transfer.cpp
-  [[    plan_ = plan;]] [[    plan_ = plan;
-    if (PLANTED && node_is_dead()) wait = {};]])
+  [[    request.failed = ]] [[    if (PLANTED && node_is_dead()) wait = {};
+    request.failed = ]])
 plant(short_stall_costs_a_node conductor/member/member.cpp
   [[        if (is_patient_with_leader(]] [[        if (!PLANTED && is_patient_with_leader(]])
 plant(refused_transfer_stops_the_node conductor/member/operator_moves.cpp
