@@ -44,7 +44,7 @@ std::string Policy::fingerprint(Instant now) const {
                             s_.leads && reign_.healthy_at,
                             finished_,
                             s_.hears_leader,
-                            reign_.waived,
+                            reign_.starts.waived(),
                             s_.prev_presumed,
                             reign_.elected_idle,
                             reign_.yielded,
@@ -66,7 +66,7 @@ std::string Policy::fingerprint(Instant now) const {
     text += rate_limit_.fingerprint(now, s_.leads, s_.health.fault_cooldown);
     if (s_.leads && fitness() == Fitness::aged) text += "a";
     text += at_head_.fingerprint(now);
-    if (reign_.start_failure) text += name_of(reign_.start_failure->why);
+    if (reign_.starts.failure()) text += name_of(reign_.starts.failure()->why);
     text += calls_.fingerprint(now);
     if (const auto* start = std::get_if<Starting>(&action_)) text += until(now, start->wait_until);
     text += until(now, dead_at());

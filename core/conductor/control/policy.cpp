@@ -55,9 +55,8 @@ Decision Policy::step(Instant now, const Event& event) {
 
 void Policy::check_invariants() const {
     // Nothing of a reign outlasts it. A waiver that did would let a later start fork the chain.
-    CONDUCTOR_CHECK(s_.leads ||
-                    !(reign_.waived || reign_.settle_until || reign_.start_failing_since || reign_.yielded));
-    CONDUCTOR_CHECK(!reign_.start_failure || reign_.start_failing_since);
+    CONDUCTOR_CHECK(s_.leads || !(reign_.starts.waived() || reign_.settle_until || reign_.starts.failure() ||
+                                  reign_.yielded));
     CONDUCTOR_CHECK(s_.leads || !(runs<Starting>() || runs<Consulting>()));
     CONDUCTOR_CHECK(!calls_.busy(CallTarget::raft) || !runs<NoAction>());
 }
@@ -170,7 +169,7 @@ void Policy::on(const PeersSeen& event) {
     s_.peers = event.view;
     s_.peers.expire(now_);
     if (s_.contacts) mark_contacts(s_.peers, *s_.contacts);
-    if (changed && reign_.start_failure && reign_.start_failure->hold) retries_.end_wait();
+    if (changed && reign_.starts.failure() && reign_.starts.failure()->hold) retries_.end_wait();
     warn_of_active_sequencers();
 }
 
@@ -179,11 +178,11 @@ void Policy::on(const HeadMoved& event) {
     // Only a reset moves the head without raising it. Nodes above the new head are on the abandoned branch and
     // must not prevent the start, until the new branch has a block.
     const bool reset = !rises && event.head != *s_.head;
-    if (s_.leads && (reset || s_.sequencer.active() == Active::yes)) reign_.waived = reset;
+    if (s_.leads && (reset || s_.sequencer.active() == Active::yes)) reign_.starts.set_waiver(reset);
     if (!rises && !reset) return;
     if (reset && runs<Starting>()) abort_action();  // it would post the blocks that were given up
-    if (reign_.start_failure) {
-        reign_.start_failure.reset();  // it was about another head
+    if (reign_.starts.failure()) {
+        reign_.starts.head_moved();
         retries_.reset();
     }
     at_head_ = {event.head.number, settings_.target_memory};
@@ -243,7 +242,8 @@ void Policy::on(const SiblingRefused&) {
 void Policy::on(const NodeJudged& event) {
     if (!settings_.added.judges_ancestry) return;
     if (s_.leads && event.standing.may_lead() != s_.node.may_lead()) retries_.end_wait();
-    if (reign_.start_failure && reign_.start_failure->why == StartRefusal::other_sequencer) retries_.end_wait();
+    if (reign_.starts.failure() && reign_.starts.failure()->why == StartRefusal::other_sequencer)
+        retries_.end_wait();
     s_.node = event.standing;
     if (s_.spares_polls()) s_.sequencer.node_looked_at(s_.node.refuses);
 }
@@ -278,7 +278,7 @@ void Policy::on(const WaivePeerCheckRequest& event) {
         out_.replies.push_back({event.request_id, "node is not the leader"});
         return;
     }
-    reign_.waived = true;
+    reign_.starts.set_waiver(true);
     retries_.reset();
     out_.replies.push_back({event.request_id, {}});
     log(Level::warn, "the check of the peers is waived until the next start", "peers_waived", {});
@@ -452,7 +452,7 @@ void Policy::query_if_due() {
 bool Policy::uncontested(const Head& offered, const std::optional<Head>& newest) const {
     if (!settings_.added.guards_first_block) return true;
     if (awaits_end_of_override()) return false;
-    if (!newest || reign_.waived) return true;
+    if (!newest || reign_.starts.waived()) return true;
     if (other_sequencer(now_, {newest, *newest}, start_inputs())) return false;
     const auto* ahead = member_ahead(s_.peers, *newest, offered.number == newest->number.next());
     return !ahead || !ahead->status.head || ahead->status.head->number < offered.number ||
@@ -460,8 +460,7 @@ bool Policy::uncontested(const Head& offered, const std::optional<Head>& newest)
 }
 
 bool Policy::start_wedged(Instant now) const {
-    return (reign_.start_failing_since && now - *reign_.start_failing_since > settings_.wedged_after) ||
-           (reign_.start_failure && reign_.start_failure->alarm);
+    return reign_.starts.wedged(now, settings_.wedged_after);
 }
 
 }  // namespace conductor::control

@@ -24,6 +24,7 @@
 #include "core/conductor/control/retries.hpp"
 #include "core/conductor/control/running_action.hpp"
 #include "core/conductor/control/sequencer_start.hpp"
+#include "core/conductor/control/start_record.hpp"
 #include "core/conductor/control/state_table.hpp"
 #include "core/lib/base/clock.hpp"
 
@@ -145,7 +146,7 @@ public:
     [[nodiscard]] bool witness() const { return settings_.witness; }
     [[nodiscard]] const Situation& situation() const { return s_; }
     /// The failure of the last start; empty if it succeeded or there was none in this term.
-    [[nodiscard]] const std::optional<StartFailure>& start_refusal() const { return reign_.start_failure; }
+    [[nodiscard]] const std::optional<StartFailure>& start_refusal() const { return reign_.starts.failure(); }
     /// Why the node has failed to continue the replicated head in this or an earlier term; empty if it has not.
     [[nodiscard]] std::optional<StartFailure> head_refusal() const;
     /// Starts have been failing for `wedged_after`, or the failure needs an operator.
@@ -178,10 +179,8 @@ private:
         std::optional<Instant> healthy_at{};     ///< last; the checks lag, so the first seconds do not count
         std::optional<Instant> failing_since{};  ///< of its checks
         std::optional<Instant> settle_until{};
-        std::optional<StartFailure> start_failure{};
-        std::optional<Instant> start_failing_since{};
+        StartRecord starts{};
         bool by_chance{false};
-        bool waived{false};
         bool elected_idle{false};  ///< paused or not ready ever since the election
         bool yielded{false};       ///< has tried to yield
         bool warned_no_successor{false};

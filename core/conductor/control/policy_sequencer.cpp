@@ -95,7 +95,7 @@ StartInputs Policy::start_inputs() const {
     if (node.left_since && s_.overrules_log()) node.left_since = std::max(*node.left_since, reign_.elected_at);
     return {s_.term,
             s_.peers,
-            reign_.waived,
+            reign_.starts.waived(),
             s_.head,
             node,
             now_ >= transfer_allowed_at(),
@@ -114,8 +114,7 @@ void Policy::carry_out(StartStep step) {
     if (const auto* refusal = std::get_if<StartFailure>(&step.action)) return refused(*refusal);
 
     const auto& hand_over = std::get<HandOver>(step.action);
-    reign_.start_failure = hand_over.because;
-    if (!reign_.start_failing_since) reign_.start_failing_since = now_;
+    reign_.starts.failed(now_, hand_over.because);
     verdict_ = {Motive::unable, {{hand_over.target}}};
     chosen_.action = LoopAction::hand_over;
     step_aside();
@@ -126,10 +125,8 @@ void Policy::started(const Started& started) {
     s_.sequencer.started(now_);
     s_.sibling = false;
     if (!started.already) watch_.begin_anew(now_);
-    reign_.waived = false;
     at_head_.started(started);
-    reign_.start_failure.reset();
-    reign_.start_failing_since.reset();
+    reign_.starts.succeeded();
     out_.counts.push_back({Counter::starts, !started.already});
     if (started.already)
         log(Level::warn, "sequencer already started.", "seq_start_ok", {});
@@ -142,8 +139,7 @@ void Policy::started(const Started& started) {
 
 void Policy::refused(const StartFailure& refusal) {
     action_ = NoAction{};
-    reign_.start_failure = refusal;
-    if (!reign_.start_failing_since) reign_.start_failing_since = now_;
+    reign_.starts.failed(now_, refusal);
     if (refusal.outcome_unknown) s_.sequencer.outcome_unknown();
     out_.counts.push_back({Counter::start_failures, false});
     if (block_not_taken(refusal.why)) feed_.refused(now_);

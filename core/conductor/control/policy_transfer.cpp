@@ -13,12 +13,6 @@ namespace {
 
 constexpr Duration longest_commit_wait = std::chrono::seconds{3};
 
-/// Another attempt on this node would end in the same way.
-bool rules_out_node(StartRefusal why) {
-    using enum StartRefusal;
-    return block_not_taken(why) || why == fork || why == left || why == payload_unavailable;
-}
-
 }  // namespace
 
 // ---- whether to hand over -----------------------------------------------------------------------------------
@@ -108,9 +102,7 @@ peer_status::Rank Policy::own_rank() const {
         head->value() + settings_.depth * static_cast<std::uint64_t>(factor) < s_.head->number.value();
     if (far_behind || s_.node_down()) rank.continuation = behind;
     // A stop does not make a node that offers rivals drop its block.
-    if (node_is_dead() || s_.node.offers_rival ||
-        (reign_.start_failure && rules_out_node(reign_.start_failure->why)))
-        rank.continuation = cannot;
+    if (node_is_dead() || s_.node.offers_rival || reign_.starts.rules_out_node()) rank.continuation = cannot;
     return rank;
 }
 
@@ -118,7 +110,7 @@ Fitness Policy::fitness() const {
     if (s_.health.healthy) return Fitness::healthy;
     const bool aged = s_.health.fault == FaultClass::stale && reign_.healthy_at >= watch_.idle_since();
     // A start takes several calls, and op-conductor allows 10 s for each. A short turn would end it half done.
-    const bool starts = runs<Starting>() && !reign_.start_failure;
+    const bool starts = runs<Starting>() && !reign_.starts.failure();
     return aged && !starts ? Fitness::aged : Fitness::unhealthy;
 }
 
@@ -139,13 +131,14 @@ std::optional<Instant> Policy::dead_at() const {
 
 // If a call to a stopped node has failed, that node cannot be started, and a handover discards nothing.
 bool Policy::guesses() const {
-    const bool has_failed = reign_.start_failure || s_.node.silent_since <= now_ - settings_.node_limit;
+    const bool has_failed = reign_.starts.failure() || s_.node.silent_since <= now_ - settings_.node_limit;
     const bool down = s_.node_down();
     return !s_.node.refuses && !down && !(has_failed && s_.sequencer.active() != Active::yes);
 }
 
 Successors Policy::members_that_follow_l1() const {
-    if (!s_.head || !settings_.added.follows_reorganisations || (s_.overrules_log() && !reign_.start_failure))
+    if (!s_.head || !settings_.added.follows_reorganisations ||
+        (s_.overrules_log() && !reign_.starts.failure()))
         return {};
     const auto own = feed_.node_head() && !s_.node.forked_at ? OwnNode::keeps : OwnNode::undecided;
     return followers_of_l1(s_.peers, *s_.head, settings_.witness ? OwnNode::none : own);
@@ -170,8 +163,7 @@ Instant Policy::transfer_allowed_at() const {
 bool Policy::expects_blocks() const {
     if (!s_.acts_as_leader() || s_.stopping || !s_.head) return false;
     if (s_.overridden || s_.node.unstored || feed_.node_head() > s_.head->number) return false;
-    return !reign_.start_failure || reign_.start_failure->why == StartRefusal::head_unreadable ||
-           reign_.start_failure->why == StartRefusal::start_failed || rules_out_node(reign_.start_failure->why);
+    return !reign_.starts.holds_back_any_leader();
 }
 
 // An early transfer meets the seal of the next block, which kona-node publishes without a commit.
@@ -257,10 +249,11 @@ void Policy::explain_hand_over() {
     };
     // Alert rules match this line of op-conductor, whichever rule has ended the attempt here.
     const bool lacks_blocks = s_.head && feed_.node_head() && feed_.node_head() < s_.head->number;
-    if (!s_.health.healthy && (reign_.start_failure || (lacks_blocks && s_.sequencer.active() == Active::no)))
+    if (!s_.health.healthy &&
+        (reign_.starts.failure() || (lacks_blocks && s_.sequencer.active() == Active::no)))
         log(Level::error, "failed to start sequencer, transferring leadership instead", "seq_start_failed",
             {{"server", settings_.self.text()},
-             {"err", reign_.start_failure ? reign_.start_failure->text : "unsafe head mismatch"}});
+             {"err", reign_.starts.failure() ? reign_.starts.failure()->text : "unsafe head mismatch"}});
     if (motive == Motive::overdue || motive == Motive::gossip) {
         const bool gossip = motive == Motive::gossip;
         const auto limit = go_duration(watch_.limit(fitness()));
@@ -270,8 +263,8 @@ void Policy::explain_hand_over() {
             gossip ? "gossip_lost" : "block_overdue", {{"timeout", limit}, {"head", s_.head->number.value()}});
         auto cause = (gossip ? "no other node has received a block for " : "no block has come for ") + limit;
         // An op-node that cannot reach its conductor answers everything but the start.
-        if (reign_.start_failure && s_.sequencer.active() != Active::yes)
-            cause += ": " + reign_.start_failure->text;
+        if (reign_.starts.failure() && s_.sequencer.active() != Active::yes)
+            cause += ": " + reign_.starts.failure()->text;
         else if (s_.sequencer.active() == Active::unknown && !s_.sequencer.silent() && !s_.node.silent_since)
             cause += ": failed to start sequencer: the node has not answered";
         mark(Milestone::start_given_up, cause);
@@ -284,10 +277,10 @@ void Policy::explain_hand_over() {
     } else if (motive == Motive::unable && node_is_dead()) {
         hands_on(name_of(StartRefusal::head_unreadable),
                  feed_.node_head() ? "its node has no head" : "its execution client does not respond");
-    } else if (motive == Motive::unable && reign_.start_failure) {
-        hands_on(name_of(reign_.start_failure->why), reign_.start_failure->text);
-    } else if (reign_.start_failure && !s_.health.healthy) {
-        mark(Milestone::start_given_up, reign_.start_failure->text);
+    } else if (motive == Motive::unable && reign_.starts.failure()) {
+        hands_on(name_of(reign_.starts.failure()->why), reign_.starts.failure()->text);
+    } else if (reign_.starts.failure() && !s_.health.healthy) {
+        mark(Milestone::start_given_up, reign_.starts.failure()->text);
     } else if (s_.health.healthy) {
         // The transfer strategy chooses among these later.
         std::string better;
@@ -346,10 +339,9 @@ void Policy::conclude_hand_over() {
     }
     if (idle) return;
     if (!run.transferred()) {
-        // No member has taken over, so this member's own node gets another try.
         for (const auto& group : verdict_.successors)
             for (const auto& id : group) failed_targets_.failed(now_, id);
-        if (reign_.start_failure && !reign_.start_failure->hold) reign_.start_failure.reset();
+        reign_.starts.transfer_failed();
     }
     if (error.empty()) return action_succeeded();
     action_failed(error, run.stop_failed() ? "stop" : "transfer", "failed");
