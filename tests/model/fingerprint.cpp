@@ -69,7 +69,7 @@ std::string Policy::fingerprint(Instant now) const {
     if (reign_.starts.failure()) text += name_of(reign_.starts.failure()->why);
     text += calls_.fingerprint(now);
     if (const auto* start = std::get_if<Starting>(&action_)) text += until(now, start->wait_until);
-    text += until(now, dead_at());
+    text += until(now, liveness().dead_at());
     text += until(now, recheck_at_);
     text += until(now, reign_.settle_until);
     text += until(now, shutdown_deadline_);

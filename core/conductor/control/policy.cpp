@@ -360,7 +360,7 @@ std::optional<Instant> Policy::next_deadline() const {
                                  : retries_.next_try());  // no retry begins while a transfer settles
     consider(recheck_at_);
     if (const auto due = watch_.deadline(fitness()); due > now_) consider(due);
-    if (const auto due = dead_at(); due > now_) consider(due);
+    if (const auto due = liveness().dead_at(); due > now_) consider(due);
     if (const auto due = feed_.deadline(); due > now_) consider(due);
     return next;
 }

@@ -17,6 +17,7 @@
 #include "core/conductor/control/feed.hpp"
 #include "core/conductor/control/head_attempts.hpp"
 #include "core/conductor/control/lag_watch.hpp"
+#include "core/conductor/control/node_liveness.hpp"
 #include "core/conductor/control/pending_calls.hpp"
 #include "core/conductor/control/policy_settings.hpp"
 #include "core/conductor/control/protections.hpp"
@@ -249,11 +250,7 @@ private:
     [[nodiscard]] LeaderFacts leader_facts(const peer_status::Rank& own, Overdue overdue) const;
     [[nodiscard]] peer_status::Rank own_rank() const;
     [[nodiscard]] Fitness fitness() const;
-    /// From when on a silent node counts as dead; empty if it answers.
-    [[nodiscard]] std::optional<Instant> dead_at() const;
-    [[nodiscard]] bool node_is_dead() const { return dead_at().value_or(Instant::max()) <= now_; }
-    /// Only its silence speaks against the node, so it may be at work.
-    [[nodiscard]] bool guesses() const;
+    [[nodiscard]] NodeLiveness liveness() const;
     [[nodiscard]] bool tries_unknown(const peer_status::Rank& own) const;
     [[nodiscard]] Successors members_that_follow_l1() const;
     /// How long a transfer waits for the node's stop. `overdue`: the node has had its time.

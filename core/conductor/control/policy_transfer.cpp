@@ -42,7 +42,7 @@ bool Policy::health_has_settled() const {
 // A failure that begins needs new reports, because the same cause may have hit the other members.
 void Policy::track_own_health(const peer_status::Rank& own) {
     if (s_.health.healthy && health_has_settled()) reign_.healthy_at = now_;
-    const bool fails = !own.passes || node_is_dead();
+    const bool fails = !own.passes || liveness().dead();
     out_.poll = fails && !reign_.failing_since;
     reign_.failing_since = fails ? std::optional{reign_.failing_since.value_or(now_)} : std::nullopt;
 }
@@ -76,8 +76,8 @@ LeaderFacts Policy::leader_facts(const peer_status::Rank& own, Overdue overdue) 
             .lacks_builder = !own.passes && s_.health.only_partial,
             .followers_of_l1 = members_that_follow_l1(),
             .has_produced = reign_.lag.has_seen_a_block(),
-            .dead_since = node_is_dead() ? s_.node.silent_since : std::nullopt,
-            .guessed_at = node_is_dead() && guesses() ? dead_at() : std::nullopt,
+            .dead_since = liveness().dead() ? s_.node.silent_since : std::nullopt,
+            .guessed_at = liveness().suspected() ? liveness().dead_at() : std::nullopt,
             .failing_since = reign_.failing_since,
             .won_at = reign_.by_chance ? std::optional{reign_.elected_at} : std::nullopt};
 }
@@ -102,7 +102,7 @@ peer_status::Rank Policy::own_rank() const {
         head->value() + settings_.depth * static_cast<std::uint64_t>(factor) < s_.head->number.value();
     if (far_behind || s_.node_down()) rank.continuation = behind;
     // A stop does not make a node that offers rivals drop its block.
-    if (node_is_dead() || s_.node.offers_rival || reign_.starts.rules_out_node()) rank.continuation = cannot;
+    if (liveness().dead() || s_.node.offers_rival || reign_.starts.rules_out_node()) rank.continuation = cannot;
     return rank;
 }
 
@@ -114,26 +114,10 @@ Fitness Policy::fitness() const {
     return aged && !starts ? Fitness::aged : Fitness::unhealthy;
 }
 
-// The health checks ask only op-node, and wait long for it. A node that does not answer its conductor may still
-// build, so it must also have offered no block for longer than the usual block time.
-std::optional<Instant> Policy::dead_at() const {
-    const auto idle_since = watch_.idle_since();
-    if (!s_.node.silent_since || !idle_since) return std::nullopt;
-    const auto late_at = *idle_since + silence_limit * 9 / 8;
-    if (!guesses()) return late_at;
-    // A stalled seal may outlast the stop, and its commit would then be refused.
-    if (s_.protections.guards_commits) return std::nullopt;
-    // A handover discards the block in progress. If load makes each leader silent, a heavy block would never be
-    // finished. So a leader that was handed this block does not guess.
-    if (!reign_.by_chance && !reign_.lag.has_seen_a_block()) return std::nullopt;
-    return std::max(late_at, *s_.node.silent_since + silence_limit);
-}
-
-// If a call to a stopped node has failed, that node cannot be started, and a handover discards nothing.
-bool Policy::guesses() const {
-    const bool has_failed = reign_.starts.failure() || s_.node.silent_since <= now_ - settings_.node_limit;
-    const bool down = s_.node_down();
-    return !s_.node.refuses && !down && !(has_failed && s_.sequencer.active() != Active::yes);
+NodeLiveness Policy::liveness() const {
+    return {now_,
+            {s_, watch_.idle_since(), settings_.node_limit, reign_.starts.failure().has_value(),
+             !reign_.by_chance && !reign_.lag.has_seen_a_block()}};
 }
 
 Successors Policy::members_that_follow_l1() const {
@@ -237,7 +221,7 @@ void Policy::step_aside() {
         if (motive == Motive::overdue && row.status.gave_up) request.had_turns.push_back(row.member.id);
     request.raft_may_choose = blind || request.successors.empty() || s_.node_down();
     request.after_commit = motive == Motive::planned && commit_wait();
-    begin_hand_over(std::move(request), stop_wait(gives_up || node_is_dead()));
+    begin_hand_over(std::move(request), stop_wait(gives_up || liveness().dead()));
 }
 
 void Policy::explain_hand_over() {
@@ -274,7 +258,7 @@ void Policy::explain_hand_over() {
         mark(Milestone::start_given_up, "its blocks fall ever further behind the clock");
     } else if (motive == Motive::overruled) {
         hands_on("overruled", "other nodes have followed a reorganisation of L1, and this one has not");
-    } else if (motive == Motive::unable && node_is_dead()) {
+    } else if (motive == Motive::unable && liveness().dead()) {
         hands_on(name_of(StartRefusal::head_unreadable),
                  feed_.node_head() ? "its node has no head" : "its execution client does not respond");
     } else if (motive == Motive::unable && reign_.starts.failure()) {

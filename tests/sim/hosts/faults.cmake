@@ -158,8 +158,8 @@ plant(slow_blocks_are_forgotten conductor/control/block_watch.cpp
   [[    if (tries_long || worked_at_ < slow_until_)]] [[    if (tries_long || (!PLANTED && worked_at_ < slow_until_))]])
 plant(slow_leader_stays conductor/control/policy_transfer.cpp
   [[    const bool too_old = ]] [[    const bool too_old = !PLANTED && ]])
-plant(leader_without_a_head_stays conductor/control/policy_transfer.cpp
-  [[    if (!s_.node.silent_since ||]] [[    if (PLANTED || !s_.node.silent_since ||]])
+plant(leader_without_a_head_stays conductor/control/node_liveness.cpp
+  [[    if (!s.node.silent_since ||]] [[    if (PLANTED || !s.node.silent_since ||]])
 
 plant(relapses_are_not_damped conductor/control/rate_limit.cpp
   [[    const bool needs_token = ]] [[    const bool needs_token = !PLANTED && ]])
@@ -186,13 +186,13 @@ endforeach()
 plant(silent_port_is_a_dead_node conductor/member/node_watch.cpp
   [[    auto current = standing_]] [[    if (PLANTED) built_at_ = Instant::min();
     auto current = standing_]])
-plant(silent_port_is_a_dead_node conductor/control/policy_transfer.cpp
-  [[    const bool down = ]] [[    if (PLANTED && !s_.protections.guards_commits) return false;
-    const bool down = ]])
+plant(silent_port_is_a_dead_node conductor/control/node_liveness.cpp
+  [[    const bool cannot_start = ]] [[    if (PLANTED && !s.protections.guards_commits) return true;
+    const bool cannot_start = ]])
+plant(stall_refuses_a_commit conductor/control/node_liveness.cpp
+  [[    if (s.protections.guards_commits) return]] [[    if (!PLANTED && s.protections.guards_commits) return]])
 plant(stall_refuses_a_commit conductor/control/policy_transfer.cpp
-  [[    if (s_.protections.guards_commits) return]] [[    if (!PLANTED && s_.protections.guards_commits) return]])
-plant(stall_refuses_a_commit conductor/control/policy_transfer.cpp
-  [[    request.failed = ]] [[    if (PLANTED && node_is_dead()) wait = {};
+  [[    request.failed = ]] [[    if (PLANTED && liveness().dead()) wait = {};
     request.failed = ]])
 plant(short_stall_costs_a_node conductor/member/member.cpp
   [[        if (is_patient_with_leader(]] [[        if (!PLANTED && is_patient_with_leader(]])
