@@ -41,7 +41,6 @@ std::string Policy::fingerprint(Instant now) const {
                             s_.ready,
                             s_.stopping,
                             s_.sibling,
-                            s_.leads && reign_.healthy_at,
                             finished_,
                             s_.hears_leader,
                             reign_.starts.waived(),
@@ -59,17 +58,11 @@ std::string Policy::fingerprint(Instant now) const {
     put(static_cast<int>(chosen_.action));
     text += retries_.fingerprint(now);
     if (!s_.leader_known) text += since(now, s_.grace_from, rules.startup_grace_span);
-    if (s_.leads)
-        text +=
-            since(now, reign_.elected_at,
-                  std::max({settings_.recovery_grace, settings_.catchup_timeout, settings_.succession.pace}));
     text += rate_limit_.fingerprint(now, s_.leads, s_.health.fault_cooldown);
-    if (s_.leads && fitness() == Fitness::aged) text += "a";
     text += at_head_.fingerprint(now);
     if (reign_.starts.failure()) text += name_of(reign_.starts.failure()->why);
     text += calls_.fingerprint(now);
     if (const auto* start = std::get_if<Starting>(&action_)) text += until(now, start->wait_until);
-    text += until(now, liveness().dead_at());
     text += until(now, recheck_at_);
     text += until(now, reign_.settle_until);
     text += until(now, shutdown_deadline_);
@@ -83,7 +76,7 @@ std::string Policy::fingerprint(Instant now) const {
                 (row.status.head ? std::to_string(row.status.head->number.value()) : "?") +
                 (row.asked ? "a" : "");
     text += start_.fingerprint(now) + watch_.fingerprint(now) + feed_.fingerprint(now);
-    if (s_.leads) text += reign_.succession.fingerprint(now);
+    if (s_.leads) text += reign_.choice.fingerprint(now, leader_inputs());
     if (const auto* transferring = std::get_if<Transferring>(&action_))
         text += (transferring->idle ? "Y" : "") + transferring->run.fingerprint(now);
     return text;
@@ -120,6 +113,13 @@ std::string FailedTargets::fingerprint(Instant now) const {
 std::string HeadAttempts::fingerprint(Instant now) const {
     const auto text = std::to_string(std::min(futile_starts_, 2U)) + (started_ ? "s," : ",");
     return futile_starts_ >= 2 ? text + since(now, futile_at_, pause_) : text;
+}
+
+std::string LeaderChoice::fingerprint(Instant now, const LeaderInputs& in) const {
+    const auto longest =
+        std::max({in.settings.recovery_grace, in.settings.catchup_timeout, in.settings.succession.pace});
+    return since(now, elected_at_, longest) + until(now, liveness(in).dead_at()) + (healthy_at_ ? "h" : "") +
+           (fitness(in) == Fitness::aged ? "a" : "") + succession_.fingerprint(now);
 }
 
 std::string HandOverRun::fingerprint(Instant now) const {

@@ -92,7 +92,7 @@ void Policy::leadership_lost() {
         {{"server", settings_.self.text()}, {"leader", false}, {"term", s_.term.value()}});
     mark(Milestone::leadership_lost);
     start_.reset();
-    reign_ = {Succession{settings_.succession}};
+    reign_ = {{{}, settings_.succession, false}};
     s_.sibling = false;
 
     if (runs<Starting>() || runs<Consulting>()) abort_action();
@@ -119,9 +119,7 @@ void Policy::leadership_gained(const RoleChanged& event) {
     retries_.reset();
     log(Level::info, "Leadership status changed", "leader_gained",
         {{"server", settings_.self.text()}, {"leader", true}, {"term", s_.term.value()}});
-    reign_ = {.succession = Succession{settings_.succession},
-              .elected_at = now_,
-              .by_chance = event.by_chance,
+    reign_ = {.choice = {now_, settings_.succession, event.by_chance},
               .elected_idle = s_.paused_or_not_ready()};
     rate_limit_.term_began(now_, s_.health);
     if (runs<Feeding>()) abort_action();
@@ -133,7 +131,8 @@ void Policy::leadership_gained(const RoleChanged& event) {
 void Policy::warn_of_active_sequencers() {
     if (!s_.leads || !settings_.warn_active_sequencer || reign_.warned_two_active) return;
     for (const auto& row : s_.peers.rows) {
-        if (row.status.active != peer_status::Tristate::yes || row.asked_at < reign_.elected_at + time_to_stop)
+        if (row.status.active != peer_status::Tristate::yes ||
+            row.asked_at < reign_.choice.elected_at() + time_to_stop)
             continue;
         reign_.warned_two_active = true;
         out_.counts.push_back({Counter::two_active, true});
@@ -195,7 +194,7 @@ void Policy::on(const HeadMoved& event) {
     watch_.block_stored(now_, event.head.number, event.timestamp_s, goes_on);
     // The first block can come before the answer to the start.
     const bool starts = calls_.has<StartSequencer>();
-    if (goes_on || starts) reign_.lag.block_stored(now_, event.timestamp_s);
+    if (goes_on || starts) reign_.choice.block_produced(now_, event.timestamp_s);
     if (goes_on) s_.sequencer.own_block_stored(now_);
     feed_.block_stored(now_, event.head.number);
 }
@@ -359,8 +358,8 @@ std::optional<Instant> Policy::next_deadline() const {
     consider(reign_.settle_until ? reign_.settle_until
                                  : retries_.next_try());  // no retry begins while a transfer settles
     consider(recheck_at_);
-    if (const auto due = watch_.deadline(fitness()); due > now_) consider(due);
-    if (const auto due = liveness().dead_at(); due > now_) consider(due);
+    if (const auto due = watch_.deadline(reign_.choice.fitness(leader_inputs())); due > now_) consider(due);
+    if (const auto due = reign_.choice.liveness(leader_inputs()).dead_at(); due > now_) consider(due);
     if (const auto due = feed_.deadline(); due > now_) consider(due);
     return next;
 }
@@ -369,7 +368,7 @@ std::optional<Instant> Policy::next_deadline() const {
 
 void Policy::advance() {
     if (finished_) return;
-    watch_.expect(now_, expects_blocks());
+    watch_.expect(now_, expects_blocks(leader_inputs()));
     if (s_.stopping) {
         // During shutdown only a failed stop is retried.
         if (runs<NoAction>() && !retries_.waits(now_)) begin_stop(LoopAction::stop);
@@ -435,7 +434,8 @@ void Policy::apply_choice(const Choice& choice) {
         case LoopAction::start:
             return begin_start();
         case LoopAction::hand_over:
-            if (!settings_.strategy_binds || verdict_.motive != Motive::planned) return step_aside();
+            if (!settings_.strategy_binds || reign_.choice.verdict().motive != Motive::planned)
+                return step_aside();
             action_ = Consulting{};
             return issue(RankTargets{Cause::policy, failed_targets_.recent(now_)});
     }

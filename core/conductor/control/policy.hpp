@@ -16,8 +16,7 @@
 #include "core/conductor/control/failed_targets.hpp"
 #include "core/conductor/control/feed.hpp"
 #include "core/conductor/control/head_attempts.hpp"
-#include "core/conductor/control/lag_watch.hpp"
-#include "core/conductor/control/node_liveness.hpp"
+#include "core/conductor/control/leader_choice.hpp"
 #include "core/conductor/control/pending_calls.hpp"
 #include "core/conductor/control/policy_settings.hpp"
 #include "core/conductor/control/protections.hpp"
@@ -25,7 +24,6 @@
 #include "core/conductor/control/retries.hpp"
 #include "core/conductor/control/running_action.hpp"
 #include "core/conductor/control/sequencer_start.hpp"
-#include "core/conductor/control/start_record.hpp"
 #include "core/conductor/control/state_table.hpp"
 #include "core/lib/base/clock.hpp"
 
@@ -174,14 +172,9 @@ private:
 
     /// What holds for one term as leader. Its beginning and its end both replace it.
     struct Reign {
-        Succession succession;
-        LagWatch lag{};
-        Instant elected_at{};
-        std::optional<Instant> healthy_at{};     ///< last; the checks lag, so the first seconds do not count
-        std::optional<Instant> failing_since{};  ///< of its checks
+        LeaderChoice choice;
         std::optional<Instant> settle_until{};
         StartRecord starts{};
-        bool by_chance{false};
         bool elected_idle{false};  ///< paused or not ready ever since the election
         bool yielded{false};       ///< has tried to yield
         bool warned_no_successor{false};
@@ -240,19 +233,8 @@ private:
     void carry_out(StartStep step);
     void started(const Started& started);
     void refused(const StartFailure& refusal);
-    /// Sets `verdict_`: whether this leader should hand over, and to whom.
+    [[nodiscard]] LeaderInputs leader_inputs() const;
     void judge_succession();
-    [[nodiscard]] bool health_has_settled() const;
-    void track_own_health(const peer_status::Rank& own);
-    [[nodiscard]] Overdue what_is_overdue() const;
-    /// Whether a better member is a reason to hand over while nothing is overdue.
-    [[nodiscard]] bool may_be_outranked(const peer_status::Rank& own) const;
-    [[nodiscard]] LeaderFacts leader_facts(const peer_status::Rank& own, Overdue overdue) const;
-    [[nodiscard]] peer_status::Rank own_rank() const;
-    [[nodiscard]] Fitness fitness() const;
-    [[nodiscard]] NodeLiveness liveness() const;
-    [[nodiscard]] bool tries_unknown(const peer_status::Rank& own) const;
-    [[nodiscard]] Successors members_that_follow_l1() const;
     /// How long a transfer waits for the node's stop. `overdue`: the node has had its time.
     [[nodiscard]] Duration stop_wait(bool overdue = false) const;
     void step_aside();
@@ -264,7 +246,6 @@ private:
     void conclude_hand_over();
     /// Before this time the leader must not hand over.
     [[nodiscard]] Instant transfer_allowed_at() const;
-    [[nodiscard]] bool expects_blocks() const;
     void consider_yield();
     void begin_shutdown();
     void query_answered(const Answer& answer);
@@ -290,7 +271,7 @@ private:
     Situation s_;
     Instant now_;
     Decision out_;
-    Reign reign_{Succession{settings_.succession}};
+    Reign reign_{{{}, settings_.succession, false}};
     HeadAttempts at_head_{{}, settings_.target_memory};
     PendingCalls calls_;
 
@@ -301,7 +282,6 @@ private:
     Retries retries_;
     BlockWatch watch_{settings_.block_timeout, settings_.turn, settings_.long_turn};
     Feed feed_;
-    Verdict verdict_;
     RateLimit rate_limit_{settings_.election_refill};
     std::optional<Instant> recheck_at_;
     std::optional<Instant> shutdown_deadline_;

@@ -92,7 +92,8 @@ void Policy::begin_start() {
 StartInputs Policy::start_inputs() const {
     // A member that was elected to reset the log needs time for that, however long ago its node has left.
     auto node = s_.node;
-    if (node.left_since && s_.overrules_log()) node.left_since = std::max(*node.left_since, reign_.elected_at);
+    if (node.left_since && s_.overrules_log())
+        node.left_since = std::max(*node.left_since, reign_.choice.elected_at());
     return {s_.term,
             s_.peers,
             reign_.starts.waived(),
@@ -115,7 +116,7 @@ void Policy::carry_out(StartStep step) {
 
     const auto& hand_over = std::get<HandOver>(step.action);
     reign_.starts.failed(now_, hand_over.because);
-    verdict_ = {Motive::unable, {{hand_over.target}}};
+    reign_.choice.set_verdict({Motive::unable, {{hand_over.target}}});
     chosen_.action = LoopAction::hand_over;
     step_aside();
 }
@@ -147,7 +148,7 @@ void Policy::refused(const StartFailure& refusal) {
     // op-conductor hands over if it fails to start an unhealthy sequencer.
     if (!settings_.rules.go_table || s_.health.healthy || now_ < transfer_allowed_at())
         return action_failed(refusal.text, "start", name_of(refusal.why));
-    verdict_ = {};
+    reign_.choice.set_verdict({});
     chosen_.action = LoopAction::hand_over;
     step_aside();
 }

@@ -17,137 +17,28 @@ constexpr Duration longest_commit_wait = std::chrono::seconds{3};
 
 // ---- whether to hand over -----------------------------------------------------------------------------------
 
+LeaderInputs Policy::leader_inputs() const {
+    return {now_, settings_, s_, watch_, reign_.starts, feed_.node_head(), runs<Starting>()};
+}
+
 void Policy::judge_succession() {
-    verdict_ = {};
     recheck_at_.reset();
     s_.has_successor = false;
     if (!s_.leads) return;
     watch_.set_others(members_with_turns(s_.peers));
-    const auto own = own_rank();
-    track_own_health(own);
-    const auto overdue = what_is_overdue();
-    if (overdue != Overdue::nothing || may_be_outranked(own))
-        verdict_ = reign_.succession.decide(now_, leader_facts(own, overdue));
-    s_.has_successor = verdict_.motive != Motive::none;
+    const auto review = reign_.choice.review(
+        leader_inputs(), failed_targets_.to_avoid(now_, s_.peers, settings_.succession.pace));
+    out_.poll = review.needs_reports;
+    s_.has_successor = reign_.choice.verdict().motive != Motive::none;
     s_.may_hand_over = now_ >= transfer_allowed_at();
     if (!s_.may_hand_over) recheck_at_ = transfer_allowed_at();
-    if (overdue == Overdue::commit && !s_.has_successor) watch_.give_up(now_, s_.term);
-}
-
-// The checks lag, so their first results in a term describe the time before the election.
-bool Policy::health_has_settled() const {
-    return now_ >= reign_.elected_at + settings_.succession.settle;
-}
-
-// A failure that begins needs new reports, because the same cause may have hit the other members.
-void Policy::track_own_health(const peer_status::Rank& own) {
-    if (s_.health.healthy && health_has_settled()) reign_.healthy_at = now_;
-    const bool fails = !own.passes || liveness().dead();
-    out_.poll = fails && !reign_.failing_since;
-    reign_.failing_since = fails ? std::optional{reign_.failing_since.value_or(now_)} : std::nullopt;
-}
-
-Overdue Policy::what_is_overdue() const {
-    if (const auto overdue = watch_.overdue(now_, fitness(), s_.peers); overdue != Overdue::nothing)
-        return overdue;
-    // The standbys have the same old head, so no rank shows that they are better than a slow leader.
-    const bool too_old = !s_.health.healthy && s_.health.fault == FaultClass::stale;
-    if (!too_old || !expects_blocks() || !settings_.added.replaces_slow_leader || !reign_.lag.falls_behind())
-        return Overdue::nothing;
-    // A leader that was never healthy probably shares the fault of the last one.
-    return reign_.healthy_at ? Overdue::slowed : Overdue::slow;
-}
-
-bool Policy::may_be_outranked(const peer_status::Rank& own) const {
-    // op-conductor's table leaves only one question open: how long an unhealthy sequencer may run.
-    if (settings_.rules.go_table)
-        return s_.sequencer.active() == Active::yes && !s_.health.healthy && health_has_settled();
-    // The blocks of a node above the log are lost unless this member stores them.
-    const bool keeps_blocks = s_.node.unstored || (s_.head && feed_.node_head() > s_.head->number);
-    return !keeps_blocks || own.continuation != peer_status::Continuation::ready;
-}
-
-LeaderFacts Policy::leader_facts(const peer_status::Rank& own, Overdue overdue) const {
-    return {.peers = s_.peers,
-            .own = own,
-            .overdue = overdue,
-            .tries_unknown = tries_unknown(own),
-            .failed = failed_targets_.to_avoid(now_, s_.peers, settings_.succession.pace),
-            .lacks_builder = !own.passes && s_.health.only_partial,
-            .followers_of_l1 = members_that_follow_l1(),
-            .has_produced = reign_.lag.has_seen_a_block(),
-            .dead_since = liveness().dead() ? s_.node.silent_since : std::nullopt,
-            .guessed_at = liveness().suspected() ? liveness().dead_at() : std::nullopt,
-            .failing_since = reign_.failing_since,
-            .won_at = reign_.by_chance ? std::optional{reign_.elected_at} : std::nullopt};
-}
-
-peer_status::Rank Policy::own_rank() const {
-    using enum peer_status::Continuation;
-    const auto& health = s_.health;
-    const bool others_have_builders = std::ranges::any_of(
-        s_.peers.rows, [](const auto& row) { return row.status.builder == peer_status::Tristate::yes; });
-    peer_status::Rank rank{
-        .continuation = ready,
-        .passes = health.healthy || health.only_stale || (health.only_partial && settings_.rules.hold_partial),
-        .complete = health.healthy && !health.degraded && (settings_.builder || !others_have_builders),
-        .priority = settings_.priority};
-    constexpr Duration usual = std::chrono::seconds{2};
-    const auto block_time = settings_.depth_by_block_time ? watch_.block_time().value_or(usual) : usual;
-    // So many blocks come in the usual time.
-    const auto factor = usual / std::clamp(block_time, usual / 10, usual);
-    const auto head = feed_.node_head();
-    const bool far_behind =
-        head && s_.head && !s_.node.left_since && s_.sequencer.active() != Active::yes &&
-        head->value() + settings_.depth * static_cast<std::uint64_t>(factor) < s_.head->number.value();
-    if (far_behind || s_.node_down()) rank.continuation = behind;
-    // A stop does not make a node that offers rivals drop its block.
-    if (liveness().dead() || s_.node.offers_rival || reign_.starts.rules_out_node()) rank.continuation = cannot;
-    return rank;
-}
-
-Fitness Policy::fitness() const {
-    if (s_.health.healthy) return Fitness::healthy;
-    const bool aged = s_.health.fault == FaultClass::stale && reign_.healthy_at >= watch_.idle_since();
-    // A start takes several calls, and op-conductor allows 10 s for each. A short turn would end it half done.
-    const bool starts = runs<Starting>() && !reign_.starts.failure();
-    return aged && !starts ? Fitness::aged : Fitness::unhealthy;
-}
-
-NodeLiveness Policy::liveness() const {
-    return {now_,
-            {s_, watch_.idle_since(), settings_.node_limit, reign_.starts.failure().has_value(),
-             !reign_.by_chance && !reign_.lag.has_seen_a_block()}};
-}
-
-Successors Policy::members_that_follow_l1() const {
-    if (!s_.head || !settings_.added.follows_reorganisations ||
-        (s_.overrules_log() && !reign_.starts.failure()))
-        return {};
-    const auto own = feed_.node_head() && !s_.node.forked_at ? OwnNode::keeps : OwnNode::undecided;
-    return followers_of_l1(s_.peers, *s_.head, settings_.witness ? OwnNode::none : own);
-}
-
-// Nothing shows that such a member is better. If this one was elected in its present state, the last leader has
-// probably had the same fault, so leadership moves on only slowly.
-bool Policy::tries_unknown(const peer_status::Rank& own) const {
-    const auto led_for = now_ - reign_.elected_at;
-    if (s_.node_down()) return true;
-    if (own.continuation == peer_status::Continuation::behind) return led_for >= settings_.catchup_timeout;
-    return !own.passes && (reign_.healthy_at || led_for >= settings_.recovery_grace);
+    if (review.timed_out && !s_.has_successor) watch_.give_up(now_, s_.term);
 }
 
 Instant Policy::transfer_allowed_at() const {
-    const bool timed_out = watch_.deadline(fitness()).value_or(Instant::max()) <= now_;
-    return rate_limit_.allows_at({s_.health, s_.node.refuses, timed_out, reign_.lag.has_seen_a_block()});
-}
-
-// The blocks of an override are published without a commit. A transfer would stop that chain or fork it. And an
-// obstacle that is not the node's would hold back the next leader too.
-bool Policy::expects_blocks() const {
-    if (!s_.acts_as_leader() || s_.stopping || !s_.head) return false;
-    if (s_.overridden || s_.node.unstored || feed_.node_head() > s_.head->number) return false;
-    return !reign_.starts.holds_back_any_leader();
+    const bool timed_out =
+        watch_.deadline(reign_.choice.fitness(leader_inputs())).value_or(Instant::max()) <= now_;
+    return rate_limit_.allows_at({s_.health, s_.node.refuses, timed_out, reign_.choice.has_produced()});
 }
 
 // An early transfer meets the seal of the next block, which kona-node publishes without a commit.
@@ -187,16 +78,9 @@ void Policy::release_transfers() {
 
 // ---- handing over -------------------------------------------------------------------------------------------
 
-// This leader can go on itself, so a better member that the strategy leaves out is no reason to stop.
 void Policy::consulted(const Answer& answer) {
     action_ = NoAction{};
-    if (verdict_.motive != Motive::planned) return;
-    if (const auto* ranked = std::get_if<Ranked>(&answer))
-        for (auto& group : verdict_.successors)
-            std::erase_if(group,
-                          [&](const ServerId& id) { return std::ranges::count(ranked->targets, id) == 0; });
-    std::erase_if(verdict_.successors, [](const auto& group) { return group.empty(); });
-    verdict_.successors.empty() ? reign_.succession.reset() : step_aside();
+    if (reign_.choice.strategy_answered(answer)) step_aside();
 }
 
 // A stuck node answers no stop, and its block is lost already.
@@ -207,12 +91,12 @@ Duration Policy::stop_wait(bool overdue) const {
 
 void Policy::step_aside() {
     explain_hand_over();
-    const auto motive = verdict_.motive;
+    const auto motive = reign_.choice.verdict().motive;
     const bool gives_up = motive == Motive::overdue || motive == Motive::gossip || motive == Motive::slow;
     if (gives_up) watch_.give_up(now_, s_.term);
     rate_limit_.transfer_began(now_, s_.health);
     HandOverRequest request{s_.health.healthy ? Cause::policy : Cause::unhealthy,
-                            s_.sequencer.active() != Active::no, verdict_.successors};
+                            s_.sequencer.active() != Active::no, reign_.choice.verdict().successors};
     // Raft takes the first of equal voters, so two broken members would keep leadership between them. Its
     // choice is only the last resort, if no member reports or this node is down.
     const bool blind = std::ranges::none_of(s_.peers.rows, &peer_status::PeerEntry::known);
@@ -221,11 +105,11 @@ void Policy::step_aside() {
         if (motive == Motive::overdue && row.status.gave_up) request.had_turns.push_back(row.member.id);
     request.raft_may_choose = blind || request.successors.empty() || s_.node_down();
     request.after_commit = motive == Motive::planned && commit_wait();
-    begin_hand_over(std::move(request), stop_wait(gives_up || liveness().dead()));
+    begin_hand_over(std::move(request), stop_wait(gives_up || reign_.choice.liveness(leader_inputs()).dead()));
 }
 
 void Policy::explain_hand_over() {
-    const auto motive = verdict_.motive;
+    const auto motive = reign_.choice.verdict().motive;
     const auto hands_on = [this](std::string why, const std::string& error) {
         log(Level::warn, "another voter should lead", "lead_handed_on",
             {{"why", std::move(why)}, {"err", error}});
@@ -240,7 +124,7 @@ void Policy::explain_hand_over() {
              {"err", reign_.starts.failure() ? reign_.starts.failure()->text : "unsafe head mismatch"}});
     if (motive == Motive::overdue || motive == Motive::gossip) {
         const bool gossip = motive == Motive::gossip;
-        const auto limit = go_duration(watch_.limit(fitness()));
+        const auto limit = go_duration(watch_.limit(reign_.choice.fitness(leader_inputs())));
         log(Level::error,
             gossip ? "no other node receives the blocks, transferring leadership"
                    : "no block comes, transferring leadership",
@@ -258,7 +142,7 @@ void Policy::explain_hand_over() {
         mark(Milestone::start_given_up, "its blocks fall ever further behind the clock");
     } else if (motive == Motive::overruled) {
         hands_on("overruled", "other nodes have followed a reorganisation of L1, and this one has not");
-    } else if (motive == Motive::unable && liveness().dead()) {
+    } else if (motive == Motive::unable && reign_.choice.liveness(leader_inputs()).dead()) {
         hands_on(name_of(StartRefusal::head_unreadable),
                  feed_.node_head() ? "its node has no head" : "its execution client does not respond");
     } else if (motive == Motive::unable && reign_.starts.failure()) {
@@ -268,9 +152,10 @@ void Policy::explain_hand_over() {
     } else if (s_.health.healthy) {
         // The transfer strategy chooses among these later.
         std::string better;
-        for (const auto& id : verdict_.successors.front()) better += (better.empty() ? "" : " or ") + id.text();
+        for (const auto& id : reign_.choice.verdict().successors.front())
+            better += (better.empty() ? "" : " or ") + id.text();
         log(Level::info, "a better member is ready, transferring leadership", "outranked",
-            {{"peer", verdict_.successors.front().front().text()}});
+            {{"peer", reign_.choice.verdict().successors.front().front().text()}});
         const bool sound = motive == Motive::planned && !s_.health.degraded;
         const auto choice = better + " is the better member";
         mark(sound ? Milestone::outranked : Milestone::start_given_up,
@@ -323,7 +208,7 @@ void Policy::conclude_hand_over() {
     }
     if (idle) return;
     if (!run.transferred()) {
-        for (const auto& group : verdict_.successors)
+        for (const auto& group : reign_.choice.verdict().successors)
             for (const auto& id : group) failed_targets_.failed(now_, id);
         reign_.starts.transfer_failed();
     }
@@ -349,7 +234,7 @@ void Policy::consider_yield() {
     // No operator has asked such a member to stop the chain, so it repeats a transfer that has failed.
     const bool insists = settings_.witness || lacks_node;
     if (reign_.yielded && !insists) return;
-    auto successors = members_that_follow_l1();
+    auto successors = members_that_follow_l1(leader_inputs());
     const auto least = lacks_node ? unknown : ready;
     if (successors.empty()) successors = best_members(s_.peers, settings_.witness ? behind : least);
     if (successors.empty()) {

@@ -119,8 +119,8 @@ plant(reorganisation_stops_the_chain conductor/member/reorganisation_follower.cp
   [[    if (resetting_) return;]] [[    if (PLANTED || resetting_) return;]])
 plant(derived_blocks_stop_the_chain conductor/member/node_standing.cpp
   [[    if (!settled) return std::nullopt;]] [[    if (PLANTED || !settled) return std::nullopt;]])
-plant(deep_reorganisation_moves_leadership conductor/control/policy_transfer.cpp
-  [[health.healthy || health.only_stale ||]] [[health.healthy || (health.only_stale && !PLANTED) ||]])
+plant(deep_reorganisation_moves_leadership conductor/control/leader_choice.cpp
+  [[ = health.only_stale ||]] [[ = (health.only_stale && !PLANTED) ||]])
 plant(stop_hangs_after_a_rewind conductor/control/control_loop.cpp
   [[policy_.stops_node());]] [[!PLANTED && policy_.stops_node());]])
 plant(stall_goes_unnoticed conductor/control/block_watch.cpp
@@ -156,7 +156,7 @@ plant(turns_never_grow conductor/control/block_watch.cpp
   [[    const bool tries_long = ]] [[    const bool tries_long = !PLANTED && ]])
 plant(slow_blocks_are_forgotten conductor/control/block_watch.cpp
   [[    if (tries_long || worked_at_ < slow_until_)]] [[    if (tries_long || (!PLANTED && worked_at_ < slow_until_))]])
-plant(slow_leader_stays conductor/control/policy_transfer.cpp
+plant(slow_leader_stays conductor/control/leader_choice.cpp
   [[    const bool too_old = ]] [[    const bool too_old = !PLANTED && ]])
 plant(leader_without_a_head_stays conductor/control/node_liveness.cpp
   [[    if (!s.node.silent_since ||]] [[    if (PLANTED || !s.node.silent_since ||]])
@@ -192,7 +192,7 @@ plant(silent_port_is_a_dead_node conductor/control/node_liveness.cpp
 plant(stall_refuses_a_commit conductor/control/node_liveness.cpp
   [[    if (s.protections.guards_commits) return]] [[    if (!PLANTED && s.protections.guards_commits) return]])
 plant(stall_refuses_a_commit conductor/control/policy_transfer.cpp
-  [[    request.failed = ]] [[    if (PLANTED && liveness().dead()) wait = {};
+  [[    request.failed = ]] [[    if (PLANTED && reign_.choice.liveness(leader_inputs()).dead()) wait = {};
     request.failed = ]])
 plant(short_stall_costs_a_node conductor/member/member.cpp
   [[        if (is_patient_with_leader(]] [[        if (!PLANTED && is_patient_with_leader(]])

@@ -1,0 +1,30 @@
+// The inputs of a leader's rules, without a policy.
+#pragma once
+
+#include "core/conductor/control/leader_choice.hpp"
+#include "tests/unit/control/support.hpp"
+
+namespace conductor::control::test {
+
+/// A healthy leader whose node sequences on block 10, beside one ready member.
+struct LeaderFixture {
+    LeaderFixture() {
+        situation.leads = true;
+        situation.head = block(10);
+        situation.sequencer = SequencerState{Active::yes};
+        situation.peers.rows = {peer(peer_b)};
+        watch.expect(now, true);
+    }
+    [[nodiscard]] LeaderInputs inputs() const { return {now, chosen, situation, watch, starts, node_head}; }
+    LeaderChoice::Review review() { return choice.review(inputs(), {}); }
+
+    Instant now{start_of_time};
+    PolicySettings chosen{settings()};
+    Situation situation;
+    BlockWatch watch{{}, 5s, 23s};
+    StartRecord starts;
+    BlockNumber node_head{10};
+    LeaderChoice choice{now, {}, true};
+};
+
+}  // namespace conductor::control::test
