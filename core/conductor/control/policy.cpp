@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/conductor/control/other_sequencer.hpp"
+#include "core/conductor/control/transfer_plan.hpp"
 #include "core/lib/base/check.hpp"
 
 namespace conductor::control {
@@ -330,7 +331,7 @@ void Policy::expire() {
         carry_out(start_.waited());
     }
     if (auto* run = transfer()) {
-        if (s_.stuck()) run->limit_stop_wait(now_ + stop_wait());
+        if (s_.stuck()) run->limit_stop_wait(now_ + stop_wait(s_));
         carry_out(run->tick(now_));
     }
     if (reign_.settle_until && now_ >= *reign_.settle_until) reign_.settle_until.reset();
@@ -408,7 +409,7 @@ void Policy::cancel_outdated_action(const Choice& choice) {
     if (choice.action != LoopAction::follow) feed_.abandon();
     // If a leader has something else to do, its stop does not get the full `node_limit`.
     const bool stopping = choice.action == LoopAction::stop || choice.action == LoopAction::stop_sibling;
-    if (runs<Stopping>() && !stopping && s_.leads) calls_.shorten(CallTarget::node, now_ + stop_wait());
+    if (runs<Stopping>() && !stopping && s_.leads) calls_.shorten(CallTarget::node, now_ + stop_wait(s_));
 }
 
 void Policy::apply_choice(const Choice& choice) {

@@ -235,11 +235,8 @@ private:
     void refused(const StartFailure& refusal);
     [[nodiscard]] LeaderInputs leader_inputs() const;
     void judge_succession();
-    /// How long a transfer waits for the node's stop. `overdue`: the node has had its time.
-    [[nodiscard]] Duration stop_wait(bool overdue = false) const;
     void step_aside();
     void consulted(const Answer& answer);
-    void explain_hand_over();
     void begin_hand_over(HandOverRequest request, Duration wait, bool idle = false);
     void carry_out(HandOverStep step);
     void hand_over_answered(const Task& task, const Answer& answer);
@@ -262,7 +259,7 @@ private:
     void log(Level level, const char* message, const char* event, std::vector<LogField> fields);
     void log(std::optional<Line> line);
     /// Marks the line that was logged last.
-    void mark(Milestone milestone, std::string cause = {});
+    void mark(Milestone milestone) { out_.lines.back().milestone = milestone; }
     void log_step(const char* message, const char* event);
     [[nodiscard]] StartInputs start_inputs() const;
     [[nodiscard]] Duration limit_of(const Task& task) const;

@@ -79,11 +79,6 @@ void Policy::log(std::optional<Line> line) {
     if (line) out_.lines.push_back(std::move(*line));
 }
 
-void Policy::mark(Milestone milestone, std::string cause) {
-    out_.lines.back().milestone = milestone;
-    out_.lines.back().cause = std::move(cause);
-}
-
 void Policy::log_step(const char* message, const char* event) {
     const auto loop_state = s_.loop_state();
     log(Level::info, message, event,

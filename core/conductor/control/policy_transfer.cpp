@@ -4,16 +4,10 @@
 #include <utility>
 
 #include "core/conductor/control/policy.hpp"
+#include "core/conductor/control/transfer_plan.hpp"
 #include "core/lib/base/check.hpp"
-#include "core/lib/base/go_duration.hpp"
 
 namespace conductor::control {
-
-namespace {
-
-constexpr Duration longest_commit_wait = std::chrono::seconds{3};
-
-}  // namespace
 
 // ---- whether to hand over -----------------------------------------------------------------------------------
 
@@ -41,11 +35,8 @@ Instant Policy::transfer_allowed_at() const {
     return rate_limit_.allows_at({s_.health, s_.node.refuses, timed_out, reign_.choice.has_produced()});
 }
 
-// An early transfer meets the seal of the next block, which kona-node publishes without a commit.
 std::optional<Duration> Policy::commit_wait() const {
-    if (!s_.leads || !s_.sequencing() || !watch_.block_time() || !settings_.added.awaits_commit)
-        return std::nullopt;
-    return longest_commit_wait;
+    return control::commit_wait(settings_, s_, watch_);
 }
 
 // A transfer that meets a seal costs that block, and Base's node would offer it for ever. But Base's tool
@@ -83,86 +74,12 @@ void Policy::consulted(const Answer& answer) {
     if (reign_.choice.strategy_answered(answer)) step_aside();
 }
 
-// A stuck node answers no stop, and its block is lost already.
-Duration Policy::stop_wait(bool overdue) const {
-    if (s_.stuck()) return std::min(brief_stop_wait, s_.protections.stop_wait);
-    return overdue ? s_.protections.overdue_stop_wait : s_.protections.stop_wait;
-}
-
 void Policy::step_aside() {
-    explain_hand_over();
-    const auto motive = reign_.choice.verdict().motive;
-    const bool gives_up = motive == Motive::overdue || motive == Motive::gossip || motive == Motive::slow;
-    if (gives_up) watch_.give_up(now_, s_.term);
+    auto plan = plan_transfer(leader_inputs(), reign_.choice, chosen_.began_in);
+    for (auto& line : plan.lines) log(std::move(line));
+    if (plan.gives_up) watch_.give_up(now_, s_.term);
     rate_limit_.transfer_began(now_, s_.health);
-    HandOverRequest request{s_.health.healthy ? Cause::policy : Cause::unhealthy,
-                            s_.sequencer.active() != Active::no, reign_.choice.verdict().successors};
-    // Raft takes the first of equal voters, so two broken members would keep leadership between them. Its
-    // choice is only the last resort, if no member reports or this node is down.
-    const bool blind = std::ranges::none_of(s_.peers.rows, &peer_status::PeerEntry::known);
-    if (blind && !settings_.added.chooses_target) request.successors.clear();
-    for (const auto& row : s_.peers.rows)
-        if (motive == Motive::overdue && row.status.gave_up) request.had_turns.push_back(row.member.id);
-    request.raft_may_choose = blind || request.successors.empty() || s_.node_down();
-    request.after_commit = motive == Motive::planned && commit_wait();
-    begin_hand_over(std::move(request), stop_wait(gives_up || reign_.choice.liveness(leader_inputs()).dead()));
-}
-
-void Policy::explain_hand_over() {
-    const auto motive = reign_.choice.verdict().motive;
-    const auto hands_on = [this](std::string why, const std::string& error) {
-        log(Level::warn, "another voter should lead", "lead_handed_on",
-            {{"why", std::move(why)}, {"err", error}});
-        mark(Milestone::start_given_up, error);
-    };
-    // Alert rules match this line of op-conductor, whichever rule has ended the attempt here.
-    const bool lacks_blocks = s_.head && feed_.node_head() && feed_.node_head() < s_.head->number;
-    if (!s_.health.healthy &&
-        (reign_.starts.failure() || (lacks_blocks && s_.sequencer.active() == Active::no)))
-        log(Level::error, "failed to start sequencer, transferring leadership instead", "seq_start_failed",
-            {{"server", settings_.self.text()},
-             {"err", reign_.starts.failure() ? reign_.starts.failure()->text : "unsafe head mismatch"}});
-    if (motive == Motive::overdue || motive == Motive::gossip) {
-        const bool gossip = motive == Motive::gossip;
-        const auto limit = go_duration(watch_.limit(reign_.choice.fitness(leader_inputs())));
-        log(Level::error,
-            gossip ? "no other node receives the blocks, transferring leadership"
-                   : "no block comes, transferring leadership",
-            gossip ? "gossip_lost" : "block_overdue", {{"timeout", limit}, {"head", s_.head->number.value()}});
-        auto cause = (gossip ? "no other node has received a block for " : "no block has come for ") + limit;
-        // An op-node that cannot reach its conductor answers everything but the start.
-        if (reign_.starts.failure() && s_.sequencer.active() != Active::yes)
-            cause += ": " + reign_.starts.failure()->text;
-        else if (s_.sequencer.active() == Active::unknown && !s_.sequencer.silent() && !s_.node.silent_since)
-            cause += ": failed to start sequencer: the node has not answered";
-        mark(Milestone::start_given_up, cause);
-    } else if (motive == Motive::slow) {
-        log(Level::error, "the blocks fall ever further behind the clock, transferring leadership",
-            "falls_behind", {{"head", s_.head->number.value()}});
-        mark(Milestone::start_given_up, "its blocks fall ever further behind the clock");
-    } else if (motive == Motive::overruled) {
-        hands_on("overruled", "other nodes have followed a reorganisation of L1, and this one has not");
-    } else if (motive == Motive::unable && reign_.choice.liveness(leader_inputs()).dead()) {
-        hands_on(name_of(StartRefusal::head_unreadable),
-                 feed_.node_head() ? "its node has no head" : "its execution client does not respond");
-    } else if (motive == Motive::unable && reign_.starts.failure()) {
-        hands_on(name_of(reign_.starts.failure()->why), reign_.starts.failure()->text);
-    } else if (reign_.starts.failure() && !s_.health.healthy) {
-        mark(Milestone::start_given_up, reign_.starts.failure()->text);
-    } else if (s_.health.healthy) {
-        // The transfer strategy chooses among these later.
-        std::string better;
-        for (const auto& id : reign_.choice.verdict().successors.front())
-            better += (better.empty() ? "" : " or ") + id.text();
-        log(Level::info, "a better member is ready, transferring leadership", "outranked",
-            {{"peer", reign_.choice.verdict().successors.front().front().text()}});
-        const bool sound = motive == Motive::planned && !s_.health.degraded;
-        const auto choice = better + " is the better member";
-        mark(sound ? Milestone::outranked : Milestone::start_given_up,
-             s_.health.degraded ? choice + ", because here " + s_.health.detail : choice);
-    } else {
-        log(Level::debug, "entering action with status", "", {{"status", to_text(chosen_.began_in)}});
-    }
+    begin_hand_over(std::move(plan.request), plan.stop_wait);
 }
 
 void Policy::begin_hand_over(HandOverRequest request, Duration wait, bool idle) {
@@ -270,7 +187,7 @@ void Policy::begin_shutdown() {
     shutdown_deadline_ = now_ + settings_.shutdown_limit;
     begin_hand_over(
         {Cause::shutdown, s_.sequencer.active() != Active::no, successors, {}, true, commit_wait().has_value()},
-        stop_wait());
+        stop_wait(s_));
 }
 
 }  // namespace conductor::control

@@ -5,5 +5,5 @@ conductor_test(control
     pending_calls_test.cpp planned_transfer_test.cpp policy_test.cpp protections_test.cpp rare_orders_test.cpp rate_limit_test.cpp
     reminders_test.cpp reorganisation_test.cpp retries_test.cpp scenarios_test.cpp sequencer_start_peers_test.cpp
     sequencer_start_test.cpp sequencer_state_test.cpp standby_test.cpp start_record_test.cpp state_table_test.cpp
-    succession_test.cpp ${PROJECT_SOURCE_DIR}/tests/model/fingerprint.cpp
+    succession_test.cpp transfer_plan_test.cpp ${PROJECT_SOURCE_DIR}/tests/model/fingerprint.cpp
   LINK conductor_control)
