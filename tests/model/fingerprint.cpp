@@ -45,8 +45,6 @@ std::string Policy::fingerprint(Instant now) const {
                             s_.hears_leader,
                             reign_.starts.waived(),
                             s_.prev_presumed,
-                            reign_.elected_idle,
-                            reign_.yielded,
                             resumes_.empty(),
                             chosen_.began_in.leader,
                             chosen_.began_in.healthy,
@@ -76,7 +74,7 @@ std::string Policy::fingerprint(Instant now) const {
                 (row.status.head ? std::to_string(row.status.head->number.value()) : "?") +
                 (row.asked ? "a" : "");
     text += start_.fingerprint(now) + watch_.fingerprint(now) + feed_.fingerprint(now);
-    if (s_.leads) text += reign_.choice.fingerprint(now, leader_inputs());
+    if (s_.leads) text += reign_.choice.fingerprint(now, leader_inputs()) + reign_.idle.fingerprint();
     if (const auto* transferring = std::get_if<Transferring>(&action_))
         text += (transferring->idle ? "Y" : "") + transferring->run.fingerprint(now);
     return text;
@@ -120,6 +118,10 @@ std::string LeaderChoice::fingerprint(Instant now, const LeaderInputs& in) const
         std::max({in.settings.recovery_grace, in.settings.catchup_timeout, in.settings.succession.pace});
     return since(now, elected_at_, longest) + until(now, liveness(in).dead_at()) + (healthy_at_ ? "h" : "") +
            (fitness(in) == Fitness::aged ? "a" : "") + succession_.fingerprint(now);
+}
+
+std::string IdleLeader::fingerprint() const {
+    return std::string{idle_since_election_ ? "Ie" : "I"} + (has_tried_ ? "t," : ",");
 }
 
 std::string HandOverRun::fingerprint(Instant now) const {

@@ -56,8 +56,7 @@ Decision Policy::step(Instant now, const Event& event) {
 
 void Policy::check_invariants() const {
     // Nothing of a reign outlasts it. A waiver that did would let a later start fork the chain.
-    CONDUCTOR_CHECK(s_.leads || !(reign_.starts.waived() || reign_.settle_until || reign_.starts.failure() ||
-                                  reign_.yielded));
+    CONDUCTOR_CHECK(s_.leads || !(reign_.starts.waived() || reign_.settle_until || reign_.starts.failure()));
     CONDUCTOR_CHECK(s_.leads || !(runs<Starting>() || runs<Consulting>()));
     CONDUCTOR_CHECK(!calls_.busy(CallTarget::raft) || !runs<NoAction>());
 }
@@ -121,7 +120,7 @@ void Policy::leadership_gained(const RoleChanged& event) {
     log(Level::info, "Leadership status changed", "leader_gained",
         {{"server", settings_.self.text()}, {"leader", true}, {"term", s_.term.value()}});
     reign_ = {.choice = {now_, settings_.succession, event.by_chance},
-              .elected_idle = s_.paused_or_not_ready()};
+              .idle = IdleLeader{s_.paused_or_not_ready()}};
     rate_limit_.term_began(now_, s_.health);
     if (runs<Feeding>()) abort_action();
     failed_targets_.term_began(now_);
@@ -376,7 +375,7 @@ void Policy::advance() {
         return;
     }
     if (s_.paused_or_not_ready()) return while_idle();
-    reign_.elected_idle = false;
+    reign_.idle.became_eligible();
     if (s_.leads) s_.sequencer.set_started_by(StartedBy::loop);
     // A new process asks first, or it would start a sequencer that has survived the restart.
     if (s_.leads && s_.prev_presumed && s_.sequencer.active() == Active::unknown && !s_.sequencer.silent())

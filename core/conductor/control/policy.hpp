@@ -16,6 +16,7 @@
 #include "core/conductor/control/failed_targets.hpp"
 #include "core/conductor/control/feed.hpp"
 #include "core/conductor/control/head_attempts.hpp"
+#include "core/conductor/control/idle_leader.hpp"
 #include "core/conductor/control/leader_choice.hpp"
 #include "core/conductor/control/pending_calls.hpp"
 #include "core/conductor/control/policy_settings.hpp"
@@ -173,11 +174,9 @@ private:
     /// What holds for one term as leader. Its beginning and its end both replace it.
     struct Reign {
         LeaderChoice choice;
+        IdleLeader idle{false};
         std::optional<Instant> settle_until{};
         StartRecord starts{};
-        bool elected_idle{false};  ///< paused or not ready ever since the election
-        bool yielded{false};       ///< has tried to yield
-        bool warned_no_successor{false};
         bool warned_two_active{false};
     };
 

@@ -133,38 +133,13 @@ void Policy::conclude_hand_over() {
     action_failed(error, run.stop_failed() ? "stop" : "transfer", "failed");
 }
 
-// A witness never produces, so any sequencer is better. A member that was elected while paused or not ready
-// hands over to one that is ready, once per term unless it lacks its node. It does not while an operator runs
-// its sequencer by hand.
 void Policy::consider_yield() {
-    using enum peer_status::Continuation;
     if (!s_.leads || !runs<NoAction>() || retries_.waits(now_)) return;
-    // Scripts for op-conductor add all voters at the founder, and start its sequencer, before they resume it.
-    if (s_.founder && !settings_.witness) return;
-    const bool idle =
-        s_.sequencer.active() == Active::no || (!s_.ready && s_.sequencer.active() != Active::yes);
-    if (!settings_.witness && !(settings_.yield_when_idle && reign_.elected_idle && idle)) return;
-    // A pause may be meant for the whole cluster. But a member without its node, once it has had time to meet
-    // it, is worse than any unknown one.
-    const bool lacks_node =
-        !s_.paused && s_.sequencer.silent() && s_.head && now_ >= s_.grace_from + settings_.settle_limit;
-    // No operator has asked such a member to stop the chain, so it repeats a transfer that has failed.
-    const bool insists = settings_.witness || lacks_node;
-    if (reign_.yielded && !insists) return;
-    auto successors = members_that_follow_l1(leader_inputs());
-    const auto least = lacks_node ? unknown : ready;
-    if (successors.empty()) successors = best_members(s_.peers, settings_.witness ? behind : least);
-    if (successors.empty()) {
-        if (!settings_.witness && !std::exchange(reign_.warned_no_successor, true))
-            log(Level::warn, "leading while paused, and no other member is known to be able to take over",
-                "leads_idle", {{"server", settings_.self.text()}});
-        return;
-    }
-    // The successor may fail and return leadership at once. The next round of health checks tries again.
-    if (now_ < transfer_allowed_at()) return;
-    reign_.yielded = true;
-    if (insists) retries_.wait_until(now_ + settings_.settle_limit);
-    begin_hand_over({Cause::policy, false, successors}, Duration::zero(), true);
+    auto step = reign_.idle.next(leader_inputs(), now_ >= transfer_allowed_at());
+    log(std::move(step.line));
+    if (step.successors.empty()) return;
+    if (step.repeats) retries_.wait_until(now_ + settings_.settle_limit);
+    begin_hand_over({Cause::policy, false, std::move(step.successors)}, Duration::zero(), true);
 }
 
 // A leader stops its sequencer and transfers leadership, within `shutdown_limit`. It leaves the sequencer as it

@@ -127,9 +127,8 @@ plant(stall_goes_unnoticed conductor/control/block_watch.cpp
   [[    if (const auto due = deadline(fitness); due &&]] [[    if (const auto due = deadline(fitness); !PLANTED && due &&]])
 plant(lost_gossip_goes_unnoticed conductor/control/block_watch.cpp
   [[    if (fed == 0 ||]] [[    if (PLANTED || fed == 0 ||]])
-plant(witness_keeps_leadership conductor/control/policy_transfer.cpp
-  [[void Policy::consider_yield() {]] [[void Policy::consider_yield() {
-    if (PLANTED && settings_.witness) return;]])
+plant(witness_keeps_leadership conductor/control/idle_leader.cpp
+  [[    if (in.settings.witness) return true;]] [[    if (in.settings.witness) return !PLANTED;]])
 plant(deep_gap_is_not_repaired conductor/control/sequencer_start.cpp
   [[    const bool in_log = ]] [[    const bool in_log = !(PLANTED && next.value() + 32 < replicated_->number.value()) && ]])
 plant(deep_gap_is_not_repaired conductor/control/feed.cpp

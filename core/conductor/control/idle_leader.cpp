@@ -1,0 +1,56 @@
+#include "core/conductor/control/idle_leader.hpp"
+
+#include <utility>
+
+namespace conductor::control {
+
+namespace {
+
+// A pause may be meant for the whole cluster. But a member without its node, once it has had time to meet it,
+// is worse than any unknown one.
+bool lacks_its_node(const LeaderInputs& in) {
+    const auto& s = in.situation;
+    const bool had_time = s.head && in.now >= s.grace_from + in.settings.settle_limit;
+    return !s.paused && s.sequencer.silent() && had_time;
+}
+
+Successors successors_of(const LeaderInputs& in) {
+    using enum peer_status::Continuation;
+    if (auto followers = members_that_follow_l1(in); !followers.empty()) return followers;
+    // A witness never produces, so any sequencer is better.
+    if (in.settings.witness) return best_members(in.situation.peers, behind);
+    return best_members(in.situation.peers, lacks_its_node(in) ? unknown : ready);
+}
+
+}  // namespace
+
+bool IdleLeader::should_give_way(const LeaderInputs& in) const {
+    const auto& s = in.situation;
+    if (in.settings.witness) return true;
+    // Scripts for op-conductor add all voters at the founder, and start its sequencer, before they resume it.
+    if (s.founder) return false;
+    // An operator may be running its sequencer by hand.
+    const auto active = s.sequencer.active();
+    const bool stopped = active == Active::no || (!s.ready && active != Active::yes);
+    return in.settings.yield_when_idle && idle_since_election_ && stopped;
+}
+
+IdleLeader::Step IdleLeader::next(const LeaderInputs& in, bool may_transfer) {
+    // No operator has asked such a member to stop the chain, so it repeats a transfer that has failed.
+    const bool repeats = in.settings.witness || lacks_its_node(in);
+    if (!should_give_way(in) || (has_tried_ && !repeats)) return {};
+    auto successors = successors_of(in);
+    if (successors.empty()) {
+        if (in.settings.witness || std::exchange(has_warned_, true)) return {};
+        return {.line = Line{Level::warn,
+                             "leading while paused, and no other member is known to be able to take over",
+                             "leads_idle",
+                             {{"server", in.settings.self.text()}}}};
+    }
+    // The successor may fail and return leadership at once. The next round of health checks tries again.
+    if (!may_transfer) return {};
+    has_tried_ = true;
+    return {std::move(successors), repeats};
+}
+
+}  // namespace conductor::control
