@@ -43,7 +43,6 @@ std::string Policy::fingerprint(Instant now) const {
                             s_.sibling,
                             finished_,
                             s_.hears_leader,
-                            reign_.starts.waived(),
                             s_.prev_presumed,
                             resumes_.empty(),
                             chosen_.began_in.leader,
@@ -58,11 +57,10 @@ std::string Policy::fingerprint(Instant now) const {
     if (!s_.leader_known) text += since(now, s_.grace_from, rules.startup_grace_span);
     text += rate_limit_.fingerprint(now, s_.leads, s_.health.fault_cooldown);
     text += at_head_.fingerprint(now);
-    if (reign_.starts.failure()) text += name_of(reign_.starts.failure()->why);
     text += calls_.fingerprint(now);
-    if (const auto* start = std::get_if<Starting>(&action_)) text += until(now, start->wait_until);
+    if (const auto* start = std::get_if<Starting>(&action_))
+        text += until(now, start->wait_until) + term_->start.fingerprint(now);
     text += until(now, recheck_at_);
-    text += until(now, reign_.settle_until);
     text += until(now, shutdown_deadline_);
     if (s_.head) put(s_.head->number.value());
     text += failed_targets_.fingerprint(now);
@@ -73,8 +71,13 @@ std::string Policy::fingerprint(Instant now) const {
                 std::to_string(static_cast<int>(row.status.active)) +
                 (row.status.head ? std::to_string(row.status.head->number.value()) : "?") +
                 (row.asked ? "a" : "");
-    text += start_.fingerprint(now) + watch_.fingerprint(now) + feed_.fingerprint(now);
-    if (s_.leads) text += reign_.choice.fingerprint(now, leader_inputs()) + reign_.idle.fingerprint();
+    text += watch_.fingerprint(now) + feed_.fingerprint(now);
+    if (term_) {
+        text += term_->choice.fingerprint(now, leader_inputs()) + term_->idle.fingerprint() +
+                until(now, term_->settle_until);
+        if (term_->starts.waived()) text += "w,";
+        if (term_->starts.failure()) text += name_of(term_->starts.failure()->why);
+    }
     if (const auto* transferring = std::get_if<Transferring>(&action_))
         text += (transferring->idle ? "Y" : "") + transferring->run.fingerprint(now);
     return text;

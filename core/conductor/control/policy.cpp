@@ -21,7 +21,6 @@ constexpr Duration time_to_stop = std::chrono::seconds{3};
 Policy::Policy(PolicySettings settings, Instant now)
     : settings_{std::move(settings)},
       now_{now},
-      start_{settings_.start},
       retries_{settings_.backoff},
       // Lost gossip must show within the block timeout.
       feed_{settings_.block_timeout > Duration::zero()
@@ -55,8 +54,7 @@ Decision Policy::step(Instant now, const Event& event) {
 }
 
 void Policy::check_invariants() const {
-    // Nothing of a reign outlasts it. A waiver that did would let a later start fork the chain.
-    CONDUCTOR_CHECK(s_.leads || !(reign_.starts.waived() || reign_.settle_until || reign_.starts.failure()));
+    CONDUCTOR_CHECK(s_.leads == term_.has_value());
     CONDUCTOR_CHECK(s_.leads || !(runs<Starting>() || runs<Consulting>()));
     CONDUCTOR_CHECK(!calls_.busy(CallTarget::raft) || !runs<NoAction>());
 }
@@ -85,14 +83,13 @@ void Policy::on(const RoleChanged& event) {
 void Policy::leadership_lost() {
     s_.leads = false;
     watch_.expect(now_, false);
-    if (reign_.settle_until || (transfer() && transfer()->transfer_begun()))
+    if (term_->settle_until || (transfer() && transfer()->transfer_begun()))
         rate_limit_.term_ended_by_transfer(now_);
     retries_.reset();
     log(Level::info, "Leadership status changed", "leader_lost",
         {{"server", settings_.self.text()}, {"leader", false}, {"term", s_.term.value()}});
     mark(Milestone::leadership_lost);
-    start_.reset();
-    reign_ = {{{}, settings_.succession, false}};
+    term_.reset();
     s_.sibling = false;
 
     if (runs<Starting>() || runs<Consulting>()) abort_action();
@@ -119,8 +116,9 @@ void Policy::leadership_gained(const RoleChanged& event) {
     retries_.reset();
     log(Level::info, "Leadership status changed", "leader_gained",
         {{"server", settings_.self.text()}, {"leader", true}, {"term", s_.term.value()}});
-    reign_ = {.choice = {now_, settings_.succession, event.by_chance},
-              .idle = IdleLeader{s_.paused_or_not_ready()}};
+    term_ = {{now_, settings_.succession, event.by_chance},
+             IdleLeader{s_.paused_or_not_ready()},
+             SequencerStart{settings_.start}};
     rate_limit_.term_began(now_, s_.health);
     if (runs<Feeding>()) abort_action();
     failed_targets_.term_began(now_);
@@ -129,12 +127,12 @@ void Policy::leadership_gained(const RoleChanged& event) {
 // The last leader stops its sequencer only after the election, so an earlier report proves nothing. The start
 // does not wait for that sequencer, because it cannot commit its blocks.
 void Policy::warn_of_active_sequencers() {
-    if (!s_.leads || !settings_.warn_active_sequencer || reign_.warned_two_active) return;
+    if (!s_.leads || !settings_.warn_active_sequencer || term_->warned_two_active) return;
     for (const auto& row : s_.peers.rows) {
         if (row.status.active != peer_status::Tristate::yes ||
-            row.asked_at < reign_.choice.elected_at() + time_to_stop)
+            row.asked_at < term_->choice.elected_at() + time_to_stop)
             continue;
-        reign_.warned_two_active = true;
+        term_->warned_two_active = true;
         out_.counts.push_back({Counter::two_active, true});
         log(Level::warn, "another sequencer is still active", "two_active", {{"peer", row.member.id.text()}});
     }
@@ -168,7 +166,7 @@ void Policy::on(const PeersSeen& event) {
     s_.peers = event.view;
     s_.peers.expire(now_);
     if (s_.contacts) mark_contacts(s_.peers, *s_.contacts);
-    if (changed && reign_.starts.failure() && reign_.starts.failure()->hold) retries_.end_wait();
+    if (const auto failure = start_refusal(); changed && failure && failure->hold) retries_.end_wait();
     warn_of_active_sequencers();
 }
 
@@ -177,11 +175,11 @@ void Policy::on(const HeadMoved& event) {
     // Only a reset moves the head without raising it. Nodes above the new head are on the abandoned branch and
     // must not prevent the start, until the new branch has a block.
     const bool reset = !rises && event.head != *s_.head;
-    if (s_.leads && (reset || s_.sequencer.active() == Active::yes)) reign_.starts.set_waiver(reset);
+    if (s_.leads && (reset || s_.sequencer.active() == Active::yes)) term_->starts.set_waiver(reset);
     if (!rises && !reset) return;
     if (reset && runs<Starting>()) abort_action();  // it would post the blocks that were given up
-    if (reign_.starts.failure()) {
-        reign_.starts.head_moved();
+    if (start_refusal()) {
+        term_->starts.head_moved();
         retries_.reset();
     }
     at_head_ = {event.head.number, settings_.target_memory};
@@ -190,11 +188,11 @@ void Policy::on(const HeadMoved& event) {
     s_.founder = s_.founder && s_.leads;
     s_.head = event.head;
     const bool goes_on =
-        s_.leads && s_.sequencer.active() == Active::yes && runs<NoAction>() && !reign_.settle_until;
+        s_.leads && s_.sequencer.active() == Active::yes && runs<NoAction>() && !term_->settle_until;
     watch_.block_stored(now_, event.head.number, event.timestamp_s, goes_on);
     // The first block can come before the answer to the start.
     const bool starts = calls_.has<StartSequencer>();
-    if (goes_on || starts) reign_.choice.block_produced(now_, event.timestamp_s);
+    if (goes_on || starts) term_->choice.block_produced(now_, event.timestamp_s);
     if (goes_on) s_.sequencer.own_block_stored(now_);
     feed_.block_stored(now_, event.head.number);
 }
@@ -216,7 +214,9 @@ void Policy::on(const NodeSeen& event) {
 
 void Policy::on(const NodeDescribed& event) {
     s_.protections = protections_for(event.traits, settings_.protection);
-    if (event.traits.name == "op-node") start_.name_op_node();
+    if (event.traits.name != "op-node") return;
+    settings_.start.names_op_node = true;
+    if (term_) term_->start.name_op_node();
 }
 
 void Policy::on(const NodeReady&) {
@@ -241,7 +241,7 @@ void Policy::on(const SiblingRefused&) {
 void Policy::on(const NodeJudged& event) {
     if (!settings_.added.judges_ancestry) return;
     if (s_.leads && event.standing.may_lead() != s_.node.may_lead()) retries_.end_wait();
-    if (reign_.starts.failure() && reign_.starts.failure()->why == StartRefusal::other_sequencer)
+    if (const auto failure = start_refusal(); failure && failure->why == StartRefusal::other_sequencer)
         retries_.end_wait();
     s_.node = event.standing;
     if (s_.spares_polls()) s_.sequencer.node_looked_at(s_.node.refuses);
@@ -277,7 +277,7 @@ void Policy::on(const WaivePeerCheckRequest& event) {
         out_.replies.push_back({event.request_id, "node is not the leader"});
         return;
     }
-    reign_.starts.set_waiver(true);
+    term_->starts.set_waiver(true);
     retries_.reset();
     out_.replies.push_back({event.request_id, {}});
     log(Level::warn, "the check of the peers is waived until the next start", "peers_waived", {});
@@ -310,7 +310,7 @@ void Policy::deliver(const Task& task, const Answer& answer) {
     if (runs<Consulting>()) return consulted(answer);
     if (runs<Transferring>()) return hand_over_answered(task, answer);
     CONDUCTOR_CHECK(runs<Starting>());  // every other call belongs to an action
-    carry_out(start_.answered(now_, answer, start_inputs()));
+    carry_out(term_->start.answered(now_, answer, start_inputs()));
     // The start goes back to Raft when the node has taken the posted blocks. Behind a slow port a look may have
     // seen that first.
     const bool confirms_again = runs<Starting>() && calls_.busy(CallTarget::raft);
@@ -327,13 +327,13 @@ void Policy::expire() {
     if (auto* start = std::get_if<Starting>(&action_);
         start && start->wait_until.value_or(Instant::max()) <= now_) {
         start->wait_until.reset();
-        carry_out(start_.waited());
+        carry_out(term_->start.waited());
     }
     if (auto* run = transfer()) {
         if (s_.stuck()) run->limit_stop_wait(now_ + stop_wait(s_));
         carry_out(run->tick(now_));
     }
-    if (reign_.settle_until && now_ >= *reign_.settle_until) reign_.settle_until.reset();
+    if (settles() && now_ >= *term_->settle_until) term_->settle_until.reset();
     if (shutdown_deadline_ && now_ >= *shutdown_deadline_) {
         abort_action();
         finished_ = true;
@@ -355,12 +355,13 @@ std::optional<Instant> Policy::next_deadline() const {
     for (const auto& row : s_.peers.rows) consider(row.expires);
     if (s_.stopping && runs<NoAction>()) consider(retries_.next_try());
     if (s_.paused_or_not_ready() || s_.stopping) return next;
-    consider(reign_.settle_until ? reign_.settle_until
-                                 : retries_.next_try());  // no retry begins while a transfer settles
+    consider(settles() ? term_->settle_until
+                       : retries_.next_try());  // no retry begins while a transfer settles
     consider(recheck_at_);
-    if (const auto due = watch_.deadline(reign_.choice.fitness(leader_inputs())); due > now_) consider(due);
-    if (const auto due = reign_.choice.liveness(leader_inputs()).dead_at(); due > now_) consider(due);
     if (const auto due = feed_.deadline(); due > now_) consider(due);
+    if (!term_) return next;
+    if (const auto due = watch_.deadline(term_->choice.fitness(leader_inputs())); due > now_) consider(due);
+    if (const auto due = term_->choice.liveness(leader_inputs()).dead_at(); due > now_) consider(due);
     return next;
 }
 
@@ -368,14 +369,14 @@ std::optional<Instant> Policy::next_deadline() const {
 
 void Policy::advance() {
     if (finished_) return;
-    watch_.expect(now_, expects_blocks(leader_inputs()));
+    watch_.expect(now_, term_ && expects_blocks(leader_inputs()));
     if (s_.stopping) {
         // During shutdown only a failed stop is retried.
         if (runs<NoAction>() && !retries_.waits(now_)) begin_stop(LoopAction::stop);
         return;
     }
     if (s_.paused_or_not_ready()) return while_idle();
-    reign_.idle.became_eligible();
+    if (term_) term_->idle.became_eligible();
     if (s_.leads) s_.sequencer.set_started_by(StartedBy::loop);
     // A new process asks first, or it would start a sequencer that has survived the restart.
     if (s_.leads && s_.prev_presumed && s_.sequencer.active() == Active::unknown && !s_.sequencer.silent())
@@ -388,7 +389,7 @@ void Policy::advance() {
     if (!runs<NoAction>()) return;
     // The failure of a start must not delay the successor.
     if (choice.action == LoopAction::hand_over && chosen_.action != LoopAction::hand_over) retries_.end_wait();
-    if (reign_.settle_until || retries_.waits(now_)) return query_if_due();
+    if (settles() || retries_.waits(now_)) return query_if_due();
     retries_.end_wait();
     apply_choice(choice);
 }
@@ -434,7 +435,7 @@ void Policy::apply_choice(const Choice& choice) {
         case LoopAction::start:
             return begin_start();
         case LoopAction::hand_over:
-            if (!settings_.strategy_binds || reign_.choice.verdict().motive != Motive::planned)
+            if (!settings_.strategy_binds || term_->choice.verdict().motive != Motive::planned)
                 return step_aside();
             action_ = Consulting{};
             return issue(RankTargets{Cause::policy, failed_targets_.recent(now_)});
@@ -452,7 +453,7 @@ void Policy::query_if_due() {
 bool Policy::uncontested(const Head& offered, const std::optional<Head>& newest) const {
     if (!settings_.added.guards_first_block) return true;
     if (awaits_end_of_override()) return false;
-    if (!newest || reign_.starts.waived()) return true;
+    if (!newest || (term_ && term_->starts.waived())) return true;
     if (other_sequencer(now_, {newest, *newest}, start_inputs())) return false;
     const auto* ahead = member_ahead(s_.peers, *newest, offered.number == newest->number.next());
     return !ahead || !ahead->status.head || ahead->status.head->number < offered.number ||
@@ -460,7 +461,7 @@ bool Policy::uncontested(const Head& offered, const std::optional<Head>& newest)
 }
 
 bool Policy::start_wedged(Instant now) const {
-    return reign_.starts.wedged(now, settings_.wedged_after);
+    return term_ && term_->starts.wedged(now, settings_.wedged_after);
 }
 
 }  // namespace conductor::control

@@ -142,11 +142,13 @@ public:
     /// The same for an operator's transfer while no flashblocks are relayed; empty unless a seal is near.
     [[nodiscard]] std::optional<Duration> seal_wait(Instant now) const;
     /// See StartSettings.
-    [[nodiscard]] bool names_op_node() const { return start_.names_op_node(); }
+    [[nodiscard]] bool names_op_node() const { return settings_.start.names_op_node; }
     [[nodiscard]] bool witness() const { return settings_.witness; }
     [[nodiscard]] const Situation& situation() const { return s_; }
     /// The failure of the last start; empty if it succeeded or there was none in this term.
-    [[nodiscard]] const std::optional<StartFailure>& start_refusal() const { return reign_.starts.failure(); }
+    [[nodiscard]] std::optional<StartFailure> start_refusal() const {
+        return term_ ? term_->starts.failure() : std::nullopt;
+    }
     /// Why the node has failed to continue the replicated head in this or an earlier term; empty if it has not.
     [[nodiscard]] std::optional<StartFailure> head_refusal() const;
     /// Starts have been failing for `wedged_after`, or the failure needs an operator.
@@ -155,7 +157,9 @@ public:
     /// another member holds back a start. `newest` is the newest block in the log.
     [[nodiscard]] bool uncontested(const Head& offered, const std::optional<Head>& newest) const;
     /// As leader, this member would not start its sequencer, because another member is overridden.
-    [[nodiscard]] bool awaits_end_of_override() const { return start_.override_obstacle(s_.peers).has_value(); }
+    [[nodiscard]] bool awaits_end_of_override() const {
+        return override_obstacle(settings_.start, s_.peers).has_value();
+    }
     [[nodiscard]] bool stop_in_flight() const { return calls_.has<StopSequencer>(); }
     /// See ControlLoop::stops_node().
     [[nodiscard]] bool stops_node() const { return settings_.added.unblocks_stop && stop_in_flight(); }
@@ -171,12 +175,13 @@ private:
         LoopState began_in{};
     };
 
-    /// What holds for one term as leader. Its beginning and its end both replace it.
-    struct Reign {
+    /// It exists only while this member leads, so nothing of a term outlasts it.
+    struct TermAsLeader {
         LeaderChoice choice;
-        IdleLeader idle{false};
-        std::optional<Instant> settle_until{};
+        IdleLeader idle;
+        SequencerStart start;
         StartRecord starts{};
+        std::optional<Instant> settle_until{};  ///< no action begins until then, because a transfer may succeed
         bool warned_two_active{false};
     };
 
@@ -208,6 +213,7 @@ private:
     }
     /// Null unless a transfer is running.
     [[nodiscard]] HandOverRun* transfer();
+    [[nodiscard]] bool settles() const { return term_ && term_->settle_until; }
     void transfer_outlasted();
     void check_invariants() const;
     void leadership_lost();
@@ -267,13 +273,12 @@ private:
     Situation s_;
     Instant now_;
     Decision out_;
-    Reign reign_{{{}, settings_.succession, false}};
+    std::optional<TermAsLeader> term_;
     HeadAttempts at_head_{{}, settings_.target_memory};
     PendingCalls calls_;
 
     RunningAction action_;
     LastChoice chosen_;
-    SequencerStart start_;
 
     Retries retries_;
     BlockWatch watch_{settings_.block_timeout, settings_.turn, settings_.long_turn};

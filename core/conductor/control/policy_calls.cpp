@@ -17,7 +17,8 @@ void Policy::issue(Task task) {
     if (stops) log_step("stopping sequencer", "seq_stop");
     if (std::holds_alternative<PostPayload>(task))
         log(Level::debug,
-            start_.names_op_node() ? "posting unsafe head to op-node" : "posting a block to the node", "", {});
+            settings_.start.names_op_node ? "posting unsafe head to op-node" : "posting a block to the node",
+            "", {});
     const auto limit = limit_of(task);
     calls_.issue(now_, std::move(task), limit);
 }
@@ -41,7 +42,6 @@ void Policy::abort_action() {
     }
     calls_.abandon(CallTarget::node);
     calls_.abandon(CallTarget::raft);
-    start_.abandon();
     action_ = NoAction{};
 }
 

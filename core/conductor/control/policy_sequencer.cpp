@@ -86,20 +86,20 @@ void Policy::begin_start() {
     action_ = Starting{};
     chosen_.began_in.active = false;
     log(Level::debug, "entering action with status", "", {{"status", to_text(chosen_.began_in)}});
-    carry_out(start_.begin(start_inputs()));
+    carry_out(term_->start.begin(start_inputs()));
 }
 
 StartInputs Policy::start_inputs() const {
     // A member that was elected to reset the log needs time for that, however long ago its node has left.
     auto node = s_.node;
-    if (node.left_since && s_.overrules_log())
-        node.left_since = std::max(*node.left_since, reign_.choice.elected_at());
+    if (term_ && node.left_since && s_.overrules_log())
+        node.left_since = std::max(*node.left_since, term_->choice.elected_at());
     return {s_.term,
             s_.peers,
-            reign_.starts.waived(),
+            term_ && term_->starts.waived(),
             s_.head,
             node,
-            now_ >= transfer_allowed_at(),
+            term_ && now_ >= transfer_allowed_at(),
             at_head_.drops_posted(now_),
             now_ < s_.grace_from + quiet_span};
 }
@@ -115,8 +115,8 @@ void Policy::carry_out(StartStep step) {
     if (const auto* refusal = std::get_if<StartFailure>(&step.action)) return refused(*refusal);
 
     const auto& hand_over = std::get<HandOver>(step.action);
-    reign_.starts.failed(now_, hand_over.because);
-    reign_.choice.set_verdict({Motive::unable, {{hand_over.target}}});
+    term_->starts.failed(now_, hand_over.because);
+    term_->choice.set_verdict({Motive::unable, {{hand_over.target}}});
     chosen_.action = LoopAction::hand_over;
     step_aside();
 }
@@ -127,7 +127,7 @@ void Policy::started(const Started& started) {
     s_.sibling = false;
     if (!started.already) watch_.begin_anew(now_);
     at_head_.started(started);
-    reign_.starts.succeeded();
+    term_->starts.succeeded();
     out_.counts.push_back({Counter::starts, !started.already});
     if (started.already)
         log(Level::warn, "sequencer already started.", "seq_start_ok", {});
@@ -140,7 +140,7 @@ void Policy::started(const Started& started) {
 
 void Policy::refused(const StartFailure& refusal) {
     action_ = NoAction{};
-    reign_.starts.failed(now_, refusal);
+    term_->starts.failed(now_, refusal);
     if (refusal.outcome_unknown) s_.sequencer.outcome_unknown();
     out_.counts.push_back({Counter::start_failures, false});
     if (block_not_taken(refusal.why)) feed_.refused(now_);
@@ -148,7 +148,7 @@ void Policy::refused(const StartFailure& refusal) {
     // op-conductor hands over if it fails to start an unhealthy sequencer.
     if (!settings_.rules.go_table || s_.health.healthy || now_ < transfer_allowed_at())
         return action_failed(refusal.text, "start", name_of(refusal.why));
-    reign_.choice.set_verdict({});
+    term_->choice.set_verdict({});
     chosen_.action = LoopAction::hand_over;
     step_aside();
 }

@@ -12,7 +12,7 @@ namespace conductor::control {
 // ---- whether to hand over -----------------------------------------------------------------------------------
 
 LeaderInputs Policy::leader_inputs() const {
-    return {now_, settings_, s_, watch_, reign_.starts, feed_.node_head(), runs<Starting>()};
+    return {now_, settings_, s_, watch_, term_->starts, feed_.node_head(), runs<Starting>()};
 }
 
 void Policy::judge_succession() {
@@ -20,10 +20,10 @@ void Policy::judge_succession() {
     s_.has_successor = false;
     if (!s_.leads) return;
     watch_.set_others(members_with_turns(s_.peers));
-    const auto review = reign_.choice.review(
+    const auto review = term_->choice.review(
         leader_inputs(), failed_targets_.to_avoid(now_, s_.peers, settings_.succession.pace));
     out_.poll = review.needs_reports;
-    s_.has_successor = reign_.choice.verdict().motive != Motive::none;
+    s_.has_successor = term_->choice.verdict().motive != Motive::none;
     s_.may_hand_over = now_ >= transfer_allowed_at();
     if (!s_.may_hand_over) recheck_at_ = transfer_allowed_at();
     if (review.timed_out && !s_.has_successor) watch_.give_up(now_, s_.term);
@@ -31,8 +31,8 @@ void Policy::judge_succession() {
 
 Instant Policy::transfer_allowed_at() const {
     const bool timed_out =
-        watch_.deadline(reign_.choice.fitness(leader_inputs())).value_or(Instant::max()) <= now_;
-    return rate_limit_.allows_at({s_.health, s_.node.refuses, timed_out, reign_.choice.has_produced()});
+        watch_.deadline(term_->choice.fitness(leader_inputs())).value_or(Instant::max()) <= now_;
+    return rate_limit_.allows_at({s_.health, s_.node.refuses, timed_out, term_->choice.has_produced()});
 }
 
 std::optional<Duration> Policy::commit_wait() const {
@@ -63,7 +63,7 @@ void Policy::on(const TransferRequest& event) {
 // If the transfer fails, the sequencer is started again after `settle_limit`.
 void Policy::release_transfers() {
     if (transfers_.empty() || (stop_in_flight() && !s_.stuck())) return;
-    if (s_.leads) reign_.settle_until = now_ + settings_.settle_limit;
+    if (term_) term_->settle_until = now_ + settings_.settle_limit;
     for (const auto request : std::exchange(transfers_, {})) out_.replies.push_back({request, {}});
 }
 
@@ -71,11 +71,11 @@ void Policy::release_transfers() {
 
 void Policy::consulted(const Answer& answer) {
     action_ = NoAction{};
-    if (reign_.choice.strategy_answered(answer)) step_aside();
+    if (term_->choice.strategy_answered(answer)) step_aside();
 }
 
 void Policy::step_aside() {
-    auto plan = plan_transfer(leader_inputs(), reign_.choice, chosen_.began_in);
+    auto plan = plan_transfer(leader_inputs(), term_->choice, chosen_.began_in);
     for (auto& line : plan.lines) log(std::move(line));
     if (plan.gives_up) watch_.give_up(now_, s_.term);
     rate_limit_.transfer_began(now_, s_.health);
@@ -115,7 +115,7 @@ void Policy::hand_over_answered(const Task& task, const Answer& answer) {
 
 void Policy::conclude_hand_over() {
     const auto [run, idle] = std::get<Transferring>(std::exchange(action_, NoAction{}));
-    if (run.transferred() && s_.leads) reign_.settle_until = now_ + settings_.settle_limit;
+    if (run.transferred() && s_.leads) term_->settle_until = now_ + settings_.settle_limit;
     const auto error = run.error();
     if (s_.stopping) {
         // Leadership may end during the wait for a commit. The stop is still due then.
@@ -125,9 +125,9 @@ void Policy::conclude_hand_over() {
     }
     if (idle) return;
     if (!run.transferred()) {
-        for (const auto& group : reign_.choice.verdict().successors)
+        for (const auto& group : term_->choice.verdict().successors)
             for (const auto& id : group) failed_targets_.failed(now_, id);
-        reign_.starts.transfer_failed();
+        term_->starts.transfer_failed();
     }
     if (error.empty()) return action_succeeded();
     action_failed(error, run.stop_failed() ? "stop" : "transfer", "failed");
@@ -135,7 +135,7 @@ void Policy::conclude_hand_over() {
 
 void Policy::consider_yield() {
     if (!s_.leads || !runs<NoAction>() || retries_.waits(now_)) return;
-    auto step = reign_.idle.next(leader_inputs(), now_ >= transfer_allowed_at());
+    auto step = term_->idle.next(leader_inputs(), now_ >= transfer_allowed_at());
     log(std::move(step.line));
     if (step.successors.empty()) return;
     if (step.repeats) retries_.wait_until(now_ + settings_.settle_limit);

@@ -88,11 +88,6 @@ StartStep SequencerStart::waited() {
     return {Task{AskHead{}}, {}};
 }
 
-void SequencerStart::reset() {
-    phase_ = Phase::idle;
-    warned_unknown_ = false;
-}
-
 // Confirms leadership and the replicated head by a read-index request. This is repeated after every repair,
 // because both may have changed meanwhile.
 StartAction SequencerStart::confirm() {
@@ -381,7 +376,8 @@ StartAction SequencerStart::started(const Answer& answer) {
                        .alarm = failed->kind == FailureKind::bad_config,
                        .outcome_unknown = !certain(failed->kind)});
     const Started started{result_in<Done>(answer).already, replicated_ ? replicated_->hash : node_.hash};
-    reset();
+    phase_ = Phase::idle;
+    warned_unknown_ = false;
     return started;
 }
 
@@ -390,12 +386,12 @@ std::optional<StartFailure> SequencerStart::peer_obstacle(const StartInputs& inp
         return StartFailure{.why = StartRefusal::no_first_poll,
                             .text = "peers have not been asked yet whether they are overridden",
                             .hold = true};
-    return override_obstacle(inputs.peers);
+    return override_obstacle(settings_, inputs.peers);
 }
 
 // An overridden member prevents the start. A member that does not respond does not; warn_unknown() logs it.
-std::optional<StartFailure> SequencerStart::override_obstacle(const peer_status::View& peers) const {
-    if (!settings_.waits_for_peers) return std::nullopt;
+std::optional<StartFailure> override_obstacle(const StartSettings& settings, const peer_status::View& peers) {
+    if (!settings.waits_for_peers) return std::nullopt;
     std::vector<ServerId> overridden;
     std::string names;
     for (const auto& row : peers.rows) {

@@ -98,15 +98,16 @@ struct StartInputs {
     bool just_began{false};    ///< this member has been ready for less than `quiet_span`
 };
 
+/// Empty unless the override of another member prevents a start.
+[[nodiscard]] std::optional<StartFailure> override_obstacle(const StartSettings& settings,
+                                                            const peer_status::View& peers);
+
+/// One object serves one term.
 class SequencerStart {
 public:
     explicit SequencerStart(StartSettings settings) : settings_{settings} {}
 
     void name_op_node() { settings_.names_op_node = true; }
-    [[nodiscard]] bool names_op_node() const { return settings_.names_op_node; }
-
-    /// Empty unless the override of another member prevents a start.
-    [[nodiscard]] std::optional<StartFailure> override_obstacle(const peer_status::View& peers) const;
 
     /// Begins a new attempt and discards a running one.
     [[nodiscard]] StartStep begin(const StartInputs& inputs);
@@ -114,10 +115,6 @@ public:
     [[nodiscard]] StartStep answered(Instant now, const Answer& answer, const StartInputs& inputs);
     /// Continues after a WaitUntil.
     [[nodiscard]] StartStep waited();
-    /// Ends the attempt, and keeps the state that belongs to the term.
-    void abandon() { phase_ = Phase::idle; }
-    /// Also clears the state of the term. Call it when leadership is lost or the sequencer runs.
-    void reset();
 
     /// See Policy::fingerprint().
     [[nodiscard]] std::string fingerprint(Instant now) const;
