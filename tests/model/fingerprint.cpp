@@ -41,10 +41,10 @@ std::string Policy::fingerprint(Instant now) const {
                             s_.ready,
                             s_.stopping,
                             s_.sibling,
-                            finished_,
+                            shutdown_.finished,
                             s_.hears_leader,
                             s_.prev_presumed,
-                            resumes_.empty(),
+                            waiting_.resumes.empty(),
                             chosen_.began_in.leader,
                             chosen_.began_in.healthy,
                             chosen_.began_in.active})
@@ -61,7 +61,7 @@ std::string Policy::fingerprint(Instant now) const {
     if (const auto* start = std::get_if<Starting>(&action_))
         text += until(now, start->wait_until) + term_->start.fingerprint(now);
     text += until(now, recheck_at_);
-    text += until(now, shutdown_deadline_);
+    text += until(now, shutdown_.deadline);
     if (s_.head) put(s_.head->number.value());
     text += failed_targets_.fingerprint(now);
     for (const auto& row : s_.peers.rows)

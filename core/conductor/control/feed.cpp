@@ -142,6 +142,11 @@ std::optional<Duration> Feed::gossip_missing(Instant now) const {
     return missing_since_ && starved_ >= grace_ * 2 / 5 ? std::optional{now - *missing_since_} : std::nullopt;
 }
 
+Duration Feed::grace_for(Duration block_timeout) {
+    constexpr Duration longest = std::chrono::seconds{2};
+    return block_timeout > Duration::zero() ? std::clamp(block_timeout / 2, longest / 4, longest) : longest;
+}
+
 std::optional<Line> Feed::line_for(Instant now, const PostPayload& post) {
     if (!lines_.pass(now, "posted")) return std::nullopt;
     return Line{Level::warn,

@@ -24,6 +24,8 @@ class Feed {
 public:
     /// Gossip gets `grace` to deliver a block.
     explicit Feed(Duration grace) : grace_{grace} {}
+    /// Lost gossip must show within `control.block-timeout`, if that is set.
+    [[nodiscard]] static Duration grace_for(Duration block_timeout);
 
     void block_stored(Instant now, BlockNumber number);
     void node_seen(Instant now, const NodeSeen& seen);

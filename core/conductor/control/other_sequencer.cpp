@@ -89,4 +89,12 @@ std::optional<StartFailure> other_sequencer(Instant now, const StartReadings& re
     return silent_members(read, inputs);
 }
 
+bool is_contested(Instant now, const Head& offered, const Head& newest, const StartInputs& inputs) {
+    if (inputs.waived) return false;
+    if (other_sequencer(now, {newest, newest}, inputs)) return true;
+    const auto* ahead = member_ahead(inputs.peers, newest, offered.number == newest.number.next());
+    return ahead && ahead->status.head && ahead->status.head->number >= offered.number &&
+           ahead->status.head != offered;
+}
+
 }  // namespace conductor::control

@@ -18,4 +18,9 @@ struct StartReadings {
 [[nodiscard]] std::optional<StartFailure> other_sequencer(Instant now, const StartReadings& read,
                                                           const StartInputs& inputs);
 
+/// Whether the first block of a sequencer that has passed none of the checks of a start would compete with
+/// blocks that were published under an override. `newest` is the newest block in the log.
+[[nodiscard]] bool is_contested(Instant now, const Head& offered, const Head& newest,
+                                const StartInputs& inputs);
+
 }  // namespace conductor::control

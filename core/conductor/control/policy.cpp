@@ -1,67 +1,42 @@
-// The policy processes events and chooses the next action. The files policy_*.cpp carry the actions out.
 #include "core/conductor/control/policy.hpp"
 
 #include <algorithm>
-#include <utility>
 
+#include "core/conductor/control/loop_lines.hpp"
 #include "core/conductor/control/other_sequencer.hpp"
-#include "core/conductor/control/transfer_plan.hpp"
+#include "core/conductor/control/standby.hpp"
+#include "core/conductor/control/state_table.hpp"
 #include "core/lib/base/check.hpp"
 
 namespace conductor::control {
 
-namespace {
+constexpr const char* stopping_error = "cannot resume because the conductor is stopping";
 
-constexpr Duration shortest_gossip_grace = std::chrono::milliseconds{500};
-constexpr Duration longest_gossip_grace = std::chrono::seconds{2};
-constexpr Duration time_to_stop = std::chrono::seconds{3};
-
-}  // namespace
-
-Policy::Policy(PolicySettings settings, Instant now)
-    : settings_{std::move(settings)},
-      now_{now},
-      retries_{settings_.backoff},
-      // Lost gossip must show within the block timeout.
-      feed_{settings_.block_timeout > Duration::zero()
-                ? std::clamp<Duration>(settings_.block_timeout / 2, shortest_gossip_grace, longest_gossip_grace)
-                : longest_gossip_grace} {
+Policy::Policy(PolicySettings settings, Instant now) : settings_{std::move(settings)}, now_{now} {
     s_.protections = protections_for({}, settings_.protection);
     s_.grace_from = now;
     s_.paused = settings_.paused;
     s_.ready = settings_.ready;
     s_.sequencer = SequencerState{settings_.active};
     // As in op-conductor, the initial state is follower and healthy.
-    s_.prev = {false, true, s_.sequencer.active() == Active::yes};
-    s_.prev_presumed = s_.sequencer.active() == Active::unknown;
+    s_.prev = {false, true, settings_.active == Active::yes};
+    s_.prev_presumed = settings_.active == Active::unknown;
 }
 
 Decision Policy::step(Instant now, const Event& event) {
     now_ = now;
-    out_ = {};
     s_.peers.expire(now);
     if (s_.contacts) mark_contacts(s_.peers, *s_.contacts);
     std::visit([this](const auto& alternative) { on(alternative); }, event);
     expire();
-    release_transfers();
     advance();
-    check_invariants();
+    CONDUCTOR_CHECK(term_ || !(runs<Starting>() || runs<Consulting>()));
+    CONDUCTOR_CHECK(!calls_.busy(CallTarget::raft) || !runs<NoAction>());
     s_.health_is_new = false;
     out_.abandon = calls_.take_abandoned();
     out_.actions = calls_.take_issued();
-    out_.finished = finished_;
-    return std::move(out_);
-}
-
-void Policy::check_invariants() const {
-    CONDUCTOR_CHECK(s_.leads == term_.has_value());
-    CONDUCTOR_CHECK(s_.leads || !(runs<Starting>() || runs<Consulting>()));
-    CONDUCTOR_CHECK(!calls_.busy(CallTarget::raft) || !runs<NoAction>());
-}
-
-HandOverRun* Policy::transfer() {
-    auto* transferring = std::get_if<Transferring>(&action_);
-    return transferring ? &transferring->run : nullptr;
+    out_.finished = shutdown_.finished;
+    return std::exchange(out_, {});
 }
 
 // ---- events ------------------------------------------------------------------------------------------------
@@ -72,70 +47,42 @@ void Policy::on(const RoleChanged& event) {
     s_.hears_leader = event.leader_known || event.leads;
     s_.leader_known = s_.leader_known || s_.hears_leader;
     // A new term means that this member stepped down and was elected again between two events.
-    const bool new_term = event.leads && s_.leads && event.term != s_.term;
-    const bool lost = s_.leads && (!event.leads || new_term);
-    const bool gained = event.leads && (!s_.leads || new_term);
-    s_.term = event.term;
-    if (lost) leadership_lost();
-    if (gained) leadership_gained(event);
-}
-
-void Policy::leadership_lost() {
-    s_.leads = false;
-    watch_.expect(now_, false);
-    if (term_->settle_until || (transfer() && transfer()->transfer_begun()))
-        rate_limit_.term_ended_by_transfer(now_);
+    const bool new_term = std::exchange(s_.term, event.term) != event.term;
+    if (term_ && (!event.leads || new_term)) end_term();
+    if (term_ || !event.leads) return;
+    s_.leads = true;
+    term_ = {{now_, settings_.succession, event.by_chance},
+             IdleLeader{s_.paused_or_not_ready()},
+             SequencerStart{settings_.start}};
+    log(role_line(settings_.self, true, s_.term));
     retries_.reset();
-    log(Level::info, "Leadership status changed", "leader_lost",
-        {{"server", settings_.self.text()}, {"leader", false}, {"term", s_.term.value()}});
-    mark(Milestone::leadership_lost);
-    term_.reset();
-    s_.sibling = false;
-
-    if (runs<Starting>() || runs<Consulting>()) abort_action();
-    if (runs<Transferring>()) transfer_outlasted();
+    rate_limit_.term_began(now_, s_.health);
+    failed_targets_.term_began(now_);
+    if (runs<Feeding>()) abort_action();
 }
 
-// The transfer has succeeded or is no longer possible. A running stop continues as an action of its own.
-void Policy::transfer_outlasted() {
-    auto& [run, idle] = std::get<Transferring>(action_);
-    if (idle || (run.transfer_begun() && !run.transfer_ended()))
-        out_.counts.push_back({Counter::transfers, true});
+void Policy::end_term() {
+    auto* transfer = std::get_if<Transferring>(&action_);
+    if (settles() || (transfer && transfer->run.transfer_begun())) rate_limit_.term_ended_by_transfer(now_);
+    s_.leads = s_.sibling = false;
+    term_.reset();
+    log(role_line(settings_.self, false, s_.term));
+    watch_.expect(now_, false);
+    retries_.reset();
+    if (runs<Starting>() || runs<Consulting>()) abort_action();
+    if (!transfer) return;
+
+    // The transfer has succeeded or is no longer possible. A running stop continues as an action of its own.
+    auto& [run, idle] = *transfer;
+    if (idle || (run.transfer_begun() && !run.transfer_ended())) count({Counter::transfers, true});
     if (idle) return abort_action();
     run.leadership_lost();
     calls_.abandon(CallTarget::raft);
-    if (run.ended()) return conclude_hand_over();
+    if (run.ended()) return end_transfer();
     if (s_.stopping) return;
     action_succeeded();
     action_ = Stopping{};
     chosen_ = {LoopAction::stop, s_.loop_state()};
-}
-
-void Policy::leadership_gained(const RoleChanged& event) {
-    s_.leads = true;
-    retries_.reset();
-    log(Level::info, "Leadership status changed", "leader_gained",
-        {{"server", settings_.self.text()}, {"leader", true}, {"term", s_.term.value()}});
-    term_ = {{now_, settings_.succession, event.by_chance},
-             IdleLeader{s_.paused_or_not_ready()},
-             SequencerStart{settings_.start}};
-    rate_limit_.term_began(now_, s_.health);
-    if (runs<Feeding>()) abort_action();
-    failed_targets_.term_began(now_);
-}
-
-// The last leader stops its sequencer only after the election, so an earlier report proves nothing. The start
-// does not wait for that sequencer, because it cannot commit its blocks.
-void Policy::warn_of_active_sequencers() {
-    if (!s_.leads || !settings_.warn_active_sequencer || term_->warned_two_active) return;
-    for (const auto& row : s_.peers.rows) {
-        if (row.status.active != peer_status::Tristate::yes ||
-            row.asked_at < term_->choice.elected_at() + time_to_stop)
-            continue;
-        term_->warned_two_active = true;
-        out_.counts.push_back({Counter::two_active, true});
-        log(Level::warn, "another sequencer is still active", "two_active", {{"peer", row.member.id.text()}});
-    }
 }
 
 void Policy::on(const HealthReported& event) {
@@ -143,17 +90,8 @@ void Policy::on(const HealthReported& event) {
     s_.health_is_new = !event.again;
     s_.sequencer.health_round_ended(now_, s_.spares_polls(), s_.node.refuses, watch_.block_time());
     if (event.again) return;
-    const auto error = event.health.healthy ? LogField{"error", nullptr} : LogField{"error", event.health.text};
-    log(Level::debug, "received health update", "", {{"server", settings_.self.text()}, error});
-    if (!event.health.healthy)
-        log(Level::error, "Sequencer is unhealthy", "unhealthy",
-            {{"server", settings_.self.text()}, {"err", event.health.text}});
-    if (event.health.healthy != before.healthy) {
-        log(Level::info, "Health state changed", "health_changed",
-            {{"old", before.healthy}, {"new", event.health.healthy}});
-        mark(Milestone::health_changed);
-    }
-    if (event.health.healthy != before.healthy || event.health.fault != before.fault) retries_.reset();
+    for (auto& line : health_lines(settings_.self, before.healthy, s_.health)) log(std::move(line));
+    if (s_.health.healthy != before.healthy || s_.health.fault != before.fault) retries_.reset();
 }
 
 void Policy::on(const PeersSeen& event) {
@@ -161,38 +99,43 @@ void Policy::on(const PeersSeen& event) {
         return a.asked == b.asked && a.status.overridden == b.status.overridden &&
                a.status.active == b.status.active && a.status.forked == b.status.forked;
     };
-    // The obstacle to a start may be gone, so retry now.
     const bool changed = !std::ranges::equal(s_.peers.rows, event.view.rows, same);
     s_.peers = event.view;
     s_.peers.expire(now_);
     if (s_.contacts) mark_contacts(s_.peers, *s_.contacts);
     if (const auto failure = start_refusal(); changed && failure && failure->hold) retries_.end_wait();
-    warn_of_active_sequencers();
+
+    // The last leader stops its sequencer only after the election, so an earlier report proves nothing. The
+    // start does not wait for that sequencer, because it cannot commit its blocks.
+    if (!term_ || !settings_.warn_active_sequencer || term_->warned_two_active) return;
+    const auto stopped_by = term_->choice.elected_at() + std::chrono::seconds{3};
+    for (const auto& row : s_.peers.rows) {
+        if (row.status.active != Active::yes || row.asked_at < stopped_by) continue;
+        term_->warned_two_active = true;
+        count({Counter::two_active, true});
+        log({Level::warn, "another sequencer is still active", "two_active", {{"peer", row.member.id.text()}}});
+    }
 }
 
 void Policy::on(const HeadMoved& event) {
     const bool rises = !s_.head || event.head.number > s_.head->number;
+    const bool is_active_leader = term_ && s_.sequencer.active() == Active::yes;
     // Only a reset moves the head without raising it. Nodes above the new head are on the abandoned branch and
     // must not prevent the start, until the new branch has a block.
     const bool reset = !rises && event.head != *s_.head;
-    if (s_.leads && (reset || s_.sequencer.active() == Active::yes)) term_->starts.set_waiver(reset);
+    if (is_active_leader || (term_ && reset)) term_->starts.set_waiver(reset);
     if (!rises && !reset) return;
-    if (reset && runs<Starting>()) abort_action();  // it would post the blocks that were given up
-    if (start_refusal()) {
-        term_->starts.head_moved();
-        retries_.reset();
-    }
-    at_head_ = {event.head.number, settings_.target_memory};
-    if (!s_.leads) failed_targets_.other_leader_produced();
-    if (s_.paused_or_not_ready()) rate_limit_.successor_works();
-    s_.founder = s_.founder && s_.leads;
     s_.head = event.head;
-    const bool goes_on =
-        s_.leads && s_.sequencer.active() == Active::yes && runs<NoAction>() && !term_->settle_until;
+    s_.founder = s_.founder && s_.leads;
+    at_head_ = {event.head.number, settings_.target_memory};
+    if (reset && runs<Starting>()) abort_action();  // it would post the blocks that were given up
+    if (start_refusal()) retries_.reset();
+    term_ ? term_->starts.head_moved() : failed_targets_.other_leader_produced();
+    if (s_.paused_or_not_ready()) rate_limit_.successor_works();
+    const bool goes_on = is_active_leader && runs<NoAction>() && !settles();
     watch_.block_stored(now_, event.head.number, event.timestamp_s, goes_on);
     // The first block can come before the answer to the start.
-    const bool starts = calls_.has<StartSequencer>();
-    if (goes_on || starts) term_->choice.block_produced(now_, event.timestamp_s);
+    if (goes_on || calls_.has<StartSequencer>()) term_->choice.block_produced(now_, event.timestamp_s);
     if (goes_on) s_.sequencer.own_block_stored(now_);
     feed_.block_stored(now_, event.head.number);
 }
@@ -203,13 +146,13 @@ void Policy::block_offered(Instant at, BlockNumber number) {
     if (at_head_.block_offered(number)) watch_.node_worked(at);
 }
 
+// An op-node whose engine has come back short stays active, and builds nothing. It is repaired as after a
+// conflicting block.
 void Policy::on(const NodeSeen& event) {
     feed_.node_seen(now_, event);
-    // An op-node whose engine has come back short stays active, and builds nothing. It is repaired as after a
-    // rival.
-    const bool controls = s_.leads && s_.sequencing() && !s_.paused_or_not_ready() && !s_.overridden &&
-                          settings_.added.repairs_active_node;
-    if (controls && s_.node.may_lead() && feed_.node_has_lost_blocks()) s_.sibling = true;
+    const bool may_repair = settings_.added.repairs_active_node && s_.acts_as_leader() && !s_.overridden;
+    const bool came_back_short = s_.sequencing() && s_.node.may_lead() && feed_.node_has_lost_blocks();
+    if (may_repair && came_back_short) s_.sibling = true;
 }
 
 void Policy::on(const NodeDescribed& event) {
@@ -220,19 +163,18 @@ void Policy::on(const NodeDescribed& event) {
 }
 
 void Policy::on(const NodeReady&) {
-    s_.sequencer.node_became_ready();
     s_.ready = true;
-    s_.grace_from = now_;  // the startup grace period begins now
+    s_.grace_from = now_;
+    s_.sequencer.node_became_ready();
     retries_.reset();
 }
 
 void Policy::on(const MembershipChanged& event) {
-    if (event.in_cluster && !s_.in_cluster) s_.grace_from = now_;  // the grace period begins again
-    s_.in_cluster = event.in_cluster;
+    if (!std::exchange(s_.in_cluster, event.in_cluster) && event.in_cluster) s_.grace_from = now_;
 }
 
+// While paused, the operator controls the sequencer. Its next conflicting block is refused too.
 void Policy::on(const SiblingRefused&) {
-    // While paused, the operator controls the sequencer. Its next conflicting payload is refused too.
     if (!s_.acts_as_leader()) return;
     s_.sibling = true;
     at_head_.conflicting_block_refused(now_);
@@ -240,9 +182,9 @@ void Policy::on(const SiblingRefused&) {
 
 void Policy::on(const NodeJudged& event) {
     if (!settings_.added.judges_ancestry) return;
-    if (s_.leads && event.standing.may_lead() != s_.node.may_lead()) retries_.end_wait();
-    if (const auto failure = start_refusal(); failure && failure->why == StartRefusal::other_sequencer)
-        retries_.end_wait();
+    const auto failure = start_refusal();
+    const bool awaits_quiet = failure && failure->why == StartRefusal::other_sequencer;
+    if (awaits_quiet || (term_ && event.standing.may_lead() != s_.node.may_lead())) retries_.end_wait();
     s_.node = event.standing;
     if (s_.spares_polls()) s_.sequencer.node_looked_at(s_.node.refuses);
 }
@@ -250,52 +192,70 @@ void Policy::on(const NodeJudged& event) {
 void Policy::on(const PauseRequest& event) {
     s_.paused = true;
     abort_action();
-    finished_ = finished_ || s_.stopping;  // a paused member has nothing to do at shutdown
+    if (s_.stopping) shutdown_.finished = true;  // a paused member has nothing to do at shutdown
     retries_.reset();
-    out_.replies.push_back({event.request_id, {}});
+    reply(event.request_id);
     answer_resumes("cannot resume because it was paused meanwhile");
-    log(Level::info, "OpConductor has been paused", "paused", {});
+    log({Level::info, "OpConductor has been paused", "paused"});
 }
 
 void Policy::on(const ResumeRequest& event) {
-    if (s_.stopping) {
-        out_.replies.push_back({event.request_id, "cannot resume because the conductor is stopping"});
-        return;
+    if (s_.stopping) return reply(event.request_id, stopping_error);
+    if (s_.paused) {
+        waiting_.resumes.push_back(event.request_id);
+        return issue(AskActive{});  // it replaces an earlier query, which may return an outdated state
     }
-    if (!s_.paused) {
-        out_.replies.push_back({event.request_id, {}});
-        log(Level::info, "OpConductor has been resumed", "resumed", {});
-        retries_.reset();
-        return;
-    }
-    resumes_.push_back(event.request_id);
-    issue(AskActive{});  // it replaces an earlier query, which may return an outdated state
+    reply(event.request_id);
+    retries_.reset();
+    log({Level::info, "OpConductor has been resumed", "resumed"});
 }
 
 void Policy::on(const WaivePeerCheckRequest& event) {
-    if (!s_.leads) {
-        out_.replies.push_back({event.request_id, "node is not the leader"});
-        return;
-    }
+    if (!term_) return reply(event.request_id, "node is not the leader");
     term_->starts.set_waiver(true);
     retries_.reset();
-    out_.replies.push_back({event.request_id, {}});
-    log(Level::warn, "the check of the peers is waived until the next start", "peers_waived", {});
+    reply(event.request_id);
+    log({Level::warn, "the check of the peers is waived until the next start", "peers_waived"});
 }
 
+// A block that kona-node seals during the transfer is refused and published all the same. It can then displace
+// the next leader's block on every node. Base's node offers it for ever. A start that is under way has the same
+// effect.
+void Policy::on(const TransferRequest& event) {
+    const bool needs_stop = s_.protections.guards_commits && !s_.stuck();
+    const bool may_stop = s_.acts_as_leader() && !s_.overridden && !s_.stopping;
+    if (!needs_stop || !may_stop) return reply(event.request_id);
+    waiting_.transfers.push_back(event.request_id);
+    if (stop_in_flight()) return;
+    abort_action();
+    begin_stop(LoopAction::stop);
+}
+
+// A leader stops its sequencer and transfers leadership, if a member can take over. A member that has just lost
+// leadership stops its sequencer, or two would run. Any other one exits at once.
 void Policy::on(const StopRequest&) {
     if (std::exchange(s_.stopping, true)) return;
-    const bool ends_stop = runs<Stopping>() && !s_.leads && settings_.transfer_at_shutdown;
+    const bool acts = settings_.transfer_at_shutdown && !s_.paused_or_not_ready();
+    const bool ends_stop = acts && !term_ && runs<Stopping>();
     if (!ends_stop) abort_action();
-    answer_resumes("cannot resume because the conductor is stopping");
-    begin_shutdown();
+    answer_resumes(stopping_error);
+    const auto successors = best_members(s_.peers, peer_status::Continuation::ready);
+    const bool has_work =
+        term_ ? !successors.empty() : next_action(now_, s_, settings_.rules).action == LoopAction::stop;
+    shutdown_.finished = !ends_stop && !(acts && has_work);
+    if (!shutdown_.finished) shutdown_.deadline = now_ + settings_.shutdown_limit;
+    if (shutdown_.finished || ends_stop) return;
+    chosen_.began_in = s_.loop_state();
+    if (!term_) return begin_stop(LoopAction::stop);
+    const bool stop = s_.sequencer.active() != Active::no;
+    begin_transfer({Cause::shutdown, stop, successors, {}, true, commit_wait().has_value()}, stop_wait(s_));
 }
 
 void Policy::on(const Answered& event) {
     const auto ended = calls_.answered(now_, event.call);
     if (!ended) return;
-    if (const auto* head = std::get_if<HeadIs>(&event.answer);
-        head && std::holds_alternative<AskHead>(ended->task)) {
+    const auto* head = std::get_if<HeadIs>(&event.answer);
+    if (head && std::holds_alternative<AskHead>(ended->task)) {
         const auto number = s_.node.own_head(head->head).number;
         if (feed_.node_head() && number > feed_.node_head()) watch_.node_worked(now_);
         feed_.node_seen(now_, {number, ended->took});
@@ -303,60 +263,108 @@ void Policy::on(const Answered& event) {
     deliver(ended->task, event.answer);
 }
 
+// Every call but a query belongs to the running action.
 void Policy::deliver(const Task& task, const Answer& answer) {
     if (std::holds_alternative<AskActive>(task)) return query_answered(answer);
-    if (runs<Feeding>()) return feed_answered(answer);
-    if (runs<Stopping>()) return stop_ended(answer);
-    if (runs<Consulting>()) return consulted(answer);
-    if (runs<Transferring>()) return hand_over_answered(task, answer);
-    CONDUCTOR_CHECK(runs<Starting>());  // every other call belongs to an action
-    carry_out(term_->start.answered(now_, answer, start_inputs()));
-    // The start goes back to Raft when the node has taken the posted blocks. Behind a slow port a look may have
-    // seen that first.
-    const bool confirms_again = runs<Starting>() && calls_.busy(CallTarget::raft);
-    if (confirms_again && std::holds_alternative<AskHead>(task)) watch_.node_worked(now_);
+    if (auto* transfer = std::get_if<Transferring>(&action_)) {
+        auto& run = transfer->run;
+        const bool stops = std::holds_alternative<StopSequencer>(task);
+        const auto error = stops ? note_stop(answer) : std::string{};
+        carry_out(stops ? run.node_answered(error.empty(), error) : run.raft_answered(now_, answer));
+        if (run.ended()) end_transfer();
+    } else if (runs<Starting>()) {
+        carry_out(term_->start.answered(now_, answer, start_inputs()));
+        // The start goes back to Raft when the node has taken the posted blocks. Behind a slow port a look may
+        // have seen that first.
+        const bool confirms_again = runs<Starting>() && calls_.busy(CallTarget::raft);
+        if (confirms_again && std::holds_alternative<AskHead>(task)) watch_.node_worked(now_);
+    } else if (runs<Consulting>()) {
+        action_ = NoAction{};
+        if (term_->choice.strategy_answered(answer)) transfer_by_verdict();
+    } else if (runs<Feeding>()) {
+        action_ = NoAction{};
+        if (const auto* done = std::get_if<Done>(&answer)) feed_.post_accepted(now_, done->bytes);
+        if (const auto* failed = std::get_if<Failed>(&answer))
+            failed->kind == FailureKind::timed_out ? feed_.abandon() : feed_.post_failed(now_);
+    } else {
+        CONDUCTOR_CHECK(runs<Stopping>());
+        action_ = NoAction{};
+        const auto error = note_stop(answer);
+        shutdown_.finished = s_.stopping && error.empty();  // the stop was the last step of the shutdown
+        error.empty() ? action_succeeded()
+                      : action_failed(error, "stop", name_of(std::get<Failed>(answer).kind));
+    }
 }
 
-// ---- time --------------------------------------------------------------------------------------------------
+void Policy::query_answered(const Answer& answer) {
+    const auto before = s_.sequencer.active();
+    const bool was_chosen = chosen_.action == LoopAction::ask_active;
+    if (const auto* failed = std::get_if<Failed>(&answer)) {
+        const auto error = "failed to get sequencer active status: " + failed->text;
+        s_.sequencer.query_failed(failed->kind);
+        answer_resumes("cannot resume because " + error);
+        const bool is_the_action = was_chosen && runs<NoAction>() && !s_.paused_or_not_ready();
+        if (is_the_action && before == Active::unknown) action_failed(error, "active", name_of(failed->kind));
+        return;
+    }
+    CONDUCTOR_CHECK(std::holds_alternative<ActiveIs>(answer));
+    const bool active = std::get<ActiveIs>(answer).active;
+    const bool ignores_stops = s_.sequencer.query_answered(now_, active, s_.leads);
+    if (!active && !s_.acts_as_leader()) s_.sequencer.set_started_by(StartedBy::other);
+    // op-conductor asks the node before its loop begins, so the first response also sets the previous state.
+    if (std::exchange(s_.prev_presumed, false)) s_.prev.active = active;
+    if (before != s_.sequencer.active()) {
+        log({Level::info, "sequencer active status updated", "active_changed", {{"active", active}}});
+        // The outcome of a failed start is no change of state, so repeated failures keep their backoff.
+        if (before != Active::unknown || was_chosen) retries_.reset();
+    }
+    if (ignores_stops) retries_.back_off(now_, Urgency::tolerable);
+    if (waiting_.resumes.empty()) return;
+    answer_resumes({});
+    s_.paused = s_.founder = false;
+    retries_.reset();
+    log({Level::info, "OpConductor has been resumed", "resumed"});
+}
 
-// The policy enforces the time limits itself, so that a port that never responds cannot block it.
+// Ends every wait that is over. The policy enforces the time limits of its calls itself, so that a port that
+// never responds cannot block it.
 void Policy::expire() {
     for (const auto target : {CallTarget::node, CallTarget::raft})
         if (const auto task = calls_.expire(now_, target))
             deliver(*task, Failed{FailureKind::timed_out, "context deadline exceeded"});
     if (auto* start = std::get_if<Starting>(&action_);
-        start && start->wait_until.value_or(Instant::max()) <= now_) {
+        start && start->wait_until && *start->wait_until <= now_) {
         start->wait_until.reset();
         carry_out(term_->start.waited());
     }
-    if (auto* run = transfer()) {
-        if (s_.stuck()) run->limit_stop_wait(now_ + stop_wait(s_));
-        carry_out(run->tick(now_));
+    if (auto* transfer = std::get_if<Transferring>(&action_)) {
+        if (s_.stuck()) transfer->run.limit_stop_wait(now_ + stop_wait(s_));
+        carry_out(transfer->run.tick(now_));
     }
     if (settles() && now_ >= *term_->settle_until) term_->settle_until.reset();
-    if (shutdown_deadline_ && now_ >= *shutdown_deadline_) {
+    if (shutdown_.deadline && now_ >= *shutdown_.deadline) {
         abort_action();
-        finished_ = true;
+        shutdown_.finished = true;
     }
+    // An operator's transfer may begin. If it fails, the sequencer is started again after `settle_limit`.
+    if (waiting_.transfers.empty() || (stop_in_flight() && !s_.stuck())) return;
+    if (term_) term_->settle_until = now_ + settings_.settle_limit;
+    for (const auto request : std::exchange(waiting_.transfers, {})) reply(request);
 }
 
 std::optional<Instant> Policy::next_deadline() const {
-    if (finished_) return std::nullopt;
-    std::optional<Instant> next;
+    if (shutdown_.finished) return std::nullopt;
+    std::optional<Instant> next = shutdown_.deadline;
     const auto consider = [&](const std::optional<Instant>& when) {
         if (when && (!next || *when < *next)) next = when;
     };
-    consider(calls_.deadline(CallTarget::node));
-    consider(calls_.deadline(CallTarget::raft));
+    for (const auto target : {CallTarget::node, CallTarget::raft}) consider(calls_.deadline(target));
     if (const auto* start = std::get_if<Starting>(&action_)) consider(start->wait_until);
-    if (const auto* transferring = std::get_if<Transferring>(&action_))
-        consider(transferring->run.next_deadline());
-    consider(shutdown_deadline_);
+    if (const auto* transfer = std::get_if<Transferring>(&action_)) consider(transfer->run.next_deadline());
     for (const auto& row : s_.peers.rows) consider(row.expires);
     if (s_.stopping && runs<NoAction>()) consider(retries_.next_try());
     if (s_.paused_or_not_ready() || s_.stopping) return next;
-    consider(settles() ? term_->settle_until
-                       : retries_.next_try());  // no retry begins while a transfer settles
+    consider(settles() ? term_->settle_until : retries_.next_try());
     consider(recheck_at_);
     if (const auto due = feed_.deadline(); due > now_) consider(due);
     if (!term_) return next;
@@ -365,65 +373,84 @@ std::optional<Instant> Policy::next_deadline() const {
     return next;
 }
 
-// ---- the next action ----------------------------------------------------------------------------------------
+// ---- the choice of the next action --------------------------------------------------------------------------
 
 void Policy::advance() {
-    if (finished_) return;
+    if (shutdown_.finished) return;
     watch_.expect(now_, term_ && expects_blocks(leader_inputs()));
-    if (s_.stopping) {
-        // During shutdown only a failed stop is retried.
-        if (runs<NoAction>() && !retries_.waits(now_)) begin_stop(LoopAction::stop);
-        return;
-    }
+    // During shutdown only a failed stop is retried.
+    if (s_.stopping && runs<NoAction>() && !retries_.waits(now_)) begin_stop(LoopAction::stop);
+    if (s_.stopping) return;
     if (s_.paused_or_not_ready()) return while_idle();
-    if (term_) term_->idle.became_eligible();
-    if (s_.leads) s_.sequencer.set_started_by(StartedBy::loop);
-    // A new process asks first, or it would start a sequencer that has survived the restart.
-    if (s_.leads && s_.prev_presumed && s_.sequencer.active() == Active::unknown && !s_.sequencer.silent())
-        return query_if_due();
-
-    judge_succession();
+    if (term_) {
+        term_->idle.became_eligible();
+        s_.sequencer.set_started_by(StartedBy::loop);
+        // A new process asks first, or it would start a sequencer that has survived the restart.
+        const bool never_asked = s_.prev_presumed && s_.sequencer.active() == Active::unknown;
+        if (never_asked && !s_.sequencer.silent()) return query_if_due();
+    }
+    review_leadership();
     const auto choice = next_action(now_, s_, settings_.rules);
     if (choice.recheck_at) recheck_at_ = choice.recheck_at;
-    cancel_outdated_action(choice);
+    cancel_outdated_action(choice.action);
     if (!runs<NoAction>()) return;
     // The failure of a start must not delay the successor.
     if (choice.action == LoopAction::hand_over && chosen_.action != LoopAction::hand_over) retries_.end_wait();
     if (settles() || retries_.waits(now_)) return query_if_due();
     retries_.end_wait();
-    apply_choice(choice);
+    begin(choice.action);
 }
 
 void Policy::while_idle() {
     recheck_at_.reset();
     feed_.abandon();
-    consider_yield();
+    if (term_ && runs<NoAction>() && !retries_.waits(now_)) {
+        auto step = term_->idle.next(leader_inputs(), now_ >= transfer_allowed_at());
+        if (step.line) log(*step.line);
+        if (step.repeats) retries_.wait_until(now_ + settings_.settle_limit);
+        if (!step.successors.empty()) begin_transfer({Cause::policy, false, step.successors}, {}, true);
+    }
     query_if_due();
 }
 
-// An action continues only while the state table still asks for one of its kind.
-void Policy::cancel_outdated_action(const Choice& choice) {
-    if (runs<Starting>() && choice.action != LoopAction::start) abort_action();
-    // The start counts as begun in the present state, which op-conductor's table asks about afterwards.
-    if (runs<Starting>()) chosen_.began_in.healthy = s_.health.healthy;
-    if (choice.action != LoopAction::follow) feed_.abandon();
-    // If a leader has something else to do, its stop does not get the full `node_limit`.
-    const bool stopping = choice.action == LoopAction::stop || choice.action == LoopAction::stop_sibling;
-    if (runs<Stopping>() && !stopping && s_.leads) calls_.shorten(CallTarget::node, now_ + stop_wait(s_));
+void Policy::review_leadership() {
+    recheck_at_.reset();
+    s_.has_successor = false;
+    if (!term_) return;
+    watch_.set_others(members_with_turns(s_.peers));
+    auto avoided = failed_targets_.to_avoid(now_, s_.peers, settings_.succession.pace);
+    const auto review = term_->choice.review(leader_inputs(), std::move(avoided));
+    out_.poll = review.needs_reports;
+    s_.has_successor = term_->choice.verdict().motive != Motive::none;
+    s_.may_hand_over = now_ >= transfer_allowed_at();
+    if (!s_.may_hand_over) recheck_at_ = transfer_allowed_at();
+    if (review.timed_out && !s_.has_successor) watch_.give_up(now_, s_.term);
 }
 
-void Policy::apply_choice(const Choice& choice) {
-    chosen_ = {choice.action, s_.loop_state()};
-    switch (choice.action) {
+// An action continues only while the state table still asks for one of its kind.
+void Policy::cancel_outdated_action(LoopAction chosen) {
+    if (runs<Starting>() && chosen != LoopAction::start) abort_action();
+    // The start counts as begun in the present state, which op-conductor's table asks about afterwards.
+    if (runs<Starting>()) chosen_.began_in.healthy = s_.health.healthy;
+    if (chosen != LoopAction::follow) feed_.abandon();
+    // If a leader has something else to do, its stop does not get the full `node_limit`.
+    const bool stops = chosen == LoopAction::stop || chosen == LoopAction::stop_sibling;
+    if (term_ && runs<Stopping>() && !stops) calls_.shorten(CallTarget::node, now_ + stop_wait(s_));
+}
+
+void Policy::begin(LoopAction chosen) {
+    chosen_ = {chosen, s_.loop_state()};
+    switch (chosen) {
         case LoopAction::follow:
             return follow();
         case LoopAction::sequence:
-            if (s_.health.healthy)
+            if (s_.health.healthy) {
                 action_succeeded();
-            else if (!s_.health.only_partial)
-                log(retries_.failure_line(now_, "waiting for sequencing to become healthy by itself", "waiting",
-                                          chosen_.began_in));
-            return query_if_due();
+            } else if (!s_.health.only_partial) {
+                const auto* error = "waiting for sequencing to become healthy by itself";
+                if (auto line = retries_.failure_line(now_, error, "waiting", chosen_.began_in)) log(*line);
+            }
+            [[fallthrough]];
         case LoopAction::leave_running:
             return query_if_due();
         case LoopAction::ask_active:
@@ -431,37 +458,232 @@ void Policy::apply_choice(const Choice& choice) {
             return;
         case LoopAction::stop:
         case LoopAction::stop_sibling:
-            return begin_stop(choice.action);
+            return begin_stop(chosen);
         case LoopAction::start:
-            return begin_start();
+            action_ = Starting{};
+            chosen_.began_in.active = false;
+            log(entering_line(chosen_.began_in));
+            return carry_out(term_->start.begin(start_inputs()));
         case LoopAction::hand_over:
             if (!settings_.strategy_binds || term_->choice.verdict().motive != Motive::planned)
-                return step_aside();
+                return transfer_by_verdict();
             action_ = Consulting{};
             return issue(RankTargets{Cause::policy, failed_targets_.recent(now_)});
     }
 }
 
-// Asks the node whether it sequences: after every round of health checks, and after a stop.
-void Policy::query_if_due() {
-    if (!s_.sequencer.query_is_due() || calls_.busy(CallTarget::node)) return;
-    issue(AskActive{});
+// ---- the actions --------------------------------------------------------------------------------------------
+
+void Policy::follow() {
+    const LogField server{"server", settings_.self.text()};
+    if (!s_.health.healthy && s_.health_is_new)
+        log({Level::error, "server (follower) is not healthy", "follower_unhealthy", {server}});
+    action_succeeded();
+    const bool feeds = may_feed({now_, settings_, s_, at_head_}, feed_.node_head());
+    if (!feeds) feed_.abandon();
+    // The post goes first, because on a slow node the next query is always due.
+    auto task =
+        feeds && !calls_.busy(CallTarget::node) ? feed_.next(now_, head_is_published(s_)) : std::nullopt;
+    if (!task) return query_if_due();
+    if (const auto* post = std::get_if<PostPayload>(&*task)) {
+        count({Counter::fed, true});
+        if (auto line = feed_.line_for(now_, *post)) log(*line);
+    }
+    action_ = Feeding{};
+    issue(std::move(*task));
 }
 
-// A sequencer that survives the restart of its conductor, or that an operator starts, has passed none of the
-// checks of a start. Its first block must not compete with blocks that were published under an override.
+void Policy::begin_stop(LoopAction action) {
+    action_ = Stopping{};
+    chosen_.action = action;
+    log(entering_line(chosen_.began_in));
+    issue(StopSequencer{});
+}
+
+std::string Policy::note_stop(const Answer& answer) {
+    if (const auto* failed = std::get_if<Failed>(&answer)) {
+        s_.sequencer.stop_failed(failed->kind);
+        count({Counter::stop_failures, false});
+        return "failed to stop sequencer: " + failed->text;
+    }
+    CONDUCTOR_CHECK(std::holds_alternative<Done>(answer));
+    s_.sequencer.stopped(now_, s_.leads, s_.spares_polls());
+    s_.sibling = false;
+    count({Counter::stops, !std::get<Done>(answer).already});
+    log(stopped_line(std::get<Done>(answer)));
+    return {};
+}
+
+void Policy::carry_out(StartStep step) {
+    for (auto& line : step.lines) log(std::move(line));
+    if (const auto* task = std::get_if<Task>(&step.action)) {
+        issue(*task);
+    } else if (const auto* wait = std::get_if<WaitUntil>(&step.action)) {
+        action_ = Starting{wait->when};
+    } else if (const auto* refusal = std::get_if<StartFailure>(&step.action)) {
+        start_refused(*refusal);
+    } else if (const auto* ahead = std::get_if<HandOver>(&step.action)) {
+        term_->starts.failed(now_, ahead->because);
+        term_->choice.set_verdict({Motive::unable, {{ahead->target}}});
+        transfer_by_verdict();
+    } else {
+        const auto& started = std::get<Started>(step.action);
+        action_ = NoAction{};
+        s_.sequencer.started(now_);
+        s_.sibling = false;
+        if (!started.already) watch_.begin_anew(now_);
+        at_head_.started(started);
+        term_->starts.succeeded();
+        count({Counter::starts, !started.already});
+        log(started_line(started, s_.term));
+        action_succeeded();
+    }
+}
+
+void Policy::start_refused(const StartFailure& refusal) {
+    action_ = NoAction{};
+    term_->starts.failed(now_, refusal);
+    at_head_.start_failed(now_, refusal);
+    if (refusal.outcome_unknown) s_.sequencer.outcome_unknown();
+    if (block_not_taken(refusal.why)) feed_.refused(now_);
+    count({Counter::start_failures, false});
+    // op-conductor transfers leadership if it fails to start an unhealthy sequencer.
+    const bool gives_way = settings_.rules.go_table && !s_.health.healthy && now_ >= transfer_allowed_at();
+    if (!gives_way) return action_failed(refusal.text, "start", name_of(refusal.why));
+    term_->choice.set_verdict({});
+    transfer_by_verdict();
+}
+
+void Policy::transfer_by_verdict() {
+    chosen_.action = LoopAction::hand_over;
+    auto plan = plan_transfer(leader_inputs(), term_->choice, chosen_.began_in);
+    for (auto& line : plan.lines) log(std::move(line));
+    if (plan.gives_up) watch_.give_up(now_, s_.term);
+    rate_limit_.transfer_began(now_, s_.health);
+    begin_transfer(std::move(plan.request), plan.stop_wait);
+}
+
+void Policy::begin_transfer(HandOverRequest request, Duration wait, bool idle) {
+    request.failed = failed_targets_.recent(now_);
+    request.merit = merit_of_best(s_.peers, request.successors);
+    request.strategy_binds = settings_.strategy_binds;
+    action_ = Transferring{{settings_.self, std::move(request), wait}, idle};
+    carry_out(std::get<Transferring>(action_).run.begin(now_));
+}
+
+void Policy::carry_out(HandOverStep step) {
+    for (auto& line : step.lines) log(std::move(line));
+    for (const auto& one : step.counts) count(one);
+    for (const auto& id : step.failed) failed_targets_.failed(now_, id);
+    if (step.node) issue(std::move(*step.node));
+    if (!step.raft) return;
+    if (const auto* call = std::get_if<TransferLeadership>(&*step.raft))
+        failed_targets_.transfer_sent(call->target);
+    issue(std::move(*step.raft));
+}
+
+void Policy::end_transfer() {
+    const auto [run, idle] = std::get<Transferring>(std::exchange(action_, NoAction{}));
+    if (run.transferred() && term_) term_->settle_until = now_ + settings_.settle_limit;
+    if (s_.stopping) {
+        // Leadership may end during the wait for a commit. The stop is still due then.
+        shutdown_.finished = s_.sequencer.active() == Active::no;
+        if (run.stop_failed()) action_failed(run.error(), "stop", "failed");
+    }
+    if (s_.stopping || idle) return;
+    if (term_ && !run.transferred()) {
+        for (const auto& group : term_->choice.verdict().successors)
+            for (const auto& id : group) failed_targets_.failed(now_, id);
+        term_->starts.transfer_failed();
+    }
+    if (run.error().empty()) return action_succeeded();
+    action_failed(run.error(), run.stop_failed() ? "stop" : "transfer", "failed");
+}
+
+void Policy::abort_action() {
+    if (calls_.has<StartSequencer>() || stop_in_flight()) {
+        s_.sequencer.outcome_unknown();
+        s_.sequencer.make_query_due();
+        const LogField call{"action", std::string{stop_in_flight() ? "stop" : "start"}};
+        log({Level::warn, "call to the sequencer was given up, its outcome is unknown", "", {call}});
+    }
+    for (const auto target : {CallTarget::node, CallTarget::raft}) calls_.abandon(target);
+    action_ = NoAction{};
+}
+
+void Policy::action_succeeded() {
+    retries_.reset();
+    if (chosen_.began_in == s_.prev) return;
+    const LogField previous{"prev_state", to_text(std::exchange(s_.prev, chosen_.began_in))};
+    s_.prev_presumed = false;
+    log({Level::info, "state changed", "state_changed", {previous, {"new_state", to_text(s_.prev)}}});
+    count({.counter = Counter::state_changes, .loop_state = s_.prev});
+}
+
+void Policy::action_failed(const std::string& error, const char* action, const char* reason) {
+    const bool chain_runs = term_ ? s_.health.healthy && s_.sequencer.active() == Active::yes : s_.hears_leader;
+    retries_.back_off(now_, chain_runs && !s_.stopping ? Urgency::tolerable : Urgency::halted);
+    count({.counter = Counter::failures, .success = false, .action = action, .reason = reason});
+    const LogField status{"status", to_text(chosen_.began_in)};
+    log({Level::debug, "exiting action with status and error", "", {status, {"err", error}}});
+    if (auto line = retries_.failure_line(now_, error, "step_failed", chosen_.began_in)) log(*line);
+}
+
+// ---- output, and the inputs of the parts --------------------------------------------------------------------
+
+void Policy::issue(Task task) {
+    const bool starts = std::holds_alternative<StartSequencer>(task);
+    const bool stops = std::holds_alternative<StopSequencer>(task);
+    if (starts || stops) CONDUCTOR_CHECK(!s_.paused_or_not_ready());  // invariant "quiet pause"
+    if (starts) CONDUCTOR_CHECK(s_.leads);                            // invariant "confirmed start"
+    if (std::holds_alternative<AskActive>(task)) s_.sequencer.query_sent();
+    if (auto line = call_line(task, settings_, s_.loop_state())) log(*line);
+    auto limit = time_limit(settings_, task);
+    if (stops) limit = std::max(limit, s_.protections.stop_wait);
+    if (std::holds_alternative<AwaitCommit>(task)) limit = commit_wait().value_or(Duration::zero());
+    calls_.issue(now_, std::move(task), limit);
+}
+
+void Policy::query_if_due() {
+    if (s_.sequencer.query_is_due() && !calls_.busy(CallTarget::node)) issue(AskActive{});
+}
+
+void Policy::answer_resumes(const std::string& error) {
+    for (const auto request : std::exchange(waiting_.resumes, {})) reply(request, error);
+}
+
+void Policy::fill(Instant now, peer_status::Status& status) const {
+    status.gave_up_in = watch_.gave_up_in(now);
+    status.gave_up = status.gave_up_in != Term{};
+    report_rank({now, settings_, s_, at_head_}, feed_, status);
+}
+
 bool Policy::uncontested(const Head& offered, const std::optional<Head>& newest) const {
     if (!settings_.added.guards_first_block) return true;
-    if (awaits_end_of_override()) return false;
-    if (!newest || (term_ && term_->starts.waived())) return true;
-    if (other_sequencer(now_, {newest, *newest}, start_inputs())) return false;
-    const auto* ahead = member_ahead(s_.peers, *newest, offered.number == newest->number.next());
-    return !ahead || !ahead->status.head || ahead->status.head->number < offered.number ||
-           ahead->status.head == offered;
+    return !awaits_end_of_override() && !(newest && is_contested(now_, offered, *newest, start_inputs()));
 }
 
-bool Policy::start_wedged(Instant now) const {
-    return term_ && term_->starts.wedged(now, settings_.wedged_after);
+StartInputs Policy::start_inputs() const {
+    StartInputs in{.term = s_.term, .peers = s_.peers, .newest = s_.head, .node = s_.node};
+    in.drops_posted = at_head_.drops_posted(now_);
+    in.just_began = now_ < s_.grace_from + quiet_span;
+    if (!term_) return in;
+    in.waived = term_->starts.waived();
+    in.may_transfer = now_ >= transfer_allowed_at();
+    // A member that was elected to reset the log needs time for that, however long ago its node has left.
+    if (auto& left = in.node.left_since; left && s_.overrules_log())
+        left = std::max(*left, term_->choice.elected_at());
+    return in;
+}
+
+LeaderInputs Policy::leader_inputs() const {
+    return {now_, settings_, s_, watch_, term_->starts, feed_.node_head(), runs<Starting>()};
+}
+
+Instant Policy::transfer_allowed_at() const {
+    const auto timeout = watch_.deadline(term_->choice.fitness(leader_inputs()));
+    return rate_limit_.allows_at(
+        {s_.health, s_.node.refuses, timeout && *timeout <= now_, term_->choice.has_produced()});
 }
 
 }  // namespace conductor::control

@@ -1,32 +1,25 @@
-// The control loop as a state machine: step(now, event) → decision (docs/design/control-loop.md). It keeps the
-// sequencer in step with leadership. state_table and succession choose the action. sequencer_start, handover
-// and feed carry it out, and backoff delays retries. ControlLoop makes the calls and passes their results in.
-// The policy uses no clock, network or entropy, and never waits, so a pause takes effect in the step that
-// receives it. Pure; core thread. Copies are independent.
+// The control loop as a state machine: step(now, event) → decision (docs/design/control-loop.md). It passes
+// each event to the parts that own the state, asks the state table, and begins one action. docs/architecture.md
+// lists the parts. ControlLoop makes the calls and passes their results in. The policy uses no clock, network
+// or entropy, and never waits, so a pause takes effect in the step that receives it. Pure; core thread. Copies
+// are independent.
 #pragma once
 
-#include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
 #include <variant>
 #include <vector>
 
-#include "core/conductor/control/action.hpp"
-#include "core/conductor/control/describe.hpp"
 #include "core/conductor/control/failed_targets.hpp"
 #include "core/conductor/control/feed.hpp"
 #include "core/conductor/control/head_attempts.hpp"
 #include "core/conductor/control/idle_leader.hpp"
-#include "core/conductor/control/leader_choice.hpp"
 #include "core/conductor/control/pending_calls.hpp"
-#include "core/conductor/control/policy_settings.hpp"
-#include "core/conductor/control/protections.hpp"
 #include "core/conductor/control/rate_limit.hpp"
 #include "core/conductor/control/retries.hpp"
 #include "core/conductor/control/running_action.hpp"
-#include "core/conductor/control/sequencer_start.hpp"
-#include "core/conductor/control/state_table.hpp"
-#include "core/lib/base/clock.hpp"
+#include "core/conductor/control/transfer_plan.hpp"
 
 namespace conductor::control {
 
@@ -137,10 +130,13 @@ public:
     [[nodiscard]] const BlockWatch& block_watch() const { return watch_; }
     /// Adds what this member's rank consists of, apart from its health.
     void fill(Instant now, peer_status::Status& status) const;
-    /// How long a planned transfer waits for the next commit; empty if none is to be expected.
-    [[nodiscard]] std::optional<Duration> commit_wait() const;
-    /// The same for an operator's transfer while no flashblocks are relayed; empty unless a seal is near.
-    [[nodiscard]] std::optional<Duration> seal_wait(Instant now) const;
+    /// See transfer_plan.hpp for both.
+    [[nodiscard]] std::optional<Duration> commit_wait() const {
+        return control::commit_wait(settings_, s_, watch_);
+    }
+    [[nodiscard]] std::optional<Duration> seal_wait(Instant now) const {
+        return commit_wait() ? control::seal_wait(now, watch_) : std::nullopt;
+    }
     /// See StartSettings.
     [[nodiscard]] bool names_op_node() const { return settings_.start.names_op_node; }
     [[nodiscard]] bool witness() const { return settings_.witness; }
@@ -150,9 +146,13 @@ public:
         return term_ ? term_->starts.failure() : std::nullopt;
     }
     /// Why the node has failed to continue the replicated head in this or an earlier term; empty if it has not.
-    [[nodiscard]] std::optional<StartFailure> head_refusal() const;
+    [[nodiscard]] std::optional<StartFailure> head_refusal() const {
+        return s_.head ? at_head_.refusal(feed_.node_head() < s_.head->number) : std::nullopt;
+    }
     /// Starts have been failing for `wedged_after`, or the failure needs an operator.
-    [[nodiscard]] bool start_wedged(Instant now) const;
+    [[nodiscard]] bool start_wedged(Instant now) const {
+        return term_ && term_->starts.wedged(now, settings_.wedged_after);
+    }
     /// Whether the node may have `offered` acknowledged although this policy has not started it. It may not if
     /// another member holds back a start. `newest` is the newest block in the log.
     [[nodiscard]] bool uncontested(const Head& offered, const std::optional<Head>& newest) const;
@@ -169,12 +169,6 @@ public:
     [[nodiscard]] std::string fingerprint(Instant now) const;
 
 private:
-    /// The state table's last choice. It outlasts the action, whose failure or success refers to it.
-    struct LastChoice {
-        LoopAction action{LoopAction::follow};
-        LoopState began_in{};
-    };
-
     /// It exists only while this member leads, so nothing of a term outlasts it.
     struct TermAsLeader {
         LeaderChoice choice;
@@ -184,8 +178,22 @@ private:
         std::optional<Instant> settle_until{};  ///< no action begins until then, because a transfer may succeed
         bool warned_two_active{false};
     };
+    /// The state table's last choice. It outlasts the action, whose failure or success refers to it.
+    struct LastChoice {
+        LoopAction action{LoopAction::follow};
+        LoopState began_in{};
+    };
+    /// Operators' requests that have no reply yet.
+    struct Requests {
+        std::vector<OperatorRequestId> resumes;    ///< they wait for a query
+        std::vector<OperatorRequestId> transfers;  ///< they wait for a stop
+    };
+    struct Shutdown {
+        std::optional<Instant> deadline;
+        bool finished{false};
+    };
 
-    // Events (policy.cpp).
+    // Events.
     void on(const Tick&) {}
     void on(const RoleChanged& event);
     void on(const HealthReported& event);
@@ -204,93 +212,72 @@ private:
     void on(const ResumeRequest& event);
     void on(const WaivePeerCheckRequest& event);
     void on(const TransferRequest& event);
-    void release_transfers();
     void on(const StopRequest&);
     void on(const Answered& event);
+    void end_term();
+    void deliver(const Task& task, const Answer& answer);
+    void query_answered(const Answer& answer);
+    void expire();
+
+    // The choice of the next action.
+    void advance();
+    void while_idle();
+    void review_leadership();
+    void cancel_outdated_action(LoopAction chosen);
+    void begin(LoopAction chosen);
+
+    // The actions.
+    void follow();
+    void begin_stop(LoopAction action);
+    /// Returns the error, if any.
+    std::string note_stop(const Answer& answer);
+    void carry_out(StartStep step);
+    void start_refused(const StartFailure& refusal);
+    void transfer_by_verdict();
+    void begin_transfer(HandOverRequest request, Duration wait, bool idle = false);
+    void carry_out(HandOverStep step);
+    void end_transfer();
+    void abort_action();
+    void action_succeeded();
+    void action_failed(const std::string& error, const char* action, const char* reason);
+
+    // Output.
+    void issue(Task task);
+    void query_if_due();
+    void reply(OperatorRequestId request, const std::string& error = {}) {
+        out_.replies.push_back({request, error});
+    }
+    void answer_resumes(const std::string& error);
+    void log(Line line) { out_.lines.push_back(std::move(line)); }
+    void count(Count count) { out_.counts.push_back(count); }
+
     template <class Kind>
     [[nodiscard]] bool runs() const {
         return std::holds_alternative<Kind>(action_);
     }
-    /// Null unless a transfer is running.
-    [[nodiscard]] HandOverRun* transfer();
     [[nodiscard]] bool settles() const { return term_ && term_->settle_until; }
-    void transfer_outlasted();
-    void check_invariants() const;
-    void leadership_lost();
-    void leadership_gained(const RoleChanged& event);
-    void expire();
-    void deliver(const Task& task, const Answer& answer);
-    void warn_of_active_sequencers();
-
-    // The choice of the next action (policy.cpp).
-    void advance();
-    void while_idle();
-    void cancel_outdated_action(const Choice& choice);
-    void apply_choice(const Choice& choice);
-    void follow();
-    void query_if_due();
-
-    // Actions (policy_sequencer.cpp, policy_transfer.cpp).
-    void begin_stop(LoopAction action);
-    void stop_ended(const Answer& answer);
-    void begin_start();
-    void feed_answered(const Answer& answer);
-    void carry_out(StartStep step);
-    void started(const Started& started);
-    void refused(const StartFailure& refusal);
-    [[nodiscard]] LeaderInputs leader_inputs() const;
-    void judge_succession();
-    void step_aside();
-    void consulted(const Answer& answer);
-    void begin_hand_over(HandOverRequest request, Duration wait, bool idle = false);
-    void carry_out(HandOverStep step);
-    void hand_over_answered(const Task& task, const Answer& answer);
-    void conclude_hand_over();
-    /// Before this time the leader must not hand over.
-    [[nodiscard]] Instant transfer_allowed_at() const;
-    void consider_yield();
-    void begin_shutdown();
-    void query_answered(const Answer& answer);
-    void query_failed(const Failed& failed);
-    /// Records the result of a stop in state, metrics and log. Returns the error, if any.
-    std::string note_stop(const Answer& answer);
-
-    // Calls, retries and log lines (policy_calls.cpp).
-    void issue(Task task);
-    void abort_action();
-    void answer_resumes(const std::string& error);
-    void action_succeeded();
-    void action_failed(const std::string& error, const char* action, const char* reason);
-    void log(Level level, const char* message, const char* event, std::vector<LogField> fields);
-    void log(std::optional<Line> line);
-    /// Marks the line that was logged last.
-    void mark(Milestone milestone) { out_.lines.back().milestone = milestone; }
-    void log_step(const char* message, const char* event);
     [[nodiscard]] StartInputs start_inputs() const;
-    [[nodiscard]] Duration limit_of(const Task& task) const;
+    /// These two need a term.
+    [[nodiscard]] LeaderInputs leader_inputs() const;
+    [[nodiscard]] Instant transfer_allowed_at() const;
 
     PolicySettings settings_;
-    Situation s_;
     Instant now_;
-    Decision out_;
+    Situation s_;
+    Decision out_;  ///< of the present step
     std::optional<TermAsLeader> term_;
-    HeadAttempts at_head_{{}, settings_.target_memory};
-    PendingCalls calls_;
-
     RunningAction action_;
     LastChoice chosen_;
-
-    Retries retries_;
+    std::optional<Instant> recheck_at_;  ///< when the choice may change without an event
+    PendingCalls calls_;
+    Retries retries_{settings_.backoff};
     BlockWatch watch_{settings_.block_timeout, settings_.turn, settings_.long_turn};
-    Feed feed_;
+    Feed feed_{Feed::grace_for(settings_.block_timeout)};
+    HeadAttempts at_head_{{}, settings_.target_memory};
     RateLimit rate_limit_{settings_.election_refill};
-    std::optional<Instant> recheck_at_;
-    std::optional<Instant> shutdown_deadline_;
-    bool finished_{false};
-    std::vector<OperatorRequestId> resumes_;
-    std::vector<OperatorRequestId> transfers_;  ///< they wait for the stop
-
     FailedTargets failed_targets_{settings_.target_memory};
+    Requests waiting_;
+    Shutdown shutdown_;
 };
 
 }  // namespace conductor::control

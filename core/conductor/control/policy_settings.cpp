@@ -31,4 +31,10 @@ void apply_go_compat(PolicySettings& settings) {
     };
 }
 
+Duration time_limit(const PolicySettings& settings, const Task& task) {
+    if (target_of(task) == CallTarget::node) return settings.node_limit;
+    if (std::holds_alternative<RankTargets>(task)) return settings.rank_limit;
+    return std::holds_alternative<TransferLeadership>(task) ? settings.transfer_limit : settings.confirm_limit;
+}
+
 }  // namespace conductor::control

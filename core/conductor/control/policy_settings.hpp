@@ -71,4 +71,7 @@ struct PolicySettings {
 /// that the operator sets wins over it. docs/design/differences.md also lists its effects outside the loop.
 void apply_go_compat(PolicySettings& settings);
 
+/// The time limit that the settings give a call.
+[[nodiscard]] Duration time_limit(const PolicySettings& settings, const Task& task);
+
 }  // namespace conductor::control

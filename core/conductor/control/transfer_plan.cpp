@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "core/conductor/control/loop_lines.hpp"
 #include "core/lib/base/go_duration.hpp"
 
 namespace conductor::control {
@@ -68,7 +69,7 @@ std::optional<Line> motive_line(const LeaderInputs& in, const LeaderChoice& choi
     if (motive == Motive::unable && failure) return handed_on(name_of(failure->why), failure->text);
     if (s.health.healthy) return outranked_line(s.health, choice.verdict());
     if (failure) return std::nullopt;
-    return Line{Level::debug, "entering action with status", "", {{"status", to_text(began_in)}}};
+    return entering_line(began_in);
 }
 
 std::vector<Line> explain(const LeaderInputs& in, const LeaderChoice& choice, const LoopState& began_in) {
@@ -127,6 +128,14 @@ std::optional<Duration> commit_wait(const PolicySettings& settings, const Situat
     constexpr Duration longest = std::chrono::seconds{3};
     const bool commit_is_expected = situation.leads && situation.sequencing() && watch.block_time();
     return commit_is_expected && settings.added.awaits_commit ? std::optional{longest} : std::nullopt;
+}
+
+// A transfer that meets a seal costs that block, and Base's node would offer it for ever. But Base's tool
+// allows the whole call only 500 ms.
+std::optional<Duration> seal_wait(Instant now, const BlockWatch& watch) {
+    constexpr Duration near = std::chrono::milliseconds{150};
+    return watch.next_block_at() <= now + near ? std::optional<Duration>{std::chrono::milliseconds{250}}
+                                               : std::nullopt;
 }
 
 }  // namespace conductor::control

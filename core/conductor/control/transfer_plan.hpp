@@ -26,5 +26,7 @@ struct TransferPlan {
 /// How long a planned transfer waits for the next commit; empty if none is to be expected.
 [[nodiscard]] std::optional<Duration> commit_wait(const PolicySettings& settings, const Situation& situation,
                                                   const BlockWatch& watch);
+/// The same for an operator's transfer while no flashblocks are relayed; empty unless a seal is near.
+[[nodiscard]] std::optional<Duration> seal_wait(Instant now, const BlockWatch& watch);
 
 }  // namespace conductor::control

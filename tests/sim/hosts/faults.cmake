@@ -190,7 +190,7 @@ plant(silent_port_is_a_dead_node conductor/control/node_liveness.cpp
     const bool cannot_start = ]])
 plant(stall_refuses_a_commit conductor/control/node_liveness.cpp
   [[    if (s.protections.guards_commits) return]] [[    if (!PLANTED && s.protections.guards_commits) return]])
-plant(stall_refuses_a_commit conductor/control/policy_transfer.cpp
+plant(stall_refuses_a_commit conductor/control/policy.cpp
   [[    request.failed = ]] [[    if (PLANTED && term_->choice.liveness(leader_inputs()).dead()) wait = {};
     request.failed = ]])
 plant(short_stall_costs_a_node conductor/member/member.cpp
