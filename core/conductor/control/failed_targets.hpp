@@ -25,10 +25,20 @@ public:
     }
 
     /// For the transfer strategy.
-    [[nodiscard]] std::vector<FailedTarget> recent(Instant now) const;
+    [[nodiscard]] std::vector<FailedTarget> recent(Instant now) const {
+        std::vector<FailedTarget> targets;
+        for (const auto& [id, when] : failed_at_)
+            if (now - when < memory_) targets.push_back({id, now - when});
+        return targets;
+    }
     /// A member that reports its state is avoided only for `pause`, because a new report outdates the failure.
     [[nodiscard]] std::vector<ServerId> to_avoid(Instant now, const peer_status::View& peers,
-                                                 Duration pause) const;
+                                                 Duration pause) const {
+        std::vector<ServerId> ids;
+        for (const auto& [id, age] : recent(now))
+            if (const auto* row = peers.find(id); age < pause || !row || !row->known) ids.push_back(id);
+        return ids;
+    }
     /// See Policy::fingerprint().
     [[nodiscard]] std::string fingerprint(Instant now) const;
 

@@ -2,6 +2,7 @@
 // CallTarget has at most one, each has a deadline, and a call that was abandoned is never answered. Pure.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <optional>
 #include <string>
@@ -9,6 +10,7 @@
 #include <vector>
 
 #include "core/conductor/control/action.hpp"
+#include "core/lib/base/check.hpp"
 
 namespace conductor::control {
 
@@ -20,14 +22,43 @@ public:
     };
 
     /// Its target must be free. Only AskActive may be in flight there, which any other call replaces.
-    void issue(Instant now, Task task, Duration limit);
-    void abandon(CallTarget target);
+    void issue(Instant now, Task task, Duration limit) {
+        const auto target = target_of(task);
+        if (target == CallTarget::node && has<AskActive>()) abandon(target);
+        CONDUCTOR_CHECK(!busy(target));
+        last_ = last_.next();
+        issued_.push_back({last_, task, limit});
+        slots_[index(target)] = InFlight{last_, std::move(task), now, now + limit};
+    }
+    void abandon(CallTarget target) {
+        const auto slot = std::exchange(slots_[index(target)], std::nullopt);
+        if (!slot) return;
+        // A call from the current step has not been made yet, so it is simply removed.
+        const auto is_this_call = [&](const Action& action) { return action.call == slot->call; };
+        if (std::erase_if(issued_, is_this_call) == 0) abandoned_.push_back(slot->call);
+    }
     /// Empty if that call was abandoned.
-    [[nodiscard]] std::optional<Ended> answered(Instant now, Call call);
+    [[nodiscard]] std::optional<Ended> answered(Instant now, Call call) {
+        for (auto& slot : slots_) {
+            if (!slot || slot->call != call) continue;
+            Ended ended{std::move(slot->task), now - slot->issued_at};
+            slot.reset();
+            return ended;
+        }
+        return std::nullopt;
+    }
     /// Abandons the call if its deadline has come, and returns it.
-    [[nodiscard]] std::optional<Task> expire(Instant now, CallTarget target);
+    [[nodiscard]] std::optional<Task> expire(Instant now, CallTarget target) {
+        const auto& slot = slots_[index(target)];
+        if (!slot || now < slot->deadline) return std::nullopt;
+        auto task = slot->task;
+        abandon(target);
+        return task;
+    }
     /// The call that is in flight, if any, gets at most until `deadline`.
-    void shorten(CallTarget target, Instant deadline);
+    void shorten(CallTarget target, Instant deadline) {
+        if (auto& slot = slots_[index(target)]) slot->deadline = std::min(slot->deadline, deadline);
+    }
 
     /// For Decision::actions and Decision::abandon. Call both at the end of each step.
     [[nodiscard]] std::vector<Action> take_issued() { return std::exchange(issued_, {}); }
@@ -39,7 +70,10 @@ public:
         const auto& slot = slots_[index(target_of(Kind{}))];
         return slot && std::holds_alternative<Kind>(slot->task);
     }
-    [[nodiscard]] std::optional<Instant> deadline(CallTarget target) const;
+    [[nodiscard]] std::optional<Instant> deadline(CallTarget target) const {
+        const auto& slot = slots_[index(target)];
+        return slot ? std::optional{slot->deadline} : std::nullopt;
+    }
     /// See Policy::fingerprint().
     [[nodiscard]] std::string fingerprint(Instant now) const;
 

@@ -14,21 +14,11 @@ void apply_go_compat(PolicySettings& settings) {
     settings.start.repairs = false;
     settings.start.waits_for_peers = false;
     settings.protection.long_wait_guards_commits = false;
-    settings.added = {
-        .judges_ancestry = false,
-        .follows_reorganisations = false,
-        .guards_first_block = false,
-        .guards_overrides = false,
-        .repairs_active_node = false,
-        .feeds_standby = false,
-        .reports_rank = false,
-        .polls_for_gossip = false,
-        .replaces_slow_leader = false,
-        .chooses_target = false,
-        .awaits_commit = false,
-        .unblocks_stop = false,
-        .tells_raft_block_time = false,
-    };
+    auto& added = settings.added;
+    added.judges_ancestry = added.follows_reorganisations = added.guards_first_block = false;
+    added.repairs_active_node = added.feeds_standby = added.reports_rank = added.polls_for_gossip = false;
+    added.replaces_slow_leader = added.chooses_target = added.awaits_commit = false;
+    added.guards_overrides = added.unblocks_stop = added.tells_raft_block_time = false;
 }
 
 Duration time_limit(const PolicySettings& settings, const Task& task) {

@@ -20,10 +20,23 @@ public:
     /// The obstacle may be gone. If it is not, the backoff goes on from its present length.
     void end_wait() { next_try_.reset(); }
     /// After a success or a change of state, because a failed action may work now.
-    void reset();
+    void reset() {
+        backoff_.reset();
+        next_try_.reset();
+        errors_.reset();
+    }
     /// Empty if that error was just logged. `began_in` is the state in which the action began.
     [[nodiscard]] std::optional<Line> failure_line(Instant now, const std::string& error, const char* event,
-                                                   const LoopState& began_in);
+                                                   const LoopState& began_in) {
+        const auto repeated = errors_.pass(now, error);
+        if (!repeated) return std::nullopt;
+        Line line{Level::error,
+                  "failed to execute step, queueing another one to retry",
+                  event,
+                  {{"err", error}, {"status", to_text(began_in)}}};
+        if (*repeated > 0) line.fields.push_back({"repeated", *repeated});
+        return line;
+    }
 
     [[nodiscard]] bool waits(Instant now) const { return next_try_ > now; }
     [[nodiscard]] std::optional<Instant> next_try() const { return next_try_; }

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "core/conductor/control/action.hpp"
 #include "core/conductor/control/sparing_poll.hpp"
@@ -27,27 +28,62 @@ public:
     explicit SequencerState(Active active = Active::unknown, StartedBy started_by = StartedBy::unknown)
         : active_{active}, started_by_{started_by} {}
 
-    void started(Instant now);
+    void started(Instant now) {
+        active_ = Active::yes;
+        silent_ = false;
+        poll_.state_known(now, true);
+    }
     /// `spares_polls`, here and below, is Situation::spares_polls().
-    void stopped(Instant now, bool leads, bool spares_polls);
-    void stop_failed(FailureKind kind);
+    void stopped(Instant now, bool leads, bool spares_polls) {
+        active_ = Active::no;
+        silent_ = false;
+        poll_.state_known(now, false);
+        query_due_ = !spares_polls && (query_due_ || !leads);  // a follower verifies the stop
+    }
+    /// The sequencer counts as active until the node reports otherwise.
+    void stop_failed(FailureKind kind) {
+        active_ = Active::yes;
+        if (kind == FailureKind::unreachable || kind == FailureKind::timed_out) silent_ = true;
+        query_due_ = true;
+    }
     /// A start or a stop has got no response.
     void outcome_unknown() { active_ = Active::unknown; }
     void set_started_by(StartedBy who) { started_by_ = who; }
 
     /// Earlier queries may have failed only because the node was still starting.
-    void node_became_ready();
+    void node_became_ready() {
+        silent_ = false;
+        query_due_ = true;
+    }
     /// For a node whose polls are spared. No query would notice that a stopped one has ended, or has returned.
-    void node_looked_at(bool refuses);
+    void node_looked_at(bool refuses) {
+        if (active_ == Active::no) silent_ = refuses_ = refuses;
+    }
     void commit_offered() { poll_.commit_offered(); }
     void own_block_stored(Instant now) { poll_.own_block_stored(now); }
     /// Makes a query due. If polls are spared, it does so only for a reason. `refuses`: as in Standing.
-    void health_round_ended(Instant now, bool spares_polls, bool refuses, std::optional<Duration> block_time);
+    void health_round_ended(Instant now, bool spares_polls, bool refuses, std::optional<Duration> block_time) {
+        const bool has_reason =
+            active_ == Active::unknown || (silent_ ? !refuses : poll_.is_due(now, block_time));
+        if (!spares_polls || has_reason) query_due_ = true;
+    }
     void make_query_due() { query_due_ = true; }
     void query_sent() { query_due_ = false; }
-    void query_failed(FailureKind kind);
+    void query_failed(FailureKind kind) {
+        silent_ = true;
+        refuses_ = kind != FailureKind::timed_out;
+    }
     /// Returns true if a follower's node has now kept sequencing after two confirmed stops in a row.
-    [[nodiscard]] bool query_answered(Instant now, bool active, bool leads);
+    [[nodiscard]] bool query_answered(Instant now, bool active, bool leads) {
+        silent_ = refuses_ = false;
+        const auto before = std::exchange(active_, peer_status::tristate(active));
+        poll_.state_known(now, active);
+        if (active && before != Active::yes) active_since_ = now;
+        const bool ignores_stop = active && before == Active::no && !leads;
+        const bool again = ignores_stop && ignored_stop_;
+        ignored_stop_ = ignores_stop || (ignored_stop_ && active);
+        return again;
+    }
 
     [[nodiscard]] Active active() const { return active_; }
     [[nodiscard]] StartedBy started_by() const { return started_by_; }
