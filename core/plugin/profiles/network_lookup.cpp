@@ -216,9 +216,11 @@ Result<ProfileContent, ErrorText> read_network(const std::string& name,
     std::vector<std::string> names;
     if (const auto known = network_names(wanted))
         for (const auto& [network, provider] : *known) names.push_back(network);
-    std::string near;
-    if (const auto meant = near_name(name, names)) near = "did you mean \"" + *meant + "\"? ";
+    auto meant = near_name(name, names);
+    if (std::ranges::count(names, name + "-mainnet") > 0) meant = name + "-mainnet";
+    const auto near = meant ? "did you mean \"" + *meant + "\"? " : std::string{};
     return ErrorText{near +
+                     "`conductorctl profile list` shows the known networks; "
                      "a network is added as /etc/conductord/networks.d/NAME.toml, which `conductorctl profile "
                      "create NAME rollup.json` writes; without a name the limits "
                      "of the health checks are set by their flags"};

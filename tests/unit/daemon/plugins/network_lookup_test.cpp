@@ -142,10 +142,14 @@ TEST_CASE("an unknown network name gets a suggestion, also from files", "[daemon
     files.write("our-chain.toml", "[policy]\n");
     const auto near = look_up(files, "our-chian");
     REQUIRE_FALSE(near.has_value());
-    CHECK(near.error().text.find("did you mean \"our-chain\"? a network is added as ") == 0);
+    CHECK(near.error().text.find("did you mean \"our-chain\"? `conductorctl profile list` shows ") == 0);
+    CHECK(near.error().text.find("; a network is added as ") != std::string::npos);
     const auto typo = look_up(files, "op-mainet");
     REQUIRE_FALSE(typo.has_value());
     CHECK(typo.error().text.find("did you mean \"op-mainnet\"?") == 0);
+    const auto bare = look_up(files, "base");
+    REQUIRE_FALSE(bare.has_value());
+    CHECK(bare.error().text.find("did you mean \"base-mainnet\"?") == 0);
 }
 
 TEST_CASE("an error in a profile file names the file and position", "[daemon]") {
