@@ -1,4 +1,4 @@
-"""Network profile plugins of a third party in conductord and conductorctl (docs/plugins.md#profile-plugins)."""
+"""Network profile plugins of a third party in conductord and conductorctl (docs/networks.md#profile-plugins)."""
 import json
 import subprocess
 import tempfile

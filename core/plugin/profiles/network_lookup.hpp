@@ -1,4 +1,4 @@
-// Looks up the profile of a network in its providers (docs/plugins.md#network-profiles). This runs while the
+// Looks up the profile of a network in its providers (docs/networks.md). This runs while the
 // configuration is being read. Blocks.
 #pragma once
 

@@ -1,6 +1,6 @@
-// Asks the plugins of `plugins.profiles` (docs/plugins.md#profile-plugins). Each runs once, in a child process,
-// and only its answers reach this process. A hang or a crash therefore becomes an error that names the plugin,
-// and the daemon never contains the plugin's code. Blocks; one thread at a time.
+// Asks the plugins of `plugins.profiles` (docs/networks.md#profile-plugins). Each runs once, in a child
+// process, and only its answers reach this process. A hang or a crash therefore becomes an error that names the
+// plugin, and the daemon never contains the plugin's code. Blocks; one thread at a time.
 #pragma once
 
 #include <string>
