@@ -1,4 +1,4 @@
-// The state of one member as it reports it in `conductor_status` (docs/rpc.md#conductor_status). The daemon
+// The state of one member as it reports it in `conductor_status` (docs/formats/status.md). The daemon
 // fills and writes a Report; conductorctl and the status page read it. An empty string or optional means
 // "unknown": op-conductor can tell only some of these facts. Pure; any thread.
 #pragma once
