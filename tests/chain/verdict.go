@@ -11,7 +11,7 @@ const (
 	gapTolerance      = 2 * comparedBlockTime
 )
 
-// Exception allows conductord a longer gap than op-conductor's. docs/design/comparison.md must give the same reason.
+// Exception allows conductord a longer gap than op-conductor's. README.md must give the same reason.
 type Exception struct {
 	events []string
 	longer time.Duration // in place of the usual tolerance
