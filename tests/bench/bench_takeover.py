@@ -1,4 +1,4 @@
-"""Compares the takeover of 4 GB of op-conductor's log with a copy of that file (docs/performance.md#takeover).
+"""Compares the takeover of 4 GB of op-conductor's log with a copy of that file (README.md#takeover).
 
 Both begin with the file outside the page cache. It needs Go and 9 GB of disk, and exits with 1 if a goal is missed.
 """

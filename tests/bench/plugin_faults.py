@@ -1,4 +1,4 @@
-"""A dropped-in plugin with a bug on all three members, and the cost of its process (docs/performance.md#faults-of-plugins)."""
+"""A dropped-in plugin with a bug on all three members, and the cost of its process (README.md#faults-of-plugins)."""
 import atexit
 import contextlib
 import functools
