@@ -1,4 +1,4 @@
-// Includes between modules point one way. The tables under "Modules" in docs/architecture.md give the order of
+// Includes between modules point one way. The tables in core/README.md give the order of
 // the layers, and say which module may include which.
 #include <algorithm>
 #include <catch2/catch.hpp>
@@ -22,8 +22,8 @@ const std::vector<std::string> headers_of_impure_modules{
     "boost/asio", "boost/beast", "prometheus/", "leveldb/", "fstream", "filesystem",
     "thread",     "sys/",        "unistd.h",    "fcntl.h",  "fmt/",    "iostream"};
 
-std::vector<std::string> architecture_page() {
-    const auto page = files_under({"docs/architecture.md"}, {".md"});
+std::vector<std::string> modules_page() {
+    const auto page = files_under({"core/README.md"}, {".md"});
     REQUIRE(page.size() == 1);
     return page.front().lines;
 }
@@ -31,7 +31,7 @@ std::vector<std::string> architecture_page() {
 // Rows have the form: | `core/PATH` | task | yes or no | last parts of paths, separated by commas |
 std::map<std::string, Module> modules() {
     std::map<std::string, Module> found;
-    for (const auto& line : architecture_page()) {
+    for (const auto& line : modules_page()) {
         const auto row =
             conductor::pattern::matches(line, R"(^\| `core/([a-z_/]+)` \| [^|]+ \| (?:yes|no) \| )");
         if (row.empty()) continue;
@@ -48,7 +48,7 @@ std::map<std::string, Module> modules() {
 
 // The folders of core, lowest first.
 std::vector<std::string> layers() {
-    const auto page = architecture_page();
+    const auto page = modules_page();
     std::vector<std::string> found;
     for (auto line = std::ranges::find(page, "| Layer | Content |"); line != page.end() && !line->empty();
          ++line)
@@ -96,13 +96,13 @@ TEST_CASE("the simulator of hosts takes nothing from the daemon but its settings
         }
 }
 
-TEST_CASE("a module of core includes only the modules of its row in docs/architecture.md", "[architecture]") {
+TEST_CASE("a module of core includes only the modules of its row in core/README.md", "[architecture]") {
     const auto known = modules();
     std::vector<std::string> wrong;
     std::size_t includes = 0;
     for (const auto& file : sources_under({"core"})) {
         const auto from = module_of(file.path);
-        INFO(file.path << ": docs/architecture.md has no row for core/" << from);
+        INFO(file.path << ": core/README.md has no row for core/" << from);
         REQUIRE(known.contains(from));
         const auto& module = known.at(from);
         for (const auto& line : file.lines) {
