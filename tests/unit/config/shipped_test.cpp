@@ -154,15 +154,21 @@ std::string reference_page() {
     std::map<std::string_view, std::vector<std::string>> without_effect;  // by reason
     for (const auto& [table, members] : by_table()) {
         std::string rows;
+        std::vector<std::string> forks;  // their rows would differ from the first only in the name
         for (const auto& option : members) {
-            if (option.no_effect.empty())
-                rows += reference_row(option);
+            const auto flag = "`--" + std::string{option.name} + "`";
+            if (!option.no_effect.empty())
+                without_effect[option.no_effect].push_back(flag);
+            else if (table == "override" && !rows.empty())
+                forks.push_back(flag);
             else
-                without_effect[option.no_effect].push_back("`--" + std::string{option.name} + "`");
+                rows += reference_row(option);
         }
         if (rows.empty()) continue;
         out += "\n### " + (table.empty() ? "General" : table) + "\n\n";
         out += "| Flag and variable | Value | Default | Meaning |\n|---|---|---|---|\n" + rows;
+        if (!forks.empty())
+            out += "\nThe other forks have such an option too: " + conductor::text::join(forks) + ".\n";
     }
     out +=
         "\n### Without effect\n\nThese options of op-conductor are accepted, and so are their variables.\n\n";
