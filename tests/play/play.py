@@ -1,4 +1,4 @@
-"""./dev play: three conductors with simulated nodes, and a prompt to break them (docs/cluster.md#try-it-on-one-machine)."""
+"""./dev play: three conductors with simulated nodes, and a prompt to break them (docs/building.md#try-it-on-one-machine)."""
 import argparse
 import cmd
 import concurrent.futures

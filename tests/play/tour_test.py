@@ -1,4 +1,4 @@
-"""Types the tour of docs/cluster.md into the playground, and watches its status page in a browser."""
+"""Types the tour of docs/building.md into the playground, and watches its status page in a browser."""
 import contextlib
 import os
 import pty
@@ -20,7 +20,7 @@ from rig.harness import ROOT, reserve_port, until
 from rig.outside import run
 from rig.prebuilt import built_once
 
-TOUR = re.search(r"```text\n(play> .*?)```", (ROOT / "docs/cluster.md").read_text(), re.S)[1]
+TOUR = re.search(r"```text\n(play> .*?)```", (ROOT / "docs/building.md").read_text(), re.S)[1]
 PLAY = [sys.executable, "-Bu", ROOT / "tests/play/play.py", "--port"]
 ANSWER_S = 90
 CHANGED, FAILS = "The library of the plugin synced has changed", "The plugin synced "

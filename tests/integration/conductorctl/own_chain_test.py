@@ -16,7 +16,7 @@ ROLLUP = {"genesis": {"l1": {"hash": "0x" + "1" * 64, "number": 7}, "l2": {"hash
                       "system_config": {"gasLimit": 30000000}},
           "block_time": 2, "l1_chain_id": 1, "l2_chain_id": 424242, "canyon_time": 0, "jovian_time": None, "next_fork_time": 1800000000,
           "launch_time": "soon", "vendor": {"block_time": "9"}}
-COMMAND = re.search(r"```text\nsudo conductorctl (profile create .*)\n```", (ROOT / "docs/cluster.md").read_text())[1]
+COMMAND = re.search(r"```text\nsudo conductorctl (profile create .*)\n```", (ROOT / "docs/networks.md").read_text())[1]
 UNSAFE = "healthcheck.unsafe-interval"
 
 
@@ -48,6 +48,12 @@ class OwnChain(PluginHostsTest):
         self.assert_one_growing_chain()
         self.assertRegex(hosts[1].ctl("config").stdout, rf'{UNSAFE} +all +profile +8  \(from the block time 1s of profile "our-chain"\)')
         self.assertNotIn("network_mismatch", hosts[1].log())
+
+    def test_the_file_of_the_manual_makes_a_built_in_network_stricter(self):
+        policy = re.search(r"```toml\n(# \S+/op-mainnet.toml\n.*?)```", (ROOT / "docs/networks.md").read_text(), re.S)[1]
+        before, after = self.shown("", "op-mainnet"), self.shown(policy, "op-mainnet")
+        self.assertEqual(before[f"policy.{UNSAFE}"], "12")
+        self.assertEqual(after, before | {f"policy.{UNSAFE}": "8", "policy.healthcheck.min-peer-count": "2"})
 
     def test_rollup_config_alone_gives_the_limits_that_are_not_set(self):
         hosts = self.without_limits(self.prepare(1, block_ms=2000, PEERS_RPC="", ROLLUP_CONFIG=str(self.folder / "rollup.json")))

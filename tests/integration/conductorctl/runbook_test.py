@@ -1,6 +1,6 @@
 """Executes the commands of the manual as they are written, each on the host of its prompt.
 
-A line without a prompt must appear in the output of the command above it. The test plays systemd.
+A line without a prompt must appear in the output of the command above it. Each of three hosts runs a block of `sh`. The test plays systemd.
 """
 # ctest: COST 200
 import json
@@ -14,7 +14,8 @@ from pathlib import Path
 from rig.harness import ROOT
 from rig.hosts import ENVIRONMENT, HostsTest, eventually, run_tool
 
-PAGES = ("cluster.md", "everyday.md", "recovery.md")
+PAGES = ("install.md", "cluster.md", "everyday.md", "recovery.md")
+NOT_EXECUTED = ("text", "systemd", "output")
 
 
 def sections(page):
@@ -34,7 +35,11 @@ class Runbook(HostsTest):
                     host.configure(text)
             elif language == "toml":
                 (self.hosts.folder / "cluster.toml").write_text(self.hosts[1].localize(text))
-            elif language != "text":
+            elif language == "sh":
+                for host in self.hosts.all[:3]:
+                    for line in text.splitlines():
+                        self.execute(host, line)
+            elif language not in NOT_EXECUTED:
                 for line in text.splitlines():
                     if prompt := re.fullmatch(r"(?:seq-(\d)|laptop)\$ (.*?)(?: +# exits with (\d))?", line):
                         self.last = self.execute(prompt[1] and self.hosts[int(prompt[1])], prompt[2], int(prompt[3] or 0))
@@ -72,23 +77,25 @@ class Runbook(HostsTest):
                 self.fail(f"the test cannot execute: {line}")
         return None
 
+    def install(self):
+        self.follow("Configure")
+        self.follow("Start")
+        self.follow("Bootstrap")
+
     def status(self, host):
         return json.loads(host.ctl("status -o json", None).stdout)
 
     def test_every_section_with_commands_is_followed(self):
-        # tests/play takes the tour of the playground, which is a block of text.
-        # tests/sdk/drop_in_test.py and own_chain_test.py of this folder run the blocks of text, which are about profiles.
+        # Of the blocks of text, tests/packaging installs the packages, and own_chain_test.py creates a profile.
+        # samples_test.py compares the blocks of output.
         written = {title for page in PAGES for title, blocks in sections(page).items()
-                   if any(language != "text" for language, _ in blocks)}
+                   if any(language not in NOT_EXECUTED for language, _ in blocks)}
         self.assertEqual(written, set(re.findall(r'self\.follow\("([^"]+)"\)', Path(__file__).read_text())))
 
     def test_three_empty_hosts_become_a_cluster_that_survives_the_death_of_each(self):
         hosts = self.make_hosts()
-        lines = [line for _, text in sections("install.md")["Under systemd"] for line in text.strip().splitlines()]
-        for host in hosts.all:
-            for line in lines:
-                if "apt install" not in line:  # tests/packaging installs the packages
-                    self.execute(host, line)
+        self.follow("Configure")
+        self.follow("Start")
         self.follow("From a file")
         self.follow("From a file")
         self.assert_prints(self.last, "Nothing to do")
@@ -103,7 +110,7 @@ class Runbook(HostsTest):
     def test_members_change_while_blocks_flow(self):
         hosts = self.make_hosts(5, PAUSED="true")
         hosts[1].set(RAFT_BOOTSTRAP="true")
-        self.follow("Bootstrap")
+        self.install()
         self.follow("Add a member")
         self.assertFalse(hosts[4].call("conductor_paused"))
         self.follow("Demote, promote and remove a member")
@@ -114,9 +121,9 @@ class Runbook(HostsTest):
 
     def test_everyday_commands_and_a_rolling_restart_without_a_failover(self):
         hosts = self.make_hosts(RPC_ENABLE_ADMIN="true")
-        self.follow("Bootstrap")
+        self.install()
         self.follow("Look at the cluster")
-        self.follow("Transfer leadership")
+        self.follow("Move the running sequencer")
         before = self.status(hosts[1])
         self.assertEqual(before["leader"], "seq-1")
         steady = self.expect_steady(elections=2)
