@@ -95,7 +95,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'A conductor is not up: {{ $labels.member }}'
-          manual: 'docs/errors.md#the-daemon-does-not-start'
+          manual: 'docs/troubleshooting.md#the-daemon-does-not-start'
       - alert: SequencerUnhealthy
         expr: >-
           (op_conductor_healthy == 0 unless on (job, instance) instance:op_conductor_maintenance:max)
@@ -104,7 +104,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The sequencer of {{ $labels.member }} is not healthy'
-          manual: 'docs/monitoring.md#health-errors'
+          manual: 'docs/troubleshooting.md#health-errors'
       - alert: AdviceCheckFails
         expr: >-
           (op_conductor_health_check_ok == 0 and ignoring (check) op_conductor_healthy == 1
@@ -170,7 +170,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'No member of {{ $labels.job }} has had a new unsafe block for more than 20 s; run conductorctl status'
-          manual: 'docs/monitoring.md#problems'
+          manual: 'docs/troubleshooting.md#problems'
       - alert: PeerUnknown
         expr: >-
           (op_conductor_peer_rpc_known == 0 unless on (job, peer) peer:op_conductor_maintenance:max)
@@ -216,7 +216,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.member }} is not ready; run conductorctl status'
-          manual: 'docs/monitoring.md#problems'
+          manual: 'docs/troubleshooting.md#problems'
       - alert: PausedLeaderNotSequencing
         expr: >-
           (op_conductor_leader == 1 and op_conductor_paused == 1 and op_conductor_active == 0)
@@ -382,7 +382,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'The cluster {{ $labels.job }} has the critical problem {{ $labels.code }}{{ with $labels.member }} on {{ . }}{{ end }}; run conductorctl status'
-          manual: 'docs/monitoring.md#problems'
+          manual: 'docs/troubleshooting.md#problems'
       - record: member:op_conductor_alerts:max
         expr: >-
           max by (job, alertname, member) (
@@ -410,4 +410,4 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The cluster {{ $labels.job }} has the problem {{ $labels.code }}{{ with $labels.member }} on {{ . }}{{ end }}; run conductorctl status'
-          manual: 'docs/monitoring.md#problems'
+          manual: 'docs/troubleshooting.md#problems'

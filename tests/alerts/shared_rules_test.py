@@ -47,7 +47,7 @@ class Shared(RulesTest):
 
     def test_a_text_names_a_dead_member_by_its_id(self):
         alert = {"exp_labels": {"severity": "warning", "job": "pods", "instance": "c", "member": "seq-c"},
-                 "exp_annotations": {"summary": "A conductor is not up: seq-c", "manual": "docs/errors.md#the-daemon-does-not-start"}}
+                 "exp_annotations": {"summary": "A conductor is not up: seq-c", "manual": "docs/troubleshooting.md#the-daemon-does-not-start"}}
         self.expect({"c": DEAD}, ["ConductorDown@c"], extra=diagnosis({"c": "down"}),
                     texts=[{"eval_time": "20m", "alertname": "ConductorDown", "exp_alerts": [alert]}])
 

@@ -2,7 +2,7 @@
 // table, and never by a problem's text. Pure; any thread.
 //
 // To add a problem, give it a Code and a row, raise it in a part of the diagnosis (diagnosis_parts.hpp), and
-// list it in docs/monitoring.md#problems. tests/unit/cluster_view/catalogue_test.cpp demands all of that.
+// list it in docs/troubleshooting.md#problems. tests/unit/cluster_view/catalogue_test.cpp demands all of that.
 // Its name becomes a label of the gauge `op_conductor_problem`.
 #pragma once
 

@@ -211,7 +211,7 @@ TEST_CASE("the diagnosis raises each problem of the catalogue with each of its s
 TEST_CASE("the manual lists the codes and the severities of the catalogue", "[cluster_view][catalogue]") {
     using conductor::text::split, conductor::text::trim;
     std::set<std::string> listed, known;
-    std::ifstream page{conductor::checkout::sources() + "/docs/monitoring.md"};
+    std::ifstream page{conductor::checkout::sources() + "/docs/troubleshooting.md"};
     std::string line;
     while (std::getline(page, line) && !line.starts_with("| Code |")) {
     }
