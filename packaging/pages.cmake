@@ -6,7 +6,9 @@ cmake_policy(VERSION 3.20)
 # Sets `out` to the place of a file of the repository below share/doc, or to nothing.
 function(installed_place file out)
   set(place "")
-  if(file MATCHES "^docs/(.*)$")
+  if(file STREQUAL "docs/README.md")
+    set(place conductord/manual.md)  # the project's README has its name in that folder
+  elseif(file MATCHES "^docs/(.*)$")
     set(place conductord/${CMAKE_MATCH_1})
   elseif(file MATCHES "^(README|CHANGELOG)\\.md$")
     set(place conductord/${file})
