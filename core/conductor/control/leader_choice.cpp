@@ -87,7 +87,7 @@ LeaderChoice::Review LeaderChoice::review(const LeaderInputs& in, std::vector<Se
                                 .followers_of_l1 = members_that_follow_l1(in),
                                 .has_produced = has_produced(),
                                 .dead_since = node.dead() ? s.node.silent_since : std::nullopt,
-                                .guessed_at = node.suspected() ? node.dead_at() : std::nullopt,
+                                .suspected_at = node.suspected() ? node.dead_at() : std::nullopt,
                                 .failing_since = failing_since_,
                                 .won_at = by_chance_ ? std::optional{elected_at_} : std::nullopt};
         verdict_ = succession_.decide(in.now, facts);

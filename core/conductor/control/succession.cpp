@@ -81,14 +81,14 @@ Successors relays(const peer_status::View& peers) {
 bool has_answered_since(const LeaderFacts& facts, const Candidate& member) {
     const auto& row = *member.row;
     const bool ready = member.rank.continuation == Continuation::ready;
-    if (facts.guessed_at && !ready) return false;
-    if (!facts.guessed_at && ready && !awaits_report(facts, member)) return true;
-    const auto since = facts.guessed_at ? *facts.guessed_at - look_time : facts.dead_since;
+    if (facts.suspected_at && !ready) return false;
+    if (!facts.suspected_at && ready && !awaits_report(facts, member)) return true;
+    const auto since = facts.suspected_at ? *facts.suspected_at - look_time : facts.dead_since;
     return !since || !row.asked_at || *row.asked_at - row.status.node_seen.value_or(Duration::zero()) >= *since;
 }
 
 // No block comes anyway, so any member that might produce is worth a try.
-Verdict while_stuck(const LeaderFacts& facts) {
+Verdict without_blocks(const LeaderFacts& facts) {
     const bool unable = facts.own.continuation == Continuation::cannot;
     const auto able = [&](const Candidate& member) {
         const bool lives = facts.overdue == Overdue::commit || has_answered_since(facts, member);
@@ -227,7 +227,7 @@ Verdict Succession::decide(Instant now, const LeaderFacts& facts) {
     if (overruled_since_ && (!works || now >= *overruled_since_ + time_to_notice_l1))
         return {Motive::overruled, facts.followers_of_l1};
     if (facts.own.continuation == Continuation::cannot || facts.overdue == Overdue::commit)
-        return while_stuck(facts);
+        return without_blocks(facts);
     if (facts.overdue != Overdue::nothing) {
         auto verdict = while_impaired(facts);
         if (!verdict.successors.empty()) return verdict;

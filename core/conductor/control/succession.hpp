@@ -41,7 +41,7 @@ struct Verdict {
 };
 
 struct SuccessionRules {
-    /// The members notice a common fault up to a check and a poll apart.
+    /// 3 health check intervals, because the members notice a common fault up to a check and a poll apart.
     Duration settle{std::chrono::seconds{3}};
     Duration priority_wait{std::chrono::seconds{30}};
     /// Between two tries of one successor.
@@ -58,7 +58,7 @@ struct LeaderFacts {
     Successors followers_of_l1{};
     bool has_produced{true};                 ///< in this term
     std::optional<Instant> dead_since{};     ///< its node has been silent since then, and no block comes
-    std::optional<Instant> guessed_at{};     ///< since then it counts as dead, although it may be at work
+    std::optional<Instant> suspected_at{};   ///< since then it counts as dead, although it may be at work
     std::optional<Instant> failing_since{};  ///< of its checks
     std::optional<Instant> won_at{};         ///< set if no leader has chosen it, so that chance has
 };
