@@ -156,6 +156,10 @@ struct Catalogue {
                        "1 for each member that an operator has drained within the last 10 minutes"};
     Gauges can_lead{registry, "op_conductor_can_lead",
                     "1 if this member and its node could take over; absent while the diagnosis is outdated"};
+    Gauges spare_voters{
+        registry, "op_conductor_spare_voters",
+        "Further voters that can fail while the chain continues; -1 if this member sees no majority with a "
+        "working sequencer; absent while the diagnosis is outdated"};
     Counters action_failures{registry, "op_conductor_action_failures_total",
                              "Failed actions of the control loop, by action and reason"};
     Counters start_failures{registry, "op_conductor_sequencer_start_failures_total",

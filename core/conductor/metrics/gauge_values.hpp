@@ -67,6 +67,7 @@ struct DiagnosisGauges {
     bool has_leader{false};              ///< a leader was among those that responded
     bool can_lead{false};                ///< this member
     std::function<bool()> is_current{};  ///< called by each scrape, on its thread
+    int spare_voters{0};                 ///< see cluster_view::spare_voters()
 };
 
 }  // namespace conductor::metrics

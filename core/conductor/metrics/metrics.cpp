@@ -103,6 +103,7 @@ std::vector<prometheus::MetricFamily> Metrics::collect() {
     const Labels state{{"state", found.has_leader ? "complete" : diagnosis_ ? "partial" : "outdated"}};
     diagnosis.replace({{state, 1}});
     can_lead.set(diagnosis_ ? std::optional<SampleValue>{found.can_lead} : std::nullopt);
+    spare_voters.set(diagnosis_ ? std::optional<SampleValue>{found.spare_voters} : std::nullopt);
     return registry.Collect();
 }
 

@@ -21,12 +21,12 @@ ProblemGauges::ProblemGauges(metrics::Metrics& metrics, std::string self)
 void ProblemGauges::show(Instant asked_at, const cluster_view::Cluster& cluster,
                          const std::vector<cluster_view::Problem>& problems) {
     const auto* own = cluster.find(self_);
-    metrics::DiagnosisGauges found{
-        .problems = {},
-        .in_maintenance = maintenance_.look(asked_at, cluster),
-        .has_leader = !cluster.leaders().empty(),
-        .can_lead = own != nullptr && !why_not_leader(cluster, *own) && !node_is_silent(*own),
-        .is_current = [asked_at] { return now() - asked_at <= diagnosis_lifetime; }};
+    metrics::DiagnosisGauges found{.problems = {},
+                                   .in_maintenance = maintenance_.look(asked_at, cluster),
+                                   .has_leader = !cluster.leaders().empty(),
+                                   .can_lead = own != nullptr && could_lead(cluster, *own),
+                                   .is_current = [asked_at] { return now() - asked_at <= diagnosis_lifetime; },
+                                   .spare_voters = spare_voters(cluster)};
     for (const auto& problem : problems)
         found.problems.push_back({std::string{name_of(problem.code)}, problem.critical, problem.member});
     metrics_.show(std::move(found));

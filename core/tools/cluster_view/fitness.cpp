@@ -133,6 +133,33 @@ std::optional<Hindrance> why_not_leader(const Cluster& cluster, const Member& me
     }
 }
 
+bool is_working_voter(const Member& member) {
+    if (!member.voter || !member.report || !member.report->not_ready.empty()) return false;
+    return member.report->leader || !member.report->leader_id.empty();
+}
+
+// A voter stores entries in their order. If the majority needs one that is behind, the chain stands until it
+// has caught up.
+bool counts_for_quorum(const Cluster& cluster, const Member& member) {
+    return cluster.leader() != nullptr && is_working_voter(member) && missing_log(cluster, member).empty();
+}
+
+bool could_lead(const Cluster& cluster, const Member& member) {
+    return !why_not_leader(cluster, member) && !node_is_silent(member);
+}
+
+int spare_voters(const Cluster& cluster) {
+    int working = 0, sequencers = 0;
+    for (const auto& member : cluster.members) {
+        if (!counts_for_quorum(cluster, member)) continue;
+        ++working;
+        // A leader that produces blocks keeps the chain going, even while it is paused or unhealthy.
+        const bool produces = member.report->leader && member.report->sequencing == true;
+        if (produces || could_lead(cluster, member)) ++sequencers;
+    }
+    return std::max(-1, std::min(working - static_cast<int>(cluster.quorum()), sequencers - 1));
+}
+
 const Member* best_successor(const Cluster& cluster, const std::string& leaving) {
     // If no member could lead now, the one that an operator can mend with the least effort is named.
     const auto ease = [&](const Member& member) {

@@ -16,6 +16,15 @@ struct Hindrance {
 [[nodiscard]] std::optional<Hindrance> why_unfit(const Cluster& cluster, const Member& member);
 /// The member is unfit, not a voter, overridden or paused.
 [[nodiscard]] std::optional<Hindrance> why_not_leader(const Cluster& cluster, const Member& member);
+/// The member is a voter that responds, is ready and has contact with a leader.
+[[nodiscard]] bool is_working_voter(const Member& member);
+/// The member is a working voter that keeps up with the leader's log, so no commit would wait for it.
+[[nodiscard]] bool counts_for_quorum(const Cluster& cluster, const Member& member);
+/// Nothing hinders it from leading, and its node responds.
+[[nodiscard]] bool could_lead(const Cluster& cluster, const Member& member);
+/// How many further voters can fail, whichever they are, while a majority with a member that could lead
+/// remains. -1 if no leader has such a majority now.
+[[nodiscard]] int spare_voters(const Cluster& cluster);
 /// The voter with a node, other than `leaving`, that is best prepared to lead, even if none can. Null if there
 /// is no other.
 [[nodiscard]] const Member* best_successor(const Cluster& cluster, const std::string& leaving);

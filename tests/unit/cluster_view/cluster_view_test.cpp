@@ -2,6 +2,7 @@
 #include <catch2/catch.hpp>
 
 #include "core/tools/cluster_view/causes.hpp"
+#include "core/tools/cluster_view/fitness.hpp"
 #include "core/tools/cluster_view/history.hpp"
 #include "core/tools/cluster_view/status_page.hpp"
 
@@ -153,6 +154,22 @@ TEST_CASE("a failover's timeline has no step from the time in which the old lead
     next[0].last_block_ms = 68'000;
     CHECK(steps() == Texts{"last_block", "unhealthy", "transfer", "stepped_down", "elected",
                            "sequencer_started", "first_block"});
+}
+
+TEST_CASE("a spare voter needs both a majority and a sequencer beside it", "[cluster_view]") {
+    auto cluster = healthy_cluster();
+    auto& b = cluster.members[1].report;
+    auto& c = cluster.members[2].report;
+    cluster.members[0].report->paused = true;
+    b->paused = true;
+    CHECK(spare_voters(cluster) == 1);
+    c->paused = true;
+    CHECK(spare_voters(cluster) == 0);
+    b->paused = false;
+    c.reset();
+    CHECK(spare_voters(cluster) == 0);
+    b.reset();
+    CHECK(spare_voters(cluster) == -1);
 }
 
 TEST_CASE("a plugin that crashes on all members is one problem, before the health that it costs",

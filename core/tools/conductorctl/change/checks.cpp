@@ -21,17 +21,6 @@ std::optional<Obstacle> cannot_lead(const Cluster& cluster, const Member& member
     return obstacle_of(member, why_not_leader(cluster, member));
 }
 
-bool is_working_voter(const Member& member) {
-    if (!member.voter || !member.report || !member.report->not_ready.empty()) return false;
-    return member.report->leader || !member.report->leader_id.empty();
-}
-
-// A voter stores entries in their order. If the majority needs one that is behind, the chain stands until it
-// has caught up.
-bool counts_for_quorum(const Cluster& cluster, const Member& member) {
-    return cluster.leader() != nullptr && is_working_voter(member) && missing_log(cluster, member).empty();
-}
-
 std::vector<std::string> active_sequencers(const Cluster& cluster) {
     std::vector<std::string> out;
     for (const auto& member : cluster.members) {

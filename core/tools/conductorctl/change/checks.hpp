@@ -23,11 +23,6 @@ struct Obstacle {
 using cluster_view::best_successor;
 using cluster_view::missing_log;
 
-/// The member is a voter that responds, is ready and has contact with a leader.
-[[nodiscard]] bool is_working_voter(const Member& member);
-/// The member is a working voter that keeps up with the leader's log, so no commit would wait for it.
-[[nodiscard]] bool counts_for_quorum(const Cluster& cluster, const Member& member);
-
 /// The ids of the members whose sequencer is active, strangers included.
 [[nodiscard]] std::vector<std::string> active_sequencers(const Cluster& cluster);
 
