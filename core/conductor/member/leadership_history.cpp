@@ -31,12 +31,14 @@ std::string reason_to_give_up(const control::Situation& situation, const std::st
 
 }  // namespace
 
-void LeadershipHistory::elected(bool by_transfer) {
+void LeadershipHistory::elected(bool by_transfer, std::optional<std::uint64_t> head_timestamp_s) {
     const auto previous = std::exchange(previous_leader_, {});
     const auto* const how = by_transfer ? "was handed leadership by " : "took over from ";
     auto& event = add("elected", previous.empty() ? "won the election" : how + previous.text());
     event.planned = by_transfer;
     event.last_block_ms = last_block_ms_;
+    if (last_block_ms_ == 0 && head_timestamp_s && std::cmp_less(*head_timestamp_s, event.unix_ms / 1000))
+        event.last_block_ms = static_cast<std::int64_t>(*head_timestamp_s) * 1000;
     awaits_block_ = true;
 }
 

@@ -25,7 +25,9 @@ public:
     /// `stamp` returns an event with the current time, the current term and this member's id.
     explicit LeadershipHistory(std::function<cluster_view::Event()> stamp) : stamp_{std::move(stamp)} {}
 
-    void elected(bool by_transfer = false);
+    /// `head_timestamp_s` is that of the newest block in the log. It dates the last block if this process has
+    /// seen none, as after a restart of all members.
+    void elected(bool by_transfer = false, std::optional<std::uint64_t> head_timestamp_s = {});
     /// `own`: this member has proposed the block in its present term.
     void block_stored(bool own);
     /// `term` is the term that this member led.

@@ -170,7 +170,7 @@ void Member::stop() {
 
 void Member::elected(Term term) {
     led_in_ = term;
-    history_.elected(raft().elected_by_transfer());
+    history_.elected(raft().elected_by_transfer(), ports_.raft.logged_chain().head_timestamp_s);
     loop_.elected(term, !raft().elected_by_transfer());
 }
 

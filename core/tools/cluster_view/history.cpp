@@ -66,6 +66,7 @@ double between(std::int64_t earlier, std::int64_t later) {
 // unhealthy or its transfer fails, so these events count only if the next step follows at once.
 std::vector<Event>::iterator first_step(std::vector<Event>& events, std::vector<Event>::iterator election) {
     const auto last_block = election->last_block_ms;
+    const auto producer = std::find_if(std::make_reverse_iterator(election), events.rend(), is_start);
     auto first = election;
     for (; first != events.begin(); --first) {
         const auto& event = *std::prev(first);
@@ -73,6 +74,10 @@ std::vector<Event>::iterator first_step(std::vector<Event>& events, std::vector<
         const auto gap_ms = between(event.unix_ms, first->unix_ms);
         // A stop that blocks have followed ends an earlier failover.
         if (event.kind == "sequencer_stopped" && last_block != 0 && gap_ms > 1000) break;
+        // So does the late stop or resignation of a leader that another one has replaced since.
+        const bool ends_a_term = event.kind == "sequencer_stopped" || event.kind == "stepped_down";
+        const bool was_replaced = producer != events.rend() && producer->member != event.member;
+        if (ends_a_term && was_replaced && gap_ms > 1000) break;
         if (is_election(event) || is_start(event) || (event.kind == "unhealthy" && gap_ms > 1000) ||
             (event.kind == "transfer" && gap_ms > 5000))
             break;

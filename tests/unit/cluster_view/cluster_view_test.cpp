@@ -156,6 +156,18 @@ TEST_CASE("a failover's timeline has no step from the time in which the old lead
                            "sequencer_started", "first_block"});
 }
 
+TEST_CASE("a failover's timeline omits a former leader's return if the last block is unknown",
+          "[cluster_view]") {
+    auto cluster = healthy_cluster();
+    cluster.members[1].report->events = {{1000, 2, "elected", "b"}, {1010, 2, "sequencer_started", "b"}};
+    cluster.members[2].report->events = {{20'000, 2, GENERATE("sequencer_stopped", "stepped_down"), "c"}};
+    cluster.members[0].report->events = {{126'000, 3, "elected", "a"}, {126'010, 3, "sequencer_started", "a"}};
+    CHECK(last_failover(cluster).front().unix_ms == 126'000);
+
+    cluster.members[1].report->events.push_back({61'000, 2, "sequencer_stopped", "b"});
+    CHECK(last_failover(cluster).front().unix_ms == 61'000);
+}
+
 TEST_CASE("a spare voter needs both a majority and a sequencer beside it", "[cluster_view]") {
     auto cluster = healthy_cluster();
     auto& b = cluster.members[1].report;

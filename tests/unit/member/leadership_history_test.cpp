@@ -34,6 +34,17 @@ TEST_CASE("the loss of a leader is dated at its last message", "[member][history
     CHECK(history.events().back().unix_ms == 4400);
 }
 
+TEST_CASE("a process that has seen no block dates the last one by its timestamp", "[member][history]") {
+    LeadershipHistory history{[] { return cluster_view::Event{.unix_ms = 90'500, .member = "a"}; }};
+    history.elected(false, 25);
+    CHECK(history.events().back().last_block_ms == 25'000);
+    history.elected(false, UINT64_MAX);
+    CHECK(history.events().back().last_block_ms == 0);
+    history.block_stored(true);
+    history.elected(false, 25);
+    CHECK(history.events().back().last_block_ms == 90'500);
+}
+
 TEST_CASE("a full history drops its oldest event", "[member][history]") {
     LeadershipHistory history{[] { return cluster_view::Event{}; }};
     for (std::uint64_t term = 1; term <= LeadershipHistory::capacity + 1; ++term)
