@@ -8,6 +8,8 @@ import tempfile
 import unittest
 from pathlib import Path
 
+from rig.dashboard import DASHBOARD, FIRST_ROW, PANELS, ROWS
+
 RULES = Path(__file__).resolve().parents[2] / "packaging/dashboards/conductord.rules.yml"
 FOLLOWER = {"up": 1, "ready": 1, "leader": 0, "active": 0, "healthy": 1, "paused": 0, "overridden": 0,
             "unstored_publishing": 0, "storage_free_bytes": 10**10, "storage_log_bytes": 10**9}
@@ -76,10 +78,9 @@ class Alerts(RulesTest):
 
     def test_no_rule_and_no_panel_adds_up_two_clusters(self):
         self.assertEqual(re.findall(r"\b(?:sum|count|min|max|avg)(?:\(| by \((?!job\b)).*", RULES.read_text()), [])
-        dashboard = json.loads(RULES.with_name("conductord.json").read_text())
-        job = next(variable for variable in dashboard["templating"]["list"] if variable["name"] == "job")
+        job = next(variable for variable in DASHBOARD["templating"]["list"] if variable["name"] == "job")
         self.assertEqual((job["multi"], job["includeAll"]), (False, False))
-        for expression in (target["expr"] for panel in dashboard["panels"] for target in panel.get("targets", [])):
+        for expression in (target["expr"] for panel in PANELS.values() for target in panel["targets"]):
             self.assertEqual(expression.count("op_conductor_"), expression.count('{job=~"$job"'), expression)
 
     def test_each_code_of_the_catalogue_reaches_one_alert_of_its_severity_without_any_other_gauge(self):
@@ -128,10 +129,13 @@ class Alerts(RulesTest):
             headings = re.findall(r"^#+ (.*)", (RULES.parents[2] / page).read_text(), re.M)
             self.assertIn(anchor, [re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") for heading in headings], page)
 
-    def test_the_dashboard_begins_with_the_open_problems(self):
-        panels = json.loads(RULES.with_name("conductord.json").read_text())["panels"]
-        (first,) = (panel for panel in panels if panel["gridPos"]["y"] == 0)
-        self.assertIn("op_conductor_problem{", first["targets"][0]["expr"])
+    def test_the_dashboard_begins_with_a_short_row_that_has_the_open_problems(self):
+        self.assertEqual(DASHBOARD["panels"], FIRST_ROW + ROWS)
+        self.assertLessEqual(len(FIRST_ROW), 8)
+        self.assertIn(PANELS["Open problems"], FIRST_ROW)
+        self.assertTrue(all(row["collapsed"] for row in ROWS))
+        self.assertEqual(len(PANELS), len(FIRST_ROW) + sum(len(row["panels"]) for row in ROWS))
+        self.assertEqual([title for title, panel in PANELS.items() if not panel["description"]], [])
 
     def test_a_dead_member_is_named_within_a_minute(self):
         self.expect({"c": DEAD}, ["ConductorDown@c"])

@@ -2,7 +2,8 @@
 import json
 import unittest
 
-from alerts_test import DEAD, FOLLOWER, LEADS, RULES, RulesTest, diagnosis, problem, series
+from alerts_test import DEAD, FOLLOWER, LEADS, RulesTest, diagnosis, problem, series
+from rig.dashboard import PANELS, queries
 
 
 def cluster(changes, labels, gone=False):
@@ -52,18 +53,18 @@ class Shared(RulesTest):
                     texts=[{"eval_time": "20m", "alertname": "ConductorDown", "exp_alerts": [alert]}])
 
     def test_the_dashboard_is_calm_only_with_data(self):
-        panels = json.loads(RULES.with_name("conductord.json").read_text())["panels"]
-        for panel in panels:
+        for panel in PANELS.values():
+            if panel["type"] == "stat":  # over a range, it would keep showing the last value before a gap
+                self.assertTrue(panel["targets"][0]["instant"], panel["title"])
             self.assertIn("No data", panel["fieldConfig"]["defaults"]["noValue"])
             self.assertNotIn("{{instance}}", json.dumps(panel))
             if panel["type"] == "state-timeline":
                 self.assertEqual([sorted(state) for state in panel["fieldConfig"]["defaults"]["mappings"][0]["options"].values()], [["color", "text"]] * 2)
-        queries = [target["expr"].replace("$job", "pods").replace("$__range", "1h").replace("$__rate_interval", "1m")
-                   for panel in panels for target in panel["targets"]]
+        asked = {title: queries(title, "pods", "1m") for title in PANELS}
         self.evaluate({"input_series": [*cluster(dict.fromkeys("abc", DEAD), {}), *diagnosis(dict.fromkeys("abc", "down"))], "promql_expr_test": [
-            {"expr": queries[0], "eval_time": "4m", "exp_samples": [{"labels": '{severity="ok"}', "value": 1}]},
-            {"expr": f"max by (member) ({queries[1]}) == 1", "eval_time": "4m", "exp_samples": [{"labels": '{member="seq-a"}', "value": 1}]},
-            *({"expr": query, "eval_time": "7m", "exp_samples": []} for query in queries)]})
+            {"expr": asked["Open problems"][0], "eval_time": "4m", "exp_samples": [{"labels": '{severity="ok"}', "value": 1}]},
+            {"expr": f"max by (member) ({asked['Leadership'][0]}) == 1", "eval_time": "4m", "exp_samples": [{"labels": '{member="seq-a"}', "value": 1}]},
+            *({"expr": query, "eval_time": "7m", "exp_samples": []} for panel in asked.values() for query in panel)]})
 
 
 if __name__ == "__main__":
