@@ -1,6 +1,7 @@
 """Conductors that reach their nodes by name, as in containers: all nodes have one port, and addresses move."""
 # ctest: COST 80
 import contextlib
+import select
 import socket
 import threading
 import time
@@ -17,17 +18,20 @@ class Address:
     def __init__(self, case, ip, port, url):
         self.url, self.accepted, self.open = url, 0, []
         self.listener = socket.create_server((ip, port), reuse_port=True)
-        self.reachable = threading.Event()
-        self.reachable.set()
+        self.listener.setblocking(False)
+        self.accepting = threading.Lock()  # vanish() holds it until give_to()
+        self.vanished = False
         case.addCleanup(self.close)
         threading.Thread(target=self.serve, daemon=True).start()
 
     def serve(self):
+        waiting = select.poll()
+        waiting.register(self.listener, select.POLLIN)
         with contextlib.suppress(OSError):
-            while self.reachable.wait():
-                self.listener.listen(64)
-                self.open.append(caller := self.listener.accept()[0])
-                threading.Thread(target=self.pass_on, args=[caller], daemon=True).start()
+            while waiting.poll():
+                with self.accepting, contextlib.suppress(BlockingIOError):
+                    self.open.append(caller := self.listener.accept()[0])
+                    threading.Thread(target=self.pass_on, args=[caller], daemon=True).start()
 
     def pass_on(self, caller):
         with contextlib.suppress(OSError):
@@ -50,7 +54,7 @@ class Address:
 
     def vanish(self):
         """The kernel drops a new connection's first packet while the queue is full, and the caller repeats that packet."""
-        self.reachable.clear()
+        self.vanished = self.accepting.acquire()
         self.listener.listen(0)
         with contextlib.suppress(TimeoutError):
             while True:
@@ -63,14 +67,20 @@ class Address:
                 end.shutdown(socket.SHUT_RDWR)
 
     def give_to(self, url):
-        """The old program exits first."""
+        """The old program exits first. That also ends the connections in its queue."""
         self.end_connections()
         self.url, self.accepted = url, 0
-        self.reachable.set()
+        if self.vanished:
+            with contextlib.suppress(BlockingIOError):
+                while True:
+                    self.listener.accept()[0].close()
+            self.listener.listen(64)
+            self.vanished = False
+            self.accepting.release()
 
     def close(self):
-        self.listener.shutdown(socket.SHUT_RDWR)
         self.give_to(self.url)
+        self.listener.shutdown(socket.SHUT_RDWR)
         for end in (self.listener, *self.open):
             end.close()
 
