@@ -1,6 +1,7 @@
 """Runs a command on a machine that is made busy: busy.py [--spin N] [--flush] [--stop SECONDS] COMMAND…"""
 import argparse
 import contextlib
+import glob
 import itertools
 import os
 import signal
@@ -21,7 +22,7 @@ def flush(over):
 
 
 def family(pid):
-    for listing in Path(f"/proc/{pid}/task").glob("*/children"):
+    for listing in map(Path, glob.glob(f"/proc/{pid}/task/*/children")):  # Path.glob() fails if the process ends meanwhile
         with contextlib.suppress(OSError):
             for child in map(int, listing.read_text().split()):
                 yield child

@@ -1,5 +1,6 @@
 """Hosts with a plugin folder and a conf.d, and the manual's sources and settings as they stand."""
 import contextlib
+import glob
 import re
 import signal
 from pathlib import Path
@@ -41,7 +42,7 @@ def faulty(bug, role="advice", keys="", options="", name="mine", plugin="org.exa
 def below(pid):
     """The folders in /proc of the children of this process."""
     found = []
-    for listing in Path(f"/proc/{pid}/task").glob("*/children"):
+    for listing in map(Path, glob.glob(f"/proc/{pid}/task/*/children")):  # Path.glob() fails if the process ends meanwhile
         with contextlib.suppress(OSError):
             found += [Path("/proc", child) for child in listing.read_text().split()]
     return found
