@@ -1,5 +1,5 @@
 // What has been tried on the present replicated head (docs/design/control-loop.md#repairing-the-nodes-head). It
-// holds whoever leads. Invariant: one object serves one head, so nothing in it outlasts the next block. Pure.
+// outlasts a term. Invariant: one object serves one head, so nothing in it outlasts the next block. Pure.
 #pragma once
 
 #include <algorithm>

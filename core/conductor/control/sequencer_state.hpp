@@ -1,6 +1,6 @@
 // Whether the node sequences, who has started it, and when to ask it again
-// (docs/design/control-loop.md#is-the-node-sequencing). Invariants: the state becomes `no` only when the node
-// says so, and silence never changes it. Pure.
+// (docs/design/control-loop.md#is-the-node-sequencing). Invariant: the state becomes `no` only when the node
+// says so, and never by its silence. Pure.
 #pragma once
 
 #include <cstdint>
