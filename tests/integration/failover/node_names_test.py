@@ -133,10 +133,12 @@ class NodeNames(HostsTest):
             host.names.write_text(state)
         for host in others:
             host.node_address.accepted = 0
-            # The driver gives up this call, and so its connection.
-            host.sim("fault", "cl", {"method": "optimism_syncStatus", "kind": "hang", "ms": 600, "times": 3})
-        time.sleep(7)  # longer than a connection lives that was made without a lookup
+            # The driver gives up such a call, and so its connection. It dials only when it has no other one left.
+            host.sim("fault", "cl", {"method": "optimism_syncStatus", "kind": "hang", "ms": 600, "times": 0})
         eventually(lambda: all(host.node_address.accepted for host in others))
+        for host in others:
+            host.sim("clearFaults")
+        time.sleep(7)  # longer than a connection lives that was made without a lookup
         leader.crash()
         self.await_block_from(*others)
         self.assert_one_growing_chain()
