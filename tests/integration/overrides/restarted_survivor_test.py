@@ -20,6 +20,17 @@ class RestartedSurvivor(PowerFailureTest):
         survivor.ctl("override off")
         self.assert_one_growing_chain()
 
+    def test_the_end_of_the_override_waits_for_a_slow_election(self):
+        survivor = self.survivor()
+        for host in self.hosts.all:
+            host.set(RAFT_HEARTBEAT_TIMEOUT="10s")
+        survivor.restart_node()
+        survivor.start()
+        survivor.ctl("override on --i-fenced-the-others")
+        self.others_return()
+        survivor.ctl("override off")
+        self.assert_one_growing_chain()
+
     def test_a_node_on_another_branch_is_refused(self):
         survivor = self.survivor()
         survivor.sim("fork", 4, 8)

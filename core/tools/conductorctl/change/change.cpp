@@ -127,11 +127,16 @@ std::string Change::plan_after_election(const std::function<void(Change&)>& plan
     try {
         return plan(planner);
     } catch (const CommandError& error) {
-        if (error.code != exit_no_leader || !elects(cluster())) throw;
+        if (error.code != exit_no_leader || !await_election()) throw;
     }
+    return plan(planner);
+}
+
+bool Change::await_election() {
+    if (!elects(cluster())) return false;
     print("Waiting for an election.\n");
     settle([this] { return !elects(cluster()); }, context.duration("--wait"));
-    return plan(planner);
+    return true;
 }
 
 // A plan that works without the starting member, such as a transfer between two others, must not wait for it.

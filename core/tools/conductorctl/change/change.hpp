@@ -47,6 +47,9 @@ public:
     void note(std::string text);
     /// Waits until no member is starting, for `--wait` at most and once for each command. It does not fail.
     void await_starting_members();
+    /// If no member leads and the voters can elect one, it waits for that, for `--wait` at most. It does not
+    /// fail. Returns whether it has waited.
+    [[nodiscard]] bool await_election();
     /// The state that holds after the steps, as a sentence.
     void goal(std::string text) { goal_ = std::move(text); }
 
