@@ -38,6 +38,10 @@ target_link_libraries(conductor_test_ledger PUBLIC conductor_flags)
 add_executable(ledger support/ledger_main.cpp)
 target_link_libraries(ledger PRIVATE conductor_test_ledger)
 
+# Carries the packets between the hosts of a test (rig/links.py).
+add_executable(links rig/links.cpp)
+target_link_libraries(links PRIVATE conductor_flags)
+
 # Clusters of real daemons, and faults between their hosts.
 add_library(conductor_test_sites STATIC support/network.cpp support/sites.cpp)
 target_link_libraries(conductor_test_sites PUBLIC conductor_test_account)
@@ -50,9 +54,9 @@ foreach(label IN ITEMS unit sim cluster integration python)
   add_custom_target(${label}_tests)
 endforeach()
 add_dependencies(sim_tests sim sim_hosts ledger conductord)
-add_dependencies(cluster_tests shipped ledger simnode)
+add_dependencies(cluster_tests shipped ledger links simnode)
 add_dependencies(integration_tests cluster_tests python_tests)
-add_dependencies(python_tests shipped simnode ledger disk_faults name_server wall_clock late_digest memory-frozen small_volume)
+add_dependencies(python_tests shipped simnode ledger links disk_faults name_server wall_clock late_digest memory-frozen small_volume)
 
 # For `./dev case`, and for the check that no file of tests is forgotten.
 set(program_of_source ${PROJECT_BINARY_DIR}/program_of_source.txt)

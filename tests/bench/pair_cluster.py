@@ -7,7 +7,7 @@ import re
 import shutil
 import subprocess
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from pathlib import Path
 
 from rig.harness import BIN, RpcError, rpc
@@ -42,27 +42,37 @@ def wait_for(what: str, condition: Callable[[], object]) -> None:
 class Cluster(Hosts):
     """The process enters a network of its own. With `routed`, each host also has its own namespace."""
 
-    def __init__(self, block_s: float, routed: bool):
+    def __init__(self, block_s: float, routed: bool, node_flags: Sequence[str] = ()):
         leave_the_real_network()
         self.block_s = block_s
         self.first_slot = math.nan
         self.outside_url = ""
         self.without_peers: set[Host] = set()
-        super().__init__(block_ms=round(1000 * block_s), network=routed, node_flags=[f"--genesis-time={int(time.time())}"])
+        super().__init__(block_ms=round(1000 * block_s), network=routed, node_flags=[f"--genesis-time={int(time.time())}", *node_flags])
+        for host in self.all:
+            host.variables = {name: value for name, value in host.variables.items() if name.removeprefix("OP_CONDUCTOR_") in ADDRESSES}
+            host.set(**VARIABLES, RAFT_BOOTSTRAP=str(host is self[1]).lower())
 
     def start(self, program: Path) -> None:
-        """Returns when the first host sequences and all conductors are resumed."""
         self.start_outside_node()
-        founder = self[1]
         for host in self.all:
             host.program = program
-            host.variables = {name: value for name, value in host.variables.items() if name.removeprefix("OP_CONDUCTOR_") in ADDRESSES}
-            host.set(**VARIABLES, RAFT_BOOTSTRAP=str(host is founder).lower())
+        self.found()
+        self.sequence()
+
+    def found(self) -> None:
+        """Returns when the first host leads three voters. All conductors are paused."""
+        founder = self[1]
+        for host in self.all:
             host.launch()
         wait_for("the start", lambda: all(host.call("conductor_paused") for host in self.all) and founder.call("conductor_leader"))
         for host in self.all[1:]:
             wait_for("a new voter", lambda host=host: founder.call("conductor_addServerAsVoter", host.id, host.raft, 0) is None)
         wait_for("three votes", lambda: [server["suffrage"] for server in founder.call("conductor_clusterMembership")["servers"]] == [0] * 3)
+
+    def sequence(self) -> None:
+        """Returns when the first host sequences and all conductors are resumed."""
+        founder = self[1]
         # Health checks count whole seconds, so the slots begin on one.
         self.first_slot = math.ceil(time.time() + 0.2) - self.block_s
         for host in self.all:
@@ -85,6 +95,7 @@ class Cluster(Hosts):
 
     def connect_nodes(self) -> None:
         if not self.outside_url:
+            super().connect_nodes()
             return
         connected = [host.control_url for host in self.all if host not in self.without_peers]
         self.outside("peers", connected)

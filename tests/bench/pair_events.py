@@ -7,9 +7,9 @@ import itertools
 from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
-from rig.distance import move_apart
 from rig.harness import RpcError
 from rig.hosts import Host
+from rig.links import Links
 from pair_cluster import Cluster
 
 HEAVY_EVERY = 6
@@ -71,7 +71,7 @@ def restarts(cluster: Cluster) -> Steps:
 
 
 def distance(cluster: Cluster) -> None:
-    move_apart(cluster, 0.04)
+    Links(cluster, round_trip=0.04)
     for host in cluster.all:
         host.sim("gossipDelay", 20)
 

@@ -14,6 +14,9 @@ from pathlib import Path
 
 CLONE_NEWUSER, CLONE_NEWNET = 0x10000000, 0x40000000
 OWN_NAMESPACE = "/proc/thread-self/ns/net"
+# The hosts have the TCP of Debian 12, whatever this machine has. A namespace may choose its congestion control only for a route.
+TCP_SETTINGS = {"tcp_rmem": "4096 131072 6291456", "tcp_wmem": "4096 16384 4194304", "tcp_slow_start_after_idle": "1", "tcp_mtu_probing": "0"}
+CUBIC = "congctl cubic"
 libc = ctypes.CDLL(None, use_errno=True)
 
 
@@ -88,10 +91,12 @@ class Router:
         self.namespaces.append(namespace)
         link = "v" + address
         ip(f"link add name {link} type veth peer name eth0 netns /proc/{os.getpid()}/fd/{namespace}",
-           f"link set {link} up", f"route add {address}/32 dev {link} src {self.address}")
+           f"link set {link} up", f"route add {address}/32 dev {link} src {self.address} {CUBIC}")
         with inside(namespace):
             ip("link set lo up", f"address add {address}/32 dev eth0", "link set eth0 up",
-               f"route add default via {self.address} dev eth0 onlink")
+               f"route add default via {self.address} dev eth0 onlink {CUBIC}")
+            for name, value in TCP_SETTINGS.items():
+                Path("/proc/sys/net/ipv4", name).write_text(value)
         return functools.partial(inside, namespace)
 
     def cut(self, pairs: list[tuple[str, str]], port: int | None) -> None:

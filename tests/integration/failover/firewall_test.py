@@ -5,8 +5,8 @@ import time
 import unittest
 
 from rig.certificates import Authority
-from rig.distance import move_apart
 from rig.hosts import HostsTest, eventually
+from rig.links import Links
 
 
 class Firewall(HostsTest):
@@ -49,7 +49,7 @@ class Firewall(HostsTest):
 
     def test_a_disk_that_hangs_costs_neither_an_election_nor_the_connections_that_work(self):
         hosts = self.prepare("prefer")
-        move_apart(hosts, 0.1)
+        Links(hosts, round_trip=0.1)
         disks = {host: host.preload("disk_faults", "CONDUCTOR_DISK_FAULTS") for host in hosts.all}
         leader, slow, _ = hosts.bootstrap().roles()
 

@@ -11,9 +11,9 @@ import time
 import unittest
 
 from rig.certificates import Authority
-from rig.distance import move_apart
 from rig.harness import SLOW
 from rig.hosts import HostsTest, eventually
+from rig.links import Links
 
 FLUSH_MS = int(os.environ.get("SLOW_FLUSH_MS", "400" if SLOW else "150"))
 ROUND_TRIP_MS = int(os.environ.get("SLOW_ROUND_TRIP_MS", "300" if SLOW else "100"))
@@ -23,7 +23,7 @@ TLS = os.environ.get("SLOW_TLS", "prefer")
 class SlowTest(HostsTest):
     def start_hosts(self):
         hosts = self.make_hosts(3, block_ms=2000 if FLUSH_MS > 150 else 1000, network=True, patient=False)
-        move_apart(hosts, ROUND_TRIP_MS / 1000)
+        Links(hosts, round_trip=ROUND_TRIP_MS / 1000)
         authority = Authority(hosts.folder / "certificates")
         disks = []
         for host in hosts.all:
