@@ -62,7 +62,7 @@ def play_and_exit(job: Job, programs: dict[str, Path], scale: float, logs: Path)
         signal.pthread_sigmask(signal.SIG_UNBLOCK, ENDING)
         signal.alarm(round(120 + 4 * job.seconds))
         sys.stdout = (logs / "timeline").open("w", buffering=1)
-        first = job.cells[0]
+        first, began = job.cells[0], time.monotonic()
         leader, standbys = (programs[THEIRS if first.variant == variant else job.side] for variant in (THEY_LEAD, WE_LEAD))
         with contextlib.closing(Regions(leader, standbys, first.round_trip_ms / 1000, *blocks_of(first))) as cluster, contextlib.ExitStack() as end:
             end.callback(cluster.copy_logs, logs)
@@ -73,6 +73,7 @@ def play_and_exit(job: Job, programs: dict[str, Path], scale: float, logs: Path)
                 cluster.check()
                 results[str(cell)] = result
                 (logs / "results.json").write_text(json.dumps(results))
+        print(f"the cluster has used {sum(os.times()[:4]) / (time.monotonic() - began):.2f} cores; the estimate was {job.cores:.2f}")
     except BaseException as error:
         (logs / "error").write_text(f"{error}\n" if isinstance(error, NoResult) else traceback.format_exc())
     finally:

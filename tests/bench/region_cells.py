@@ -126,18 +126,19 @@ def start_chain(cluster: Regions, cell: Cell) -> None:
 
 def outage(cluster: Regions, cells: list[Cell], scale: float) -> Results:
     start_chain(cluster, cells[0])
-    deposed, failed = [], 0
+    deposed, failures = [], cluster.failed_commits()
     for _ in range(math.ceil(20 * scale)):
         cluster.return_leadership()
-        leader, elections, failures = cluster.current_leader(), cluster.elections(), cluster.failed_commits()
+        leader, elections = cluster.current_leader(), cluster.elections()
         time.sleep(random.uniform(0, 0.5))
         cluster.links.outage(leader, int(cells[0].setting.removesuffix("ms")) / 1000)
         time.sleep(1.5)
-        cluster.await_blocks_in_step()
+        wait_for("an election", lambda: any(host.runs() and host.call("conductor_leader") for host in cluster.all))
         deposed.append(int(cluster.elections() > elections))
-        time.sleep(deposed[-1])
-        failed += cluster.failed_commits() - failures
-    yield cells[0], Result(f"{sum(deposed)} of {len(deposed)}, {failed} failed", deposed)
+        if deposed[-1]:
+            cluster.await_block()
+    cluster.await_block()
+    yield cells[0], Result(f"{sum(deposed)} of {len(deposed)}, {cluster.failed_commits() - failures} failed", deposed)
 
 
 def loss(cluster: Regions, cells: list[Cell], scale: float) -> Results:
@@ -146,8 +147,7 @@ def loss(cluster: Regions, cells: list[Cell], scale: float) -> Results:
     cluster.links.set(loss=float(cells[0].setting.removesuffix("%")) / 100)
     time.sleep(90 * scale)
     cluster.links.set(loss=0)
-    blocks = len(cluster.ledger.blocks())
-    wait_for("the next block", lambda: len(cluster.ledger.blocks()) > blocks)
+    cluster.await_block()
     yield cells[0], Result(f"{cluster.elections() - elections}, {cluster.failed_commits() - failures} failed", [])
 
 
@@ -159,10 +159,10 @@ def failover(cluster: Regions, cells: list[Cell], scale: float) -> Results:
             cluster.revive(leader)
             time.sleep(3)
         cluster.return_leadership()
-        cluster.await_blocks_in_step()
+        cluster.await_block()
         leader, term = cluster.current_leader(), cluster.term()
         others = [host for host in cluster.all if host is not leader]
-        time.sleep(random.uniform(0, 1))
+        time.sleep(random.uniform(0.5, 1.5))
         struck = time.time()
         cluster.silence(leader)
         print(f"{time.strftime('%H:%M:%S', time.localtime(struck))}.{int(struck % 1 * 1000):03} {leader.id} is silent")
@@ -213,8 +213,10 @@ PARTS = {
 
 
 def blocks_of(cell: Cell) -> tuple[float, int]:
-    """The block time and the block size of the nodes."""
-    return (2, THIN[cell.setting][0]) if cell.part == "thin" else (0.25, 10_000)
+    """The block time and the block size of the nodes. Frequent blocks would renew the lease, and so hide lost heartbeats."""
+    if cell.part == "failover":
+        return 0.25, 10_000
+    return 2, THIN[cell.setting][0] if cell.part == "thin" else 10_000
 
 
 def cost(cell: Cell, scale: float) -> tuple[float, float]:
@@ -223,4 +225,4 @@ def cost(cell: Cell, scale: float) -> tuple[float, float]:
         period = PERIODS[cell.setting]
         return sum(commit_counts(cell, scale)) * period, statistics.fmean(SIZES[cell.detail]) / 1e6 / period
     block_s, size = blocks_of(cell)
-    return scale * {"outage": 55, "loss": 95, "failover": 70, "idle": 25, "thin": 35}[cell.part], 3 * size / 1e6 / block_s
+    return scale * {"outage": 45, "loss": 95, "failover": 70, "idle": 25, "thin": 35}[cell.part], 3 * size / 1e6 / block_s

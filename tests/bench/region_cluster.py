@@ -54,11 +54,14 @@ class Regions(Cluster):
         """The newest term that had a leader. hashicorp/raft logs the tally of a won election."""
         return max(int(term) for host in self.all for term in re.findall(r"term=(\d+) (?:tally=|event=leader_gained)", host.log()))
 
-    def await_blocks_in_step(self) -> None:
-        def in_step() -> bool:
-            blocks = self.ledger.blocks()
-            return bool(blocks) and time.time() < self.slot(blocks[-1]["number"] + 2)
-        wait_for("the chain's return to its slots", in_step)
+    def await_block(self) -> None:
+        """Then the nodes skip the missed slots, which would take long to build on long links."""
+        count = len(self.ledger.blocks())
+        wait_for("the next block", lambda: len(self.ledger.blocks()) > count)
+        if (late := time.time() - self.slot(self.ledger.blocks()[-1]["number"] + 1)) > self.block_s:
+            self.first_slot += late
+            for host in self.all:
+                host.sim("slots", round(1000 * self.first_slot))
 
     def await_health(self) -> None:
         wait_for("the recovery", lambda: all(host.call("conductor_sequencerHealthy") and host.call("conductor_leaderWithID")["id"]
