@@ -42,7 +42,7 @@ def cell_of(side: str, cell: Cell) -> Cell:
 
 
 def plan(cells: list[Cell], sides: list[str], scale: float) -> list[Job]:
-    """The sizes of a commit share a cluster. Long jobs go first, and those of one cell run at about the same time."""
+    """The sizes of a commit share a cluster. Commits go last, because the nodes of the other parts would take the cores from them."""
     groups: dict[tuple[Cell, str], list[Cell]] = {}
     for side, cell in itertools.product(sides, all_cells()):
         if any(cell_of(side, wanted) == cell for wanted in cells):
@@ -52,7 +52,7 @@ def plan(cells: list[Cell], sides: list[str], scale: float) -> list[Job]:
         seconds, megabytes = zip(*(cost(one, scale) for one in own), strict=True)
         per_megabyte = 0.05 if side == THEIRS or cell.variant in (WE_LEAD, THEY_LEAD) else 0.02
         jobs.append(Job(side, own, sum(seconds), 0.05 + per_megabyte * max(megabytes)))
-    return sorted(jobs, key=lambda job: (-job.seconds, job.cells))
+    return sorted(jobs, key=lambda job: (job.cells[0].part == "commit", job.cells[0].part != "thin", -job.seconds, job.cells))
 
 
 def play_and_exit(job: Job, programs: dict[str, Path], scale: float, logs: Path) -> None:

@@ -225,4 +225,4 @@ def cost(cell: Cell, scale: float) -> tuple[float, float]:
         period = PERIODS[cell.setting]
         return sum(commit_counts(cell, scale)) * period, statistics.fmean(SIZES[cell.detail]) / 1e6 / period
     block_s, size = blocks_of(cell)
-    return scale * {"outage": 45, "loss": 95, "failover": 70, "idle": 25, "thin": 35}[cell.part], 3 * size / 1e6 / block_s
+    return scale * {"outage": 45, "loss": 95, "failover": 70, "idle": 25, "thin": 35}[cell.part], 6 * size / 1e6 / block_s  # nodes hash and gossip
