@@ -77,7 +77,6 @@ constexpr std::array cases{
     BenchCase{"growth", "latency, memory and restart time: long log, more members, large blocks", growth_case},
     BenchCase{"entries", "commits with 10 000 entries in the log against 100", entries_case},
     BenchCase{"members", "commits with five and seven members against three", members_case},
-    BenchCase{"elections", "elections under large blocks on thin links and a slow disk", elections_case},
 };
 
 int usage() {

@@ -66,6 +66,5 @@ void scraped_case(const CaseOptions& options, Results& results);
 void disk_case(const CaseOptions& options, Results& results);
 void entries_case(const CaseOptions& options, Results& results);
 void members_case(const CaseOptions& options, Results& results);
-void elections_case(const CaseOptions& options, Results& results);
 
 }  // namespace conductor::bench

@@ -90,9 +90,6 @@ Cluster::Cluster(const std::string& name, const ClusterPlan& plan)
             std::ofstream{file} << result_of(node(i).cl("optimism_rollupConfig", "[]"));
             daemon(i).set("OP_CONDUCTOR_ROLLUP_CONFIG", file.string());
         }
-        if (plan.advertise)
-            daemon(i).set("OP_CONDUCTOR_CONSENSUS_ADVERTISED",
-                          plan.advertise(i, "127.0.0.1:" + std::to_string(daemon(i).raft_port())));
         if (plan.prepare) plan.prepare(id, daemon(i));
     }
     if (const auto error = sites_.form(); !error.empty()) fail(error);
@@ -112,12 +109,6 @@ std::size_t Cluster::leader(std::size_t dead) {
         for (std::size_t i = 0; i < size(); ++i)
             if (i != dead && is_leader(i)) return i;
     fail("no member leads");
-}
-
-std::uint64_t Cluster::term(std::size_t member) {
-    const auto value = sites_.metric(member, "op_conductor_raft_term");
-    if (!value) fail("no term among the metrics");
-    return static_cast<std::uint64_t>(*value);
 }
 
 void Cluster::kill(std::size_t member) {

@@ -27,8 +27,6 @@ struct ClusterPlan {
     std::size_t size{3};
     std::vector<std::string> node_flags;  ///< with any, each conductor has a simnode
     std::map<std::string, std::string> environment;
-    /// Maps a member's position and Raft address to the address that it advertises.
-    std::function<std::string(std::size_t, const std::string&)> advertise{};
     std::string program{};     ///< empty: the conductord of this build
     bool op_conductor{false};  ///< `program` is op-conductor
     std::string token{};       ///< for the calls of the benchmark and of the nodes
@@ -64,7 +62,6 @@ public:
     [[nodiscard]] bool is_leader(std::size_t member);
     /// Waits for a leader. Member `dead` is not asked.
     [[nodiscard]] std::size_t leader(std::size_t dead = ~std::size_t{0});
-    [[nodiscard]] std::uint64_t term(std::size_t member);
 
     /// Sends SIGKILL. start() restarts the member and waits until it knows a leader.
     void kill(std::size_t member);
