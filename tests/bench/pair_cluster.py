@@ -66,8 +66,14 @@ class Cluster(Hosts):
         for host in self.all:
             host.launch()
         wait_for("the start", lambda: all(host.call("conductor_paused") for host in self.all) and founder.call("conductor_leader"))
+
+        def add(host: Host) -> bool:
+            if self[2].call("conductor_leader"):  # a stall has deposed the founder
+                self[2].call("conductor_transferLeaderToServer", founder.id, founder.raft)
+            return founder.call("conductor_addServerAsVoter", host.id, host.raft, 0) is None
+
         for host in self.all[1:]:
-            wait_for("a new voter", lambda host=host: founder.call("conductor_addServerAsVoter", host.id, host.raft, 0) is None)
+            wait_for("a new voter", lambda host=host: add(host))
         wait_for("three votes", lambda: [server["suffrage"] for server in founder.call("conductor_clusterMembership")["servers"]] == [0] * 3)
 
     def sequence(self) -> None:

@@ -186,7 +186,7 @@ def idle(cluster: Regions, cells: list[Cell], scale: float) -> Results:
     before, began = used_s(), time.monotonic()
     time.sleep(20 * scale)
     share = (used_s() - before) / (time.monotonic() - began)
-    if cluster.elections() != 1:
+    if not cluster[1].call("conductor_leader"):
         raise NoResult("the founder has lost its leadership")
     yield cells[0], Result(f"{100 * share:.1f}", [])
 
