@@ -12,7 +12,7 @@ constexpr std::size_t connections_remembered = 16;
 // After a member's absence, hashicorp/raft sends heartbeats at once. Entries follow only after a request has
 // timed out, which takes op-conductor 5 s, and after a backoff of up to 10.24 s.
 constexpr Duration starvation = std::chrono::seconds{16};
-// After such a silence the member was away, and the wait for entries begins again.
+// During such a silence the member was away, so it does not count as a wait for entries.
 constexpr Duration absence = std::chrono::seconds{2};
 
 // A correct leader sends only well-formed requests. hashicorp/raft stores a gap; this node closes the
@@ -43,10 +43,14 @@ void Raft::State::append_requested(const Received& received, const AppendRequest
     }
     if (request.term > hard.term || role != Role::follower)
         become_follower(request.term, "another member is leader");
-    const bool other = leader.id != received.from.id;
+    // A pause of the heartbeats makes this node forget its leader, but not the leader of the term.
+    if (term_leader != received.from.id || !request.heartbeat) {
+        last_entries_at = now;
+    } else if (last_entries_at != Instant::max() && last_append_at + absence < now) {
+        last_entries_at += now - last_append_at;
+    }
+    last_append_at = now;
     set_leader(received.from);
-    const bool returned = std::exchange(last_append_at, now) + absence < now;
-    if (other || returned || !request.heartbeat) last_entries_at = now;
 
     if (request.heartbeat) {
         heard_leader();

@@ -61,6 +61,12 @@ TEST_CASE("a leader that sends only heartbeats for 16 s is reported once", "[con
     node.now += GENERATE(0s, 12s, 60s);  // the member is away
     CHECK(beats_for(15900ms) == 0);
     CHECK(beats_for(30s) == 1);
+
+    node.receive('b', append(1, at(1, 2)));
+    CHECK(beats_for(10s) == 0);
+    node.now += 3s;  // a pause of the heartbeats neither counts nor restarts the wait
+    CHECK(beats_for(5s) == 0);
+    CHECK(beats_for(2s) == 1);
 }
 
 TEST_CASE("an overlong id or address closes the connection", "[consensus][follower]") {
