@@ -21,7 +21,8 @@ std::string action_sentence(const Advice& advice) {
             return "Check the host of " + ids +
                    " and the network to it: the host is down, or a firewall is in the way.";
         case Action::restart_conductor:
-            return "Restart the conductor of " + ids + ": it accepts connections, but hangs.";
+            return "Restart the conductor of " + ids + ": it accepts connections, but hangs." +
+                   (advice.names_mtu ? std::string{" "} + mtu_hint : "");
         case Action::check_from_another_host:
             return "Check from another host: look at the status on " + ids + ".";
         case Action::check_network:

@@ -36,10 +36,15 @@ struct Advice {
     std::string remark{};
     bool doctor{false};  ///< the reports do not show the cause, so the text ends with `conductorctl doctor`
     std::string node{"op-node"};  ///< what the text calls the node
+    bool names_mtu{false};        ///< the text names a path MTU black hole as the other possible cause
 
     [[nodiscard]] bool needs_person() const { return action != Action::run && action != Action::wait; }
     friend bool operator==(const Advice&, const Advice&) = default;
 };
+
+/// To a caller on another host, a frozen process and a path MTU black hole look the same.
+inline constexpr const char* mtu_hint =
+    "If it responds on its own host, the network loses large packets instead: check the MTU.";
 
 [[nodiscard]] Advice run_command(std::vector<std::string> arguments);
 /// The name of the enumerator, for JSON.

@@ -311,7 +311,9 @@ Advice advice_for_silence(const Member& member) {
             return {Action::configure, {id}, {}, secret_path_remedy};
         case NoReport::timed_out:
         case NoReport::no_route:
-            return {member.hangs ? Action::restart_conductor : Action::check_host, {id}};
+            return {.action = member.hangs ? Action::restart_conductor : Action::check_host,
+                    .members = {id},
+                    .names_mtu = member.hangs};
         case NoReport::locked:
             return {Action::configure,
                     {id},

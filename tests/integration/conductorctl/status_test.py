@@ -72,6 +72,8 @@ class Status(HostsTest):
             eventually(lambda: self.problem(hosts.laptop, "unreachable")["advice"]["action"] == action)
         hosts[3].freeze()
         advises("restart_conductor")
+        self.assertRegex(self.problem(hosts.laptop, "unreachable")["fix"], "^Restart the conductor of seq-3.*MTU")
+        self.assert_prints(hosts.laptop.ctl(f"status --rpc {hosts[3].url}", 1), "MTU")
         hosts[3].kill()
         advises("start_conductor")
         hosts.cut(hosts.laptop, hosts[3])

@@ -259,8 +259,11 @@ const Cluster& Session::connect() {
     for (const auto& row : cluster().members)
         if (row.cause == cluster_view::NoReport::other_id)
             throw CommandError{row.id + ": " + row.error, to_text(advice_for_silence(row))};
-    throw CommandError{(errors.size() > 1 ? "no conductor responds: " : "") + text::join(errors, "; "),
-                       address_hint_};
+    auto fix = address_hint_;
+    if (std::ranges::any_of(cluster().members, &Member::hangs))
+        fix =
+            std::string{"The conductor accepts connections, but hangs. "} + cluster_view::mtu_hint + " " + fix;
+    throw CommandError{(errors.size() > 1 ? "no conductor responds: " : "") + text::join(errors, "; "), fix};
 }
 
 Member Session::probe(const Contact& wanted) {
