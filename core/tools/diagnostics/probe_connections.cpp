@@ -5,11 +5,13 @@
 #include "core/lib/base/json_view.hpp"
 #include "core/lib/base/json_write.hpp"
 #include "core/lib/http/jsonrpc_client.hpp"
+#include "core/lib/runtime/clock.hpp"
 #include "core/lib/runtime/deadline.hpp"
 #include "core/opstack/bindings/node_endpoints.hpp"
 #include "core/opstack/relay/builder_link.hpp"
 #include "core/tools/cluster_view/certificate_check.hpp"
 #include "core/tools/cluster_view/member_query.hpp"
+#include "core/tools/diagnostics/probe_path.hpp"
 #include "core/tools/diagnostics/probe_port.hpp"
 #include "core/tools/diagnostics/probes.hpp"
 
@@ -60,6 +62,7 @@ private:
     using Reply = Result<std::string, http::RpcFailure>;
     static constexpr Duration step_limit = 2s;
     static constexpr Duration chain_limit = 4s;
+    static constexpr Duration raft_limit = 5s;
 
     void start(asio::awaitable<void> task) {
         asio::co_spawn(io_, std::move(task), [](const std::exception_ptr& failure) {
@@ -75,7 +78,18 @@ private:
     }
 
     asio::awaitable<void> dial_raft(const consensus::Server& server) {
+        const auto until = now() + raft_limit;
         const auto port = co_await probe_port(server.address, server.id.text(), tls_, step_limit);
+        // A handshake has large packets too, so a black hole may be the reason why it stalls.
+        if (std::string_view{port.result} == "ok" || port.handshake_stalled) {
+            const bool with_tls = port.handshake_stalled || port.tls_error == "";
+            RaftPath path{port.remote, with_tls ? tls_.trust : nullptr, settings_.raft.server_id,
+                          server.id.text()};
+            const bool lost = co_await loses_large_packets(std::move(path), until);
+            if (lost)
+                co_return add_link(server.id, "raft", server.address, "mtu_black_hole",
+                                   "small packets arrive, but large ones are lost; check the MTU");
+        }
         add_link(server.id, "raft", server.address, port.result, port.detail);
         add_handshake(server.id, "raft", port);
     }

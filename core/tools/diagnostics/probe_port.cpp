@@ -40,10 +40,12 @@ boost::asio::awaitable<PortState> connect_once(std::string address, std::string 
     }
     boost::system::error_code ignored;
     state.detail = socket->local_endpoint(ignored).address().to_string();
+    state.remote = socket->remote_endpoint(ignored);
     tls::Stream stream{std::move(*socket)};
     if (trust) {
         auto handshake = handshake_error(stream, trust, std::move(id));
         const auto error = co_await within(until - std::chrono::steady_clock::now(), std::move(handshake));
+        state.handshake_stalled = !error;
         state.tls_error = error ? *error : "tls: the handshake stalled";
         if (!state.tls_error->empty()) co_return state;
     }
@@ -63,6 +65,7 @@ boost::asio::awaitable<PortState> probe_port(std::string address, std::string id
     auto plain = co_await connect_once(std::move(address), std::move(id), nullptr, limit);
     if (std::string_view{plain.result} != "ok") co_return plain;
     plain.tls_error = first.tls_error;
+    plain.handshake_stalled = first.handshake_stalled;
     if (policy.mode == tls::Mode::require) {
         plain.result = "locked";
         plain.detail = first.tls_error.value_or("");

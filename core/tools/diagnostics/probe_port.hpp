@@ -3,6 +3,7 @@
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
+#include <boost/asio/ip/tcp.hpp>
 #include <optional>
 #include <string>
 
@@ -16,6 +17,8 @@ struct PortState {
     std::string detail{};
     /// Why the handshake has failed; empty after a good one. Not set if the port was not asked for TLS.
     std::optional<std::string> tls_error{};
+    bool handshake_stalled{false};
+    boost::asio::ip::tcp::endpoint remote{};  ///< unless the result is `failed`
 };
 
 /// Takes at most twice `limit` and 0.5 s.

@@ -79,6 +79,7 @@ public:
     std::vector<Finding> run() && {
         check_cluster();
         for_each_member("ports", "connections", &Examination::check_ports);
+        withdraw_promise_of_failover();
         check_clocks();
         for_each_member("disk", "disk", &Examination::check_disk);
         check_versions();
@@ -154,6 +155,13 @@ private:
         if (findings_.empty()) add(Grade::ok, "blocks are produced, and every voter could take over");
     }
 
+    // `status` sees only the small messages between standbys, so the check `ports` knows better.
+    void withdraw_promise_of_failover() {
+        if (findings_.front().grade == Grade::ok &&
+            std::ranges::count(findings_, Grade::error, &Finding::grade) > 0)
+            findings_.front().text = "blocks are produced";
+    }
+
     void check_ports(const json::View& connections) {
         const auto& report = cluster_.find(id_)->report;
         std::set<std::string> others;
@@ -166,6 +174,10 @@ private:
                 continue;
             }
             others.insert(string_of(link["id"]));
+            // The black hole is the cause, and the advice about firewalls and certificates would mislead.
+            if (string_of(link["port"]) != "raft" && string_of(link["result"]) == "failed" &&
+                has_black_hole(connections, string_of(link["id"])))
+                continue;
             if (string_of(link["result"]) != "ok")
                 report_link(link);
             else if (string_of(link["port"]) == "raft")
@@ -212,6 +224,13 @@ private:
             add(Grade::error,
                 id_ + " expects " + other + " at " + address + ", but " + detail + " responds there.",
                 "Correct peers.rpc on " + id_ + " and restart its conductor.");
+        } else if (result == "mtu_black_hole") {
+            add(Grade::error,
+                "The link between " + id_ + " and " + other + " (" + address +
+                    ") loses large packets, so blocks cannot pass it. This is a path MTU black hole.",
+                "Lower the MTU of both hosts to that of the path, or let ICMP \"fragmentation needed\" and "
+                "\"packet too big\" pass. Or clamp the TCP MSS in both directions, and then restart the "
+                "conductors one at a time.");
         } else if (result == "locked") {
             add(Grade::error,
                 id_ + " is locked out of the " + (string_of(link["port"]) == "raft" ? "Raft" : "RPC") +
@@ -532,6 +551,12 @@ private:
 };
 
 }  // namespace
+
+bool has_black_hole(const json::View& connections, const std::string& other) {
+    return std::ranges::any_of(connections["links"].elements(), [&](const json::View& link) {
+        return string_of(link["id"]) == other && string_of(link["result"]) == "mtu_black_hole";
+    });
+}
 
 std::string why_skipped(const Member& member, const MemberFacts& facts) {
     if (!facts.error.empty()) return "conductor_diagnostics failed";

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "core/lib/base/expiry.hpp"
+#include "core/lib/base/json_view.hpp"
 #include "core/tools/cluster_view/certificate_check.hpp"
 #include "core/tools/cluster_view/cluster.hpp"
 #include "core/tools/cluster_view/progress.hpp"
@@ -41,6 +42,9 @@ struct Finding {
 [[nodiscard]] inline std::string time_left_text(std::chrono::seconds left) {
     return cluster_view::span_text(std::chrono::milliseconds{left}.count());
 }
+
+/// Whether the member that has measured `connections` has found a path MTU black hole towards `other`.
+[[nodiscard]] bool has_black_hole(const json::View& connections, const std::string& other);
 
 /// Why a check has no facts about this member.
 [[nodiscard]] std::string why_skipped(const cluster_view::Member& member, const MemberFacts& facts);

@@ -187,10 +187,14 @@ private:
         const auto has_tls = [this](const std::string& other) {
             return known(other) && field(locks(other), "tlsMode") != "off";
         };
+        // A link that loses large packets stalls handshakes. The check `ports` has the remedy for that.
+        const auto can_judge = [&](const std::string& other) {
+            return has_tls(other) && !has_black_hole(diagnostics(id)["connections"], other);
+        };
         std::set<std::string> failed;
         for (const auto& handshake : diagnostics(id)["connections"]["handshakes"].elements()) {
             const auto other = field(handshake, "id");
-            if (!handshake["error"].exists() || !has_tls(other)) continue;
+            if (!handshake["error"].exists() || !can_judge(other)) continue;
             failed.insert(other);
             add(id, Grade::warning,
                 text::concat("TLS from ", id, " to the ", field(handshake, "port"), " port of ", other,
@@ -199,7 +203,7 @@ private:
         }
         for (const auto& peer : locks(id)["plainPeers"].elements()) {
             const auto other = field(peer, "id");
-            if (has_tls(other) && !failed.contains(other))
+            if (can_judge(other) && !failed.contains(other))
                 add(id, Grade::warning,
                     text::concat("The Raft connection between ", id, " and ", other,
                                  " has no TLS: ", field(peer, "why")),
