@@ -21,8 +21,8 @@ void compare(const std::string& page, const std::string& letter) {
     const auto listed =
         numbers_in(conductor::architecture::files_under({"tests/architecture/" + page}, {".txt"}),
                    "^- (" + letter + "-\\d+) \\w");
-    const auto tested =
-        numbers_in(conductor::architecture::sources_under({"tests"}), "\\[(" + letter + "-\\d+)\\]");
+    const auto tested = numbers_in(conductor::architecture::files_under({"tests"}, {".cpp", ".py"}),
+                                   "\\[(" + letter + "-\\d+)\\]");
     CHECK(listed.size() > 60);
     CHECK(listed == tested);
 }

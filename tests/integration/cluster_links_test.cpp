@@ -1,8 +1,6 @@
-// Links between members that are cut, one-way, half-open, narrow or slow, and a frozen leader.
+// Links between members that are cut, one-way or half-open, and a frozen leader.
 #include <signal.h>
 
-#include <algorithm>
-#include <atomic>
 #include <catch2/catch.hpp>
 #include <thread>
 
@@ -14,8 +12,6 @@ using namespace conductor::test;
 using namespace std::chrono_literals;
 
 namespace {
-
-constexpr LinkFaults cut{true, 0ms, 0, 0};
 
 /// A networked cluster that has committed something.
 struct NetworkedCluster : CommittingCluster {
@@ -50,9 +46,9 @@ TEST_CASE("a leader that is cut off in one or both directions steps down and is 
         for (std::size_t i = 0; i < 3; ++i) {
             if (i == old) continue;
             if (way != std::string{"it is not heard"})
-                cluster.sites.network().set(cluster.id(i), cluster.id(old), cut);
+                cluster.sites.network().cut(cluster.id(i), cluster.id(old));
             if (way != std::string{"it hears nothing"})
-                cluster.sites.network().set(cluster.id(old), cluster.id(i), cut);
+                cluster.sites.network().cut(cluster.id(old), cluster.id(i));
         }
         CHECK(eventually(time_limit, [&] { return !cluster.sites.leads(old); }));
         const auto successor = cluster.successor_of(old);
@@ -78,7 +74,7 @@ TEST_CASE("a follower with a one-way link to the leader causes no election, and 
             INFO((deaf ? "it hears no leader" : "no leader hears it"));
             const auto from = deaf ? cluster.leader : follower;
             const auto to = deaf ? follower : cluster.leader;
-            cluster.sites.network().set(cluster.id(from), cluster.id(to), cut);
+            cluster.sites.network().cut(cluster.id(from), cluster.id(to));
             const auto until = std::chrono::steady_clock::now() + 4s;
             while (std::chrono::steady_clock::now() < until) {
                 cluster.commit(2);
@@ -103,64 +99,6 @@ TEST_CASE("half-open connections of any member are detected and replaced", "[clu
         REQUIRE(cluster.sites.all_reach(cluster.number));
     }
     cluster.verify_logs();
-}
-
-TEST_CASE("a leader whose large frames are lost is replaced", "[cluster][links][S-72][C-93]") {
-    run_steady(default_stall, [&](Steady& steady) {
-        NetworkedCluster cluster{with_product_timeouts(networked_hosts("cluster-mtu"))};
-        const auto old = cluster.leader;
-        for (std::size_t i = 0; i < 3; ++i)
-            if (i != old) cluster.sites.network().set(cluster.id(old), cluster.id(i), {false, 0ms, 0, 1024});
-        const auto& large = *std::ranges::find_if(
-            blocks(), [](const auto& block) { return block.envelope.ssz.size() > 20'000; });
-
-        std::atomic<bool> done{false};
-        std::thread proposer{[&] {
-            CommitAccount unacknowledged;  // not acknowledged, but perhaps stored
-            while (!done.load()) {
-                const auto client = cluster.sites.at(old).daemon.client(1s);
-                (void)unacknowledged.commit(*client, at_height(large, 2'000'000));
-                std::this_thread::sleep_for(20ms);
-            }
-        }};
-        const auto successor = cluster.successor_of(old);
-        done.store(true);
-        proposer.join();
-        const auto late = at_height(large, 2'000'000);
-        cluster.account.sent.emplace(late.envelope.hash, late.envelope.ssz);
-        REQUIRE(successor >= 0);
-        cluster.number = 2'000'000;
-        const auto until = std::chrono::steady_clock::now() + 5s;
-        while (std::chrono::steady_clock::now() < until) {
-            cluster.commit(1);
-            steady.expect(!cluster.sites.leads(old));
-            std::this_thread::sleep_for(50ms);
-        }
-        cluster.sites.network().heal();
-        cluster.commit(3);
-        cluster.verify_logs();
-    });
-}
-
-TEST_CASE("slow and narrow links cause no election", "[cluster][links][C-10]") {
-    run_steady(default_stall, [&](Steady& steady) {
-        NetworkedCluster cluster{with_product_timeouts(networked_hosts("cluster-slow-links"))};
-        const auto term = cluster.term(cluster.leader);
-        for (std::size_t i = 0; i < 3; ++i)
-            for (std::size_t k = 0; k < 3; ++k)
-                if (i != k)
-                    cluster.sites.network().set(cluster.id(i), cluster.id(k), {false, 40ms, 1'500'000, 0});
-        const auto& largest = blocks().back();  // two megabytes: more than a second on this link
-        REQUIRE(largest.envelope.ssz.size() > 1'000'000);
-        for (int i = 0; i < 2; ++i)
-            commit_steadily(steady, cluster.sites, cluster.leader, cluster.account,
-                            at_height(largest, ++cluster.number));
-        cluster.commit(10);
-        steady.expect(cluster.sites.leader() == static_cast<int>(cluster.leader));
-        steady.expect(cluster.term(cluster.leader) == term);
-        cluster.sites.network().heal();
-        cluster.verify_logs();
-    });
 }
 
 TEST_CASE("a leader that was frozen for ten seconds denies leadership from its first response",

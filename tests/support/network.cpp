@@ -7,7 +7,6 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <cstdlib>
 #include <deque>
 #include <stdexcept>
@@ -56,19 +55,13 @@ struct Network::Port {
 
 /// One direction of a connection.
 struct Network::Pipe {
-    struct Piece {
-        Clock::time_point due;
-        std::string bytes;
-    };
     int* in{nullptr};
     int* out{nullptr};
     std::string from, to;
-    std::deque<Piece> pieces{};
+    std::deque<std::string> pieces{};
     std::size_t queued{0};
-    Clock::time_point throttled_until{};
-    bool ended{false};    ///< nothing more comes in
-    bool shut{false};     ///< the end was passed on to the receiver
-    bool stalled{false};  ///< nothing gets through any more
+    bool ended{false};  ///< nothing more comes in
+    bool shut{false};   ///< the end was passed on to the receiver
 };
 
 struct Network::Connection {
@@ -124,10 +117,10 @@ std::uint16_t Network::raft_proxy_port(const std::string& to, std::uint16_t targ
     return add({{}, to, target});
 }
 
-void Network::set(const std::string& from, const std::string& to, const LinkFaults& faults) {
+void Network::cut(const std::string& from, const std::string& to) {
     {
         const std::lock_guard lock{mutex_};
-        faults_[{from, to}] = faults;
+        cuts_.emplace(from, to);
     }
     wake();
 }
@@ -137,8 +130,8 @@ void Network::cut_off(const std::string& host) {
         const std::lock_guard lock{mutex_};
         for (const auto& port : ports_) {
             if (port->to == host) continue;
-            faults_[{host, port->to}].cut = true;
-            faults_[{port->to, host}].cut = true;
+            cuts_.emplace(host, port->to);
+            cuts_.emplace(port->to, host);
         }
     }
     wake();
@@ -147,7 +140,7 @@ void Network::cut_off(const std::string& host) {
 void Network::heal() {
     {
         const std::lock_guard lock{mutex_};
-        faults_.clear();
+        cuts_.clear();
     }
     wake();
 }
@@ -182,15 +175,8 @@ void Network::forget_connections_of(const std::string& host) {
     wake();
 }
 
-std::uint64_t Network::arrived(const std::string& from, const std::string& to) {
-    const std::lock_guard lock{mutex_};
-    return arrived_[{from, to}];
-}
-
-const LinkFaults& Network::faults_of(const Pipe& pipe) const {
-    static const LinkFaults no_faults;
-    const auto found = faults_.find({pipe.from, pipe.to});
-    return found == faults_.end() ? no_faults : found->second;
+bool Network::is_cut(const Pipe& pipe) const {
+    return cuts_.contains({pipe.from, pipe.to});
 }
 
 void Network::accept(Port& port) {
@@ -238,39 +224,30 @@ void Network::receive(Connection& connection, Pipe& pipe) {
     bytes.resize(static_cast<std::size_t>(got));
     if (&pipe == &connection.up && pipe.from.empty()) identify_sender(connection, bytes);
     if (connection.forgotten) return;
-    const auto& faults = faults_of(pipe);
-    if (faults.largest_piece != 0 && bytes.size() > faults.largest_piece) pipe.stalled = true;
     pipe.queued += bytes.size();
-    pipe.pieces.push_back({Clock::now() + faults.delay, std::move(bytes)});
+    pipe.pieces.push_back(std::move(bytes));
 }
 
-std::optional<Network::Clock::time_point> Network::due(const Pipe& pipe) const {
-    if (pipe.stalled || pipe.pieces.empty() || *pipe.out < 0 || faults_of(pipe).cut) return std::nullopt;
-    return std::max(pipe.pieces.front().due, pipe.throttled_until);
+bool Network::can_deliver(const Pipe& pipe) const {
+    return !pipe.pieces.empty() && *pipe.out >= 0 && !is_cut(pipe);
 }
 
-void Network::deliver(Connection& connection, Pipe& pipe, Clock::time_point now) {
-    while (true) {
-        const auto when = due(pipe);
-        if (!when || *when > now) break;
-        auto& piece = pipe.pieces.front().bytes;
+void Network::deliver(Connection& connection, Pipe& pipe) {
+    while (can_deliver(pipe)) {
+        auto& piece = pipe.pieces.front();
         const auto put = ::send(*pipe.out, piece.data(), piece.size(), MSG_NOSIGNAL);
         if (put < 0 && errno == EAGAIN) return;
         if (put < 0) {
-            pipe.stalled = true;
             close_quietly(connection.client);
             close_quietly(connection.server);
             return;
         }
         const auto count = static_cast<std::size_t>(put);
         pipe.queued -= count;
-        arrived_[{pipe.from, pipe.to}] += count;
-        if (const auto rate = faults_of(pipe).bytes_per_second; rate != 0)
-            pipe.throttled_until = now + std::chrono::microseconds{1'000'000 * count / rate};
         piece.erase(0, count);
         if (piece.empty()) pipe.pieces.pop_front();
     }
-    if (!pipe.ended || pipe.shut || !pipe.pieces.empty() || faults_of(pipe).cut) return;
+    if (!pipe.ended || pipe.shut || !pipe.pieces.empty() || is_cut(pipe)) return;
     pipe.shut = true;
     if (*pipe.out >= 0) ::shutdown(*pipe.out, SHUT_WR);
 }
@@ -280,39 +257,31 @@ void Network::run() {
     std::unique_lock lock{mutex_};
     while (!ending_) {
         polled.assign(1, {wake_[0], POLLIN, 0});
-        auto until = Clock::now() + std::chrono::seconds{1};
         for (const auto& port : ports_) polled.push_back({port->listener, POLLIN, 0});
-        const auto polled_at = Clock::now();
         for (const auto& connection : connections_) {
             for (auto* pipe : {&connection->up, &connection->down}) {
                 const bool reads = !pipe->ended && pipe->queued < most_queued;
                 polled.push_back({reads ? *pipe->in : -1, POLLIN, 0});
-                const auto when = due(*pipe);
-                if (when) until = std::min(until, *when);
-                polled.push_back({when && *when <= polled_at ? *pipe->out : -1, POLLOUT, 0});
+                polled.push_back({can_deliver(*pipe) ? *pipe->out : -1, POLLOUT, 0});
             }
         }
         const auto listening = ports_.size();
         const auto connected = connections_.size();
-        const auto wait =
-            std::chrono::ceil<std::chrono::milliseconds>(std::max(until - Clock::now(), Clock::duration{0}));
-        const bool full = until <= polled_at;  // some receiver is slow: its POLLOUT wakes us
         lock.unlock();
-        ::poll(polled.data(), polled.size(), full ? 100 : static_cast<int>(wait.count()));
+        ::poll(polled.data(), polled.size(), 1000);
         lock.lock();
 
         char bytes[64];
         while (::read(wake_[0], bytes, sizeof bytes) > 0) continue;
         for (std::size_t i = 0; i < listening; ++i)
             if ((polled[1 + i].revents & POLLIN) != 0 && ports_[i]->listener >= 0) accept(*ports_[i]);
-        const auto now = Clock::now();
         for (std::size_t i = 0; i < connected; ++i) {
             auto& connection = *connections_[i];
             auto* events = &polled[1 + listening + 4 * i];
             for (auto* pipe : {&connection.up, &connection.down}) {
                 if ((events->revents & (POLLIN | POLLHUP | POLLERR)) != 0 && *pipe->in >= 0)
                     receive(connection, *pipe);
-                deliver(connection, *pipe, now);
+                deliver(connection, *pipe);
                 events += 2;
             }
         }

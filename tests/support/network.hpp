@@ -1,29 +1,19 @@
-// A TCP proxy between simulated hosts that delays, throttles, holds or drops traffic, separately for each
-// direction. It identifies the sender of a Raft connection by the address at the start of each request
-// (docs/formats/wire.md). It has its own thread; any thread may call it.
+// A TCP proxy between simulated hosts that cuts or forgets their connections, separately for each direction. It
+// identifies the sender of a Raft connection by the address at the start of each request
+// (docs/formats/wire.md). It has its own thread; any thread may call it. A proxy hides TCP, so tests of
+// distance, loss or bandwidth use tests/rig/links.py.
 #pragma once
 
-#include <chrono>
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <mutex>
-#include <optional>
+#include <set>
 #include <string>
 #include <thread>
 #include <utility>
 #include <vector>
 
 namespace conductor::test {
-
-/// The faults of one direction between two hosts.
-struct LinkFaults {
-    bool cut{false};  ///< silently holds all bytes and closes until the fault is removed
-    std::chrono::milliseconds delay{0};
-    std::size_t bytes_per_second{0};  ///< 0: no limit
-    /// A larger read stalls its connection permanently, like a path MTU black hole. 0: no limit.
-    std::size_t largest_piece{0};
-};
 
 class Network {
 public:
@@ -39,11 +29,11 @@ public:
     /// own such port, which it advertises.
     [[nodiscard]] std::uint16_t raft_proxy_port(const std::string& to, std::uint16_t target);
 
-    /// Also applies to existing connections.
-    void set(const std::string& from, const std::string& to, const LinkFaults& faults);
+    /// Silently holds all bytes and closes of that direction, also on existing connections.
+    void cut(const std::string& from, const std::string& to);
     /// Cuts both directions between this host and all others.
     void cut_off(const std::string& host);
-    /// Removes all faults and delivers the held bytes.
+    /// Ends all cuts and delivers the held bytes.
     void heal();
     /// Opens or closes the host's proxy ports. A closed port refuses connections.
     void open(const std::string& host, bool open);
@@ -51,30 +41,25 @@ public:
     /// lost. New connections work.
     void forget_connections_of(const std::string& host);
 
-    /// Bytes that have arrived at `to` from `from`.
-    [[nodiscard]] std::uint64_t arrived(const std::string& from, const std::string& to);
-
 private:
     struct Port;
     struct Pipe;
     struct Connection;
-    using Clock = std::chrono::steady_clock;
 
     void run();
     void wake();
     [[nodiscard]] std::uint16_t add(Port port);
     void accept(Port& port);
     void receive(Connection& connection, Pipe& pipe);
-    void deliver(Connection& connection, Pipe& pipe, Clock::time_point now);
+    void deliver(Connection& connection, Pipe& pipe);
     void identify_sender(Connection& connection, const std::string& first);
-    [[nodiscard]] const LinkFaults& faults_of(const Pipe& pipe) const;
-    [[nodiscard]] std::optional<Clock::time_point> due(const Pipe& pipe) const;
+    [[nodiscard]] bool is_cut(const Pipe& pipe) const;
+    [[nodiscard]] bool can_deliver(const Pipe& pipe) const;
 
     std::mutex mutex_;  ///< guards all members below
     std::vector<std::unique_ptr<Port>> ports_;
     std::vector<std::unique_ptr<Connection>> connections_;
-    std::map<std::pair<std::string, std::string>, LinkFaults> faults_;
-    std::map<std::pair<std::string, std::string>, std::uint64_t> arrived_;
+    std::set<std::pair<std::string, std::string>> cuts_;
     bool ending_{false};
     int wake_[2]{-1, -1};
     std::thread thread_;

@@ -1,6 +1,5 @@
 """A firewall forgets the open Raft connections, and a slow member looks the same. `./dev bench faults` measures the gap."""
 # ctest: COST 90
-import subprocess
 import time
 import unittest
 
@@ -67,13 +66,13 @@ class Firewall(HostsTest):
 
     def test_a_link_that_is_too_thin_for_the_blocks_causes_no_election(self):
         hosts = self.prepare("prefer", node_flags=["--payload-bytes=100000"])
+        links = Links(hosts)
         leader, slow, _ = hosts.bootstrap().roles()
         self.expect_steady()
-        link = ["dev", f"v{slow.ip}", "root"]
-        subprocess.run(["/sbin/tc", "qdisc", "add", *link, "tbf", "rate", "150kbit", "burst", "8k", "latency", "3s"], check=True)
+        links.set(slow, mbit=0.15, shared=False, queue=3)
         leader.await_log("no answer in time")
         self.assert_stays(lambda: leader.call("conductor_leader"), 6)
-        subprocess.run(["/sbin/tc", "qdisc", "delete", *link], check=True)
+        links.set(slow, mbit=0)
         self.assert_one_growing_chain()
 
 

@@ -1,6 +1,6 @@
 """A cluster with slow disks and long links.
 
-It has the default timeouts, and runs alone because the packets pass through a thread of the test. With CONDUCTOR_SLOW=1 it is
+It has the default timeouts, and runs alone because they leave little room for stalls. With CONDUCTOR_SLOW=1 it is
 at the bounds of docs/limits.md#slow-disks-and-long-links, where a handshake has 350 ms to spare. Otherwise it has a margin
 for stalls of the machine. SLOW_FLUSH_MS, SLOW_ROUND_TRIP_MS and SLOW_TLS (off or prefer) set other figures.
 """

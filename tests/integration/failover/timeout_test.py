@@ -91,11 +91,13 @@ class BlockTimeout(HostsTest):
         self.assert_one_growing_chain()
 
     def test_a_leader_whose_large_packets_are_lost_steps_down(self):
+        """[S-72] [C-93]"""
         leader, *others = self.running(network=True, node_flags=["--payload-bytes=20000"], CONTROL_BLOCK_TIMEOUT="0")
         self.hosts.router.drop_large(leader.ip, [host.ip for host in others])
         self.await_block_from(*others)
         self.assertIn("entries cannot be committed", leader.log())
-        self.assert_one_growing_chain()
+        self.expect_steady()
+        time.sleep(5)
 
     def test_doctor_urges_no_block_timeout(self):
         leader, *_ = self.running(CONTROL_BLOCK_TIMEOUT="0")

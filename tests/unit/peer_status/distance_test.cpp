@@ -1,5 +1,6 @@
-// The poller and the membership query against a member behind a relay that delays every byte.
+// The poller and the membership query against a member whose handshakes and responses come late.
 #include <boost/asio/co_spawn.hpp>
+#include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <catch2/catch.hpp>
 
@@ -8,7 +9,6 @@
 #include "core/lib/runtime/clock.hpp"
 #include "core/lib/tls/stream.hpp"
 #include "tests/support/certificates.hpp"
-#include "tests/support/network.hpp"
 #include "tests/unit/http/peer.hpp"
 
 using namespace conductor;
@@ -22,16 +22,14 @@ namespace asio = boost::asio;
 /// The conductor `far`, as the member `near` sees it.
 class DistantMember {
 public:
-    DistantMember(tls::Mode mode, std::chrono::milliseconds round_trip) {
+    DistantMember(tls::Mode mode, std::chrono::milliseconds round_trip) : round_trip_{round_trip} {
         credentials_->set({{mode, authority_.trust(authority_.issue("near"))}});
-        relay_.set("near", "far", {.delay = round_trip / 2});
-        relay_.set("far", "near", {.delay = round_trip / 2});
         spawn(listen());
     }
 
     [[nodiscard]] Contact contact() const {
         return {{ServerId{"far"}, true, Reach::configured},
-                {"127.0.0.1", port_, "/", {}},
+                {"127.0.0.1", acceptor_.local_endpoint().port(), "/", {}},
                 {},
                 nullptr,
                 {credentials_, "far", true}};
@@ -56,6 +54,10 @@ private:
     void spawn(asio::awaitable<void> task) {
         asio::co_spawn(core, std::move(task), [](const std::exception_ptr&) {});
     }
+    asio::awaitable<void> wait(Duration span) {
+        asio::steady_timer timer{core, span};
+        co_await timer.async_wait(asio::use_awaitable);
+    }
     asio::awaitable<void> listen() {
         while (true) {
             auto socket = co_await acceptor_.async_accept(asio::use_awaitable);
@@ -66,6 +68,7 @@ private:
         tls::Stream stream{std::move(socket)};
         const auto offered = co_await stream.offers_tls();
         if (offered && *offered) {
+            co_await wait(round_trip_);
             const auto accepted = co_await stream.accept(trust_);
             if (!accepted) co_return;
         }
@@ -73,10 +76,12 @@ private:
         while (true) {
             const auto size = co_await stream.read_some(buffer);
             if (!size) co_return;
+            co_await wait(round_trip_ / 2);
             calls.push_back(now());
             plain_calls += stream.is_tls() ? 0 : 1;
             const auto answer = answer_to(buffer.substr(0, *size));
             const std::vector<asio::const_buffer> parts(1, asio::buffer(answer));
+            co_await wait(round_trip_ / 2);
             co_await stream.write(parts);
         }
     }
@@ -92,8 +97,7 @@ private:
     std::shared_ptr<const TlsTrust> trust_{authority_.trust(authority_.issue("far"))};
     std::shared_ptr<Live<http::OwnCredentials>> credentials_{std::make_shared<Live<http::OwnCredentials>>()};
     asio::ip::tcp::acceptor acceptor_{core, {asio::ip::address_v4::loopback(), 0}};
-    test::Network relay_;
-    std::uint16_t port_{relay_.proxy_port("near", "far", acceptor_.local_endpoint().port())};
+    Duration round_trip_;
 };
 
 }  // namespace
