@@ -44,7 +44,7 @@ struct Progress {
     unsigned failures{0};
     bool silent{false};  ///< the last request got no response, so no snapshot is sent
     Instant bulk_at{};   ///< no append or snapshot is sent before this time
-    Instant quiet_at{};  ///< time of the next empty append that checks the connection
+    Instant quiet_at{};  ///< time of the next empty append, which keeps the connection warm
 
     std::vector<InFlight> heartbeats;
     unsigned heartbeat_failures{0};

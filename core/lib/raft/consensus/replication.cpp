@@ -9,7 +9,9 @@ namespace conductor::consensus {
 namespace {
 
 constexpr Duration first_back_off = std::chrono::milliseconds{10};
-constexpr Duration bulk_keepalive = std::chrono::seconds{1};
+// Linux shrinks the congestion window of a connection that is idle for one retransmission timeout, which is at
+// least 200 ms. Each block would then pay for TCP's slow start, which takes up to eight round trips.
+constexpr Duration bulk_keepalive = std::chrono::milliseconds{100};
 
 // 10 ms for the first `free` failures, then doubling up to `most`, so that a returning member is served soon.
 Duration back_off(unsigned failures, unsigned free, Duration most) {

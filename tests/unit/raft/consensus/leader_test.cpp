@@ -154,6 +154,19 @@ TEST_CASE("a new commit index is announced at once, and an idle leader then anno
     CHECK(append_to(commit, 'b').second.count == 0);
 }
 
+TEST_CASE("the connection for entries is never idle for TCP's shortest retransmission timeout",
+          "[consensus][leader][idle]") {
+    Node node{'a', stored("abc")};
+    settle(node, win(node), "bc");
+    auto last = node.now;
+    for (const auto end = node.now + 3s; node.now < end;) {
+        const auto out = node.wake();
+        REQUIRE(node.now - last < 200ms);
+        if (sends_append_to(out, 'b')) last = node.now;
+        settle(node, out, "bc");
+    }
+}
+
 TEST_CASE("at most two requests are on their way to one member, and a batch is bounded by bytes and count",
           "[consensus][leader][batch]") {
     auto settings = settings_of('a');
@@ -571,9 +584,9 @@ TEST_CASE("a member that lost its log is promoted only while it is reachable", "
     }
     const auto late = node.now + 600ms;
     while (node.now < late) settle(node, node.wake(), "c");
-    node.receive('b', append_ok(2, 2), last->exchange);
+    const auto answered = node.receive('b', append_ok(2, 2), last->exchange);
     CHECK(node.raft.latest_configuration() == with_b_staging());
-    run(node, node.wake(), "bc", 40);
+    run(node, answered, "bc", 40);
     CHECK(node.raft.latest_configuration() == members("abc"));
 }
 
