@@ -112,8 +112,8 @@ constexpr Option go_table[]{
            "A follower that hears nothing from the leader for this long starts an election. The wait is "
            "randomized up to twice this value, and raft.fast-failover can shorten it."),
     Option("raft.lease-timeout", Type::duration, "500ms",
-           "A leader that has not heard from a quorum for this long steps down. Must not exceed "
-           "raft.heartbeat-timeout."),
+           "A leader that has not heard from a quorum for this long stops claiming leadership, and after twice "
+           "that time it steps down. Must not exceed raft.heartbeat-timeout."),
     Option("raft.round-robin-leader-transfer", Type::boolean, "false",
            "Try equally healthy voters as transfer targets in the order of their ids, beginning after the "
            "leader. Use the same value on every member. A transfer plugin in the TOML file takes precedence."),

@@ -58,9 +58,9 @@ bool Raft::State::is_sole_voter() const {
     return may_campaign() && sole(membership.latest()) && settled;
 }
 
-// A leader steps down when a majority has not answered it for `lease_timeout`. An election that needs the same
-// silence at a majority therefore deposes no leader that would have stayed. hashicorp/raft counts its lease
-// from the arrival of a response, so this does not hold for its leaders.
+// A leader loses its lease when a majority has not answered it for `lease_timeout`. An election that needs the
+// same silence at a majority therefore deposes no leader that claims leadership. hashicorp/raft counts its
+// lease from the arrival of a response, so this does not hold for its leaders.
 bool Raft::State::fails_over_on_silence() const {
     if (!fast_failover_peers.contains(leader.id) || spared_leaders.contains(leader.id)) return false;
     if (settings.lease_timeout + fast_failover_margin >= settings.heartbeat_timeout) return false;
@@ -89,7 +89,7 @@ Voter Raft::State::voter() const {
     auto rejects_for = settings.heartbeat_timeout;
     if (fails_over_on_silence()) rejects_for = settings.lease_timeout * 101 / 100;  // 1 % for clock drift
     if (leader_gone) rejects_for = settings.lease_timeout;
-    const bool hears = leader_state || (contact != Instant::min() && now - contact < rejects_for);
+    const bool hears = leader_state ? !is_cut_off() : contact != Instant::min() && now - contact < rejects_for;
     return {.hard_state = hard,
             .configuration = membership.latest(),
             .last = log.last(),

@@ -93,6 +93,28 @@ Instant Raft::State::lease_end() const {
     return proven == Instant::max() ? proven : proven + settings.lease_timeout;
 }
 
+// Only the claim of leadership needs the lease: a commit is safe without it. TCP often needs longer than the
+// lease to recover from a short outage or a lost packet, and a step-down would fail the pending commits. So the
+// leader stays for another L. It cannot stay longer, because no client finds a leader that has no lease.
+// ignore_leaders() relies on this bound.
+Instant Raft::State::office_end() const {
+    const auto lapse = std::min(leader_state->lapsed_at, lease_end());
+    return lapse == Instant::max() ? lapse : lapse + settings.lease_timeout;
+}
+
+void Raft::State::note_lapse() {
+    const auto end = lease_end();
+    leader_state->lapsed_at = now < end ? Instant::max() : std::min(leader_state->lapsed_at, end);
+}
+
+// No response of a majority has arrived for L. Such a leader sends no request, takes no proposal and refuses no
+// candidate, as if it had stepped down. Otherwise a leader that can send but not receive would delay its own
+// replacement.
+bool Raft::State::is_cut_off() const {
+    const auto answered = reached_by_quorum(*this, &Progress::answered_at, now, Instant::min());
+    return std::max(leader_state->since, answered) + settings.lease_timeout <= now;
+}
+
 // Votes give no lease, because voters reject other candidates only after they have heard the leader. There is
 // no lease after TimeoutNow either: voters accept the target however late it campaigns, so it may win
 // unnoticed. After a failed transfer the lease resumes once an entry that the target lacks is committed.
@@ -204,8 +226,10 @@ void Raft::State::watch_progress() {
 }
 
 Instant Raft::State::leader_deadline() const {
-    auto next = std::min(lease_end(), leader_state->stuck_until);
+    auto next = std::min(office_end(), leader_state->stuck_until);
+    const bool cut_off = is_cut_off();
     for (const auto& peer : leader_state->peers) {
+        if (cut_off) break;
         if (peer.heartbeats.size() < max_heartbeats_in_flight) next = std::min(next, peer.heartbeat_at);
         const std::size_t room = peer.mode == Mode::stream ? max_bulk_in_flight : 1;
         if (peer.bulk.size() >= room) continue;

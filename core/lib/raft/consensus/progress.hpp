@@ -53,6 +53,7 @@ struct Progress {
 
     Instant contact{Instant::min()};       ///< send time of the newest accepted request
     Instant caught_up_at{Instant::min()};  ///< the same, among requests with Flight::reaches_commit
+    Instant answered_at{Instant::min()};   ///< arrival of the last acceptance; gives no lease
     Exchange confirmed;                    ///< the newest request it answered with Success in this term
 };
 

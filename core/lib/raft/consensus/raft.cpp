@@ -193,7 +193,11 @@ Raft::State::State(Settings set, StoredState stored, Instant start)
 }
 
 void Raft::State::handle(const Input& input) {
-    if (leader_state && lease_end() <= now) step_down("no contact with a quorum");
+    if (leader_state) note_lapse();
+    if (leader_state && office_end() <= now) {
+        step_down("no contact with a quorum");
+        election_at -= settings.lease_timeout;  // the wait without a lease must not delay an election
+    }
     const auto term_before = hard.term;
     const bool abandoned = leads_after_abandoned_transfer();
 
@@ -228,6 +232,7 @@ void Raft::State::tick() {
 void Raft::State::run_leader_work() {
     if (leader_state) advance_leader_commit();
     if (!leader_state) return;
+    note_lapse();
     announce_if_leading();
     note_reads();
     serve_reads();
@@ -235,7 +240,7 @@ void Raft::State::run_leader_work() {
     serve_changes();
     push_transfer();
     watch_progress();
-    if (leader_state) replicate_to_all();
+    if (leader_state && !is_cut_off()) replicate_to_all();
 }
 
 Instant Raft::State::deadline() const {
@@ -487,7 +492,7 @@ void Raft::State::bootstrap(const Bootstrap& request) {
 }
 
 void Raft::State::propose(const Proposed& request) {
-    if (!leader_state) return refuse(request.request_id, RejectReason::not_leader);
+    if (!leader_state || is_cut_off()) return refuse(request.request_id, RejectReason::not_leader);
     if (leader_state->transfer) return refuse(request.request_id, RejectReason::transfer_in_progress);
 
     const auto position = append_own(EntryType::command, request.command, nullptr, request.extensions);

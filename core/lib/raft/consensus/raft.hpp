@@ -135,7 +135,7 @@ struct EligibilityChanged {
 enum class VoteHold : std::uint8_t { none, asking, held };
 struct VoteHoldChanged {
     VoteHold hold{};
-    /// Set if another member may list this node: it then ignores leaders for 2E + L. Otherwise it responds at
+    /// Set if another member may list this node: it then ignores leaders for 2E + 2L. Otherwise it responds at
     /// once, as a member that is being added must.
     bool silent{true};
 };

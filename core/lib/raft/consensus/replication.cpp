@@ -185,6 +185,7 @@ void Raft::State::reconnect(Progress& peer) {
 void Raft::State::record_contact(Progress& peer, const InFlight& request) {
     peer.contact = std::max(peer.contact, request.sent_at);
     peer.confirmed = std::max(peer.confirmed, request.exchange);
+    peer.answered_at = now;
 }
 
 // Compares with the match index at the send time, so that a delayed response is not mistaken for a lost log.
@@ -193,7 +194,7 @@ void Raft::State::detect_log_loss(Progress& peer, const InFlight& request, LogIn
     bulk_failed(peer);
     peer.match = {};
     peer.next = std::max(LogIndex{1}, last_log.next());
-    peer.contact = peer.caught_up_at = Instant::min();
+    peer.contact = peer.caught_up_at = peer.answered_at = Instant::min();
     peer.confirmed = {};
     if (!peer.voter || peer.lost_log) return;
     peer.lost_log = true;

@@ -77,6 +77,7 @@ struct Transfer {
 /// State that exists only while this node is leader.
 struct LeaderState {
     Instant since;  ///< a majority has `lease_timeout` from then to respond; this gives no lease
+    Instant lapsed_at{Instant::max()};  ///< the lease has not run since then; max() while it runs
     LogIndex noop;
     LogIndex announce_after;  ///< this node reports leadership only once this entry is committed
     bool announced{false};    ///< Elected has been reported
@@ -262,6 +263,9 @@ struct Raft::State {  // NOLINT(clang-analyzer-optin.performance.Padding): one e
     void step_down(const char* why);
     void withdraw(const char* why);
     [[nodiscard]] Instant lease_end() const;
+    [[nodiscard]] Instant office_end() const;
+    void note_lapse();
+    [[nodiscard]] bool is_cut_off() const;
     [[nodiscard]] Instant leader_deadline() const;
     [[nodiscard]] Instant quorum_contact() const;
     [[nodiscard]] Exchange quorum_confirmed() const;

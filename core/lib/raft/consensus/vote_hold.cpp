@@ -38,17 +38,17 @@ bool Raft::State::defer_vote(const Received& received, const VoteRequest& reques
 }
 
 // Before it lost its disk, this node may have voted for a newer leader or acknowledged its entries. Its
-// responses must not keep an older leader in office, so it ignores all leaders for 2E + L.
+// responses must not keep an older leader in office, so it ignores all leaders for 2E + 2L.
 //
-// A candidacy ends within 2E and a lease within L. A leader that survives both has had a majority without this
-// node. A newer leader would have needed a majority of the same members, so none exists, and the surviving
-// leader has all committed entries.
+// A candidacy ends within 2E, and a leader without a majority steps down within 2L. A leader that survives both
+// has had a majority without this node. A newer leader would have needed a majority of the same members, so
+// none exists, and the surviving leader has all committed entries.
 //
 // The node sends no response at all. An acknowledgement could commit an entry that the newer leader lacks, and
 // hashicorp/raft counts even a rejection as contact. A new member that is already listed waits too: only the
 // log could tell it from a wiped one, and a silent member receives no log.
 void Raft::State::ignore_leaders() {
-    ignore_leaders_until = now + 2 * settings.election_timeout + settings.lease_timeout;
+    ignore_leaders_until = now + 2 * (settings.election_timeout + settings.lease_timeout);
 }
 
 // Ends the hold if this accepted append proves that the log contains every entry for which the leader still

@@ -119,7 +119,7 @@ TEST_CASE("compat: the second voter of a cluster has one lease timeout to respon
     CHECK(node.raft.role() == Role::leader);
     CHECK(node.raft.holds_lease(node.now) != silent);
     while (silent && node.raft.role() == Role::leader) node.wake();
-    CHECK(node.now - start == (silent ? settings.lease_timeout : 0s));
+    CHECK(node.now - start == (silent ? 2 * settings.lease_timeout : 0s));
 }
 
 TEST_CASE("a nonvoter that has caught up and is gone gets no vote", "[consensus][changes][C-89]") {

@@ -11,8 +11,8 @@ VoteRequest pre_vote(std::uint64_t term, Position last) {
     return {Ballot::pre_vote, Term{term}, last, false};
 }
 
-/// How long a node with a held vote ignores leaders: 2E + L with the default settings.
-constexpr Duration ignore_time = 2500ms;
+/// How long a node with a held vote ignores leaders: 2E + 2L with the default settings.
+constexpr Duration ignore_time = 3s;
 
 /// An append whose predecessor has the index `after` and the leader's term.
 AppendRequest append_after(std::uint64_t term, std::uint64_t after, std::vector<Entry> entries,
@@ -533,7 +533,7 @@ TEST_CASE("neither a snapshot nor a commit index of an earlier term ends the hol
     CHECK(node.raft.vote_hold() == VoteHold::none);
 }
 
-TEST_CASE("a node that may have forgotten a vote ignores leaders for 2E + L", "[consensus][election]") {
+TEST_CASE("a node that may have forgotten a vote ignores leaders for 2E + 2L", "[consensus][election]") {
     const auto hold = GENERATE(VoteHold::asking, VoteHold::held);
     Node node{'a'};
     node.step(VoteHoldChanged{hold});

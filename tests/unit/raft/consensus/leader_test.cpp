@@ -342,18 +342,68 @@ TEST_CASE("the lease counts from the send time of the request", "[consensus][lea
     CHECK_FALSE(node.raft.holds_lease(left + 500ms));
 }
 
-TEST_CASE("a leader without responses from a quorum steps down within L + 50 ms", "[consensus][leader][C-54]") {
+TEST_CASE("a leader without responses from a quorum falls silent after L, and steps down after 2L",
+          "[consensus][leader][C-54]") {
     Node node{'a', stored("abc")};
     const auto first_output = win(node);
     node.persist();
     node.receive('b', append_ok(2, 2), append_to(first_output, 'b').first.exchange);
     const auto left = node.now;
     Output out;
-    do out = node.wake();
-    while (!out.stepped_down);
-    CHECK(node.now - left >= 500ms);
-    CHECK(node.now - left <= 550ms);
+    do {
+        out = node.wake();
+        // Failures free the pipeline, so that only the rule keeps the leader from sending.
+        for (const auto& outgoing : out.send_now) node.step(Unanswered{outgoing.to, outgoing.exchange});
+        if (node.now - left < 500ms) continue;
+        CHECK_FALSE(node.raft.holds_lease(node.now));
+        CHECK(out.send_now.empty());
+    } while (!out.stepped_down);
+    CHECK(node.now - left == 1s);
     CHECK(std::string{out.stepped_down->why} == "no contact with a quorum");
+}
+
+TEST_CASE("a leader whose lease has ended waits for late responses, but hinders no candidate",
+          "[consensus][leader][lease]") {
+    Node node{'a', stored("abc")};
+    settle(node, win(node), "bc");
+    const auto proposed = node.step(command(1));
+    node.persist();
+    const VoteRequest pre_vote{Ballot::pre_vote, Term{3}, at(2, 3), false};
+    node.after(490ms);
+    CHECK_FALSE(only<VoteReply>(node.receive('c', pre_vote)).granted);
+    CHECK_FALSE(node.after(300ms).stepped_down);
+    CHECK(node.step(command(2)).refused.at(0).why == RejectReason::not_leader);
+
+    SECTION("the responses come") {
+        const auto late = node.receive('b', append_ok(2, 2), append_to(proposed, 'b').first.exchange);
+        CHECK(late.commit == LogIndex{3});
+        CHECK_FALSE(node.raft.holds_lease(node.now));
+        settle(node, late, "b");
+        CHECK(node.raft.holds_lease(node.now));
+        CHECK(node.raft.term() == Term{2});
+    }
+    SECTION("a candidate asks") {
+        CHECK(only<VoteReply>(node.receive('c', pre_vote)).granted);
+        const auto out = node.receive('c', vote(3, at(2, 3)));
+        CHECK(out.stepped_down);
+        CHECK(only<VoteReply>(out).granted);
+    }
+}
+
+TEST_CASE("a leader steps down if all responses come too late for a lease", "[consensus][leader][lease]") {
+    Node node{'a', stored("abc")};
+    settle(node, win(node), "bc");
+    std::deque<std::pair<Instant, Output>> in_flight;
+    const auto start = node.now;
+    while (node.raft.role() == Role::leader) {
+        REQUIRE(node.now - start < 2s);
+        auto out = node.after(10ms);
+        in_flight.emplace_back(node.now + 550ms, std::move(out));
+        for (; in_flight.front().first <= node.now; in_flight.pop_front())
+            for (auto& next : serve(node, in_flight.front().second, "bc"))
+                in_flight.emplace_back(node.now + 550ms, std::move(next));
+    }
+    CHECK(node.now - start <= 1s);
 }
 
 TEST_CASE("a leader that was frozen rejects its first request", "[consensus][leader][C-90]") {

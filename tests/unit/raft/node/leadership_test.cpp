@@ -148,7 +148,7 @@ TEST_CASE("leadership that ends while its first entries are applied is not annou
 
     // This process pauses twice, and hears nothing new between. So the second pause ends its office.
     std::this_thread::sleep_for(400ms);
-    cluster.on_applied = [] { std::this_thread::sleep_for(2100ms); };
+    cluster.on_applied = [] { std::this_thread::sleep_for(4100ms); };  // two leases
     cluster.lagging.clear();
     REQUIRE(cluster.until([&] { return !cluster.role_changes.empty(); }));
     CHECK(cluster.role_changes == std::vector<std::string>{"stepped down"});
