@@ -111,6 +111,7 @@ void Raft::State::start_timer() {
 void Raft::State::heard_leader() {
     contact = now;
     leader_gone = stall_excused = false;
+    head_start_in = {};
     silent_leader = {};
     silent_leader_runs = false;
     restart_timer();
@@ -241,12 +242,7 @@ void Raft::State::vote_requested(const Received& received, const VoteRequest& re
         }
         set_hard_state({hard.term, request.term, received.from.address});
     }
-    // The pre-candidate asks for votes only after it has flushed its own. On slow disks a follower's timer
-    // would often end before that, and split the vote. A pre-candidate that cannot win delays it only once in a
-    // term.
-    if (granted && request.ballot == Ballot::pre_vote && role == Role::follower &&
-        std::exchange(head_start_in, hard.term) != hard.term)
-        election_at = std::max(election_at, now + std::min(hard_flush * 5 / 4, settings.election_timeout));
+    if (granted && request.ballot == Ballot::pre_vote) give_head_start(received.from.id, request.last);
     if (!granted) out.votes_refused.push_back({received.from, request.ballot, decision});
     const bool echoes = request.ballot == Ballot::pre_vote && !keeps_term;
     const auto term = echoes ? std::max(hard.term, request.term) : hard.term;
@@ -257,6 +253,19 @@ void Raft::State::vote_requested(const Received& received, const VoteRequest& re
     if (!rival || settings.self.id < received.from.id) return;
     campaign->rivals_ahead.insert(received.from.id);
     split_vote();
+}
+
+// The pre-candidate asks for votes after a round trip, which is below L, and after it has flushed its own vote.
+// A campaign of this node in that time would split the vote. If two requests for pre-votes have crossed, the
+// longer log goes first, and then the lower id. A pre-candidate that cannot win delays this node only once.
+void Raft::State::give_head_start(const ServerId& candidate, Position last) {
+    const bool gives_up = role == Role::pre_candidate && (last > log.last() || candidate < settings.self.id);
+    if (role != Role::follower && !gives_up) return;
+    if (std::exchange(head_start_in, hard.term) == hard.term) return;
+    const auto until = now + std::min(settings.lease_timeout + hard_flush * 5 / 4, settings.election_timeout);
+    election_at = gives_up ? until : std::max(election_at, until);
+    campaign.reset();
+    role = Role::follower;
 }
 
 // If the candidate still asks after two election timeouts and no leader has been heard, only its log decides

@@ -158,7 +158,7 @@ struct Raft::State {  // NOLINT(clang-analyzer-optin.performance.Padding): one e
     Instant election_at;                      ///< end of the election timeout
     Instant old_lease_until{Instant::min()};  ///< a former leader's lease may run until then
     bool leader_gone{false};
-    Term head_start_in;         ///< the last term in which a pre-candidate got a head start
+    Term head_start_in;         ///< the term of the last head start since a leader was heard
     bool stall_excused{false};  ///< since the last message of a leader
     std::set<ServerId> fast_failover_peers;
     std::set<ServerId> spared_leaders;
@@ -242,6 +242,7 @@ struct Raft::State {  // NOLINT(clang-analyzer-optin.performance.Padding): one e
     void count_votes();
     void become_follower(Term term, const char* why);
     void vote_requested(const Received& received, const VoteRequest& request);
+    void give_head_start(const ServerId& candidate, Position last);
     void reject_candidate(const ServerId& candidate);
     void vote_answered(const Received& received, const Message& reply);
     void vote_lost(Exchange exchange);

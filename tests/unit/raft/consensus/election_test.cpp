@@ -346,7 +346,7 @@ TEST_CASE("on a slow disk a granted pre-vote delays the voter's own election, on
     for (int step = 0; step < 40; ++step) node.after(10ms);
     REQUIRE(node.raft.role() == Role::follower);
     REQUIRE(only<VoteReply>(node.receive('c', pre_vote(3, at(1, 2)))).granted);
-    CHECK(time_to_campaign(node) == 100ms);
+    CHECK(time_to_campaign(node) == 600ms);  // L and five fourths of the flush, from the first grant
 }
 
 TEST_CASE("a repeated vote request gets the same response without another write",

@@ -45,3 +45,28 @@ TEST_CASE("a failed early pre-vote does not delay the usual election", "[consens
     CHECK(node.now - heard >= 1s);
     CHECK(node.now - heard < 2s);
 }
+
+TEST_CASE("of two requests for pre-votes that cross, the longer log and then the lower id goes on",
+          "[consensus][election]") {
+    const auto [rival, last, goes_on] =
+        GENERATE(table<char, std::uint64_t, bool>({{'a', 2, false}, {'c', 2, true}, {'c', 3, false}}));
+    Node node{'b', stored("abc", {1})};
+    const auto asked = node.wake();
+    const VoteRequest request{Ballot::pre_vote, Term{2}, at(1, last), false};
+    CHECK(only<VoteReply>(node.receive(rival, request)).granted);
+    node.answer(rival, asked, VoteReply{Ballot::pre_vote, Term{2}, true});
+    CHECK(node.raft.role() == (goes_on ? Role::candidate : Role::follower));
+}
+
+TEST_CASE("a pre-candidate that cannot win gets one head start", "[consensus][election]") {
+    Node node{'b', stored("abc", {1})};
+    node.wake();
+    const VoteRequest request{Ballot::pre_vote, Term{2}, at(1, 2), false};
+    node.receive('a', request);
+    const auto granted = node.now;
+    const auto asked = node.wake();
+    CHECK(node.now - granted == 500ms);
+    node.receive('a', request);
+    node.answer('c', asked, VoteReply{Ballot::pre_vote, Term{2}, true});
+    CHECK(node.raft.role() == Role::candidate);
+}
