@@ -10,6 +10,10 @@ namespace conductor::consensus {
 namespace {
 
 constexpr std::uint64_t slowest_bytes_per_second = 1'000'000;
+// The transport then gives an append up and sends it again, which would look like progress for ever.
+constexpr Duration longest_delivery = std::chrono::seconds{5};
+// A dial with TLS, the probe, and the first packets of the entry.
+constexpr int round_trips_of_a_reconnect = 6;
 
 // The greatest value of `field` that a majority of the voters has reached. The leader counts with `own`. A
 // voter that has lost its log counts with `none`.
@@ -212,17 +216,32 @@ void Raft::State::watch_progress() {
         const auto bytes = std::max(log.bytes(oldest, oldest), bytes_due());
         leader_state->stuck_index = oldest;
         leader_state->stuck_matched = leader_state->matched;
-        leader_state->stuck_until =
-            now + stuck_grace + std::chrono::milliseconds{bytes * 1000 / slowest_bytes_per_second};
+        const std::chrono::milliseconds transmission{bytes * 1000 / slowest_bytes_per_second};
+        leader_state->stuck_until = now + stuck_grace + transmission;
+        leader_state->delivery_until = now + longest_delivery + transmission;
         leader_state->reconnected = false;
         return;
     }
     if (now < leader_state->stuck_until) return;
     if (leader_state->reconnected) return withdraw("heartbeats arrive, but entries cannot be committed");
-    for (auto& peer : leader_state->peers)
-        if (peer.match < oldest) reconnect(peer);
+    auto grace = stuck_grace;
+    for (auto& peer : leader_state->peers) {
+        if (peer.match >= oldest) continue;
+        if (peer.voter && is_reachable(peer))
+            grace = std::max(grace, round_trips_of_a_reconnect * peer.round_trip.value_or(Duration{}));
+        reconnect(peer);
+    }
     leader_state->reconnected = true;
-    leader_state->stuck_until = now + stuck_grace;
+    leader_state->stuck_until = now + std::min(grace, longest_stuck_grace);
+}
+
+// Slow start, or loss on a long link, can hold a block back for longer than the grace period. A new connection
+// would only begin again, and another leader would have the same links.
+void Raft::State::note_delivery(const ServerId& member) {
+    const auto* const receiver = peer(member);
+    if (receiver == nullptr || !receiver->voter || receiver->match >= leader_state->stuck_index) return;
+    leader_state->stuck_until =
+        std::max(leader_state->stuck_until, std::min(now + stuck_grace, leader_state->delivery_until));
 }
 
 Instant Raft::State::leader_deadline() const {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "core/lib/base/clock.hpp"
@@ -49,7 +50,7 @@ struct Progress {
     std::vector<InFlight> heartbeats;
     unsigned heartbeat_failures{0};
     Instant heartbeat_at{};
-    bool slow_heartbeats{true};  ///< false if the last response came within T/10
+    std::optional<Duration> round_trip;  ///< of the last heartbeat
 
     Instant contact{Instant::min()};       ///< send time of the newest accepted request
     Instant caught_up_at{Instant::min()};  ///< the same, among requests with Flight::reaches_commit

@@ -86,6 +86,11 @@ void Raft::set_proposal_interval(std::optional<Duration> interval) {
     state_->stuck_grace = std::clamp(2 * interval.value_or(longest_stuck_grace), shortest, longest_stuck_grace);
 }
 
+void Raft::note_delivery(Instant now, const ServerId& member) {
+    state_->now = std::max(state_->now, now);
+    state_->note_delivery(member);
+}
+
 bool Raft::elected_by_transfer() const {
     return state_->elected_by_transfer;
 }

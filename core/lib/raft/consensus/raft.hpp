@@ -280,6 +280,9 @@ public:
     /// The usual time between two proposals; empty if there is none. A leader whose entries are frequent waits
     /// less for a commit that is stuck (docs/design/raft.md#leader-that-cannot-commit).
     void set_proposal_interval(std::optional<Duration> interval);
+    /// The member's host is receiving an append that it has not answered yet. A leader then waits longer for a
+    /// commit, because the link is slow but works. Causes no output.
+    void note_delivery(Instant now, const ServerId& member);
     /// The last leadership of this node began with TimeoutNow.
     [[nodiscard]] bool elected_by_transfer() const;
     /// The latest time for the next Tick. If it is in the past, a Tick is due now.

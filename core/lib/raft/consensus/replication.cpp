@@ -61,7 +61,8 @@ void Raft::State::heartbeat(Progress& peer) {
     beat.heartbeat = true;
     const auto exchange = request(peer.id, std::move(beat));
     peer.heartbeats.push_back({exchange, now, {}, {}, peer.match, false});
-    peer.heartbeat_at = peer.slow_heartbeats ? now + settings.heartbeat_timeout / 10 : next_heartbeat();
+    const auto shortest = settings.heartbeat_timeout / 10;
+    peer.heartbeat_at = peer.round_trip && *peer.round_trip <= shortest ? next_heartbeat() : now + shortest;
 }
 
 // Heartbeats to all members are sent in common rounds, so an idle leader wakes once per round. Two rounds fit
@@ -262,7 +263,7 @@ void Raft::State::leader_answered(const Received& reply) {
             const auto* answer = std::get_if<AppendReply>(&reply.message);
             if (answer == nullptr) return heartbeat_failed(peer);
             peer.heartbeat_failures = 0;
-            peer.slow_heartbeats = now - request->sent_at > settings.heartbeat_timeout / 10;
+            peer.round_trip = now - request->sent_at;
             return append_answered(peer, *request, *answer, false);
         }
         if (const auto request = take(peer.bulk, reply.exchange)) {

@@ -93,6 +93,7 @@ struct LeaderState {
     LogIndex stuck_index;
     LogIndex stuck_matched;
     Instant stuck_until{Instant::max()};
+    Instant delivery_until;  ///< note_delivery() moves `stuck_until` no further
     bool reconnected{false};
     Instant next_heartbeat{Instant::min()};  ///< the next round of heartbeats
 };
@@ -277,6 +278,7 @@ struct Raft::State {  // NOLINT(clang-analyzer-optin.performance.Padding): one e
     void sync_peers();
     void drop_removed_peers();
     void watch_progress();
+    void note_delivery(const ServerId& member);
     [[nodiscard]] bool is_reachable(const Progress& peer) const;  ///< answered within the lease
     [[nodiscard]] std::uint64_t bytes_due() const;
 

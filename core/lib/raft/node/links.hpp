@@ -35,6 +35,8 @@ public:
     virtual void close_connection(consensus::Exchange exchange) = 0;
     /// Closes the connection that carries entries to the member. The next request dials again.
     virtual void reopen_bulk(const ServerId& member) = 0;
+    /// Whether the member's host has received another part of a long append since the last call.
+    [[nodiscard]] virtual bool delivers_to(const ServerId& member) = 0;
 };
 
 }  // namespace conductor::raft_node

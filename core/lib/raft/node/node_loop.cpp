@@ -192,6 +192,9 @@ void NodeLoop::arm_timer() {
         if (error) return;
         const auto woken = conductor::now();
         raft_->woke(woken, std::exchange(armed_for_, std::nullopt).value_or(woken));
+        if (is_raft_leader())
+            for (const auto& server : members_.servers)
+                if (links_.delivers_to(server.id)) raft_->note_delivery(woken, server.id);
         if (woken < raft_->next_deadline()) return arm_timer();
         step(consensus::Tick{});
     });

@@ -232,6 +232,11 @@ void RaftLinks::reopen_bulk(const ServerId& member) {
     if (const auto peer = peers_.find(member); peer != peers_.end()) peer->second.link->reopen_bulk();
 }
 
+bool RaftLinks::delivers_to(const ServerId& member) {
+    const auto peer = peers_.find(member);
+    return peer != peers_.end() && peer->second.link->bulk_advances();
+}
+
 transport::LinkEvents RaftLinks::link_events(const ServerId& peer) {
     transport::LinkEvents events;
     events.on_reply = [this, peer](consensus::Exchange exchange, const consensus::Message& message) {

@@ -83,6 +83,7 @@ public:
     void post(consensus::OutgoingMessage outgoing, RequestBody body) override;
     void close_connection(consensus::Exchange exchange) override { acceptor_.close_connection(exchange); }
     void reopen_bulk(const ServerId& member) override;
+    [[nodiscard]] bool delivers_to(const ServerId& member) override;
 
 private:
     struct Peer {

@@ -43,6 +43,7 @@ public:
     [[nodiscard]] const std::string& address() const noexcept { return peer_.address; }
     /// Closes the connection that carries appends.
     void reopen_bulk() { bulk_.reopen(); }
+    [[nodiscard]] bool bulk_advances() { return bulk_.advances(); }
     /// The policy has changed, or the peer has shown that it speaks TLS. No request fails by this call.
     void review_tls();
     [[nodiscard]] bool has_plain_connection() const;

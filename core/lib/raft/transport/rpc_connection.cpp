@@ -1,5 +1,8 @@
 #include "core/lib/raft/transport/rpc_connection.hpp"
 
+#include <sys/ioctl.h>
+
+#include <algorithm>
 #include <boost/asio/as_tuple.hpp>
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/use_awaitable.hpp>
@@ -22,6 +25,7 @@ namespace {
 // The slowest supported link, 1 MB/s. With a fixed time limit a large entry would be aborted and resent
 // forever.
 constexpr std::size_t bytes_per_ms = 1000;
+constexpr int packet_bytes = 1500;
 
 /// The connection that will replace one whose TLS settings are outdated.
 struct Successor {
@@ -97,6 +101,7 @@ struct RpcConnection::Connection : std::enable_shared_from_this<Connection> {
     std::shared_ptr<Successor> successor;
     Instant worked_at{now()};                 // the dial or the last response
     std::optional<Instant> unanswered_since;  // set if the peer has exceeded a time limit
+    int unacknowledged{0};                    // bytes in the kernel's send queue at the last call of advances()
     bool closed{false};
     bool hung_up{false};        // by the peer
     bool wrong_peer{false};     // the last response was an error or came from another member
@@ -132,6 +137,17 @@ void RpcConnection::reopen() {
 
 bool RpcConnection::is_idle() const {
     return connection_ && connection_->in_flight.empty();
+}
+
+// The queue shrinks with the peer's acknowledgements, and grows when they make room for more of the request. On
+// a path that loses large packets it stands still.
+bool RpcConnection::advances() {
+    if (!connection_) return false;
+    int bytes = 0;
+    if (!is_idle() && ::ioctl(connection_->line.stream.socket().native_handle(), TIOCOUTQ, &bytes) != 0)
+        bytes = 0;
+    const auto before = std::exchange(connection_->unacknowledged, bytes);
+    return bytes != before && std::min(bytes, before) > packet_bytes;
 }
 
 bool RpcConnection::is_silent(Instant since) const {

@@ -91,6 +91,8 @@ public:
     /// Its requests in flight are sent again as after a break.
     void close_if_silent(Instant since);
     [[nodiscard]] bool is_idle() const;
+    /// Whether a long request has been on its way since the last call, and the peer has received more of it.
+    [[nodiscard]] bool advances();
     /// If the connection is outdated, closes it once its requests are answered. Later ones wait for a new one.
     /// With `open_ahead`, a missing connection is opened without waiting for a request.
     void renew(bool open_ahead);

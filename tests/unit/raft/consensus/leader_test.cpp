@@ -502,6 +502,43 @@ TEST_CASE("with fast blocks, a commit that is stuck deposes the leader no sooner
     CHECK(node.now - start < 2 * settings.lease_timeout);
 }
 
+TEST_CASE("a leader waits up to 5 s while a voter is receiving the entry", "[consensus][leader][C-93]") {
+    const auto [receiver, until, patience] =
+        GENERATE(table<char, Duration, Duration>({{'b', 1s, 1300ms}, {'b', 60s, 5s}, {'d', 60s, 500ms}}));
+    Node node{'a', stored("abcD")};
+    settle(node, win(node), "bcd");
+    node.raft.set_proposal_interval(250ms);
+    node.step(command(1));
+    node.persist();
+    const auto start = node.now;
+    Output out;
+    do {
+        if (node.now - start <= until) node.raft.note_delivery(node.now, id_of(receiver));
+        out = node.wake();
+        answer_heartbeats(node, out, "bcd");
+    } while (out.reconnect.empty());
+    CHECK(node.now - start >= patience);
+    CHECK(node.now - start <= patience + 200ms);
+}
+
+TEST_CASE("on a long link a leader gives the new connection six round trips", "[consensus][leader][C-93]") {
+    Node node{'a', stored("abc")};
+    settle(node, win(node), "bc");
+    node.raft.set_proposal_interval(250ms);
+    node.step(command(1));
+    node.persist();
+    std::deque<std::pair<Instant, Output>> in_flight;
+    std::optional<Instant> reconnected;
+    while (node.raft.role() == Role::leader) {
+        auto out = node.after(10ms);
+        if (!out.reconnect.empty()) reconnected = node.now;
+        in_flight.emplace_back(node.now + 150ms, std::move(out));
+        for (; in_flight.front().first <= node.now; in_flight.pop_front())
+            answer_heartbeats(node, in_flight.front().second, "bc");
+    }
+    CHECK(node.now - reconnected.value() == 900ms);
+}
+
 TEST_CASE("a leader steps down if its members keep refusing entries", "[consensus][leader][C-93]") {
     Node node{'a', stored("abc")};
     settle(node, win(node), "bc");

@@ -29,6 +29,7 @@ public:
     void post(consensus::OutgoingMessage, RequestBody) override {}
     void close_connection(consensus::Exchange) override {}
     void reopen_bulk(const ServerId&) override {}
+    bool delivers_to(const ServerId&) override { return false; }
 };
 
 /// The answer to one commit. Shared with the node, which may answer after the test has given up.
