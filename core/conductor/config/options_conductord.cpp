@@ -151,7 +151,7 @@ constexpr Option conductord_table[]{
            "Take snapshots even if no payload has been committed."),
     Option(
         "raft.fast-failover", Type::boolean, "true",
-        "Start an election 100ms after the leader's lease has expired, instead of after "
+        "Start an election 50ms after the leader's lease has expired, instead of after "
         "raft.heartbeat-timeout, if the leader's host refuses connections or if all voters are conductord "
         "with the same raft.lease-timeout. Unless you set this yourself, it is off for a node that a refused "
         "commit harms.",

@@ -14,7 +14,7 @@ namespace {
 
 // Fast failover waits `lease_timeout` + margin + jitter. The jitter keeps two followers from colliding in every
 // round.
-constexpr Duration fast_failover_margin = std::chrono::milliseconds{100};
+constexpr Duration fast_failover_margin = std::chrono::milliseconds{50};
 constexpr Duration fast_failover_jitter = std::chrono::milliseconds{50};
 // The wait after a split vote: long compared with one round of votes, short compared with an election timeout.
 constexpr Duration min_split_wait = std::chrono::milliseconds{20};

@@ -431,14 +431,14 @@ TEST_CASE("a node without a vote or a configuration never campaigns", "[consensu
     CHECK(node.raft.role() == Role::follower);
 }
 
-TEST_CASE("refused connections shorten the timeout to L + 100 ms until the leader is heard again",
+TEST_CASE("refused connections shorten the timeout to L + 50 ms until the leader is heard again",
           "[consensus][election][C-91]") {
     Node node{'a', stored("abc")};
     node.receive('b', heartbeat_of_term(2));
     const auto heard = node.now;
     node.after(200ms, LeaderGone{});
-    CHECK(node.raft.next_deadline() - heard >= 600ms);
-    CHECK(node.raft.next_deadline() - heard <= 700ms);
+    CHECK(node.raft.next_deadline() - heard >= 550ms);
+    CHECK(node.raft.next_deadline() - heard <= 600ms);
     // The leader may be alive, and reports leadership until its lease expires.
     CHECK_FALSE(only<VoteReply>(node.receive('c', pre_vote(3, at(2, 9)))).granted);
     node.after(300ms, Tick{});

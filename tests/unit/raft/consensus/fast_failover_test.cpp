@@ -14,8 +14,8 @@ TEST_CASE("a short silence counts only if all voters are fast failover peers", "
     node.after(700ms);
     node.receive('b', heartbeat_of_term(2));
     const auto wait = node.raft.next_deadline() - node.now;
-    CHECK(wait >= (fast ? 600ms : 1000ms));
-    CHECK(wait < (fast ? 650ms : 2000ms));
+    CHECK(wait >= (fast ? 550ms : 1000ms));
+    CHECK(wait < (fast ? 600ms : 2000ms));
 
     const VoteRequest request{Ballot::pre_vote, Term{3}, at(2, 9), false};
     node.after(500ms);
