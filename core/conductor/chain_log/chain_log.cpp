@@ -80,7 +80,11 @@ Result<void, ErrorText> ChainLog::apply(LogIndex index, const Bytes& command) {
     return applied;
 }
 
+// The lease saves a failover up to two round trips. It is proof enough here, because no block is acknowledged
+// on it: a sequencer that is started on an old head cannot commit.
 void ChainLog::confirm(std::function<void(Result<ConfirmedHead, raft_node::RequestError>)> done) {
+    if (holds_lease() && applied_index() >= raft().commit_index())
+        return done(ConfirmedHead{raft().term(), head_position(), oldest_ancestor()});
     read_index([this, done = std::move(done)](const Result<Term, raft_node::RequestError>& term) {
         if (!term) return done(term.error());
         done(ConfirmedHead{*term, head_position(), oldest_ancestor()});

@@ -88,8 +88,8 @@ StartStep SequencerStart::waited() {
     return {Task{AskHead{}}, {}};
 }
 
-// Confirms leadership and the replicated head by a read-index request. This is repeated after every repair,
-// because both may have changed meanwhile.
+// Confirms leadership and the replicated head. This is repeated after every repair, because both may have
+// changed meanwhile.
 StartAction SequencerStart::confirm() {
     phase_ = Phase::confirming;
     return Task{ConfirmLeadership{}};

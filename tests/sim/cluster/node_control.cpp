@@ -41,6 +41,8 @@ void Node::commit(const Checker::Block& block, const Bytes& bytes, std::function
 }
 
 void Node::confirm(std::function<void(std::optional<control::Confirmed>)> done) {
+    if (!stalled_ && raft_->holds_lease(local()) && applied_ >= raft_->commit_index())
+        return done(confirmed_state());
     const auto request_id = next_request_id();
     confirms_.emplace(request_id, std::move(done));
     step(consensus::ReadIndexRequest{request_id});

@@ -260,10 +260,12 @@ void RaftLoop::transfer(const ServerId& target, std::function<void(const Transfe
 }
 
 void RaftLoop::confirm(const TakeAnswer& done) {
-    submit(consensus::ReadIndexRequest{}, [this, done](const std::optional<consensus::Refused>& refused) {
+    const auto answer = [this, done](const std::optional<consensus::Refused>& refused) {
         if (refused) return done(failure_of(*refused));
         done(control::Confirmed{raft_.term(), applied_chain().head, state_.oldest_ancestor()});
-    });
+    };
+    if (holds_lease() && applied_ >= raft_.commit_index()) return answer(std::nullopt);
+    submit(consensus::ReadIndexRequest{}, answer);
 }
 
 void RaftLoop::answer_requests(const consensus::Output& out) {

@@ -122,6 +122,18 @@ TEST_CASE("after TimeoutNow a leader reports the transfer until it is deposed", 
     CHECK(transferred(cluster, "b") == "leadership transfer in progress");
 }
 
+TEST_CASE("a leader that holds the lease confirms its head without a round trip", "[raft_node]") {
+    MemoryDisk disk;
+    ScriptedCluster cluster{disk};
+    cluster.lead();
+    REQUIRE(cluster.committed(block(1)) == "ok");
+    const auto head = std::make_shared<std::optional<BlockNumber>>();
+    cluster.raft_node->confirm([head](const auto& confirmed) {
+        if (confirmed && confirmed->head) *head = confirmed->head->number;
+    });
+    CHECK(*head == BlockNumber{1});
+}
+
 // A starting op-node calls conductor_leader. If the result were false, leadership would be transferred.
 TEST_CASE("a confirmed leader holds the lease, also after a failed transfer", "[raft_node]") {
     MemoryDisk disk;
