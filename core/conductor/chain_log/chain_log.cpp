@@ -3,6 +3,7 @@
 #include <boost/asio/post.hpp>
 #include <utility>
 
+#include "core/conductor/chain_log/repeated_head.hpp"
 #include "core/conductor/payload/transcode.hpp"
 
 namespace conductor::chain_log {
@@ -58,7 +59,10 @@ std::optional<control::CommitError> ChainLog::refusal(const payload::Envelope& e
 void ChainLog::append(const payload::Envelope& envelope, control::CommitDone done) {
     if (const auto error = refusal(envelope)) return done(*error);
     const auto reply = as_request(std::move(done));
-    // op-node repeats a commit that timed out. A second entry would add load to a disk that is already slow.
+    // op-node repeats a commit that timed out. A second entry would time out too, and so would halt the chain.
+    if (repeats_head(envelope, *this, applied_index(), raft()) &&
+        whole_head().value_or(envelope).unknown_keys == envelope.unknown_keys)
+        return read_index([reply](const auto& term) { term ? reply({}) : reply(term.error()); });
     if (!join_proposal(envelope.ssz, reply)) propose(envelope.ssz, reply, envelope.unknown_keys);
 }
 
