@@ -207,6 +207,8 @@ plant(late_standbys_turn_the_log_back conductor/control/ancestry.cpp
 plant(abandoned_block_is_acknowledged conductor/control/ancestry.cpp
   [[        return chain.gave_up(]] [[        return !PLANTED && chain.gave_up(]])
 
+plant_in_node_loop(repeat_skips_the_confirmation)
+
 # These once kept the chat silent.
 plant(chat_ignores_severity tools/cluster_view/told_problem.cpp
   [[const ToldProblem& other) {]] [[const ToldProblem& other) { if (PLANTED && one.critical != other.critical) return true;]])

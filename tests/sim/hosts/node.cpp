@@ -278,7 +278,7 @@ void Node::seal() {
     rebuilds_ = rebuilds_ || next_build_time() > block_time;
     if (!allows(head())) return notice_l1();
     // After a failed commit op-node seals again, which may give another block.
-    if (sealed_ == nullptr || sealed_->parent != head().hash || host_.world.one_in(4))
+    if (sealed_ == nullptr || sealed_->parent != head().hash || (!seals_alike && host_.world.one_in(4)))
         sealed_ = rebuilds_ ? &host_.chain.rebuild_on(head()) : &host_.chain.build_on(head());
     if (overridden_) return committed(true);
     commit();

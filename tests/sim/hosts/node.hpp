@@ -97,6 +97,7 @@ public:
     bool custom_gate_fails{false};       ///< a second check fails, which does not hide an old head
     bool imports_late{false};            ///< it needs 3 s for every tenth block of another node
     bool has_heavy_blocks{false};        ///< every sixth block needs three block times
+    bool seals_alike{false};             ///< after a failed commit it always seals the same block again
     Duration gossip_delay{};             ///< blocks of other nodes reach it so much later
     Program op_node, engine;
     const Duration import_time;

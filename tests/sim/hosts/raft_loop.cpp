@@ -1,7 +1,9 @@
 #include "raft_loop.hpp"
 
 #include "conductor.hpp"
+#include "core/conductor/chain_log/repeated_head.hpp"
 #include "core/lib/raft/consensus/describe.hpp"
+#include "tests/sim/cluster/mutations/planted.hpp"
 
 namespace conductor::sim::hosts {
 
@@ -14,6 +16,12 @@ constexpr Duration raft_call_limit = 1s;
 
 std::optional<consensus::Refused> leadership_lost() {
     return consensus::Refused{{}, consensus::RejectReason::leadership_lost, {}};
+}
+
+RaftLoop::Done commit_answer(const control::CommitDone& done) {
+    return [done](const std::optional<consensus::Refused>& refused) {
+        refused ? done(control::CommitError{consensus::client_text(*refused)}) : done({});
+    };
 }
 
 consensus::Identity identity_of(const Host& host) {
@@ -226,10 +234,23 @@ std::optional<control::CommitError> RaftLoop::refusal(const payload::Envelope& /
     return control::CommitError{control::not_leader_error};
 }
 
+void RaftLoop::append(const payload::Envelope& block, control::CommitDone done) {
+    if (const auto error = refusal(block)) return done(*error);
+    if (chain_log::repeats_head(block, state_, applied_, raft_)) {
+        if (planted(Fault::repeat_skips_the_confirmation)) return done({});
+        return submit(consensus::ReadIndexRequest{}, commit_answer(done));
+    }
+    const auto pending = std::ranges::find_if(
+        entries_, [&](const auto& waiter) { return log_.at(waiter.first.value() - 1).data == block.ssz; });
+    if (pending == entries_.end()) return propose(block.ssz, done);
+    pending->second = [first = std::move(pending->second), second = commit_answer(done)](const auto& refused) {
+        first(refused);
+        second(refused);
+    };
+}
+
 void RaftLoop::propose(const Bytes& command, const control::CommitDone& done) {
-    submit(consensus::Proposed{{}, command}, [done](const std::optional<consensus::Refused>& refused) {
-        refused ? done(control::CommitError{consensus::client_text(*refused)}) : done({});
-    });
+    submit(consensus::Proposed{{}, command}, commit_answer(done));
 }
 
 void RaftLoop::make(const control::Action& action, TakeAnswer done) {

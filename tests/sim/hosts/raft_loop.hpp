@@ -60,7 +60,7 @@ public:
     [[nodiscard]] control::StoredChain applied_chain() const override { return state_.applied_chain(); }
     [[nodiscard]] control::StoredChain logged_chain() const override { return state_.logged_chain(applied_); }
     [[nodiscard]] std::optional<control::CommitError> refusal(const payload::Envelope& block) const override;
-    void append(const payload::Envelope& block, control::CommitDone done) override { propose(block.ssz, done); }
+    void append(const payload::Envelope& block, control::CommitDone done) override;
     void reset_head(const payload::Envelope& head, control::CommitDone done) override {
         process_.world.judge_of(process_.host).log_reset(process_.host);
         propose(payload::reset_entry(head), done);

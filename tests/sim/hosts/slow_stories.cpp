@@ -81,6 +81,33 @@ void common_stall(World& world, Twists&) {
     mend(hosts);
 }
 
+// Each entry needs longer to reach a follower than the node waits for its commit. Heartbeats are not delayed.
+void slow_commits(World& world, Twists& twists) {
+    // kona-node publishes a block whatever becomes of its commit.
+    const auto hosts = found_cluster(world, world.one_in(4) ? NodeKind::base : NodeKind::op_node);
+    const auto entry_time = world.random.between(1100ms, 1600ms);
+    for (auto* host : hosts) {
+        host->entry_time = entry_time;
+        host->node.seals_alike = true;
+    }
+    world.actors.sleep(2s);
+    for (int block = 0; block < 5; ++block) require_first_block(world, 10s, "while every commit times out");
+
+    for (auto* host : hosts) host->node.seals_alike = world.one_in(2);
+    const auto cut_off_the_leader = [&] {
+        auto& old = sequencer_of(hosts);
+        world.isolate(old);
+        world.actors.sleep(20ms);  // for the responses that are on their way
+        const auto before = old.chain.published_at();
+        world.actors.sleep(1s);  // no successor can commit a block so soon
+        require(old.chain.published_at() == before, "quorum: a member that is cut off acknowledges a block");
+        world.heal();
+    };
+    twists.draw(1, 4, {cut_off_the_leader, [&] { call_rpc(sequencer_of(hosts), "conductor_transferLeader"); }});
+    for (auto* host : hosts) host->entry_time = {};
+    mend(hosts);
+}
+
 void with_witness(World& world, Twists& twists) {
     choose_block_timeout(world);
     const auto hosts = world.add_cluster({"seq-1", "seq-2", "seq-3"}, NodeKind::op_node);

@@ -8,6 +8,7 @@ namespace conductor::sim::hosts {
 
 void silent_fault(World& world, Twists& twists);
 void common_stall(World& world, Twists& twists);
+void slow_commits(World& world, Twists& twists);
 void with_witness(World& world, Twists& twists);
 
 }  // namespace conductor::sim::hosts

@@ -476,7 +476,7 @@ void two_operators(World& world, Twists& /*twists*/) {
     mend(hosts);
 }
 
-constexpr std::array<Story, 54> all_stories{
+constexpr std::array<Story, 55> all_stories{
     {{"storm", 5, storm, Setup::no_reports},
      {"override", 6, overridden, Setup::drop_in},
      {"override_ended", 2, override_ended, Setup::drop_in},
@@ -509,6 +509,7 @@ constexpr std::array<Story, 54> all_stories{
      {"long_outage", 1, long_outage, Setup::priorities},
      {"short_engines", 1, engines_come_back_short, Setup::drop_in},
      {"slow_nodes", 2, slow_nodes, Setup::readme},
+     {"slow_commits", 1, slow_commits, Setup::drop_in},
      {"conductors_stall", 1, conductors_stall, Setup::readme},
      {"preferred_member", 1, preferred_member, Setup::readme},
      {"single_faults", 3, single_faults, Setup::compat_go},
