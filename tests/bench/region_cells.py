@@ -18,7 +18,11 @@ ROUND_TRIPS = (2, 30, 70, 150)
 PERIODS = {"250ms": 0.25, "2s": 2, "5s": 5}
 SIZES = {"varying": [300_000, 50_000, 1_000_000, 100_000, 50_000, 2_000_000, 500_000],
          "50KB": [50_000], "300KB": [300_000], "1MB": [1_000_000], "2MB": [2_000_000]}
-THIN = {"1.3MB-10Mbit": (1_300_000, {"mbit": 10, "shared": False}), "500KB-1%": (500_000, {"loss": 0.01})}
+# The size of a block, and what the links become once the chain runs.
+THIN = {"1.3MB-10Mbit": (1_300_000, {"mbit": 10, "shared": False}), "500KB-10Mbit": (500_000, {"mbit": 10, "shared": False}),
+        "500KB-0.1%": (500_000, {"loss": 0.001}), "500KB-1%": (500_000, {"loss": 0.01}), "100KB-1%": (100_000, {"loss": 0.01}),
+        "10KB-3%": (10_000, {"loss": 0.03}), "10KB-10%": (10_000, {"loss": 0.1}),
+        **{f"100KB-{ms}ms": (100_000, {"round_trip": ms / 1000}) for ms in (300, 400, 500)}}
 TLS, WE_LEAD, THEY_LEAD = "tls", "we-lead", "they-lead"
 VARIANTS = ("plain", TLS, WE_LEAD, THEY_LEAD)
 STANDBYS = ("all-up", "one-down")
@@ -196,10 +200,11 @@ def thin(cluster: Regions, cells: list[Cell], scale: float) -> Results:
     slots = math.ceil(15 * scale)
     first = math.ceil((time.time() - cluster.first_slot) / cluster.block_s)
     time.sleep(max(0, cluster.slot(first + 0.75) - time.time()))
+    elections = cluster.elections()
     cluster.links.set(**THIN[cells[0].setting][1])
     time.sleep(slots * cluster.block_s)
     published = sum(first < block["number"] <= first + slots for block in cluster.ledger.blocks())
-    yield cells[0], Result(f"{published} of {slots}", [])
+    yield cells[0], Result(f"{published} of {slots}, {cluster.elections() - elections}", [])
 
 
 PARTS = {
@@ -208,7 +213,7 @@ PARTS = {
     "loss": (loss, "elections and failed commits under random loss on all links"),
     "failover": (failover, "median (longest) gap in s after the leader's host goes silent, and elections of more than one term"),
     "idle": (idle, "an idle leader's share of a core in %"),
-    "thin": (thin, "blocks of 2 s that were published"),
+    "thin": (thin, "blocks of 2 s that were published, and elections"),
 }
 
 
