@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"regexp"
+	"slices"
 	"time"
 )
 
@@ -34,7 +35,7 @@ func (h *Host) startConductor(paused bool, more ...string) {
 	if err := os.MkdirAll(h.raftFolder(), 0o755); err != nil {
 		fail("%v", err)
 	}
-	h.conductor = h.testbed.start(h.kind+"-"+h.id, program, append(h.variables(), more...))
+	h.conductor = h.testbed.start(h.kind+"-"+h.id, program, slices.Concat(h.variables(), h.testbed.slowDiskVariables(), more))
 	h.testbed.await(h.kind+" of "+h.id, time.Minute, func() bool { return answers(h.conductorURL(), "conductor_leader") })
 }
 
@@ -59,13 +60,17 @@ func (c *Cluster) resets() int { return c.countInLogs(`event=reorganisation\b`) 
 
 func (c *Cluster) countInLogs(pattern string) (count int) {
 	for _, h := range c.hosts {
-		log, err := os.ReadFile(c.testbed.path(h.kind + "-" + h.id + ".log"))
-		if err != nil {
-			fail("%v", err)
-		}
-		count += len(regexp.MustCompile(pattern).FindAllIndex(log, -1))
+		count += c.testbed.countInLog(h.kind+"-"+h.id, pattern)
 	}
 	return count
+}
+
+func (s *Testbed) countInLog(process, pattern string) int {
+	log, err := os.ReadFile(s.path(process + ".log"))
+	if err != nil {
+		fail("%v", err)
+	}
+	return len(regexp.MustCompile(pattern).FindAllIndex(log, -1))
 }
 
 // callConductor makes an operator's call to the conductor.

@@ -84,9 +84,12 @@ func (h *Host) opNodeArguments(own string) []string {
 	if h.alone {
 		arguments = append(arguments, "--sequencer.enabled", "--sequencer.l1-confs=0")
 	} else if h.proxyURL != "" {
+		timeout := 3 * time.Second // an op-conductor on a busy machine needs it for large blocks
+		if h.testbed.slowDisks {
+			timeout = defaultCommitTimeout
+		}
 		arguments = append(arguments, "--sequencer.enabled", "--sequencer.stopped", "--sequencer.l1-confs=0",
-			"--conductor.enabled", "--conductor.rpc="+h.proxyURL,
-			"--conductor.rpc-timeout=3s") // instead of 1: an op-conductor on a busy machine needs it for large blocks
+			"--conductor.enabled", "--conductor.rpc="+h.proxyURL, "--conductor.rpc-timeout="+timeout.String())
 	}
 	return append(arguments, h.nodeFlags...)
 }

@@ -84,6 +84,9 @@ func main() {
 	if (s.only == "" || s.only == partCatchUp) && !runCatchUp(s) {
 		os.Exit(1)
 	}
+	if (s.only == "" || s.only == partSlowCommits) && !runSlowCommits(s) {
+		os.Exit(1)
+	}
 	if (s.only == "" || s.only == partBase) && !runBase(s) {
 		os.Exit(1)
 	}

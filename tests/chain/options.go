@@ -23,7 +23,7 @@ func parse() settings {
 	flag.BoolVar(&s.record, "record", false, "write the changed answers of each node and engine to the run's folder, and keep it")
 	programs := flag.String("programs", "", "the folder with op-node, op-geth, op-batcher and op-conductor; default $"+programsVariable)
 	flag.IntVar(&s.restarts, "restarts", 10, "restarts of the leader's conductor, before and again after the replacement")
-	only := flag.String("only", "", "run one part: restarts, overrides, outages, survivor, kona, adoption, takeover, transactions, catch-up, base, base:CONDUCTOR, "+
+	only := flag.String("only", "", "run one part: restarts, overrides, outages, survivor, kona, adoption, takeover, transactions, catch-up, slow-commits, base, base:CONDUCTOR, "+
 		"reorganisations, or reorganisations:NAME with one of "+strings.Join(reorganisationNames(), ", "))
 	onlyRestarts := flag.Bool("only-restarts", false, "the same as --only restarts")
 	onlyOverrides := flag.Bool("only-overrides", false, "the same as --only overrides")
@@ -75,13 +75,14 @@ const (
 	partAdoption        = "adoption"
 	partTransactions    = "transactions"
 	partCatchUp         = "catch-up"
+	partSlowCommits     = "slow-commits"
 	partBase            = "base"
 	partReorganisations = "reorganisations"
 )
 
 func (s *settings) selectPart(only string) {
 	part, name, named := strings.Cut(only, ":")
-	parts := []string{partRestarts, partOverrides, partOutages, partSurvivor, partKona, partAdoption, partTakeover, partTransactions, partCatchUp, partBase, partReorganisations}
+	parts := []string{partRestarts, partOverrides, partOutages, partSurvivor, partKona, partAdoption, partTakeover, partTransactions, partCatchUp, partSlowCommits, partBase, partReorganisations}
 	cases := map[string][]string{partBase: comparedOnBase, partReorganisations: reorganisationNames(), partTransactions: {withoutGossip, withFewSlots},
 		partSurvivor: {withForce}, partCatchUp: {beyondTheLog, inLightMode}}
 	if part != "" && !slices.Contains(parts, part) || named && !slices.Contains(cases[part], name) {
@@ -93,7 +94,7 @@ func (s *settings) selectPart(only string) {
 	case partOverrides, partOutages, partSurvivor, partKona:
 		exclude("--only "+part, "members", "become", "restarts")
 		s.members = s.become
-	case partAdoption, partTakeover, partTransactions, partCatchUp, partBase:
+	case partAdoption, partTakeover, partTransactions, partCatchUp, partSlowCommits, partBase:
 		exclude("--only "+part, "members", "become", "restarts", "locked")
 	case partReorganisations:
 		exclude("--only reorganisations", "restarts")

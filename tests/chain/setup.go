@@ -36,6 +36,7 @@ type Setup struct {
 	blockTimeout   time.Duration // 0: the option is not set
 	persists       bool          // paused.persist, from the first start on
 	snapshots      bool          // the conductors take one after every few blocks
+	slowDisks      bool          // a file can slow down the conductors' flushes, and op-node has its default timeout for a commit
 	builders       *Builders     // nil: no conductor checks a builder
 }
 
