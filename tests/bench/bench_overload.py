@@ -39,7 +39,8 @@ def commit_times(host, connection, seconds):
     end = time.monotonic() + seconds
     while time.monotonic() < end:
         if len(times) % 20 == 0:  # the daemon refuses an old block once its log has dropped it
-            data = request(call(COMMIT, host.sim("payload", host.sim("status")["head"]["number"])))
+            parent = host.sim("status")["head"]["number"] - 1  # a repeat of the head would not reach the disk
+            data = request(call(COMMIT, host.sim("payload", parent)))
         began = time.monotonic()
         status, text = exchange(connection, data)
         times.append(1000 * (time.monotonic() - began))
