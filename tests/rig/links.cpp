@@ -69,7 +69,7 @@ struct Direction {
     std::int64_t delay_us{0};
     double loss{0};
     double bits_per_s{0};      ///< 0: no limit
-    std::int64_t queue_us{0};  ///< a packet that would wait longer for the wire is dropped
+    std::int64_t queue_us{0};  ///< a packet that would leave later than this is dropped
     bool shared{false};        ///< the wire is the sender's uplink
     std::size_t largest{0};    ///< 0: no limit
     Clock::time_point outage_ends, wire_free;
@@ -124,7 +124,8 @@ private:
         if (!lost && way.bits_per_s > 0) {
             const nanoseconds takes{
                 static_cast<std::int64_t>(8e9 * static_cast<double>(wire.bytes) / way.bits_per_s)};
-            lost = wire_free > now + microseconds{way.queue_us};
+            // The queue counts bytes, so a small packet may fit where a large one does not.
+            lost = wire_free > now && wire_free + takes > now + microseconds{way.queue_us};
             if (!lost) sent = wire_free = std::max(wire_free, now) + takes;
         }
         if (lost || std::bernoulli_distribution{way.loss}(random_)) {

@@ -31,7 +31,7 @@ class Link:
     loss: float = 0  # the share of the packets that is lost at random, in each direction
     mbit: float = 0  # the rate in each direction; 0: no limit
     shared: bool = True  # a host's links share that rate, as on one uplink
-    queue: float = 0.1  # seconds; a packet that would wait longer for the wire is dropped
+    queue: float = 0.1  # seconds; a packet that would leave later than this is dropped
     largest: int = 0  # bytes; larger packets vanish without an ICMP message. 0: no limit
 
 
