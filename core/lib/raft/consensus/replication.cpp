@@ -62,7 +62,9 @@ void Raft::State::heartbeat(Progress& peer) {
     const auto exchange = request(peer.id, std::move(beat));
     peer.heartbeats.push_back({exchange, now, {}, {}, peer.match, false});
     const auto shortest = settings.heartbeat_timeout / 10;
-    peer.heartbeat_at = peer.round_trip && *peer.round_trip <= shortest ? next_heartbeat() : now + shortest;
+    // While entries are on their way, no empty append fills the time between two rounds.
+    const bool in_step = peer.round_trip && *peer.round_trip <= shortest && peer.match == log.last().index;
+    peer.heartbeat_at = in_step ? next_heartbeat() : now + shortest;
 }
 
 // Heartbeats to all members are sent in common rounds, so an idle leader wakes once per round. Two rounds fit

@@ -118,6 +118,7 @@ TEST_CASE("heartbeats leave in rounds, and a member that answered late is back i
     settle(node, out, "c");
     for (int i = 0; i < 4; ++i) settle(node, node.wake(), "c");  // c has had rounds of its own meanwhile
     settle(node, node.receive('b', append_ok(2, 1), held), "bc");
+    settle(node, node.receive('b', append_ok(2, 1), append_to(out, 'b').first.exchange), "bc");
     int rounds = 0;
     int together = 0;
     for (int i = 0; i < 60; ++i) {
@@ -129,6 +130,19 @@ TEST_CASE("heartbeats leave in rounds, and a member that answered late is back i
     }
     CHECK(rounds > 10);
     CHECK(together >= rounds - 6);
+}
+
+TEST_CASE("a member gets a heartbeat every T/10 while a block is on its way", "[consensus][leader][C-56]") {
+    Node node{'a', stored("abc")};
+    run(node, win(node), "bc", 5);
+    node.step(command(1));
+    std::vector<Instant> beats;
+    while (beats.size() < 4) {
+        const auto out = node.wake();
+        if (sends_heartbeat_to(out, 'b')) beats.push_back(node.now);
+        answer_heartbeats(node, out, "bc");
+    }
+    CHECK(beats.back() - beats.front() == 300ms);
 }
 
 TEST_CASE("two disks commit while the leader's own is slow", "[consensus][leader][commit]") {
