@@ -62,8 +62,9 @@ foreach(case IN ITEMS 816 1920)  # an override beside a node that is fed, and be
 endforeach()
 add_test(NAME sim_hosts_repeat COMMAND sim_hosts --story conductors_stall --seed 21378)  # a commit is repeated after a stall
 add_test(NAME sim_hosts_undrain COMMAND sim_hosts --story rolling_restart --seed 1240)  # a distant member with a slow disk
+add_test(NAME sim_hosts_replaced_log_end COMMAND sim_hosts --story override_repeated --seed 2637)  # an override has replaced it
 add_test(NAME sim_hosts_unheard_end COMMAND sim_hosts --story override --seed 7435)  # a member dies just after its override
-set_tests_properties(sim_hosts_undrain sim_hosts_unheard_end PROPERTIES TIMEOUT 900 LABELS sim)
+set_tests_properties(sim_hosts_undrain sim_hosts_replaced_log_end sim_hosts_unheard_end PROPERTIES TIMEOUT 900 LABELS sim)
 add_test(NAME sim_hosts_replay COMMAND sim_hosts --first 100 --seeds 25 --twice)
 add_test(NAME sim_hosts_ledger COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check_ledger.sh $<TARGET_FILE:ledger>)
 set_tests_properties(sim_hosts sim_hosts_advice sim_hosts_relay sim_hosts_repeat sim_hosts_replay sim_hosts_ledger PROPERTIES TIMEOUT 900 LABELS sim)

@@ -17,7 +17,14 @@ struct OverrideGap {
 /// The highest block that the member's node has or can get from its log. Empty if the node does not tell.
 std::optional<std::uint64_t> reach_of(const Cluster& cluster, const Member& member) {
     if (!member.report || !member.report->head) return std::nullopt;
-    return block_to_restore(cluster, member).value_or(*member.report->head).number;
+    const auto logged = block_to_restore(cluster, member);
+    if (!logged) return member.report->head->number;
+    // The commit of the log's last block may have failed, which the member forgets at a restart. The override
+    // has then published another block of that number.
+    const auto& published = member.report->override_head;
+    const bool may_be_replaced = logged != member.report->stored_head && published &&
+                                 published->number >= logged->number && published != logged;
+    return logged->number - (may_be_replaced ? 1 : 0);
 }
 
 // A leader gives its node the blocks of the log, and waits for a node that is above the log.
