@@ -459,7 +459,12 @@ void Raft::State::advance_commit(LogIndex to) {
 
 void Raft::State::persisted_up_to(WriteTicket ticket) {
     CONDUCTOR_CHECK(ticket <= last_ticket);
-    if (persisted < hard_ticket && hard_ticket <= ticket) hard_flush = now - hard_written_at;
+    if (persisted < hard_ticket && hard_ticket <= ticket) {
+        hard_flush = now - hard_written_at;
+        // A vote leaves only now. On slow disks the voter would otherwise depose the candidate that it elects.
+        if (role == Role::follower && leader.id.empty() && hard.vote_term == hard.term && !is_sole_voter())
+            election_at = std::max(election_at, now + settings.heartbeat_timeout);
+    }
     persisted = std::max(persisted, ticket);
     while (!unpersisted.empty() && unpersisted.front().ticket <= persisted) {
         auto& done = unpersisted.front();

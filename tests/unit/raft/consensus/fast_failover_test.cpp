@@ -70,3 +70,14 @@ TEST_CASE("a pre-candidate that cannot win gets one head start", "[consensus][el
     node.answer('c', asked, VoteReply{Ballot::pre_vote, Term{2}, true});
     CHECK(node.raft.role() == Role::candidate);
 }
+
+TEST_CASE("a voter's election timeout counts from the flush of its vote", "[consensus][election]") {
+    Node node{'b', stored("abc", {1})};
+    node.after(700ms);
+    node.receive('a', vote(2, at(1, 2)));
+    node.now += 950ms;
+    node.persist();
+    const auto flushed = node.now;
+    while (node.raft.role() == Role::follower) node.wake();
+    CHECK(node.now - flushed >= 1s);
+}
