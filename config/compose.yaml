@@ -35,11 +35,9 @@ services:
     volumes: [seq-3:/var/lib/conductord, ./etc:/etc/conductord:ro]
     environment: {<<: *variables, OP_CONDUCTOR_RAFT_SERVER_ID: seq-3, OP_CONDUCTOR_CONSENSUS_ADVERTISED: "seq-3:50050",
                   OP_CONDUCTOR_NODE_RPC: "${NODE_3:?}", OP_CONDUCTOR_EXECUTION_RPC: "${ENGINE_3:?}"}
-  bootstrap:  # only until it has succeeded: a later run would resume the members that an operator has paused
+  bootstrap:  # without depends_on, because podman-compose does not replace a container that another one depends on
     image: conductord
-    depends_on: [seq-1, seq-2, seq-3]
-    volumes: [bootstrap:/var/lib/conductord]
-    working_dir: /var/lib/conductord
-    command: [sh, -ec, "test -e done || conductorctl bootstrap --wait 10m --rpc http://seq-1:8547,http://seq-2:8547,http://seq-3:8547; touch done"]
+    restart: on-failure
+    command: [conductorctl, bootstrap, --wait=10m, "--rpc=http://seq-1:8547,http://seq-2:8547,http://seq-3:8547"]
 
-volumes: {seq-1: {}, seq-2: {}, seq-3: {}, bootstrap: {}}
+volumes: {seq-1: {}, seq-2: {}, seq-3: {}}

@@ -23,7 +23,7 @@ envFrom: []
 # The text of conductord.toml, for plugins and their options.
 config: ""
 
-# A Job forms the cluster. It changes nothing once the cluster has been complete.
+# A Job forms the cluster. Later it only adds new, empty members; it undoes no pause and no removal.
 bootstrap: true
 
 storage:

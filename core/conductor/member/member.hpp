@@ -123,8 +123,6 @@ public:
     [[nodiscard]] LeadershipHistory& history() { return history_; }
 
 private:
-    static constexpr const char* founding_pause{"it has founded the cluster"};
-
     [[nodiscard]] control::ControlLoop::Dependencies loop_dependencies();
     [[nodiscard]] OrderKeeper::Dependencies order_dependencies();
     [[nodiscard]] CommitJudge::Dependencies judge_dependencies();

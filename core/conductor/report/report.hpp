@@ -18,6 +18,9 @@ namespace conductor::cluster_view {
 /// The value of `Report::not_ready` while the node says that it uses no conductor.
 inline constexpr const char* conductor_not_enabled = "starting: its node has no conductor enabled";
 
+/// The reason of the pause with which a member founds a cluster. Released tools and charts read it too.
+inline constexpr const char* founding_pause = "it has founded the cluster";
+
 /// One server of the Raft configuration.
 struct Server {
     std::string id{};

@@ -40,8 +40,8 @@ podAntiAffinity:
     - {weight: 50, podAffinityTerm: {topologyKey: topology.kubernetes.io/zone, labelSelector: {matchLabels: {{ . }}}}}
 {{- end }}
 
-{{/* Takes (list ROOT COMPONENT SCRIPT ARGUMENTS): a pod that runs a script of files/ once. */}}
-{{- define "conductord.scriptPod" -}}
+{{/* Takes (list ROOT COMPONENT WORDS): a pod that runs a command once. */}}
+{{- define "conductord.commandPod" -}}
 {{- $root := first . -}}
 metadata:
   {{- include "conductord.podMetadata" (list $root (index . 1) dict) | nindent 2 }}
@@ -53,8 +53,7 @@ spec:
       image: {{ include "conductord.image" $root }}
       imagePullPolicy: {{ $root.Values.imagePullPolicy }}
       {{- include "conductord.confined" $root | nindent 6 }}
-      command: [/bin/bash, -c, {{ $root.Files.Get (index . 2) | quote }}, {{ index . 1 }}]
-      args: {{ toJson (last .) }}
+      command: {{ toJson (last .) }}
       terminationMessagePolicy: FallbackToLogsOnError
       {{- if $root.Values.locks.secret }}
       volumeMounts: [{name: locks, mountPath: /run/locks, readOnly: true}]

@@ -1,14 +1,16 @@
 {{- /* No hook, so that `helm template | kubectl apply` runs it too. A Job cannot be changed, so each form has its own name. */}}
-{{- if .Values.bootstrap }}
+{{- /* Up to version 0.10, the command would also restart a chain that an operator has stopped. */}}
+{{- $oldImage := regexMatch `:v?0\.([0-9]|10)\.` (include "conductord.image" .) }}
+{{- if and .Values.bootstrap (or .Release.IsInstall (not $oldImage)) }}
 {{- $members := list }}
 {{- range until (int .Values.replicas) }}
 {{- $members = append $members (printf "http://%s:8547" (include "conductord.host" (list $ .))) }}
 {{- end }}
-{{- $arguments := list (toString (len $members)) (join "," $members | printf "--rpc=%s") }}
+{{- $arguments := list "/usr/bin/tini" "--" "conductorctl" "bootstrap" "--wait=10m" (join "," $members | printf "--rpc=%s") }}
 {{- if .Values.locks.secret }}
 {{- $arguments = concat $arguments (list "--cert=/run/locks/ca.pem" "--token-file=/run/locks/operator") }}
 {{- end }}
-{{- $pod := include "conductord.scriptPod" (list . "bootstrap" "files/bootstrap.sh" $arguments) }}
+{{- $pod := include "conductord.commandPod" (list . "bootstrap" $arguments) }}
 apiVersion: batch/v1
 kind: Job
 metadata:

@@ -4,7 +4,8 @@
 {{- range until (min $running .Values.replicas | int) }}
 {{- $hosts = append $hosts (include "conductord.host" (list $ .)) }}
 {{- end }}
-{{- $pod := include "conductord.scriptPod" (list . "upgrade-check" "files/upgrade-check.sh" $hosts) }}
+{{- $script := list "/bin/bash" "-c" (.Files.Get "files/upgrade-check.sh") "upgrade-check" }}
+{{- $pod := include "conductord.commandPod" (list . "upgrade-check" (concat $script $hosts)) }}
 apiVersion: batch/v1
 kind: Job
 metadata:

@@ -133,7 +133,7 @@ class Refusals(AdoptionTest):
         self.assert_refused(["bootstrap", "bootstrap --dry-run", "override on seq-1"], "gets new blocks", "bootstrap --standby")
         hosts[1].ctl("bootstrap --standby")
         hosts.cut_gossip(hosts.all[:2])  # only the node of seq-3 shows the old sequencer now
-        self.assert_refused(["bootstrap", "sequencer start", "sequencer move seq-3", "resume --all", "resume seq-2", "undrain seq-3"],
+        self.assert_refused(["sequencer start", "sequencer move seq-3", "resume --all", "resume seq-2", "undrain seq-3"],
                             "seq-3 gets new blocks", "Stop the sequencer outside")
         self.assert_one_growing_chain()
 
@@ -144,7 +144,7 @@ class Refusals(AdoptionTest):
         eventually(lambda: head(hosts[4]) == head(hosts[1]))
         start_alone(hosts[4])
         eventually(lambda: hosts[1].call("conductor_status")["receivesBlocks"])
-        self.assert_refused(["bootstrap", "sequencer start", "sequencer move seq-2", "resume --all"], "gets new blocks")
+        self.assert_refused(["sequencer start", "sequencer move seq-2", "resume --all"], "gets new blocks")
         self.assert_one_growing_chain()
 
     def test_new_conductors_wait_for_the_next_block_of_a_slow_chain(self):

@@ -3,29 +3,63 @@
 #include <tuple>
 
 #include "core/lib/base/text.hpp"
+#include "core/tools/cluster_view/progress.hpp"
 #include "core/tools/conductorctl/change/steps.hpp"
 #include "core/tools/conductorctl/commands.hpp"
 
 namespace conductor::conductorctl {
 namespace {
 
-// Without a file, only the state tells a nonvoter that is meant to be one from one that awaits its promotion.
-bool bootstrap_is_unfinished(const Change& change) {
-    const auto& cluster = change.cluster();
-    const auto* leader = cluster.leader();
-    const bool awaits_resume = leader != nullptr && leader->report->paused && !change.context.has("--standby");
-    return awaits_resume || cluster.voters() < 3 || cluster.voters() % 2 == 0 ||
-           !std::ranges::all_of(cluster.members, &Member::listed);
+/// With this reason `--standby` replaces the founder's pause, and so marks the end of the bootstrap.
+constexpr const char* standby_pause{"bootstrap --standby"};
+
+bool has_founders_pause(const Member& member) {
+    return member.listed && member.report && member.report->pause &&
+           member.report->pause->reason == cluster_view::founding_pause;
 }
 
-/// The members of the file, or else every conductor that has a row.
-std::vector<WantedMember> wanted_members(const Change& change) {
+/// op-conductor keeps no record of a pause, and neither does a member that has started with the option
+/// `paused`.
+bool has_operators_pause(const Member& member) {
+    return member.report && member.report->pause && !has_founders_pause(member);
+}
+
+/// A member that was removed still has its log.
+bool is_new(const Member& member) {
+    return !member.listed && member.report && member.report->servers.empty();
+}
+
+// The last step of a bootstrap ends the founder's pause. After that step every pause, stopped sequencer,
+// nonvoter and removed member is an operator's decision, and undoing it could start a chain that must stand.
+bool bootstrap_is_unfinished(const Change& change) {
+    const auto& cluster = change.cluster();
+    if (cluster.voters() == 0) return true;
+    const auto* leader = cluster.leader();
+    if (const auto founder = std::ranges::find_if(cluster.members, has_founders_pause);
+        founder != cluster.members.end())  // another leader may have run the chain, and been paused since
+        return leader == nullptr || leader == &*founder || !has_operators_pause(*leader) ||
+               !leader->report->stored_head;
+    if (leader == nullptr || !leader->report->paused || has_operators_pause(*leader)) return false;
+    // The pause gives no reason, so the steps tell: the sequencer starts first, and then the members join.
+    const auto has_yet_to_join = [](const Member& member) {
+        return member.listed ? !member.voter : is_new(member) || !member.report;
+    };
+    const bool incomplete =
+        (cluster.voters() < 3 || cluster.voters() % 2 == 0) &&
+        (cluster.members.size() == 1 || std::ranges::any_of(cluster.members, has_yet_to_join));
+    return incomplete &&
+           (cluster.voters() == 1 || leader->report->sequencing != false || change.context.has("--standby"));
+}
+
+/// The members of the file. Without a file: every conductor that has a row, but in a `formed` cluster only the
+/// present members and the new ones.
+std::vector<WantedMember> wanted_members(const Change& change, bool formed) {
     const auto& file = change.session.file();
     std::vector<WantedMember> out;
     for (const auto& member : change.cluster().members) {
         const auto* entry = file.find(member.id);
-        if (entry == nullptr && !file.path.empty()) continue;
-        WantedMember wanted{member.id, member.address, member.voter || bootstrap_is_unfinished(change)};
+        if (entry == nullptr && (!file.path.empty() || (formed && !member.listed && !is_new(member)))) continue;
+        WantedMember wanted{member.id, member.address, member.voter || !formed || !member.listed};
         if (entry != nullptr && entry->raft_address_error) throw CommandError{*entry->raft_address_error};
         if (entry != nullptr) wanted.voter = entry->voter;
         if (entry != nullptr && !entry->raft_address.empty()) wanted.address = entry->raft_address;
@@ -49,13 +83,12 @@ void check_file_is_current(Change& change) {
 }
 
 // Promotions come before demotions, so that the number of voters never falls below the final one.
-void plan_configuration(Change& change, std::vector<WantedMember> members, bool resume) {
+void plan_configuration(Change& change, const std::vector<WantedMember>& members) {
     std::size_t promoted = 0, voters = 0, working = 0;
     std::vector<std::string> demoted;
     settle_logs(change);
-    for (auto& wanted : members) {
+    for (const auto& wanted : members) {
         const auto& member = change.session.member(wanted.id);
-        wanted.resume = resume;
         plan_join(change, wanted);
         if (member.voter && !wanted.voter) demoted.push_back(wanted.id);
         if (!wanted.voter) continue;
@@ -162,14 +195,20 @@ void check_nodes_use_conductors(Change& change) {
             change.refuse(obstacle->reason, obstacle->fix);
 }
 
-void plan_bootstrap(Change& change) {
-    if (bootstrap_is_unfinished(change)) check_nodes_use_conductors(change);
+void plan_end_of_standby(Change& change, const std::string& founder) {
+    if (!change.session.member(founder).conductord) return;
+    change.step("record on " + founder + " that the cluster stands by",
+                [&change, founder] { send_pause(change, founder, standby_pause, false); });
+}
+
+void plan_rest_of_bootstrap(Change& change) {
+    check_nodes_use_conductors(change);
     check_single_founder(change.cluster());
     const bool standby = change.context.has("--standby");
     // A resume starts a sequencer too. And the founder is chosen by its head, so the last blocks must be there.
     if (!standby) check_no_outside_sequencer(change);
     check_file_is_current(change);
-    const auto members = wanted_members(change);
+    auto members = wanted_members(change, false);
     if (members.size() == 1 && change.session.file().path.empty())
         change.refuse("only " + members.front().id + " is known, and one member survives no failure",
                       "Name all members: conductorctl bootstrap FILE");
@@ -189,28 +228,103 @@ void plan_bootstrap(Change& change) {
         check_start(change, leader);
         plan_start_sequencer(change, leader);
     }
+    auto founder = leader;
+    for (auto& wanted : members) {
+        wanted.shared = true;
+        wanted.resume = !standby && !paused;
+        if (has_founders_pause(change.session.member(wanted.id))) founder = wanted.id;
+    }
     auto joining = members;
-    for (auto& wanted : joining) wanted.shared = true;
     if (founds) std::erase_if(joining, [&](const WantedMember& wanted) { return wanted.id == leader; });
     for (const auto& wanted : joining)
         if (standby && !change.report(wanted.id).paused) plan_pause(change, wanted.id);
-    plan_configuration(change, joining, !standby && !paused);
-
-    // The leader is resumed last. If it is not paused, an earlier run has finished, and pauses are intended.
-    if (!standby && paused) {
-        if (starts || report.sequencing == true) plan_wait_for_healthy_leader(change, leader);
-        for (const auto& wanted : members)
-            if (wanted.id != leader && change.report(wanted.id).paused) plan_resume(change, wanted.id);
-        plan_resume(change, leader);
-    }
-    if (!standby && (change.has_steps() || report.sequencing == false)) plan_wait_for_blocks(change);
+    plan_configuration(change, joining);
     change.goal("the cluster of " + std::to_string(members.size()) +
                 (standby ? " stands by, paused." : " produces blocks."));
+    if (standby) return plan_end_of_standby(change, founder);
+
+    if (paused && (starts || report.sequencing == true)) plan_wait_for_healthy_leader(change, leader);
+    for (const auto& wanted : members)
+        if (paused && wanted.id != founder && change.report(wanted.id).paused &&
+            !is_drained(change.session.member(wanted.id)))
+            plan_resume(change, wanted.id);
+    plan_resume(change, founder);
+    plan_wait_for_blocks(change);
+}
+
+/// Names the command for each change that the bootstrap of a new cluster would have made.
+void note_decisions(Change& change, const std::vector<WantedMember>& wanted) {
+    const auto stays = [&](const std::string& fact, const std::string& fix) {
+        change.note(fact + ", and stays so. To change that: " + change.context.ready_to_paste(fix));
+    };
+    const auto& members = change.cluster().members;
+    const bool standby = change.context.has("--standby");
+    const bool all_paused = std::ranges::all_of(members, [](const Member& member) {
+        return !member.listed || !member.report || member.report->paused;
+    });
+    if (all_paused != standby)
+        stays(standby ? "The cluster is in service" : "The cluster is paused",
+              standby ? "conductorctl pause --all" : "conductorctl resume --all");
+    for (const auto& member : members) {
+        const auto& id = member.id;
+        const auto found = std::ranges::find(wanted, id, &WantedMember::id);
+        const auto address = member.address.empty() ? "RAFT_ADDRESS" : cluster_view::shell_word(member.address);
+        if (found == wanted.end())
+            stays(id + (member.report ? " was removed" : " is no member"),
+                  command_for("member add", id) + " " + address);
+        else if (!found->voter && change.session.file().path.empty())
+            stays(id + " is a nonvoter", command_for("member promote", id));
+        if (!member.listed || !member.report) continue;
+        if (member.report->overridden)
+            stays(id + " is overridden", command_for("override off", id));
+        else if (standby && member.report->sequencing == true)
+            stays("The sequencer of " + id + " is active", command_for("sequencer stop", id));
+        else if (!standby && !all_paused && member.report->paused)
+            stays(id + " is paused", command_for(is_drained(member) ? "undrain" : "resume", id));
+    }
+}
+
+// Only a cluster file or a new member asks for a change here.
+void plan_growth(Change& change) {
+    check_single_founder(change.cluster());
+    check_file_is_current(change);
+    auto members = wanted_members(change, true);
+    const auto is_listed = [&](const WantedMember& wanted) { return change.session.member(wanted.id).listed; };
+    if (!std::ranges::all_of(members, is_listed)) check_nodes_use_conductors(change);
+    // With fewer voters, the founder may be the member that does not respond.
+    if (change.cluster().voters() < 3) (void)change.leader();
+    for (auto& wanted : members) {
+        const auto& member = change.session.member(wanted.id);
+        wanted.shared = true;
+        if (member.listed && (member.voter || !wanted.voter)) {
+            wanted.resume = false;
+            continue;
+        }
+        // A paused leader would pass leadership to a voter that is not paused, and that one would start.
+        const bool leader_paused = change.report(change.leader()).paused;
+        if (leader_paused && member.report && !member.report->paused) plan_pause(change, wanted.id);
+        wanted.resume = !leader_paused && !has_operators_pause(member);
+    }
+    plan_configuration(change, members);
+    note_decisions(change, members);
+    const auto* leader = change.cluster().leader();
+    const bool produces =
+        leader != nullptr && leader->report->sequencing == true && !cluster_view::stands_still(*leader->report);
+    if (produces && change.has_steps()) plan_wait_for_blocks(change);
+    change.goal("the cluster of " + std::to_string(members.size()) +
+                (produces ? " produces blocks." : " has been formed."));
+}
+
+void plan_bootstrap(Change& change) {
+    bootstrap_is_unfinished(change) ? plan_rest_of_bootstrap(change) : plan_growth(change);
 }
 
 /// Why a member of a new cluster may still be starting.
-std::string still_starting(const Cluster& cluster) {
-    if (cluster.voters() > 1) return {};
+std::string still_starting(const Change& change) {
+    const auto& cluster = change.cluster();
+    const auto* leader = cluster.leader();
+    if (cluster.voters() > 1 || (leader != nullptr && leader->conductord && !bootstrap_is_unfinished(change)))
+        return {};
     for (const auto& member : cluster.members) {
         if (member.cause == cluster_view::NoReport::no_conductor ||
             member.cause == cluster_view::NoReport::other_id || member.foreign || member.locked())
@@ -235,7 +349,7 @@ int bootstrap(const Context& context) {
     change.wait([&] {
         // With --force, a single address asks for a cluster of one.
         if (!change.forced() && change.cluster().voters() < 3) change.session.include_reported_peers();
-        return context.has("--dry-run") ? "" : still_starting(change.cluster());
+        return context.has("--dry-run") ? "" : still_starting(change);
     });
     return change.run(plan_bootstrap);
 }
@@ -248,7 +362,9 @@ int member_sync(const Context& context) {
     return syncing.run([&](Change& change) {
         const bool paused = change.report(change.leader()).paused;
         check_file_is_current(change);
-        plan_configuration(change, wanted_members(change), !paused);
+        auto members = wanted_members(change, true);
+        for (auto& wanted : members) wanted.resume = !paused;
+        plan_configuration(change, members);
         change.goal("the members of " + path + " are in the configuration as described.");
     });
 }

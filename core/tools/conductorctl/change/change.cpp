@@ -67,7 +67,8 @@ int Change::run(const std::function<void(Change&)>& planner) {
     std::string notes;
     for (const auto& line : notes_) notes += "Note: " + cluster_view::printable(line) + '\n';
     if (steps_.empty()) {
-        print(member_table(context, cluster()) + "\nNothing to do: " + context.ready_to_paste(goal_) + '\n');
+        print(member_table(context, cluster()) + '\n' + notes +
+              "Nothing to do: " + context.ready_to_paste(goal_) + '\n');
         print_json("unchanged");
         return exit_ok;
     }

@@ -137,16 +137,6 @@ std::optional<Obstacle> needed_for_quorum(const Cluster& cluster, const std::str
     return Obstacle{"without " + text::join(absent, " and ") + " the cluster has no quorum" + detail, fix};
 }
 
-// op-conductor and version 0.1 keep no record. There the pause alone shows the drain to other operators.
-void send_pause(Change& change, const std::string& id, const std::string& reason, bool drain) {
-    const auto params = params_of(json::Object{}.add("reason", reason).add("drain", drain));
-    const auto response = change.session.try_command(id, "conductor_pause", params);
-    if (response) return;
-    if (response.error().code != unknown_argument_code)
-        throw CommandError{id + ": " + response.error().message, "conductorctl status"};
-    change.session.command(id, "conductor_pause");
-}
-
 // Each operator first records the drain and then asks the others. So of two drains at once, at least one sees
 // the other and is taken back.
 void record_drain(Change& change, const std::string& id, const std::string& reason) {
@@ -216,6 +206,16 @@ void plan_draining(Change& change) {
 }
 
 }  // namespace
+
+// op-conductor and version 0.1 keep no record. There the pause alone shows the drain to other operators.
+void send_pause(Change& change, const std::string& id, const std::string& reason, bool drain) {
+    const auto params = params_of(json::Object{}.add("reason", reason).add("drain", drain));
+    const auto response = change.session.try_command(id, "conductor_pause", params);
+    if (response) return;
+    if (response.error().code != unknown_argument_code)
+        throw CommandError{id + ": " + response.error().message, "conductorctl status"};
+    change.session.command(id, "conductor_pause");
+}
 
 void plan_pause(Change& change, const std::string& id) {
     change.step("pause " + id, [&change, id] { pause_member(change, id); });

@@ -16,6 +16,7 @@ inline std::string numbers_text(std::uint64_t first, std::uint64_t last) {
 
 // leadership.cpp
 
+void send_pause(Change& change, const std::string& id, const std::string& reason, bool drain);
 void plan_pause(Change& change, const std::string& id);
 void plan_resume(Change& change, const std::string& id);
 /// Gives the logs of the voters, except that of `leaving`, a few seconds to catch up. Replaces the reports.
