@@ -83,8 +83,14 @@ int Context::report(const CommandError& error) const {
 
 bool Context::confirm(const std::string& plan) const {
     if (has("--yes") || ::isatty(STDIN_FILENO) != 1) return false;
+    // Ansible leaves a terminal on standard input, but captures all output.
+    const bool sees_errors = ::isatty(STDERR_FILENO) == 1;
+    if (!sees_errors && ::isatty(STDOUT_FILENO) != 1)
+        throw CommandError{
+            "cannot ask for confirmation, because no output goes to a terminal; nothing was changed",
+            "Repeat the command with --yes."};
     out.flush();
-    err << plan << "Proceed? [y/N] " << std::flush;
+    (sees_errors ? err : out) << plan << "Proceed? [y/N] " << std::flush;
     std::string line;
     std::getline(std::cin, line);
     const auto word = text::lower(text::trim(line));

@@ -79,7 +79,7 @@ struct Context {
     /// Prints the error and returns its exit code.
     [[nodiscard]] int report(const CommandError& error) const;
     /// If standard input is a terminal and `--yes` is absent: prints `plan`, asks, throws unless the user
-    /// agrees, and returns true.
+    /// agrees, and returns true. It throws at once if the question would reach no terminal.
     bool confirm(const std::string& plan) const;
 };
 
