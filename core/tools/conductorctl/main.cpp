@@ -7,6 +7,7 @@
 #include <cstdlib>
 #include <iostream>
 #include <sstream>
+#include <utility>
 
 #include "core/conductor/config/raw_value.hpp"
 #include "core/lib/base/json_write.hpp"
@@ -132,8 +133,40 @@ CommandError unexpected_word(const Context& context, const std::string& word, co
                                     suggestion(word, words_after(context.command)));
 }
 
+// CLI11 reads `--name=` as `--name`, so an unset shell variable would give the option the next word.
+std::vector<std::string> with_empty_values(const Context& context, const std::vector<std::string>& words) {
+    std::map<std::string, bool> takes_value;
+    auto parameters = global_options();
+    for (const auto& command : all_commands())
+        std::ranges::copy(command.all_parameters(), std::back_inserter(parameters));
+    for (const auto& option : parameters)
+        if (option.is_option())
+            takes_value[option.name] = takes_value[option.alias] = option.value != Value::none;
+    takes_value.erase("");
+
+    std::vector<std::string> out;
+    bool is_value = false, options_ended = false;
+    for (const auto& word : words) {
+        const bool is_option = !std::exchange(is_value, false) && !options_ended;
+        const bool is_empty = word.ends_with('=');
+        const auto found =
+            is_option ? takes_value.find(word.substr(0, word.size() - (is_empty ? 1 : 0))) : takes_value.end();
+        options_ended = options_ended || (is_option && word == "--");
+        if (found == takes_value.end() || !is_empty) {
+            out.push_back(word);
+            is_value = found != takes_value.end() && found->second;
+        } else if (found->second) {
+            out.insert(out.end(), {found->first, ""});
+        } else {
+            throw usage_error(context, found->first + " takes no value");
+        }
+    }
+    return out;
+}
+
 int run_command_line(Context& context, std::vector<std::string> words) {
     if (!words.empty() && words.front() == "help") words.front() = "--help";
+    words = with_empty_values(context, words);
     CLI::App root;
     declare_commands(root);
     try {
