@@ -271,15 +271,24 @@ std::string Change::try_poll(const Pending& pending, Duration limit) {
 }
 
 void Change::poll(const Pending& pending) {
-    if (const auto reason = try_poll(pending, context.duration("--wait")); !reason.empty())
-        throw CommandError{
-            "gave up after " + go_duration(context.duration("--wait")) + ": " + reason,
-            state_of_chain(cluster()) + " Repeat the command to continue, if needed with a longer --wait."};
+    const auto reason = try_poll(pending, context.duration("--wait"));
+    if (reason.empty()) return;
+    // An overridden node does not ask its conductor.
+    const auto* member = cluster().find(fails_to_start);
+    const bool explained = member != nullptr && member->report && member->report->sequencing == false &&
+                           !member->report->overridden;
+    throw CommandError{"gave up after " + go_duration(context.duration("--wait")) + ": " + reason,
+                       state_of_chain(cluster()) + " " +
+                           (explained ? remedy_of_failed_start(*member) + " Then repeat the command."
+                                      : "Repeat the command to continue, if needed with a longer --wait.")};
 }
 
 void Change::wait(const Pending& pending) {
     poll([&] {
-        session.refresh();
+        for (const auto& member : session.refresh().members)
+            if (member.report && member.report->start_obstacle &&
+                member.report->start_obstacle->reason == cluster_view::StartReason::start_failed)
+                fails_to_start = member.id;
         return pending();
     });
 }

@@ -79,7 +79,8 @@ public:
 
     const Context& context;
     Session session;
-    bool nodes_watched{false};  ///< check_no_outside_sequencer() has run for this plan
+    bool nodes_watched{false};   ///< check_no_outside_sequencer() has run for this plan
+    std::string fails_to_start;  ///< the member whose node has lately refused starts, or has not answered them
 
 private:
     struct Step {

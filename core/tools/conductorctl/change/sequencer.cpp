@@ -60,7 +60,7 @@ std::string why_not_start(Change& change, const std::string& id) {
 }
 
 /// Returns why the sequencer has not started. Its node must be at block `least` or above.
-std::string try_start(Change& change, const std::string& id, std::uint64_t least) {
+std::string try_start(Change& change, const std::string& id, std::uint64_t least, int& failures) {
     const auto status = change.session.call_node(id, "optimism_syncStatus");
     if (!status) return passing_error(change, id, status);
     const auto head = json::View::parse(*status)["unsafe_l2"];
@@ -72,6 +72,7 @@ std::string try_start(Change& change, const std::string& id, std::uint64_t least
     if (!started && started.error().code == invalid_params_code)
         started = change.session.call_node(id, "admin_startSequencer");
     if (!started && started.error().message.find("already") != std::string::npos) return {};
+    if (!started && ++failures > 1) change.fails_to_start = id;  // a single start may only have been slow
     return passing_error(change, id, started);
 }
 
@@ -276,6 +277,7 @@ void check_start(Change& change, const std::string& id, const std::optional<clus
 
 void start_sequencer(Change& change, const std::string& id, const std::function<void()>& before_retry) {
     bool repeats = false, overridden = false;
+    int failures = 0;
     // Without --force the attempts wait for the head.
     if (change.forced()) await_head(change, id, [] { return false; });
     change.wait([&]() -> std::string {
@@ -288,7 +290,7 @@ void start_sequencer(Change& change, const std::string& id, const std::function<
             throw CommandError{"the override of " + id + " has ended before its node could start",
                                "conductorctl status"};
         overridden = report->overridden;
-        if (change.forced()) return try_start(change, id, 0);
+        if (change.forced()) return try_start(change, id, 0, failures);
         // Without a head, no check would notice the blocks that the node lacks.
         if (!report->head && change.session.member(id).conductord)
             return "the node of " + id + " has not told its head";
@@ -297,7 +299,8 @@ void start_sequencer(Change& change, const std::string& id, const std::function<
         // foreign.
         if (auto reason = overridden && !again ? "" : why_not_start(change, id); !reason.empty()) return reason;
         // A node that searches its head may show an older block than its engine has.
-        return try_start(change, id, (again || overridden) && report->head ? report->head->number : 0);
+        return try_start(change, id, (again || overridden) && report->head ? report->head->number : 0,
+                         failures);
     });
     change.wait(id, [](const Report& report) { return report.sequencing == true; }, "does not sequence");
 }
