@@ -36,10 +36,11 @@ void name_after_file(const boost::dll::shared_library& handle, const std::filesy
     replaced.push_back(std::exchange(loaded->l_name, ::strdup(std::filesystem::absolute(file).c_str())));
 }
 
-void map_library(boost::dll::shared_library& handle, const LibraryCopy& copy) {
+// For a path that it knows, the loader returns the old mapping, although a package may have replaced the file.
+void map_library(boost::dll::shared_library& handle, const LibraryCopy& copy, bool path_is_known) {
     using boost::dll::load_mode::type;
     const auto mode = static_cast<type>(boost::dll::load_mode::rtld_now | boost::dll::load_mode::rtld_local);
-    if (copy.is_the_file()) return handle.load(copy.original, mode);
+    if (copy.is_the_file() && !path_is_known) return handle.load(copy.original, mode);
     try {
         handle.load(copy.path(), mode);
         name_after_file(handle, copy.original);
@@ -110,6 +111,8 @@ Result<const Library*, ErrorText> load_library(const SharedCopy& copy, const std
     for (const auto& earlier : all)
         if (earlier.copy->same_as(*copy) && earlier.library.entry != nullptr) return &earlier.library;
 
+    const bool path_is_known =
+        std::ranges::any_of(all, [&](const MappedLibrary& earlier) { return earlier.copy->original == file; });
     const auto refuse = [&file](const std::string& why) { return ErrorText{file.string() + ": " + why}; };
     // Loading runs the library's constructors, so a crash must already be attributed to it.
     const std::string first{notes.empty() ? std::string{} : notes.front().id};
@@ -119,7 +122,7 @@ Result<const Library*, ErrorText> load_library(const SharedCopy& copy, const std
     LinkedFiles linked;
     add_linked_files(linked);
     const auto earlier_files = std::ssize(linked);
-    map_library(handle, *kept);
+    map_library(handle, *kept, path_is_known);
     add_linked_files(linked);
     linked.erase(linked.begin(), linked.begin() + earlier_files);
     guard_process(label, "its constructors");

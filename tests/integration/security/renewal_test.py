@@ -265,8 +265,10 @@ class Renewal(LockedTest):
         host.program = shutil.copy(PRODUCT / "conductord", installed / "bin")
         host.environment["RUNTIME_DIRECTORY"] = str(host.folder)
         host.start()
-        for file in [file for file in installed.rglob("*") if file.is_file()]:  # as dpkg replaces them
-            shutil.copy(file, installed / "new").rename(file)
+        version = run_tool("--version").stdout.split()[-1].lstrip("v").encode()
+        for file in [file for file in installed.rglob("*") if file.is_file()]:  # as dpkg replaces them by those of another version
+            shutil.copy(file, installed / "new").write_bytes(file.read_bytes().replace(version, b"9" + version[1:]))
+            (installed / "new").rename(file)
 
         def reload():
             done = subprocess.run([ROOT / "packaging/systemd/reload", str(host.daemon.pid)], env=host.environment | {"PATH": "/usr/bin:/bin"},
