@@ -165,8 +165,12 @@ private:
 
     void cannot_open(const std::string& path, const ErrorText& error) {
         file_.incomplete = true;
-        file_.problems.push_back("open " + masked_urls(path) + ": " + error.text +
-                                 (error.text == "permission denied" ? configuration_advice(path) : ""));
+        std::string advice;
+        if (error.text == "permission denied") {
+            const auto top = deps_.files.read(packaged_configuration);
+            advice = configuration_advice(path, !top && top.error().text == "is a directory");
+        }
+        file_.problems.push_back("open " + masked_urls(path) + ": " + error.text + advice);
     }
 
     // op-conductor's runbook sets this variable, although op-conductor does not read it.

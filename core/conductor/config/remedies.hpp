@@ -26,13 +26,18 @@ inline constexpr const char* packaged_configuration = "/etc/conductord/";
                " (systemctl edit conductord; see install.md#another-volume)";
     const auto user = std::to_string(::geteuid()), group = std::to_string(::getegid());
     return directory + " must be on a volume to which uid " + user + " can write: run chown -R " + user + ":" +
-           group + " on the volume, or set fsGroup: " + group + " in Kubernetes (see container.md#volume)";
+           group + " on the volume (behind podman unshare for rootless Podman), or set fsGroup: " + group +
+           " in Kubernetes (see container.md#volume)";
 }
 
 /// Follows the error about a file of the configuration that this user may not read. Such a file is never
-/// skipped, because it may hold `auth.mode`.
-[[nodiscard]] inline std::string configuration_advice(const std::string& path) {
+/// skipped, because it may hold `auth.mode`. With `reads_directory`, this user may read
+/// `packaged_configuration`, so it has the group already.
+[[nodiscard]] inline std::string configuration_advice(const std::string& path, bool reads_directory) {
     if (in_container() || !path.starts_with(packaged_configuration)) return {};
+    if (reads_directory)
+        return "; the group conductord must be able to read it: chgrp -R conductord " + path +
+               " && chmod -R g+rX " + path;
     return "; a user other than root needs the group conductord: usermod -aG conductord USER";
 }
 

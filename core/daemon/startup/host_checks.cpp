@@ -105,8 +105,9 @@ std::vector<std::string> startup_problems(const config::Settings& settings) {
     // From here on, this process has only the rights of the service's user.
     if (const auto& path = settings.values.text("config"); path.starts_with(config::packaged_configuration) &&
                                                            ::access(path.c_str(), R_OK) != 0 && errno == EACCES)
-        problems.push_back(path + ": permission denied for " + plugin::own_account().shown() +
-                           config::configuration_advice(path));
+        problems.push_back(
+            path + ": permission denied for " + plugin::own_account().shown() +
+            config::configuration_advice(path, ::access(config::packaged_configuration, R_OK) == 0));
     for (const auto& problem : foresee_takeover(store_options(settings))) problems.push_back(problem);
     if (const auto locks = read_lock_files(settings.values))
         log_warnings(*locks);

@@ -41,7 +41,9 @@ void report_fault(Diagnosis& d, const Member& member, const PluginFault& fault) 
               {Action::configure,
                {id},
                {},
-               "On " + id + ", correct its receiver or its options, and reload. To send a test event there: " +
+               "On " + id +
+                   ", correct its receiver or its options, and reload. A new CA in the system's bundle needs a "
+                   "restart of the conductor. To send a test event there: " +
                    command_for("plugin try", fault.instance)},
               {fault.instance});
 }

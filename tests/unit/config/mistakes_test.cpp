@@ -128,6 +128,17 @@ TEST_CASE("an unreadable default file or conf.d is an error", "[config][mistakes
     CHECK(disk_files().exists("/" + std::string(300, 'x')));  // only "not found" means absent
 }
 
+TEST_CASE("a user of the group is told to open a closed conf.d", "[config][mistakes]") {
+    const std::string closed = "/etc/conductord/conf.d";
+    Dependencies deps;
+    deps.files.exists = [&](const std::string& path) { return path == closed; };
+    deps.files.read = [&](const std::string& path) -> Result<FileText, ErrorText> {
+        return ErrorText{path == closed ? "permission denied" : "is a directory"};
+    };
+    deps.files.list = [](const std::string&) { return std::vector<std::string>{}; };
+    CHECK_THAT(load({}, deps).problems.at(0), Contains("chmod -R g+rX " + closed) && !Contains("usermod"));
+}
+
 TEST_CASE("an unknown network is a warning unless its profile is needed", "[config][mistakes]") {
     Start start;
     start.required().variable("NETWORK", "devnet");
