@@ -226,15 +226,33 @@ void ControlLoop::set_alarm() {
     deps_.core.wake_at(next, while_alive([this] { request_turn(); }));
 }
 
+// A transaction that reaches a member which builds no block gets a hash, but no receipt.
+void ControlLoop::judge_traffic() {
+    constexpr Duration longest_block_gap = std::chrono::seconds{15};
+    const auto& s = policy_.situation();
+    const auto now = deps_.core.now();
+    if (std::exchange(seen_head_, s.head) != s.head) head_seen_at_ = now;
+    if (!s.overridden) {
+        // An override stops no sequencer that was producing before this member learnt of it.
+        const bool produces = s.sequencing() && admitted_in_ == s.term;
+        return declines_traffic_.store(!produces && policy_.awaits_end_of_override());
+    }
+    // The chain may have gone on without this override. op-conductor does not report its sequencer, and a
+    // removed member gets no log.
+    const bool log_grows = s.hears_leader && !s.leads && s.head && now - head_seen_at_ < longest_block_gap;
+    const bool other_sequences = std::ranges::any_of(s.peers.rows, [](const auto& row) {
+        return row.known && row.status.active == peer_status::Tristate::yes;
+    });
+    declines_traffic_.store(!s.sequencing() && (log_grows || other_sequences));
+}
+
 // Carries out the decision in the order of its members. The state is published first, so that a caller never
 // sees the old state after its response.
 void ControlLoop::carry_out(const Decision& decision) {
     paused_.store(policy_.situation().paused);
     healthy_.store(policy_.situation().health.healthy);
     stops_node_.store(policy_.stops_node());
-    // An override stops no sequencer that was producing before this member learnt of it.
-    const bool produces = policy_.situation().sequencing() && admitted_in_ == policy_.situation().term;
-    held_back_.store(!produces && policy_.awaits_end_of_override());
+    judge_traffic();
     for (const auto call : decision.abandon)
         if (const auto pending = in_flight_.extract(call)) port(pending.mapped()).abandon(call);
     for (const auto& reply : decision.replies) {

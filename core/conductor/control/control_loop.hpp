@@ -91,7 +91,7 @@ public:
     [[nodiscard]] bool stopped() const override { return stopped_.load(); }
     [[nodiscard]] bool sequencer_healthy() const override { return healthy_.load(); }
     [[nodiscard]] bool leader_overridden() const override { return overridden_.load(); }
-    [[nodiscard]] bool held_back_by_override() const override { return held_back_.load(); }
+    [[nodiscard]] bool declines_traffic() const override { return declines_traffic_.load(); }
 
     /// While this holds, `conductor_leader` must answer `false`. Otherwise op-node's stop waits until its head
     /// is the block that it sealed last, which after a reorganisation never happens. Any thread.
@@ -125,6 +125,7 @@ private:
     void note_health(const HealthStatus& health);
     [[nodiscard]] CallPort& port(CallTarget which);
     void set_alarm();
+    void judge_traffic();
     [[nodiscard]] Eligibility eligibility() const;
 
     Dependencies deps_;
@@ -142,6 +143,8 @@ private:
 
     RoleChanged role_;  ///< as Raft reported it last
     std::optional<Term> admitted_in_;
+    std::optional<Head> seen_head_;  ///< the replicated head
+    Instant head_seen_at_{};
 
     std::uint64_t last_request_id_{0};
     std::map<OperatorRequestId, OperatorDone> operator_requests_;
@@ -156,7 +159,7 @@ private:
     std::atomic<bool> stopped_{false};
     std::atomic<bool> healthy_{true};
     std::atomic<bool> overridden_{false};
-    std::atomic<bool> held_back_{false};
+    std::atomic<bool> declines_traffic_{false};
     std::atomic<bool> stops_node_{false};
     std::atomic<bool> leaves_office_{false};
 

@@ -67,8 +67,8 @@ public:
     /// The loop's current health status; true before the first check.
     virtual bool sequencer_healthy() const = 0;
     virtual bool leader_overridden() const = 0;
-    /// The override of another member keeps this one from producing blocks, even if it leads.
-    virtual bool held_back_by_override() const = 0;
+    /// Another member produces the blocks, or may do so, even if this one leads or is overridden.
+    virtual bool declines_traffic() const = 0;
 };
 
 /// Receives the result of an operator's request. An empty error means success.

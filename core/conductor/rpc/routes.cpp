@@ -133,10 +133,9 @@ Routes::Routes(Parts parts, RouteOptions options)
       gate_{{"rpc", options_.tls, options_.auth, options_.callers, /*plain_from_loopback=*/true,
              [this](const http::Refusal& refusal) { parts_.observer.caller_refused(refusal); }}} {}
 
-// A transaction that reaches a leader which may not start gets a hash, but no receipt.
 bool Routes::takes_traffic() const {
-    return parts_.control.leader_overridden() ||
-           (parts_.cluster.holds_lease() && !parts_.control.held_back_by_override());
+    return (parts_.control.leader_overridden() || parts_.cluster.holds_lease()) &&
+           !parts_.control.declines_traffic();
 }
 
 http::Admission Routes::admit(const http::RequestHead& head) {

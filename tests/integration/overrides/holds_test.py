@@ -33,6 +33,13 @@ class AfterAnOverride(OrdersTest):
         leader.ctl("pause seq-1 seq-2")
         eventually(lambda: takes_traffic(hosts.leader()))
 
+        survivor.start()
+        self.assertTrue(overridden(survivor))
+        eventually(lambda: not takes_traffic(survivor))
+        for host in hosts.all[:2]:
+            host.crash()
+        eventually(lambda: takes_traffic(survivor))
+
     def test_restarted_members_wait_for_the_unstored_blocks_of_a_silent_one(self):
         hosts = self.lose_the_majority()
         survivor, others = hosts[3], hosts.all[:2]

@@ -50,7 +50,7 @@ public:
     bool stopped() const override { return stopped_; }
     bool sequencer_healthy() const override { return healthy_; }
     bool leader_overridden() const override { return overridden_; }
-    bool held_back_by_override() const override { return false; }
+    bool declines_traffic() const override { return false; }
 
     // Set these before the first request.
     std::atomic<bool> leads_{true};
