@@ -134,14 +134,20 @@ Orders::Effects Orders::resume(const OrderFacts& facts, OperatorRequestId reques
     return advance(facts);
 }
 
-Orders::Effects Orders::node_probed(const OrderFacts& facts, OperatorRequestId request, bool overridden) {
+Orders::Effects Orders::node_probed(const OrderFacts& facts, std::optional<OperatorRequestId> request,
+                                    bool overridden) {
+    if (!request) {
+        if (!overridden && state_.ended && !state_.ended->sequenced && !facts.paused)
+            save(&SavedOrders::ended, std::nullopt);
+        return advance(facts);
+    }
     // As leader this member would start a node that publishes without commits. If the conductor then failed,
     // the next leader would start a second sequencer.
     if (overridden && !state_.overridden) {
         out_.emplace_back(Reply{
-            request, "cannot resume because op-node still has its override or did not respond; restart it"});
+            *request, "cannot resume because op-node still has its override or did not respond; restart it"});
     } else {
-        resume_loop(request);
+        resume_loop(*request);
     }
     return advance(facts);
 }
@@ -278,7 +284,16 @@ Orders::Effects Orders::node_stopped(const OrderFacts& facts, bool was_running, 
                  {}});
         if (!std::exchange(state_.overridden->sequenced, true)) hold_back_node(facts);
     }
+    // No resume will come for a standby that a script has overridden without a pause, so the node is asked now.
+    const bool probes = error.empty() && !facts.paused && !facts.leads && !state_.overridden->sequenced &&
+                        !state_.overridden->called_back;
     finish_end(facts, std::string{ending_->by});
+    if (probes) {
+        auto ended = *state_.ended;
+        ended.needs_probe = true;
+        save(&SavedOrders::ended, std::move(ended));
+        out_.emplace_back(order::ProbeNode{});
+    }
     return advance(facts);
 }
 

@@ -78,7 +78,7 @@ struct StopNode {};
 /// Find out whether the node still has its own override. Answer with Orders::node_probed(). Until then deny
 /// leadership to the node, because only a node that skips that question shows its override.
 struct ProbeNode {
-    OperatorRequestId request;
+    std::optional<OperatorRequestId> request;  ///< of a resume
 };
 /// Transfer leadership. It needs no answer.
 struct Transfer {
@@ -127,7 +127,8 @@ public:
     /// `error` is empty if the node has confirmed that it does not sequence.
     [[nodiscard]] Effects node_stopped(const OrderFacts& facts, bool was_running, const std::string& error);
     /// `overridden` is true also if the node has not responded, and false if it cannot be asked.
-    [[nodiscard]] Effects node_probed(const OrderFacts& facts, OperatorRequestId request, bool overridden);
+    [[nodiscard]] Effects node_probed(const OrderFacts& facts, std::optional<OperatorRequestId> request,
+                                      bool overridden);
 
     /// What is in force, whether or not it is on disk.
     [[nodiscard]] const SavedOrders& state() const { return state_; }

@@ -2,7 +2,7 @@
 import time
 import unittest
 
-from rig.harness import RpcError, fetch
+from rig.harness import RpcError, fetch, rpc
 from rig.hosts import eventually
 from orders_test import OrdersTest, overridden
 
@@ -39,6 +39,25 @@ class AfterAnOverride(OrdersTest):
         for host in hosts.all[:2]:
             host.crash()
         eventually(lambda: takes_traffic(survivor))
+
+    def test_revert_passes_after_a_script_has_overridden_a_standby_unless_the_node_keeps_that(self):
+        standby = self.make_hosts().bootstrap()[3]
+        for node_too in (False, True):
+            standby.call("conductor_overrideLeader", True)
+            if node_too:
+                rpc(standby.node_url, "admin_overrideLeader")
+            standby.call("conductor_overrideLeader", False)
+            if not node_too:
+                eventually(lambda: not (standby.data / "override-ended").exists())
+            standby.stop()
+            done = standby.ctl("revert --dry-run", int(node_too))
+            standby.start()
+        self.assert_prints(done, "Restart the node", "conductorctl undrain")
+        self.assert_prints(standby.ctl("undrain", 1), "still has its override")
+        standby.restart_node()
+        standby.ctl("undrain")
+        standby.stop()
+        standby.ctl("revert --dry-run")
 
     def test_restarted_members_wait_for_the_unstored_blocks_of_a_silent_one(self):
         hosts = self.lose_the_majority()

@@ -98,7 +98,8 @@ void plan_resuming(Change& change) {
     const auto selection = select_members(change);
     bool leader_resumed = false;
     for (const auto& id : selection.responding) {
-        if (!change.report(id).paused) continue;
+        // Only a resume ends the record of an override, also on a member that was never paused.
+        if (!change.report(id).paused && !change.report(id).override_ended) continue;
         check_end_of_standby(change);
         check_resume(change, change.session.member(id));
         if (const auto advice = before_resume(change.session.member(id)); !advice.empty()) change.note(advice);
@@ -370,8 +371,8 @@ int undrain(const Context& context) {
         if (member.starting()) (void)change.report(member.id);
         if (member.report && member.report->overridden)
             change.refuse(member.id + " is overridden", command_for("override off", member.id));
-        if (member.report && !member.report->paused && !unfit(change.cluster(), member) &&
-            missing_log(change.cluster(), member).empty())
+        if (member.report && !member.report->paused && !member.report->override_ended &&
+            !unfit(change.cluster(), member) && missing_log(change.cluster(), member).empty())
             return;
         check_end_of_standby(change);
         check_resume(change, member);

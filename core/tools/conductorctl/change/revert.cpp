@@ -24,14 +24,20 @@ namespace saved_name = member::saved_name;
 struct SavedFact {
     const char* file;
     const char* meaning;
-    bool prevents_fork{false};
+    const char* remedy{nullptr};  ///< only if the fact prevents a fork
 };
+
+constexpr auto wait_for_status =
+    "Start conductord again, and wait until that has ended; conductorctl status names any step that it needs. "
+    "Then repeat the command.";
 
 constexpr auto saved_facts = std::to_array<SavedFact>({
     {saved_name::overridden,
-     "this member's override, which conductorctl override off ends once a majority is back", true},
-    {saved_name::override_ended, "that its node may have kept an override", true},
-    {saved_name::displaced, "that this member has founded a second cluster", true},
+     "this member's override, which conductorctl override off ends once a majority is back", wait_for_status},
+    {saved_name::override_ended, "that its node may have kept an override",
+     "Restart the node, and start conductord again. Before you repeat the command, run on this host: "
+     "conductorctl undrain"},
+    {saved_name::displaced, "that this member has founded a second cluster", wait_for_status},
     {saved_name::paused, "the pause; to keep it, start op-conductor with OP_CONDUCTOR_PAUSED=true"},
     {saved_name::unstored, "that its node may have published blocks which the log lacks"},
     {saved_name::started_by_hand, "that an operator has started the sequencer"},
@@ -42,11 +48,8 @@ constexpr auto saved_facts = std::to_array<SavedFact>({
 
 // Replacing the member is no way around these refusals. An op-conductor with an empty directory skips a reset
 // too, and halts the chain when it leads. And without a majority, this store may be the only one that is left.
-[[noreturn]] void refuse_reversion(const std::string& reason) {
-    throw CommandError{
-        "refused: " + reason,
-        "Start conductord again, and wait until that has ended; conductorctl status names any step "
-        "that it needs. Then repeat the command."};
+[[noreturn]] void refuse_reversion(const std::string& reason, const char* remedy = wait_for_status) {
+    throw CommandError{"refused: " + reason, remedy};
 }
 
 /// Adds the directories with a store, from `folder` downwards. Throws if a folder cannot be read.
@@ -111,9 +114,10 @@ std::vector<std::string> forgotten_facts(chain_log::DataDirectory& directory, co
     std::vector<std::string> out;
     for (const auto& fact : saved_facts) {
         if (std::error_code ignored; !std::filesystem::exists(path / fact.file, ignored)) continue;
-        if (fact.prevents_fork)
+        if (fact.remedy != nullptr)
             refuse_reversion(
-                text::concat("the chain could fork, because op-conductor would forget ", fact.meaning));
+                text::concat("the chain could fork, because op-conductor would forget ", fact.meaning),
+                fact.remedy);
         out.emplace_back(fact.meaning);
     }
     if (const auto identity = directory.identity_of(ServerId{id}); identity && !identity->cluster.empty())
