@@ -38,6 +38,13 @@ class Forced(PowerFailureTest):
         survivor.ctl("override on --force")
         self.assertEqual(posts(survivor), before)
 
+    def test_a_hanging_engine_port_does_not_end_the_override_of_a_node_that_builds(self):
+        survivor = self.survivor()
+        survivor.start()
+        survivor.sim("fault", "el", {"method": "*", "kind": "hang", "ms": 600_000, "times": 0})
+        self.assert_prints(survivor.ctl("override on --wait 3s --force", 1), "the override stays")
+        self.assert_one_growing_chain()
+
     def test_the_refusal_about_fencing_names_only_its_own_flag(self):
         hosts = self.make_hosts().bootstrap()
         for host in hosts.all[:2]:

@@ -109,6 +109,7 @@ void hand_chain_over(Change& change, const std::string& id, const std::string& n
             return reason.empty();
         });
         if (reason.empty()) return;
+        if (change.forced()) return change.refuse(reason, {});
         const auto stopped_at = reported_head(change.session.member(id));
         // A node fetches the blocks that it has missed when a newer one arrives.
         produce_again(change, id, reason);

@@ -301,6 +301,13 @@ void plan_override_on(Change& change) {
                 action(change, id);
             } catch (const CommandError& error) {
                 if (!undo) throw;
+                // Without the node's head nothing shows that it builds no block, and the end would stop it.
+                const auto& now = change.session.member(id).report;
+                if (now && now->sequencing != false && (change.forced() || (now->sequencing && !now->head)))
+                    throw CommandError{
+                        std::string{error.what()} +
+                            "; the override stays, because the node may be producing blocks",
+                        "Look at the node's log. To end the override: " + command_for("override off", id)};
                 undo_override(change, id, own_pause, error);
             }
         });

@@ -230,7 +230,7 @@ std::vector<Command> emergency_commands() {
          "Produce blocks on one member without a majority",
          "Pauses the member, overrides leadership on its conductor and its node, and starts its sequencer. "
          "Its blocks are not replicated. If another sequencer runs (split brain), the chain forks. If no block "
-         "follows, the override is undone.",
+         "follows, the override is undone, except with --force.",
          {optional_id(),
           {"--for", Value::duration, "TIME",
            "After this time the conductor stops the sequencer and ends the override. Default: a running "
