@@ -18,6 +18,7 @@ install(FILES systemd/conductord.service DESTINATION lib/systemd/system COMPONEN
 install(PROGRAMS systemd/reload container/entrypoint DESTINATION share/conductord COMPONENT daemon)
 install(FILES systemd/conductord.conf DESTINATION lib/sysusers.d COMPONENT daemon)
 install(FILES systemd/10-conductord.conf DESTINATION lib/sysctl.d COMPONENT daemon)
+install(FILES systemd/needrestart.conf DESTINATION etc/needrestart/conf.d RENAME conductord.conf COMPONENT daemon)
 install(FILES man/conductord.8 DESTINATION share/man/man8 COMPONENT daemon)
 install(FILES etc/conductord.env etc/conductord.toml DESTINATION etc/conductord COMPONENT daemon)
 install(FILES ../config/conductord.example.toml ../config/haproxy.cfg ../config/proxyd.toml ../config/our-chain.toml
