@@ -4,7 +4,7 @@ name: conductord
 
 x-member: &member
   image: conductord
-  restart: unless-stopped
+  restart: always  # after a reboot, Podman starts no container with another policy
   stop_grace_period: 20s  # a leader transfers leadership before it exits
   read_only: true
   cap_drop: [ALL]
@@ -22,17 +22,17 @@ x-variables: &variables
 services:
   seq-1:
     <<: *member
-    volumes: [seq-1:/var/lib/conductord, ./etc:/etc/conductord:ro]
+    volumes: [seq-1:/var/lib/conductord, "./etc:/etc/conductord:ro,z"]
     environment: {<<: *variables, OP_CONDUCTOR_RAFT_SERVER_ID: seq-1, OP_CONDUCTOR_CONSENSUS_ADVERTISED: "seq-1:50050",
                   OP_CONDUCTOR_NODE_RPC: "${NODE_1:?}", OP_CONDUCTOR_EXECUTION_RPC: "${ENGINE_1:?}"}
   seq-2:
     <<: *member
-    volumes: [seq-2:/var/lib/conductord, ./etc:/etc/conductord:ro]
+    volumes: [seq-2:/var/lib/conductord, "./etc:/etc/conductord:ro,z"]
     environment: {<<: *variables, OP_CONDUCTOR_RAFT_SERVER_ID: seq-2, OP_CONDUCTOR_CONSENSUS_ADVERTISED: "seq-2:50050",
                   OP_CONDUCTOR_NODE_RPC: "${NODE_2:?}", OP_CONDUCTOR_EXECUTION_RPC: "${ENGINE_2:?}"}
   seq-3:
     <<: *member
-    volumes: [seq-3:/var/lib/conductord, ./etc:/etc/conductord:ro]
+    volumes: [seq-3:/var/lib/conductord, "./etc:/etc/conductord:ro,z"]
     environment: {<<: *variables, OP_CONDUCTOR_RAFT_SERVER_ID: seq-3, OP_CONDUCTOR_CONSENSUS_ADVERTISED: "seq-3:50050",
                   OP_CONDUCTOR_NODE_RPC: "${NODE_3:?}", OP_CONDUCTOR_EXECUTION_RPC: "${ENGINE_3:?}"}
   bootstrap:  # without depends_on, because podman-compose does not replace a container that another one depends on

@@ -90,6 +90,10 @@ class Rendering(unittest.TestCase):
         self.assertEqual(limits({"options": {"NETWORK": "ours", "CONTROL_BLOCK_TIMEOUT": None}}),
                          {"NETWORK": "ours", "HEALTHCHECK_UNSAFE_INTERVAL": "12"})
 
+    def test_an_upgrade_runs_no_bootstrap_with_an_image_that_would_undo_a_pause(self):
+        for tag, runs in (("0.9.0", False), ("v0.10.0", False), ("0.11.0", True), ("1.10.0", True)):
+            self.assertEqual("component: bootstrap" in run("helm", "template", "seq", CHART, "--is-upgrade", f"--set=image=ours:{tag}"), runs)
+
     def test_the_condition_of_a_parent_chart_is_accepted(self):
         self.assertEqual(render({"enabled": True}).keys(), render({}).keys())
 

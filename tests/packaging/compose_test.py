@@ -224,7 +224,7 @@ class ShippedFile(Project):
         self.assertEqual([self.inspect(f"seq-{n}", "{{.State.ExitCode}}") for n in MEMBERS], ["0"] * 3)
         self.shell("docker compose down; docker compose up -d")
         self.await_block_from(1, 2)
-        self.assertEqual(self.inspect("bootstrap", "{{.State.Status}} {{.State.ExitCode}}"), "exited 0")
+        eventually(lambda: self.inspect("bootstrap", "{{.State.Status}} {{.State.ExitCode}}") == "exited 0")
         self.assertTrue(rpc(f"http://{self.address('seq-3')}:8547", "conductor_paused"))
         self.ctl(3, "undrain seq-3")
         self.await_order()
@@ -307,7 +307,7 @@ class DockerRun(HostsTest):
         host.start()
 
     def refusal(self, host, arguments):
-        return self.type(host, f"{self.START.replace('-d', '--rm', 1).replace('--restart unless-stopped', '')} {arguments}", 1)
+        return self.type(host, f"{self.START.replace('-d', '--rm', 1).replace('--restart always', '')} {arguments}", 1)
 
     def setUp(self):
         for host in self.make_hosts(block_ms=1000, RAFT_STORAGE_DIR="/var/lib/conductord", NETWORK="our-chain").all:
