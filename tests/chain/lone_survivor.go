@@ -1,8 +1,11 @@
 package main
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
+	"os"
+	"os/exec"
 	"regexp"
 	"slices"
 	"strconv"
@@ -29,7 +32,10 @@ func runLoneSurvivor(s settings) bool {
 	}
 	hasty := onNewChain(s, setup.with(withOutsider), func(c *Cluster) {
 		survivor, user := c.surviveAlone("override on --force")
-		c.crashUnderOverride(survivor, user)
+		c.crashUnderOverride(survivor, user, false)
+		if s.engine == opGeth {
+			c.crashUnderOverride(survivor, user, true)
+		}
 		c.endOverride(survivor, user)
 	})
 	return plain == "" && hasty == ""
@@ -58,7 +64,8 @@ func (c *Cluster) surviveAlone(command string) (*Host, *User) {
 var namedBlocks = regexp.MustCompile(`Get (?:the blocks (\d+) to|block) (\d+) from another node`)
 
 // crashUnderOverride lets the overridden engine lose blocks that no log has, and follows the refusal and docs/recovery.md.
-func (c *Cluster) crashUnderOverride(survivor *Host, user *User) {
+// With keepsBodies, the engine returns with those blocks on its disk, but with an older head.
+func (c *Cluster) crashUnderOverride(survivor *Host, user *User, keepsBodies bool) {
 	verifier, receipts := c.outsiders[0], len(user.received())
 	c.testbed.await("receipts under the override", time.Minute, func() bool { return len(user.received()) >= receipts+30 })
 	height := survivor.height()
@@ -69,6 +76,9 @@ func (c *Cluster) crashUnderOverride(survivor *Host, user *User) {
 	report("SIGKILL: every process of %s under its override, at block %d; it returns with block %d", survivor.id, verifier.height(), survivor.height())
 	if !user.hasReceiptAfter(survivor.height()) {
 		fail("the engine has lost no block with a receipt, so the step would prove nothing")
+	}
+	if keepsBodies {
+		survivor.storeBesideHead(verifier)
 	}
 	c.revive(survivor)
 
@@ -98,11 +108,23 @@ func (h *Host) copyBlocks(from *Host, first uint64) {
 		h.restartEngine()
 		return
 	}
-	file := h.testbed.path("blocks.rlp")
-	mustCall[any](from.engineURL(), "admin_exportChain", file, first, from.height())
-	mustCall[any](h.engineURL(), "debug_setHead", fmt.Sprintf("%#x", first-1))
-	mustCall[any](h.engineURL(), "admin_importChain", file)
+	page, err := os.ReadFile("docs/recovery.md")
+	steps := gethSteps.FindAll(page, -1)
+	if err != nil || len(steps) == 0 {
+		fail("docs/recovery.md has no commands for op-geth: %v", err)
+	}
+	file := h.testbed.path(fmt.Sprintf("blocks-%d.rlp", from.height()))
+	for _, step := range steps {
+		command := exec.Command("sh", "-c", string(step))
+		command.Env = append(os.Environ(), fmt.Sprint("FIRST=", first), "FILE="+file,
+			"OTHER="+from.engineURL(), "SURVIVOR="+h.engineURL(), "no_proxy=*")
+		if output, err := command.CombinedOutput(); err != nil || !bytes.Contains(output, []byte(`"result"`)) {
+			fail("%s: %v\n%s", step, err, output)
+		}
+	}
 }
+
+var gethSteps = regexp.MustCompile(`curl -s \$(OTHER|SURVIVOR) .*`)
 
 func (c *Cluster) endOverride(survivor *Host, user *User) {
 	c.revive(c.others(survivor)...)

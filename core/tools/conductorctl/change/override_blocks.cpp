@@ -66,7 +66,8 @@ std::string way_to_regain(const Cluster& cluster, const OverrideGap& gap, const 
     const auto first = (report->head ? report->head->number : gap.reached) + 1;
     return fix + "Get " + numbers_text(first, gap.last.number) +
            " from another node, such as a verifier, so that the execution client of " + id + " has block " +
-           gap.last.hash + ". recovery.md has the commands for each client. Then restart " +
+           gap.last.hash +
+           " and all later blocks of that node. recovery.md has the commands for each client. Then restart " +
            cluster.node_name({id}) + " on " + id + ", and repeat this command.";
 }
 
