@@ -6,6 +6,8 @@
 # Prometheus evaluates a group in order, and later rules read the results of earlier ones. So keep them in one group.
 groups:
   - name: conductord
+    # Without this, Prometheus evaluates once a minute. Each `for` is longer than a scrape interval, so that no single scrape fires an alert.
+    interval: 5s
     rules:
       # The operator chooses the job's name, so a conductor is any target that has served op_conductor_up. op-conductor
       # serves that too, but not op_conductor_leader. Targets that have left the job count only if it has no others.
@@ -59,10 +61,12 @@ groups:
 
       # The last factor of an expression is 1, and adds the member's id or the cluster's labels.
       - alert: NoActiveSequencer
+        # After its start, Prometheus has not yet scraped every member. The `offset` lets this alert and NoLeader wait for that.
         expr: >-
-          cluster:op_conductor_labels:group unless on (job) op_conductor_active == 1 unless on (job) cluster:op_conductor_mixed:group
+          cluster:op_conductor_labels:group and on (job) cluster:op_conductor_labels:group offset 15s
+          unless on (job) op_conductor_active == 1 unless on (job) cluster:op_conductor_mixed:group
           or absent(last_over_time(op_conductor_up[7d]))
-        for: 30s
+        for: 20s
         labels: {severity: critical}
         annotations:
           summary: 'No sequencer of the cluster {{ $labels.job }} produces blocks'
@@ -71,16 +75,18 @@ groups:
         expr: >-
           (sum by (job) (max by (job, instance) (op_conductor_active)) > 1)
           * on (job) group_left (namespace, cluster, env, environment, team, network, chain) cluster:op_conductor_labels:group
-        for: 10s
+        # The last values of a dead leader stay until its next scrape has timed out, which takes up to 25 s.
+        for: 30s
         labels: {severity: critical}
         annotations:
           summary: 'Two conductors of {{ $labels.job }} report an active sequencer'
           manual: 'docs/recovery.md#a-fork'
       - alert: NoLeader
         expr: >-
-          cluster:op_conductor_labels:group unless on (job) op_conductor_leader == 1 unless on (job) cluster:op_conductor_mixed:group
+          cluster:op_conductor_labels:group and on (job) cluster:op_conductor_labels:group offset 15s
+          unless on (job) op_conductor_leader == 1 unless on (job) cluster:op_conductor_mixed:group
           or absent(last_over_time(op_conductor_up[7d]))
-        for: 15s
+        for: 20s
         labels: {severity: critical}
         annotations:
           summary: 'The cluster {{ $labels.job }} has no leader'
@@ -162,11 +168,11 @@ groups:
         # Only the bundled check reports the age. The problems need no plugin, and they count as one here, because
         # their code and member change while the members take turns on a stopped chain.
         expr: >-
-          ((min by (job) (op_conductor_unsafe_head_age_seconds) > 20
+          ((min by (job) (op_conductor_unsafe_head_age_seconds) > 15
           or max by (job) (cluster:op_conductor_problem:max{code=~"no_leader|no_sequencer|chain_stalled"}))
           unless on (job) ALERTS{alertstate="firing", alertname=~"NoLeader|NoActiveSequencer"})
           * on (job) group_left (namespace, cluster, env, environment, team, network, chain) cluster:op_conductor_labels:group
-        for: 30s
+        for: 20s
         labels: {severity: critical}
         annotations:
           summary: 'No member of {{ $labels.job }} has had a new unsafe block for more than 20 s; run conductorctl status'
@@ -203,7 +209,7 @@ groups:
           (op_conductor_raft_last_contact_seconds > 15 and on (job, instance) op_conductor_leader == 1
           unless on (job, peer) peer:op_conductor_maintenance:max)
           * on (job, instance) group_left (member) instance:op_conductor_member_info:last
-        for: 15s
+        for: 20s
         labels: {severity: warning}
         annotations:
           summary: 'The leader {{ $labels.member }} has no contact with {{ $labels.peer }}'
@@ -241,7 +247,7 @@ groups:
         expr: >-
           (op_conductor_leader == 1 and op_conductor_witness == 1)
           * on (job, instance) group_left (member) instance:op_conductor_member_info:last
-        for: 15s
+        for: 20s
         labels: {severity: critical}
         annotations:
           summary: 'The witness {{ $labels.member }} leads, and no member with a node takes over'
@@ -258,7 +264,7 @@ groups:
         expr: >-
           (op_conductor_stranded == 1)
           * on (job, instance) group_left (member) instance:op_conductor_member_info:last
-        for: 10s
+        for: 20s
         labels: {severity: critical}
         annotations:
           summary: 'No node has the replicated head, and the leader {{ $labels.member }} cannot continue; run conductorctl status'

@@ -1,16 +1,16 @@
 #!/usr/bin/python3
 """Evaluates the packaged alert rules with promtool. Each case changes the scrapes of a healthy cluster at minute 5
 and lists all alerts that fire afterwards."""
+# ctest: COST 100
 import json
 import re
 import subprocess
 import tempfile
 import unittest
-from pathlib import Path
 
 from rig.dashboard import DASHBOARD, FIRST_ROW, PANELS, ROWS
+from rig.prometheus import EVALUATION_S, RULES, SCRAPE_S
 
-RULES = Path(__file__).resolve().parents[2] / "packaging/dashboards/conductord.rules.yml"
 FOLLOWER = {"up": 1, "ready": 1, "leader": 0, "active": 0, "healthy": 1, "paused": 0, "overridden": 0,
             "unstored_publishing": 0, "storage_free_bytes": 10**10, "storage_log_bytes": 10**9}
 LEADS = {"leader": 1, "active": 1}
@@ -54,7 +54,7 @@ class RulesTest(unittest.TestCase):
 
     def evaluate(self, case):
         with tempfile.NamedTemporaryFile("w") as file:
-            json.dump({"rule_files": [str(RULES)], "evaluation_interval": "15s", "tests": [{"interval": "15s", **case}]}, file)
+            json.dump({"rule_files": [str(RULES)], "evaluation_interval": f"{EVALUATION_S}s", "tests": [{"interval": f"{SCRAPE_S}s", **case}]}, file)
             file.flush()
             done = subprocess.run(["promtool", "test", "rules", file.name], capture_output=True, text=True, timeout=120)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)

@@ -6,7 +6,7 @@ import unittest
 from rig.hosts import eventually
 from rig.prometheus import AlertsTest
 
-LONGEST_WAIT_S = 32  # until the alert for a problem fires, if the waits are three times shorter
+LONGEST_WAIT_S = 35  # until the alert for a problem fires, if the waits are three times shorter
 
 
 class Bundled(AlertsTest):

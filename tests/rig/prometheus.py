@@ -1,4 +1,4 @@
-"""A real Prometheus with the packaged alert rules, whose waits are shortened."""
+"""A real Prometheus with the packaged alert rules and the manual's intervals. A test shortens all their times by one factor."""
 import json
 import re
 import shutil
@@ -10,6 +10,19 @@ from rig.hosts import Host, eventually
 from rig.plugin_hosts import PluginHostsTest
 
 RULES = ROOT / "packaging/dashboards/conductord.rules.yml"
+CONFIG = (ROOT / "docs/monitoring.md").read_text().split("```yaml\n")[1].split("```")[0]
+
+
+def seconds(key: str, text: str, default: int) -> int:
+    found = re.search(rf"^ *{key}: (\d+)([smh])$", text, re.M)
+    return int(found[1]) * UNITS[found[2]] if found else default
+
+
+UNITS = {"s": 1, "m": 60, "h": 3600}
+# The defaults are those of Prometheus.
+SCRAPE_S = seconds("scrape_interval", CONFIG, 60)
+SCRAPE_TIMEOUT_S = seconds("scrape_timeout", CONFIG, 10)
+EVALUATION_S = seconds("interval", RULES.read_text(), seconds("evaluation_interval", CONFIG, 60))
 # These two look back for minutes, so no repair ends them within a test.
 OF_THE_PAST = ("LeadershipCircles", "CommitsSlow")
 
@@ -20,17 +33,21 @@ class AlertsTest(PluginHostsTest):
         self.scrape({"ours": [{"targets": targets}]}, faster)
 
     def scrape(self, jobs: dict[str, list[dict[str, Any]]], faster: int, **settings: Any) -> None:
-        def shortened(wait: re.Match[str]) -> str:
-            return f"for: {int(wait[1]) * {'s': 1000, 'm': 60_000, 'h': 3_600_000}[wait[2]] // faster}ms"
-        (self.work / "rules.yml").write_text(re.sub(r"for: (\d+)([smh])", shortened, RULES.read_text()))
-        targets = [target for groups in jobs.values() for group in groups for target in group["targets"]]
-        (self.work / "prometheus.yml").write_text(json.dumps({
-            "global": {"scrape_interval": "1s", "scrape_timeout": "1s", "evaluation_interval": "1s"}, "rule_files": ["rules.yml"],
-            "scrape_configs": [{"job_name": job, "static_configs": groups} for job, groups in jobs.items()], **settings}))
+        def short(time_s: int) -> str:
+            return f"{1000 * time_s // faster}ms"
+        (self.work / "rules.yml").write_text(re.sub(r"(for:|interval:|offset) (\d+)([smh])",
+                                                    lambda wait: f"{wait[1]} {short(int(wait[2]) * UNITS[wait[3]])}", RULES.read_text()))
+        self.run_prometheus(json.dumps({
+            "global": {"scrape_interval": short(SCRAPE_S), "scrape_timeout": short(SCRAPE_TIMEOUT_S), "evaluation_interval": short(EVALUATION_S)},
+            "rule_files": ["rules.yml"], "scrape_configs": [{"job_name": job, "static_configs": groups} for job, groups in jobs.items()], **settings}),
+            sum(len(group["targets"]) for groups in jobs.values() for group in groups))
+
+    def run_prometheus(self, config: str, targets: int) -> None:
+        (self.work / "prometheus.yml").write_text(config)
         self.prometheus_port = self.port()
         Program(self, "prometheus", shutil.which("prometheus"), f"--config.file={self.work}/prometheus.yml",
                 f"--storage.tsdb.path={self.work}/series", f"--web.listen-address=127.0.0.1:{self.prometheus_port}")
-        until(lambda: len(self.query("op_conductor_up")) == len(targets), 90, (OSError, ValueError))
+        until(lambda: len(self.query("op_conductor_up")) == targets, 90, (OSError, ValueError))
         self.await_quiet()
 
     def query(self, name: str) -> list[dict[str, Any]]:
