@@ -46,6 +46,12 @@ groups:
           max by (job, code, severity, member) (
           op_conductor_problem and on (job, instance) op_conductor_diagnosis{state="complete"}
           or op_conductor_problem unless on (job) op_conductor_diagnosis{state="complete"})
+      # Each follower sees the blocks, so they show a working leader that cannot be scraped. A reset of the head is no block,
+      # so a diagnosed halt takes precedence.
+      - record: cluster:op_conductor_blocks_come:group
+        expr: >-
+          group by (job) (max by (job) (op_conductor_unsafe_head_number{source="raft"}) > max by (job) (op_conductor_unsafe_head_number{source="raft"} offset 15s))
+          unless on (job) cluster:op_conductor_problem:max{code=~"no_quorum|no_leader|no_sequencer|chain_stalled"}
       # The member behind each target, also while that is down. Its address stands in for an unknown id.
       - record: instance:op_conductor_member_info:last
         expr: >-
@@ -65,6 +71,7 @@ groups:
         expr: >-
           cluster:op_conductor_labels:group and on (job) cluster:op_conductor_labels:group offset 15s
           unless on (job) op_conductor_active == 1 unless on (job) cluster:op_conductor_mixed:group
+          unless on (job) cluster:op_conductor_blocks_come:group
           or absent(last_over_time(op_conductor_up[7d]))
         for: 20s
         labels: {severity: critical}
@@ -85,6 +92,7 @@ groups:
         expr: >-
           cluster:op_conductor_labels:group and on (job) cluster:op_conductor_labels:group offset 15s
           unless on (job) op_conductor_leader == 1 unless on (job) cluster:op_conductor_mixed:group
+          unless on (job) cluster:op_conductor_blocks_come:group unless on (job) op_conductor_diagnosis{state="complete"}
           or absent(last_over_time(op_conductor_up[7d]))
         for: 20s
         labels: {severity: critical}

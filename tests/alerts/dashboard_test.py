@@ -1,5 +1,5 @@
 """On a real Prometheus, the dashboard's first row and its panels about lag agree with the ledger."""
-# ctest: COST 100
+# ctest: COST 130
 import json
 import time
 import unittest
@@ -22,7 +22,9 @@ class Dashboard(AlertsTest):
     def shown(self, title, *labels):
         """The panel's values by these labels, as Grafana would get them now."""
         self.asked.add(title)
-        answer = json.loads(fetch(self.prometheus_port, "/api/v1/query?query=" + quote(queries(title, "ours", f"{RATE_S}s")[0])))
+        query = queries(title, "ours", f"{RATE_S}s")[0].replace("[1m]", f"[{RATE_S}s]")
+        query = query.replace("offset 30s", f"offset {RATE_S}s").replace("2 * clamp_min", f"{60 / RATE_S} * clamp_min")
+        answer = json.loads(fetch(self.prometheus_port, "/api/v1/query?query=" + quote(query)))
         return {" ".join(series["metric"].get(label, "") for label in labels).strip(): float(series["value"][1]) for series in answer["data"]["result"]}
 
     def assert_near(self, title, labels, truth, tolerance):
@@ -113,6 +115,25 @@ class Dashboard(AlertsTest):
         events = [event for host in hosts.all for event in host.call("conductor_status")["events"] if event["kind"] == "elected"]
         self.assertAlmostEqual(max(events, key=lambda event: event["term"])["lastBlockMs"] / 1000, halted_at, delta=LATE_S)
         self.assert_one_growing_chain()
+
+    def test_a_leader_that_is_not_scraped_is_no_halt_but_the_drill_pages(self):
+        self.asked = set()
+        hosts = self.prepare(3, block_ms=1000 * BLOCK_S, network=True).bootstrap()
+        self.start_prometheus(5)
+
+        def block(*blocked):
+            hosts.router.cut([(hosts.router.address, host.ip) for host in blocked], self.metrics_port)
+
+        block(hosts.leader())
+        eventually(lambda: "ConductorDown" in self.alerts())
+        self.assert_stays(lambda: not self.alerts("critical"), RATE_S)
+        eventually(lambda: self.shown("Leader", "member") == {hosts.leader().id: 1})
+        eventually(lambda: abs(self.shown("Blocks per minute")[""] - 60 / BLOCK_S) <= 20)
+
+        block(*hosts.all)
+        eventually(lambda: self.alerts("critical") == ["NoActiveSequencer", "NoLeader"])
+        hosts.heal()
+        self.await_quiet()
 
 
 if __name__ == "__main__":

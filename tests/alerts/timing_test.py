@@ -1,9 +1,10 @@
-"""When a critical alert fires, second by second, with promtool and the manual's intervals. Each case is a job of its own."""
+"""The critical alerts and the dashboard's first row second by second, with promtool and the manual's intervals. Each case is a job of its own."""
 import math
 import re
 import unittest
 
 from alerts_test import RulesTest
+from rig.dashboard import FIRST_ROW, PANELS, queries
 from rig.prometheus import EVALUATION_S, RULES, SCRAPE_S, UNITS
 
 BLOCK_S = 2
@@ -47,6 +48,8 @@ def halts(at):
         "majority down": (both, lambda member, now: halted(member, now, "no_quorum", 4, leader=None) if member == "c" else {}),
         "no start": (["NoActiveSequencer"], lambda member, now: halted(member, now, "no_sequencer", 4 * BLOCK_S, active=False)),
         "stall": (["UnsafeHeadOld"], lambda member, now: halted(member, now, "chain_stalled", 4 * BLOCK_S)),
+        "no start, and the leader is not scraped": (["NoActiveSequencer"], lambda member, now: {} if member == "a" else halted(
+            member, now, "no_sequencer", 4 * BLOCK_S, active=False)),
         "only an op-conductor beside one member": (["UnsafeHeadOld"], lambda member, now: {
             "a": {}, "b": OP_CONDUCTOR, "c": halted(member, now, "no_quorum", 4, leader=None)}[member])}
 
@@ -65,6 +68,10 @@ def pages(job, now, names):
                  now, [f'{{alertname="{name}"}}' for name in names])
 
 
+def tile(title, job):
+    return queries(title, re.sub(r"\W", ".", job), "1h")[0]  # in the view of a long range, $__rate_interval is long too
+
+
 class Timing(RulesTest):
     def run_cases(self, series, checks):
         self.evaluate({"interval": "1s", "input_series": series, "promql_expr_test": checks})
@@ -79,7 +86,39 @@ class Timing(RulesTest):
                     job = f"{name} at {at}, {phases}"
                     series += scrapes(job, begins(at, cluster), phases)
                     checks += [pages(job, at, []), pages(job, at + limit_s, alerts)]
+                    if name != "all down":
+                        checks.append(check(tile("Blocks per minute", job), at + 45, ["{}"], 0))
+                    if name == "majority down":
+                        checks.append(check(tile("Leader", job), at + 30, ['{member="No leader"}'], 0))
             self.run_cases(series, checks)
+
+    def test_the_followers_speak_for_a_leader_that_reports_nothing(self):
+        def without_rpc(member, now):
+            return {key.replace("complete", "partial"): value for key, value in page(member, now).items()}
+        series, checks = [], []
+        for job, leader, follower in (("not scraped", {}, page), ("neither scraped nor asked", {}, without_rpc), ("op-conductor", OP_CONDUCTOR, page)):
+            series += scrapes(job, begins(FAULT_S, lambda member, now, leader=leader, follower=follower: leader if member == "a" else follower(member, now)), STAGGERED)
+            checks += [pages(job, END_S, []), check(tile("Blocks per minute", job), END_S - 1, ["{}"], 60 / BLOCK_S)]
+            for now in range(FAULT_S, END_S):
+                checks += [check(tile("Leader", job), now, ['{member="seq-a"}']), check(f"({tile('Blocks per minute', job)}) > bool 0", now, ["{}"])]
+        self.run_cases(series, checks)
+
+    def test_a_planned_transfer_shows_one_leader_at_all_times(self):
+        series, checks = [], []
+        for at in range(FAULT_S, FAULT_S + SCRAPE_S):
+            for target in "bc":
+                job = f"to {target} at {at}"
+                series += scrapes(job, lambda member, now, at=at, target=target: page(
+                    member, now, "a" if now < at else None if now == at else target, term=2 + (now >= at)), STAGGERED)
+                checks += [check(f"sum({tile('Leader', job)}) * count({tile('Leader', job)})", now, ["{}"]) for now in range(at, at + SCRAPE_S)]
+                checks += [check(tile("Leader", job), at + SCRAPE_S, [f'{{member="seq-{target}"}}']), pages(job, END_S, []),
+                           check(tile("Blocks per minute", job), at + 5, ["{}"], 60 / BLOCK_S)]
+        self.run_cases(series, checks)
+
+    def test_grafana_shows_each_tile_alike_in_every_time_range_and_without_data(self):
+        self.assertEqual([panel["title"] for panel in FIRST_ROW if "$__" in str(panel["targets"])], [])
+        # The text for no data takes the place of the value, which these modes hide.
+        self.assertEqual([title for title, panel in PANELS.items() if panel.get("options", {}).get("textMode") in ("name", "none")], [])
 
     def test_no_wait_ends_before_the_next_scrape(self):
         """Otherwise one scrape in the middle of a transfer would fire the alert."""
