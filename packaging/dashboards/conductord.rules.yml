@@ -87,7 +87,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'Two conductors of {{ $labels.job }} report an active sequencer'
-          manual: 'docs/recovery.md#a-fork'
+          manual: 'docs/troubleshooting.md#two-sequencers-are-active'
       - alert: NoLeader
         expr: >-
           cluster:op_conductor_labels:group and on (job) cluster:op_conductor_labels:group offset 15s
@@ -98,7 +98,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'The cluster {{ $labels.job }} has no leader'
-          manual: 'docs/recovery.md#a-majority-is-down'
+          manual: 'docs/recovery.md#a-partition'
       - alert: ConductorDown
         expr: >-
           ((up == 0 or on (job, instance) op_conductor_up == 0)
@@ -128,7 +128,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The check {{ $labels.check }} fails on {{ $labels.member }}, whose sequencer still counts as healthy'
-          manual: 'docs/plugins.md#verdicts'
+          manual: 'docs/troubleshooting.md#a-plugin-or-a-check-fails'
       - alert: PluginFails
         expr: >-
           (op_conductor_instance_failing == 1 unless on (job, instance) instance:op_conductor_maintenance:max)
@@ -137,7 +137,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The plugin {{ $labels.plugin }} on {{ $labels.member }} is missing, cannot start, crashes, hangs or cannot deliver its events'
-          manual: 'docs/plugins.md#isolation'
+          manual: 'docs/troubleshooting.md#a-plugin-or-a-check-fails'
       - alert: ObserverLosesEvents
         expr: >-
           (increase(op_conductor_observer_events_total{result="lost"}[15m]) > 0)
@@ -145,7 +145,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The observer {{ $labels.observer }} on {{ $labels.member }} has missed events'
-          manual: 'docs/plugins.md#observers'
+          manual: 'docs/troubleshooting.md#a-plugin-or-a-check-fails'
       - alert: SequencerStartWedged
         expr: >-
           (op_conductor_start_wedged == 1)
@@ -184,7 +184,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'No member of {{ $labels.job }} has had a new unsafe block for more than 20 s; run conductorctl status'
-          manual: 'docs/troubleshooting.md#problems'
+          manual: 'docs/troubleshooting.md#no-new-blocks-come'
       - alert: PeerUnknown
         expr: >-
           (op_conductor_peer_rpc_known == 0 unless on (job, peer) peer:op_conductor_maintenance:max)
@@ -193,7 +193,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.member }} gets no status from {{ $labels.peer }}'
-          manual: 'docs/install.md#ports'
+          manual: 'docs/troubleshooting.md#a-member-cannot-reach-another'
       - alert: LeadershipCircles
         expr: >-
           (sum by (job) (increase(op_conductor_leader_transfers_count[10m])) > 5 or changes(cluster:op_conductor_raft_term:max[10m]) > 5)
@@ -201,7 +201,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'Leadership of {{ $labels.job }} has moved more than 5 times in 10 minutes'
-          manual: 'docs/failover.md#read-a-failover-in-the-log'
+          manual: 'docs/failover.md#why-did-leadership-move'
       - alert: CommitsSlow
         expr: >-
           (histogram_quantile(0.99, sum by (job, le) (rate(op_conductor_commit_duration_seconds_bucket[5m])))
@@ -221,7 +221,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The leader {{ $labels.member }} has no contact with {{ $labels.peer }}'
-          manual: 'docs/recovery.md#a-partition'
+          manual: 'docs/troubleshooting.md#a-member-cannot-reach-another'
       - alert: ConductorNotReady
         expr: >-
           (op_conductor_ready == 0 unless on (job, instance) instance:op_conductor_maintenance:max)
@@ -230,7 +230,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.member }} is not ready; run conductorctl status'
-          manual: 'docs/troubleshooting.md#problems'
+          manual: 'docs/troubleshooting.md#a-member-is-not-ready'
       - alert: PausedLeaderNotSequencing
         expr: >-
           (op_conductor_leader == 1 and op_conductor_paused == 1 and op_conductor_active == 0)
@@ -239,7 +239,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'The leader {{ $labels.member }} is paused and produces no blocks; run conductorctl resume --all'
-          manual: 'docs/everyday.md#pause-and-resume'
+          manual: 'docs/troubleshooting.md#the-leader-is-paused'
       - alert: NoStandby
         expr: >-
           (count by (job) (op_conductor_leader == 0)
@@ -250,7 +250,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'Every follower of {{ $labels.job }} is paused, unhealthy, stuck or a witness, so none can take over'
-          manual: 'docs/failover.md#how-the-leader-is-chosen'
+          manual: 'docs/troubleshooting.md#no-member-can-take-over'
       - alert: WitnessLeads
         expr: >-
           (op_conductor_leader == 1 and op_conductor_witness == 1)
@@ -259,7 +259,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'The witness {{ $labels.member }} leads, and no member with a node takes over'
-          manual: 'docs/failover.md#how-the-leader-is-chosen'
+          manual: 'docs/troubleshooting.md#no-member-can-take-over'
       - alert: BlocksNotStored
         expr: >-
           (op_conductor_unstored_publishing == 1)
@@ -267,7 +267,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'The node of {{ $labels.member }} publishes blocks without storing them; restart the node'
-          manual: 'docs/recovery.md#when-the-others-are-back'
+          manual: 'docs/troubleshooting.md#blocks-are-not-stored'
       - alert: ReplicatedHeadLost
         expr: >-
           (op_conductor_stranded == 1)
@@ -320,7 +320,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The leader {{ $labels.member }} forwards no flashblocks'
-          manual: 'docs/flashblocks.md#the-builder'
+          manual: 'docs/troubleshooting.md#the-leader-forwards-no-flashblocks'
       # A certificate with a short life is renewed late, so both limits are also a part of its lifetime.
       - alert: CertificateExpiresSoon
         expr: >-
@@ -349,7 +349,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.member }} has refused a reload or renewed files; run conductorctl status'
-          manual: 'docs/everyday.md#reload'
+          manual: 'docs/troubleshooting.md#a-reload-is-refused'
       - alert: RestartPending
         expr: >-
           (op_conductor_restart_pending == 1)
@@ -376,7 +376,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.member }} no longer diagnoses its cluster; its host may be overloaded'
-          manual: 'docs/monitoring.md#alerts-on-problems'
+          manual: 'docs/troubleshooting.md#the-diagnosis-is-outdated'
 
       # The last two alerts take every problem of `conductorctl status` that no alert above has taken. Each line with
       # `unless` pairs problems with the alerts that say the same. It holds only while such an alert is active.

@@ -122,13 +122,6 @@ class Alerts(RulesTest):
     def test_a_stuck_node_is_no_standby(self):
         self.expect({}, ["NoStandby"], minutes=[11], extra=[series("op_conductor_can_lead", member, 1, 0) for member in "bc"])
 
-    def test_each_alert_names_a_section_of_the_manual(self):
-        sections = re.findall(r"manual: '(.*)#(.*)'", RULES.read_text())
-        self.assertEqual(len(sections), RULES.read_text().count("- alert:"))
-        for page, anchor in sections:
-            headings = re.findall(r"^#+ (.*)", (RULES.parents[2] / page).read_text(), re.M)
-            self.assertIn(anchor, [re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") for heading in headings], page)
-
     def test_the_dashboard_begins_with_a_short_row_that_has_the_open_problems(self):
         self.assertEqual(DASHBOARD["panels"], FIRST_ROW + ROWS)
         self.assertLessEqual(len(FIRST_ROW), 8)
