@@ -95,7 +95,7 @@ const Member* Cluster::override_producer() const {
     const auto& member = *std::ranges::find_if(members, sequences);
     const auto& report = *member.report;
     // A node that builds nothing may have come back without its last blocks.
-    if (!report.overridden || !report.head || stands_still(report)) return nullptr;
+    if (!report.overridden || !report.head || stands_still(*this, report)) return nullptr;
     return report.branch != Branch::forked || override_left_the_log(*this) ? &member : nullptr;
 }
 

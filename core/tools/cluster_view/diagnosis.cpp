@@ -77,7 +77,9 @@ bool Diagnosis::has(Code code, std::string_view member) const {
 
 void Diagnosis::add(Severity severity, Code code, const Member* member, const std::string& text, Advice advice,
                     Particulars particulars) {
-    const bool stopped = severity == Severity::stopped;
+    // Every handover passes through these states, and may end before the next block is due.
+    const bool may_pass = code == Code::no_leader || code == Code::no_sequencer;
+    const bool stopped = severity == Severity::stopped && !(may_pass && blocks_are_on_time(cluster));
     if (advice.action == Action::restart_node && advice.members.size() == 1)
         if (const auto* owner = cluster.find(advice.members.front()))
             advice = advice_for_known_cause(*owner).value_or(advice);
@@ -129,7 +131,7 @@ ChainState chain_state(const Cluster& cluster, const std::vector<Problem>& probl
                (member.report->leader || member.report->overridden);
     });
     const auto* leader = cluster.leader();
-    const bool stores = leader != nullptr && stores_blocks(*leader->report);
+    const bool stores = leader != nullptr && stores_blocks(cluster, *leader->report);
     return produces || stores || problems.empty() ? ChainState::running : ChainState::unknown;
 }
 

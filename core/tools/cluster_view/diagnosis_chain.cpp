@@ -153,7 +153,8 @@ Advice advice_for_start(const Diagnosis& d) {
         !node_is_silent(leader))
         return move_on(d, untried)
             .value_or(Advice{Action::restart_node, {leader.id}, {}, remedy_of_failed_start(leader)});
-    if (!report.start_obstacle && !why_unfit(d.cluster, leader) && !stands_still(report)) return {Action::wait};
+    if (!report.start_obstacle && !why_unfit(d.cluster, leader) && !stands_still(d.cluster, report))
+        return {Action::wait};
     return move_on(d, untried)
         .value_or(Advice{Action::restart_node,
                          {leader.id},
@@ -215,8 +216,8 @@ void check_sequencers(Diagnosis& d) {
                       " does not lead. The chain may fork.",
                   report.overridden && d.leader != nullptr ? advice_for_override(d, *member) : stop);
         } else if (d.leader != nullptr && !report.overridden) {
-            d.add(stands_still(report) ? Severity::stopped : Severity::critical, Code::follower_sequences,
-                  member,
+            d.add(stands_still(d.cluster, report) ? Severity::stopped : Severity::critical,
+                  Code::follower_sequences, member,
                   "The sequencer of " + member->id + " is active, but " + d.leader->id +
                       " leads. Its blocks are not stored.",
                   stop);
@@ -244,7 +245,7 @@ void check_production(Diagnosis& d, const Member& producer) {
         d.add(Severity::critical, report.offers_rival ? Code::offers_rival : Code::forked, &producer,
               "The sequencer of the leader " + id + " builds on another branch than the replicated chain.",
               cure(advice_for_branch(producer)));
-    if (!stands_still(report)) return;
+    if (!stands_still(d.cluster, report)) return;
     // A leader that is not paused hands over by itself. If the chain still stands, that has not helped.
     const auto age = newest_block_age_ms(d.cluster);
     Advice advice{
@@ -440,7 +441,7 @@ void check_growing_branch(Diagnosis& d) {
 void check_chain(Diagnosis& d) {
     if (leader_refuses_payloads(d)) return check_sequencers(d);
     // Such a node also lacks the head or refuses its start, and the advice for those would not help.
-    if (d.leader != nullptr && !d.leader->report->paused && stands_still(*d.leader->report) &&
+    if (d.leader != nullptr && !d.leader->report->paused && stands_still(d.cluster, *d.leader->report) &&
         d.cluster.override_producer() == nullptr && check_node_obstacle(d, *d.leader, Severity::stopped))
         return check_sequencers(d);
     // A stuck node may hold the blocks that the others lack, and `reset-head` would give them up for good.
@@ -456,7 +457,7 @@ void check_chain(Diagnosis& d) {
     if (d.leader == nullptr) return;
     const bool cannot_tell = !d.leader->conductord && !d.leader->report->sequencing;
     // A node may build blocks although it does not answer its conductor.
-    const bool commits = node_is_silent(*d.leader) && stores_blocks(*d.leader->report);
+    const bool commits = node_is_silent(*d.leader) && stores_blocks(d.cluster, *d.leader->report);
     if (d.sequencing.empty() && !cannot_tell && !commits) return check_idle_leader(d);
     if (d.all_paused())
         d.add(Severity::warning, Code::all_paused, nullptr,

@@ -58,7 +58,8 @@ bool report_hidden_leader(Diagnosis& d) {
                                                         {followed->id},
                                                         {},
                                                         "Or give its address: conductorctl status --rpc URL"};
-        if (std::ranges::all_of(d.responding, [](const Member* other) { return stands_still(*other->report); }))
+        if (std::ranges::all_of(d.responding,
+                                [&](const Member* other) { return stands_still(d.cluster, *other->report); }))
             d.add(Severity::stopped, Code::chain_stalled, followed, "No responding member gets new blocks.",
                   advice);
         d.add(Severity::warning, Code::leader_unreachable, followed,

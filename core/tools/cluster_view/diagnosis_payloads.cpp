@@ -63,7 +63,8 @@ void check_payloads(Diagnosis& d) {
 }
 
 bool leader_refuses_payloads(const Diagnosis& d) {
-    return d.leader != nullptr && !d.leader->report->unknown_layout.empty() && stands_still(*d.leader->report);
+    return d.leader != nullptr && !d.leader->report->unknown_layout.empty() &&
+           stands_still(d.cluster, *d.leader->report);
 }
 
 void check_unknown_keys(Diagnosis& d) {

@@ -198,7 +198,7 @@ std::string missing_log(const Cluster& cluster, const Member& member) {
     if (!report.stored_head)
         return leader->conductord ? "" : subject + " has no block from the leader " + leader->id + " yet";
     // A log that stands still is not catching up. It may lack only the block that is being committed.
-    const bool moves = leader->conductord || stores_blocks(report);
+    const bool moves = leader->conductord || stores_blocks(cluster, report);
     return beyond(newest - std::min(newest, report.stored_head->number), moves ? cluster.tolerated_lag() : 1);
 }
 

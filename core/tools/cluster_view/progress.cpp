@@ -10,10 +10,12 @@ namespace conductor::cluster_view {
 namespace {
 
 constexpr std::int64_t packaged_interval_ms = 12'000;
-// A sequencer that catches up is called stalled by its health check, but makes blocks faster than this.
-constexpr std::int64_t catching_up_ms = 2000;
+// A member is also stalled while it catches up, while its safe head is old, and while its clock is ahead.
+constexpr std::int64_t stalled_quiet_ms = 2000;
 // A rollup's blocks are not slower than those of Ethereum.
 constexpr std::int64_t slowest_block_ms = 12'000;
+// A larger block time could overflow in the sums below.
+constexpr std::int64_t longest_ms = 3'600'000;
 // For this long a member reports `receives_blocks`, and a leader does not start.
 constexpr std::int64_t receiving_ms = 5000;
 
@@ -26,8 +28,17 @@ std::int64_t unsafe_interval_ms(const Report& report) {
 
 // Three blocks are missing, and a failover would have ended.
 std::int64_t missed_blocks_ms(const Report& report) {
-    constexpr std::int64_t shortest = 3000, longest = 3'600'000;
-    return std::max(4 * std::clamp<std::int64_t>(report.block_time_ms.value_or(longest), 0, longest), shortest);
+    constexpr std::int64_t shortest = 3000;
+    const auto block_ms = std::clamp<std::int64_t>(report.block_time_ms.value_or(longest_ms), 0, longest_ms);
+    return std::max(4 * block_ms, shortest);
+}
+
+// The next block is overdue this long after the last one. No health verdict and no option shortens this time.
+std::int64_t overdue_ms(const Cluster& cluster) {
+    constexpr std::int64_t least_delay = 1000, most_delay = 2000;
+    const auto block_ms = cluster.block_time_ms();
+    if (!block_ms) return slowest_block_ms + least_delay;
+    return std::clamp<std::int64_t>(*block_ms, 0, longest_ms) + std::clamp(*block_ms, least_delay, most_delay);
 }
 
 std::optional<std::int64_t> younger(std::optional<std::int64_t> one, std::optional<std::int64_t> other) {
@@ -54,16 +65,22 @@ std::optional<std::int64_t> newest_block_age_ms(const Cluster& cluster) {
     return age;
 }
 
-bool stands_still(const Report& report) {
+bool blocks_are_on_time(const Cluster& cluster) {
+    const auto age = newest_block_age_ms(cluster);
+    return age && *age < overdue_ms(cluster);
+}
+
+bool stands_still(const Cluster& cluster, const Report& report) {
     auto quiet = younger(report.stored_head_age_ms, report.watched_ms);
     if (!report.leader || builds_unstored(report)) quiet = younger(quiet, report.head_age_ms);
-    if (report.health == "stalled") return quiet.value_or(catching_up_ms) >= catching_up_ms;
+    if (quiet && *quiet < overdue_ms(cluster)) return false;
+    if (report.health == "stalled") return quiet.value_or(stalled_quiet_ms) >= stalled_quiet_ms;
     return quiet >= std::min(unsafe_interval_ms(report), missed_blocks_ms(report));
 }
 
-bool stores_blocks(const Report& report) {
-    return report.stored_head_age_ms &&
-           *report.stored_head_age_ms < std::min(unsafe_interval_ms(report), missed_blocks_ms(report)) / 2;
+bool stores_blocks(const Cluster& cluster, const Report& report) {
+    const auto lately = std::min(unsafe_interval_ms(report), missed_blocks_ms(report)) / 2;
+    return report.stored_head_age_ms && *report.stored_head_age_ms < std::max(lately, overdue_ms(cluster));
 }
 
 bool above_the_log(const Report& report) {
@@ -75,8 +92,8 @@ bool gets_unstored_blocks(const Cluster& cluster, const Member& member) {
     if (!member.report || cluster.forked(member)) return false;
     const auto& report = *member.report;
     if (report.sequencing == true || !report.head || !report.head_age_ms) return false;
-    if (*report.head_age_ms >= std::min(unsafe_interval_ms(report), longest_block_gap_ms(slowest_block_ms)))
-        return false;
+    const auto lately = std::min(unsafe_interval_ms(report), longest_block_gap_ms(slowest_block_ms));
+    if (*report.head_age_ms >= std::max(lately, overdue_ms(cluster))) return false;
     // A leader that dies takes the news of its last commit with it, so one block alone proves nothing.
     if (report.log_end && report.head->number <= report.log_end->block.number) return false;
     return !report.stored_head || report.head->number > report.stored_head->number + 1;

@@ -13,10 +13,14 @@ namespace conductor::cluster_view {
 /// The time since a member last saw a block of the chain. Empty if none has seen one since its start.
 [[nodiscard]] std::optional<std::int64_t> newest_block_age_ms(const Cluster& cluster);
 
-/// The member has seen no block for four block times and 3 s, or for longer than its health check allows.
-[[nodiscard]] bool stands_still(const Report& report);
-/// The member has stored a block within half of that time.
-[[nodiscard]] bool stores_blocks(const Report& report);
+/// A member has seen a block, and the next one is not overdue (docs/design/conductorctl.md#a-stopped-chain).
+[[nodiscard]] bool blocks_are_on_time(const Cluster& cluster);
+
+/// The next block is overdue, and the member has seen none for four block times and 3 s, or for longer than its
+/// health check allows.
+[[nodiscard]] bool stands_still(const Cluster& cluster, const Report& report);
+/// The member has stored a block within half of that time, or the next one is not overdue.
+[[nodiscard]] bool stores_blocks(const Cluster& cluster, const Report& report);
 
 /// The member's node has blocks that its log lacks, and is not known to contradict the log.
 [[nodiscard]] bool above_the_log(const Report& report);

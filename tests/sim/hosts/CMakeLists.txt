@@ -8,7 +8,7 @@ planted_library(sim_hosts_planted LINK conductor_ctl conductor_daemon)
 
 set(world actors.cpp chain.cpp conductor.cpp conductor_rpc.cpp driver.cpp liveness_judge.cpp node.cpp peer_calls.cpp raft_loop.cpp
   world.cpp ../cluster/block.cpp)
-set(stories advice_proof.cpp background_stories.cpp chat.cpp founder_stories.cpp main.cpp override_stories.cpp passing_states.cpp progress_stories.cpp reorganisation_stories.cpp scene.cpp slow_stories.cpp stories.cpp
+set(stories advice_proof.cpp alarm_stories.cpp background_stories.cpp chat.cpp founder_stories.cpp main.cpp override_stories.cpp passing_states.cpp progress_stories.cpp reorganisation_stories.cpp scene.cpp slow_stories.cpp stories.cpp
   succession_stories.cpp)
 set(twins twin_differences.cpp twin_script.cpp twin_run.cpp twins.cpp)
 set(with_asio operator.cpp settings.cpp)
@@ -65,6 +65,8 @@ add_test(NAME sim_hosts_undrain COMMAND sim_hosts --story rolling_restart --seed
 add_test(NAME sim_hosts_replaced_log_end COMMAND sim_hosts --story override_repeated --seed 2637)  # an override has replaced it
 add_test(NAME sim_hosts_unheard_end COMMAND sim_hosts --story override --seed 7435)  # a member dies just after its override
 set_tests_properties(sim_hosts_undrain sim_hosts_replaced_log_end sim_hosts_unheard_end PROPERTIES TIMEOUT 900 LABELS sim)
+add_test(NAME sim_hosts_alarms COMMAND sim_hosts --story unhealthy_on_time --seeds 300)
+set_tests_properties(sim_hosts_alarms PROPERTIES TIMEOUT 900 LABELS sim)
 add_test(NAME sim_hosts_replay COMMAND sim_hosts --first 100 --seeds 25 --twice)
 add_test(NAME sim_hosts_ledger COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check_ledger.sh $<TARGET_FILE:ledger>)
 set_tests_properties(sim_hosts sim_hosts_advice sim_hosts_relay sim_hosts_repeat sim_hosts_replay sim_hosts_ledger PROPERTIES TIMEOUT 900 LABELS sim)

@@ -59,10 +59,18 @@ const Block* Chain::find(const std::string& hex) const {
 
 void Chain::publish(const std::string& node, const Block& block) {
     blocks_.at(block.hash).published = true;
-    published_at_ = schedule_.now();
+    const auto gap = schedule_.now() - std::exchange(published_at_, schedule_.now());
+    const bool on_time = gap <= slot_time.value_or(block_time) + std::chrono::milliseconds{500};
+    on_time_since_ = on_time ? std::min(on_time_since_, published_at_) : Instant::max();
+    if (on_time && false_alarm_.empty()) false_alarm_ = alarm_;
+    alarm_.clear();
     last_published_ = &block;
     sequencer_works(node);
     ledger.published({node, block.number.value(), to_hex(block.hash), to_hex(block.parent)});
+}
+
+void Chain::called_stopped(Instant asked_at, const std::string& words) {
+    if (asked_at > on_time_since_) alarm_ = words;
 }
 
 void Chain::reaches_users(const Block& block) {

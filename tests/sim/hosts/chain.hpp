@@ -57,6 +57,14 @@ public:
     [[nodiscard]] Instant published_at() const { return published_at_; }
     [[nodiscard]] const Block* last_published() const { return last_published_; }
 
+    /// Someone who asked at that time was told that the chain has stopped. The next block decides if it was
+    /// true.
+    void called_stopped(Instant asked_at, const std::string& words);
+    /// The last block has reached no log, so the members need not count it.
+    void block_was_not_stored() { on_time_since_ = Instant::max(); }
+    /// The first such claim between blocks that came on time; empty if there is none.
+    [[nodiscard]] const std::string& false_alarm() const { return false_alarm_; }
+
     // An override is an accepted risk only as far as the others really run unseen. So the chain follows who
     // could know of it, from the messages that have arrived.
     void override_began(const std::string& member) { told_[member] = {member}; }
@@ -82,6 +90,9 @@ private:
     const Block* genesis_;
     Instant published_at_{};
     const Block* last_published_{nullptr};
+    Instant on_time_since_{Instant::max()};  // of the first block on time after the last late one
+    std::string alarm_;                      // since the last block
+    std::string false_alarm_;
     std::map<std::string, std::set<std::string>> told_;  // by overridden member: who could know
 };
 

@@ -2,6 +2,7 @@
 
 #include <sstream>
 
+#include "core/lib/base/go_duration.hpp"
 #include "tests/sim/cluster/loop_hash.hpp"
 
 namespace conductor::sim::hosts {
@@ -96,6 +97,15 @@ void Conductor::commit(const payload::Envelope& block, const Respond<bool>& resp
     if (!raft_.runs()) return respond(false);
     member_.commit(
         block, [respond](const Result<void, control::CommitError>& stored) { respond(stored.has_value()); });
+}
+
+// The daemon adds its settings to a report. Without this one the diagnosis assumes the packaged value.
+void Conductor::report(const Respond<cluster_view::Report>& respond) {
+    member_.report([&its_world = world, respond](auto state) {
+        if (const auto interval = its_world.unsafe_interval)
+            state.settings["healthcheck.unsafe-interval"] = go_duration(*interval);
+        respond(std::move(state));
+    });
 }
 
 void Conductor::node_calls_back() {

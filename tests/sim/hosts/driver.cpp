@@ -158,7 +158,8 @@ void Driver::judge(Duration /*limit*/, std::function<void(std::optional<control:
         if (!process_.host.witness) {
             if (failure || !node_.up()) return fails(FaultClass::node_down);
             if (node_.unhealthy || node_.gate_fails) return fails(FaultClass::hard);
-            if (process_.world.schedule.now() - node_.head().built > settings_.health.unsafe_interval)
+            if (node_.looks_stale ||
+                process_.world.schedule.now() - node_.head().built > settings_.health.unsafe_interval)
                 return fails(FaultClass::stale);
             if (node_.builder_down) return fails(FaultClass::builder_partial);
         }

@@ -219,3 +219,6 @@ plant(chat_trusts_a_filter tools/cluster_view/problem_feed.cpp
     const bool missed =]])
 plant(chat_takes_a_dead_node_for_an_effect tools/cluster_view/causes.cpp
   [[effect = kind_of(problem.code).effect;]] [[effect = PLANTED && problem.code == Code::unhealthy ? Effect::lag : kind_of(problem.code).effect;]])
+
+plant(alarm_before_a_block_is_due tools/cluster_view/progress.cpp
+  [[std::int64_t overdue_ms(const Cluster& cluster) {]] [[std::int64_t overdue_ms(const Cluster& cluster) { if (PLANTED) return 0;]])

@@ -100,6 +100,9 @@ Run run_seed(const Options& options, std::uint64_t seed) {
     }
     for (const auto& judge : world.judges)
         if (!judge.violation().empty()) run.violation = judge.violation();
+    for (const auto& chain : world.chains)
+        if (!chain.false_alarm().empty())
+            run.violation = "alarm: blocks come on time, and " + chain.false_alarm();
     try {
         require_one_chain(world);
     } catch (const Violation& violation) {

@@ -305,6 +305,7 @@ void Node::committed(bool stored) {
     if (!stored && kind != NodeKind::kona) return;
     if (!stored) host_.chain.ledger.commit_failed(to_hex(sealed_->hash));
     publish(*std::exchange(sealed_, nullptr));
+    if (!stored || overridden_) host_.chain.block_was_not_stored();
 }
 
 // Base's node tries 80 times a second or more. Once its conductor has seen that, a lower rate saves time.

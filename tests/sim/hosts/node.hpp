@@ -94,6 +94,7 @@ public:
     bool engine_down{false};             ///< op-node responds, and its engine does not
     bool headless{false};                ///< op-node is in a reset that does not end
     bool gate_fails{false};              ///< as `unhealthy`, for a reason outside of the node
+    bool looks_stale{false};             ///< its safe head is old, or the clock of its host is ahead
     bool custom_gate_fails{false};       ///< a second check fails, which does not hide an old head
     bool imports_late{false};            ///< it needs 3 s for every tenth block of another node
     bool has_heavy_blocks{false};        ///< every sixth block needs three block times

@@ -224,6 +224,16 @@ const ctl::Command& read_command_line(const Words& words, ctl::Context& context)
     return *found;
 }
 
+// A host that cannot see the whole cluster may be wrong about the chain.
+void note_alarm(Host& at, Instant asked_at, const std::string& words) {
+    const auto is_in_sight = [&](const Host& host) {
+        return host.awake() && at.world.reaches(at, &host) && at.world.at(host.ip) == &host &&
+               host.conductor->identity().cluster == at.conductor->identity().cluster;
+    };
+    if (at.awake() && std::ranges::all_of(at.world.hosts, is_in_sight))
+        at.chain.called_stopped(asked_at, at.id + " says: " + words);
+}
+
 }  // namespace
 
 Outcome command(Host& at, const Words& words, std::optional<std::uint64_t> changes) {
@@ -233,10 +243,12 @@ Outcome command(Host& at, const Words& words, std::optional<std::uint64_t> chang
     ctl::Context context{output, output};
     context.surroundings = &terminal;
     Outcome outcome;
+    const auto began = terminal.now();
     try {
         outcome.exit_code = read_command_line(words, context).run(context);
     } catch (const ctl::CommandError& error) {
         outcome.exit_code = context.report(error);
+        if (error.fix.find("chain has stopped") != std::string::npos) note_alarm(at, began, error.fix);
     } catch (const Killed&) {
         output << "(killed)\n";
     }
@@ -268,9 +280,12 @@ std::optional<Sight> status(Host& at, Words options) {
     options.insert(options.begin(), "status");
     (void)read_command_line(options, context);
     ctl::Session session{context};
+    const auto began = terminal.now();
     const auto& members = session.refresh().members;
     if (std::ranges::none_of(members, [](const auto& member) { return member.report.has_value(); })) return {};
     Sight sight{session.cluster(), ctl::problems_of(session)};
+    for (const auto& problem : sight.problems)
+        if (problem.stopped) note_alarm(at, began, problem.text);
     if (at.world.trace.enabled())
         at.world.trace.line(terminal.now(), at.id + ": $ conductorctl status\n" +
                                                 ctl::member_table(context, sight.cluster) +

@@ -28,6 +28,8 @@ config::Environment variables_of(const Host& host, Setup setup, const std::strin
             {{"OP_CONDUCTOR_HEALTHCHECK_INTERVAL", "1"}, {"OP_CONDUCTOR_HEALTHCHECK_UNSAFE_INTERVAL", "12"}});
     if (host.world.block_timeout > Duration::zero())
         out.emplace("OP_CONDUCTOR_CONTROL_BLOCK_TIMEOUT", go_duration(host.world.block_timeout));
+    if (const auto interval = host.world.unsafe_interval)
+        out["OP_CONDUCTOR_HEALTHCHECK_UNSAFE_INTERVAL"] = std::to_string(interval->count());
     if (host.founds) out.emplace("OP_CONDUCTOR_RAFT_BOOTSTRAP", "true");
     if (host.starts_paused) out.emplace("OP_CONDUCTOR_PAUSED", "true");
     if (kind_in_settings(host) == NodeKind::base) out["OP_CONDUCTOR_NETWORK"] = "base-mainnet";

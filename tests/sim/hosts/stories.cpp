@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "alarm_stories.hpp"
 #include "background_stories.hpp"
 #include "conductor.hpp"
 #include "core/lib/base/json_write.hpp"
@@ -476,7 +477,7 @@ void two_operators(World& world, Twists& /*twists*/) {
     mend(hosts);
 }
 
-constexpr std::array<Story, 55> all_stories{
+constexpr std::array<Story, 56> all_stories{
     {{"storm", 5, storm, Setup::no_reports},
      {"override", 6, overridden, Setup::drop_in},
      {"override_ended", 2, override_ended, Setup::drop_in},
@@ -531,6 +532,7 @@ constexpr std::array<Story, 55> all_stories{
      {"override_meets_majority", 1, override_meets_majority, Setup::drop_in},
      {"rolling_restart", 1, rolling_restart, Setup::drop_in},
      {"passing_states", 8, command_in_passing_state, Setup::readme},
+     {"unhealthy_on_time", 0, unhealthy_on_time, Setup::packaged},
      {"pairs", 12, fault_on_a_background, Setup::drop_in}}};
 
 }  // namespace

@@ -125,7 +125,8 @@ public:
     Duration distance{};        ///< the time that a message between two hosts takes in addition; set it first
     Duration block_timeout{};   ///< `control.block-timeout` of all members; set it first
     std::optional<Duration>
-        slot_time;               ///< for Chain::slot_time; set it first. No LivenessJudge watches such a chain
+        slot_time;  ///< for Chain::slot_time; set it first. No LivenessJudge watches such a chain
+    std::optional<std::chrono::seconds> unsafe_interval;  ///< in place of that of the setup; set it first
     bool follows_manual{false};  ///< the members have the settings that docs/nodes.md gives for their node
 
 private:

@@ -98,6 +98,63 @@ TEST_CASE_METHOD(Three, "a sequencer that builds nothing is a stopped chain, one
     CHECK(command() == Words{"resume", "a"});
 }
 
+TEST_CASE_METHOD(Three, "the chain has stopped only when a block is overdue", "[cluster_view]") {
+    struct Pace {
+        std::optional<std::int64_t> measured_ms;
+        std::int64_t on_time_ms, overdue_ms;
+    };
+    const auto pace = GENERATE(Pace{200, 1100, 2000}, Pace{1000, 1900, 2000}, Pace{2000, 3900, 4000},
+                               Pace{5000, 6900, 7000}, Pace{12'000, 13'900, 14'000}, Pace{{}, 12'900, 13'000});
+    CAPTURE(pace.overdue_ms);
+    const auto state_after = [&](std::int64_t ms) {
+        for (auto& [id, report] : reports) report.head_age_ms = report.stored_head_age_ms = ms;
+        return chain_state(cluster(), diagnose(cluster()));
+    };
+    const auto set_unsafe_interval = [&](const std::string& value) {
+        for (auto& [id, report] : reports) report.settings["healthcheck.unsafe-interval"] = value;
+    };
+    a.block_time_ms = b.block_time_ms = c.block_time_ms = pace.measured_ms;
+
+    SECTION("all safe heads are old") {
+        a.health = b.health = c.health = "stalled";
+        set_unsafe_interval("1h");
+    }
+    SECTION("only the followers have measured the block time") {
+        a.health = "stalled";
+        a.block_time_ms.reset();
+    }
+    SECTION("the health check allows less than a block time") {
+        a.health = GENERATE("healthy", "degraded", "stalled", "unhealthy");
+        set_unsafe_interval(GENERATE("0s", "1s", "2s"));
+    }
+    SECTION("the leader's node commits, but does not respond") {
+        a.sequencing.reset();
+        set_unsafe_interval("1s");
+    }
+    SECTION("the leader cannot be asked") {
+        reports.erase("a");
+        b.health = c.health = "stalled";
+    }
+    SECTION("a new leader has not started its sequencer yet") {
+        a.sequencing = false;
+    }
+    SECTION("an election is under way") {
+        a.sequencing = a.leader = false;
+        a.leader_id = b.leader_id = c.leader_id = "";
+    }
+    SECTION("a sequencer outside a standby cluster produces the blocks") {
+        set_unsafe_interval("1s");
+        for (auto& [id, report] : reports) {
+            report.paused = true;
+            report.sequencing = false;
+            report.stored_head.reset();
+        }
+    }
+    CHECK(state_after(pace.on_time_ms) != ChainState::stopped);
+    CHECK_THAT(status_page(cluster(), "b", 0), !Catch::Contains("has stopped"));
+    CHECK(state_after(pace.overdue_ms) == ChainState::stopped);
+}
+
 TEST_CASE_METHOD(Three, "a paused leader without a node is left, not resumed", "[cluster_view]") {
     a.paused = b.paused = c.paused = true;
     a.sequencing.reset();

@@ -308,8 +308,8 @@ void plan_growth(Change& change) {
     plan_configuration(change, members);
     note_decisions(change, members);
     const auto* leader = change.cluster().leader();
-    const bool produces =
-        leader != nullptr && leader->report->sequencing == true && !cluster_view::stands_still(*leader->report);
+    const bool produces = leader != nullptr && leader->report->sequencing == true &&
+                          !cluster_view::stands_still(change.cluster(), *leader->report);
     if (produces && change.has_steps()) plan_wait_for_blocks(change);
     change.goal("the cluster of " + std::to_string(members.size()) +
                 (produces ? " produces blocks." : " has been formed."));

@@ -46,13 +46,15 @@ bool elects(const Cluster& cluster) {
 }
 
 std::string state_of_chain(const Cluster& cluster) {
-    bool all_respond = true;
+    bool runs = blocks_are_on_time(cluster), all_respond = true;
     for (const auto& member : cluster.members) {
         const auto& report = member.report;
-        if (report && (report->receives_blocks || (report->sequencing == true && !stands_still(*report))))
-            return "The chain is running.";
+        if (report &&
+            (report->receives_blocks || (report->sequencing == true && !stands_still(cluster, *report))))
+            runs = true;
         all_respond = all_respond && report && (report->head || report->witness);
     }
+    if (runs) return "The chain is running.";
     return all_respond ? "The chain has stopped."
                        : "The chain has stopped, unless a silent node produces blocks.";
 }

@@ -134,7 +134,7 @@ std::string successor_on_the_chain(Change& change, const std::string& id, const 
     const auto report = change.report(id);
     if (!report.head) return preferred;
     // A node that builds nothing may itself have left the published blocks.
-    const bool chain_runs = producing && !cluster_view::stands_still(report);
+    const bool chain_runs = producing && !cluster_view::stands_still(change.cluster(), report);
     std::string next;
     change.settle([&] {
         next = voter_that_follows(change, id, preferred, *report.head, chain_runs);

@@ -215,8 +215,9 @@ void plan_head_reset(Change& change) {
     if (!report.head)
         throw CommandError{"the head of the node of " + id + " is unknown", command_for("health", id)};
     if (report.sequencing == true && !report.stranded)
-        change.refuse(stands_still(report) ? "the sequencer of the leader " + id + " is active"
-                                           : "the leader " + id + " is producing blocks",
+        change.refuse(stands_still(change.cluster(), report)
+                          ? "the sequencer of the leader " + id + " is active"
+                          : "the leader " + id + " is producing blocks",
                       "conductorctl pause --all; conductorctl sequencer stop");
     auto wanted = report.head;
     if (change.context.has("HASH") && hash != wanted->hash)
