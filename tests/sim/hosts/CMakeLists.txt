@@ -5,6 +5,7 @@ include(../cluster/mutations/plant.cmake)
 include(faults.cmake)
 list(REMOVE_DUPLICATES planted_names)  # a fault may have several places
 planted_library(sim_hosts_planted LINK conductor_ctl conductor_daemon)
+target_include_directories(sim_hosts_planted PRIVATE $<TARGET_PROPERTY:conductor_cluster_view,BINARY_DIR>)  # the page's script
 
 set(world actors.cpp chain.cpp conductor.cpp conductor_rpc.cpp driver.cpp liveness_judge.cpp node.cpp peer_calls.cpp raft_loop.cpp
   world.cpp ../cluster/block.cpp)
@@ -67,6 +68,12 @@ add_test(NAME sim_hosts_unheard_end COMMAND sim_hosts --story override --seed 74
 set_tests_properties(sim_hosts_undrain sim_hosts_replaced_log_end sim_hosts_unheard_end PROPERTIES TIMEOUT 900 LABELS sim)
 add_test(NAME sim_hosts_alarms COMMAND sim_hosts --story unhealthy_on_time --seeds 300)
 set_tests_properties(sim_hosts_alarms PROPERTIES TIMEOUT 900 LABELS sim)
+foreach(text IN ITEMS report status_text status_json status_page notification)
+  add_test(NAME sim_hosts_hashes_${text} COMMAND sim_hosts --planted --fault changed_${text} --seeds 3)
+  set_tests_properties(sim_hosts_hashes_${text} PROPERTIES TIMEOUT 900 LABELS sim)
+endforeach()
+add_test(NAME sim_hosts_replay_chat COMMAND sim_hosts --chat --seeds 2 --twice)
+set_tests_properties(sim_hosts_replay_chat PROPERTIES TIMEOUT 900 LABELS sim)
 add_test(NAME sim_hosts_replay COMMAND sim_hosts --first 100 --seeds 25 --twice)
 add_test(NAME sim_hosts_ledger COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check_ledger.sh $<TARGET_FILE:ledger>)
 set_tests_properties(sim_hosts sim_hosts_advice sim_hosts_relay sim_hosts_repeat sim_hosts_replay sim_hosts_ledger PROPERTIES TIMEOUT 900 LABELS sim)

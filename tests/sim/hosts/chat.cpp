@@ -23,6 +23,12 @@ std::string topic_of(const cluster_view::Problem& problem) {
     return topic_of(of_node ? "unhealthy" : name_of(problem.code), problem.member, problem.particulars.subject);
 }
 
+// It has all that the daemon puts into a notification, in the JSON form that a report gives to a problem.
+std::string text_of(const cluster_view::Post& post) {
+    return text::concat(post.began ? "began " : "ended ", post.replaces ? "again " : "",
+                        cluster_view::observers_json({{.open = {post.problem}}, {.open = post.parts}}));
+}
+
 }  // namespace
 
 void Chat::watch_during(const std::function<void()>& story) {
@@ -82,8 +88,10 @@ void Chat::watch(Host& host, const bool& over) {
             is_drained(member) ? void(drained_.insert(member.id)) : void(drained_.erase(member.id));
         }
         const auto now = world.schedule.now();
-        for (auto& post : feed->look(now, world.unix_ms(), sight->cluster, sight->problems))
+        for (auto& post : feed->look(now, world.unix_ms(), sight->cluster, sight->problems)) {
+            if (world.hashes_texts) world.hash_text(text_of(post));
             queue.push_back(std::move(post));
+        }
         if (filters || is_connected(host))
             for (const auto& post : std::exchange(queue, {})) {
                 const auto delivery = feed->is_outdated(post) ? Delivery::failed
@@ -93,6 +101,7 @@ void Chat::watch(Host& host, const bool& over) {
                 feed->settled(now, world.unix_ms(), post, delivery);
             }
         states_[host.id] = feed->state();
+        if (world.hashes_texts) world.hash_text(cluster_view::observers_json({feed->state()}));
         if (is_connected(host))
             for (const auto& problem : sight->problems) shown_at_[topic_of(problem)] = now;
 

@@ -104,6 +104,7 @@ void Conductor::report(const Respond<cluster_view::Report>& respond) {
     member_.report([&its_world = world, respond](auto state) {
         if (const auto interval = its_world.unsafe_interval)
             state.settings["healthcheck.unsafe-interval"] = go_duration(*interval);
+        if (its_world.hashes_texts) its_world.hash_text(to_json(state));
         respond(std::move(state));
     });
 }

@@ -222,3 +222,15 @@ plant(chat_takes_a_dead_node_for_an_effect tools/cluster_view/causes.cpp
 
 plant(alarm_before_a_block_is_due tools/cluster_view/progress.cpp
   [[std::int64_t overdue_ms(const Cluster& cluster) {]] [[std::int64_t overdue_ms(const Cluster& cluster) { if (PLANTED) return 0;]])
+
+# These break no rule. Each changes one value or word that only the hashes of a comparison notice.
+plant(changed_report conductor/member/node_standing.cpp
+  [[reported_age(now, began_)]] [[reported_age(now + std::chrono::milliseconds{PLANTED ? 1 : 0}, began_)]])
+plant(changed_status_text tools/conductorctl/show/status.cpp
+  [["WARNING "]] [[PLANTED ? "Warning " : "WARNING "]])
+plant(changed_status_json tools/conductorctl/show/status.cpp
+  [["effectOf"]] [[PLANTED ? "causedBy" : "effectOf"]])
+plant(changed_status_page tools/cluster_view/status_page.cpp
+  [["The cluster is degraded"]] [[PLANTED ? "The cluster is impaired" : "The cluster is degraded"]])
+plant(changed_notification tools/cluster_view/told_problem.cpp
+  [[problem.fix,]] [[problem.fix + (PLANTED ? " " : ""),]])

@@ -22,11 +22,11 @@ constexpr const char* usage =
     "usage: sim_hosts [--seeds N] [--first S] [--every K] [--story NAME] [--setup NAME] [--fault NAME] "
     "[--twice] [--hashes]\n"
     "       sim_hosts --seed S [--story NAME] [--trace] [--shrink] [--skip N,...]\n"
-    "       sim_hosts --advice [--seed CASE [--trace]] [--every K]\n"
+    "       sim_hosts --advice [--seed CASE [--trace]] [--every K] [--hashes]\n"
     "       sim_hosts --advice --case NAME [--seeds N]\n"
     "       sim_hosts --twins [--seeds N] [--first S] [--every K] [--shrink]\n"
     "       sim_hosts --twins --seed S [--skip N,...] [--trace]\n"
-    "       sim_hosts --chat [--seeds N] [--first S] [--seed S --trace]\n"
+    "       sim_hosts --chat [--seeds N] [--first S] [--seed S --trace] [--hashes]\n"
     "       sim_hosts --planted [--seeds N]\n";
 
 struct Options {
@@ -83,6 +83,7 @@ Run run_seed(const Options& options, std::uint64_t seed) {
         return {std::move(verdict.violation), std::move(verdict.ending), verdict.events, verdict.hash};
     }
     World world{seed, setup_for(options, seed)};
+    world.hashes_texts = options.hashes || options.twice;
     if (options.trace) world.trace.write_to(std::cout);
     Twists twists{world, options.skipped};
     Run run;
@@ -116,11 +117,13 @@ Run run_seed(const Options& options, std::uint64_t seed) {
     return run;
 }
 
+// The hashes of the advice and the chat leave the control loops out, so that they depend on texts alone.
 Run run_with_hash(const Options& options, std::uint64_t seed) {
-    loop_hash.emplace();
+    if (!options.advice && !options.chat) loop_hash.emplace();
     auto run = run_seed(options, seed);
-    loop_hash->add(run.hash, run.violation, run.ending);
-    run.hash = std::exchange(loop_hash, std::nullopt)->value();
+    auto hash = std::exchange(loop_hash, std::nullopt).value_or(LoopHash{});
+    hash.add(run.hash, run.violation, run.ending);
+    run.hash = hash.value();
     return run;
 }
 
@@ -186,7 +189,20 @@ int run_seeds(const Options& options) {
     return failed == 0 && ran > 0 ? 0 : 1;
 }
 
-// A seed counts only if it passes without the fault.
+// A fault whose name begins with changed_ breaks no rule, so the hash must show it.
+std::string how_it_shows(Options options, std::uint64_t seed, std::size_t fault) {
+    options.hashes = planted_names[fault].starts_with("changed_");
+    const auto run_with = [&](Fault planted) {
+        planted_fault = planted;
+        return options.hashes ? run_with_hash(options, seed) : run_seed(options, seed);
+    };
+    const auto run = run_with(static_cast<Fault>(fault + 1));
+    if (options.hashes) return run_with(Fault::none).hash == run.hash ? "" : "the hash differs";
+    const bool fits = !planted_names[fault].starts_with("fork_") || rule_of(run) == "one chain";
+    // A seed counts only if it passes without the fault.
+    return !run.violation.empty() && fits && run_with(Fault::none).violation.empty() ? run.violation : "";
+}
+
 int hunt(const Options& given) {
     int missed = 0;
     for (std::size_t i = 0; i < planted_count; ++i) {
@@ -195,16 +211,13 @@ int hunt(const Options& given) {
         if (options.story.empty()) options.story = story_of_fault(planted_names[i]);
         options.twins = options.story == "twins";
         options.chat = options.story == "chat";
+        options.advice = options.story == "advice";
         std::string found;
         const bool placed = std::ranges::count(planted_misplaced, planted_names[i]) == 0;
         for (auto seed = options.first;
              placed && found.empty() && seed < options.first + options.seeds.value_or(500); ++seed) {
-            planted_fault = static_cast<Fault>(i + 1);
-            const auto run = run_seed(options, seed);
-            planted_fault = Fault::none;
-            const bool fits = !planted_names[i].starts_with("fork_") || rule_of(run) == "one chain";
-            if (!run.violation.empty() && fits && run_seed(options, seed).violation.empty())
-                found = "seed " + std::to_string(seed) + " (" + options.story + "): " + run.violation;
+            if (const auto sign = how_it_shows(options, seed, i); !sign.empty())
+                found = "seed " + std::to_string(seed) + " (" + options.story + "): " + sign;
         }
         if (found.empty()) ++missed;
         std::cout << planted_names[i] << ": "

@@ -6,8 +6,11 @@
 #include "conductor.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/lib/raft/consensus/sole_survivor.hpp"
+#include "core/tools/cluster_view/status_page.hpp"
 #include "core/tools/conductorctl/cli/command_table.hpp"
+#include "core/tools/conductorctl/doctor/checks.hpp"
 #include "core/tools/conductorctl/show/status.hpp"
+#include "replay.hpp"
 #include "settings.hpp"
 
 namespace conductor::sim::hosts {
@@ -15,8 +18,6 @@ namespace conductor::sim::hosts {
 namespace ctl = conductor::conductorctl;
 
 namespace {
-
-struct Killed {};
 
 ctl::Response response_of(const Result<RpcAnswer, Loss>& answer) {
     http::RpcFailure failure;
@@ -50,11 +51,18 @@ bool changes_something(const http::RpcCall& call) {
 class Terminal final : public ctl::Surroundings {
 public:
     Terminal(Host& host, std::optional<std::uint64_t> changes)
-        : host_{host}, world_{host.world}, changes_left_{changes} {}
+        : host_{host}, world_{host.world}, changes_left_{changes} {
+        if (world_.hashes_texts) recording.emplace(Recording{settings_of(host).local, now(), unix_ms()});
+    }
+
+    std::optional<Recording> recording;  ///< only if the run is to be compared
 
     [[nodiscard]] Instant now() const override { return world_.schedule.now(); }
     [[nodiscard]] std::int64_t unix_ms() const override { return world_.unix_ms(); }
-    void sleep(Duration time) override { world_.actors.sleep(time); }
+    void sleep(Duration time) override {
+        world_.actors.sleep(time);
+        if (recording) recording->steps.push_back({now()});
+    }
     [[nodiscard]] config::LocalDaemon local_daemon(const ctl::Context&) const override {
         return settings_of(host_).local;
     }
@@ -77,6 +85,7 @@ public:
         auto found = rounds.result();
         if (const auto* source = plan.discover ? go_between(found) : nullptr)
             add_relayed(found.cluster, gathered_by(*host_at(source->conductor.url.host)));
+        if (recording) recording->steps.push_back({now(), found});
         return found;
     }
 
@@ -102,6 +111,7 @@ public:
                       (responses[i] ? *responses[i] : responses[i].error().message));
             if (changes_left_ && --*changes_left_ == 0) throw Killed{};
         }
+        if (recording) recording->steps.push_back({now(), {}, responses});
         return responses;
     }
 
@@ -116,7 +126,8 @@ public:
             errors.emplace_back(open ? "" : refused ? "connection refused" : "connection timed out");
             waits = waits || (!open && !refused);
         }
-        sleep(waits ? limit : std::chrono::milliseconds{1});
+        world_.actors.sleep(waits ? limit : std::chrono::milliseconds{1});
+        if (recording) recording->steps.push_back({now(), {}, {}, errors});
         return errors;
     }
 
@@ -224,6 +235,62 @@ const ctl::Command& read_command_line(const Words& words, ctl::Context& context)
     return *found;
 }
 
+Outcome run_on(ctl::Surroundings& surroundings, const Words& words, ctl::Format format) {
+    std::ostringstream output;
+    ctl::Context context{output, output};
+    context.format = format;
+    context.surroundings = &surroundings;
+    Outcome outcome;
+    try {
+        outcome.exit_code = read_command_line(words, context).run(context);
+    } catch (const ctl::CommandError& error) {
+        outcome.exit_code = context.report(error);
+    } catch (const Killed&) {
+        output << "(killed)\n";
+    }
+    outcome.output = output.str();
+    return outcome;
+}
+
+void hash_outcome(World& world, const Outcome& outcome) {
+    world.hash_text(outcome.output + "exit code " + std::to_string(outcome.exit_code.value_or(-1)));
+}
+
+void hash_replay(World& world, const Recording& recording, const Words& words, ctl::Format format) {
+    Replay replay{recording};
+    hash_outcome(world, run_on(replay, words, format));
+}
+
+// `doctor` measures through real sockets, so only the findings that follow from the reports are known here.
+void hash_doctor(World& world, const cluster_view::Cluster& cluster) {
+    using ctl::doctor::Grade;
+    std::map<std::string, ctl::doctor::MemberFacts> facts;
+    for (const auto& member : cluster.members) facts[member.id] = {};
+    for (const auto& finding : ctl::doctor::examine(cluster, facts)) {
+        const auto* grade = finding.grade == Grade::error     ? "error"
+                            : finding.grade == Grade::warning ? "warning"
+                                                              : "-";
+        world.hash_text(
+            text::join(Words{finding.check, finding.member, grade, finding.text, finding.fix}, " "));
+    }
+}
+
+/// Hashes what `status` and the status page show of one survey. The other views take too long for each survey.
+void hash_sight(Host& at, Recording recording, const cluster_view::Cluster& cluster) {
+    auto& world = at.world;
+    recording.steps.push_back({world.schedule.now()});  // for the calls of `health`
+    world.hash_text(status_page(cluster, at.id, world.unix_ms()));
+    const bool all_views = world.hashed_sights++ % 8 == 0;
+    for (const auto& view : all_views ? Words{"status", "members", "health", "log"} : Words{"status"})
+        for (const auto format : {ctl::Format::table, ctl::Format::json})
+            hash_replay(world, recording, {view}, format);
+    if (!all_views) return;
+    hash_doctor(world, cluster);
+    // The simulated network passes a report on without parsing it.
+    for (const auto& member : cluster.members)
+        if (member.report) world.hash_text(to_json(cluster_view::read_report(to_json(*member.report)).value()));
+}
+
 // A host that cannot see the whole cluster may be wrong about the chain.
 void note_alarm(Host& at, Instant asked_at, const std::string& words) {
     const auto is_in_sight = [&](const Host& host) {
@@ -238,21 +305,16 @@ void note_alarm(Host& at, Instant asked_at, const std::string& words) {
 
 Outcome command(Host& at, const Words& words, std::optional<std::uint64_t> changes) {
     at.say("$ conductorctl " + text::join(words, " "));
-    std::ostringstream output;
     Terminal terminal{at, changes};
-    ctl::Context context{output, output};
-    context.surroundings = &terminal;
-    Outcome outcome;
     const auto began = terminal.now();
-    try {
-        outcome.exit_code = read_command_line(words, context).run(context);
-    } catch (const ctl::CommandError& error) {
-        outcome.exit_code = context.report(error);
-        if (error.fix.find("chain has stopped") != std::string::npos) note_alarm(at, began, error.fix);
-    } catch (const Killed&) {
-        output << "(killed)\n";
+    auto outcome = run_on(terminal, words, ctl::Format::table);
+    if (const auto error = outcome.output.rfind("conductorctl: ");
+        error != std::string::npos && outcome.output.find("chain has stopped", error) != std::string::npos)
+        note_alarm(at, began, outcome.output.substr(error));
+    if (terminal.recording) {
+        hash_outcome(at.world, outcome);
+        hash_replay(at.world, *terminal.recording, words, ctl::Format::json);
     }
-    outcome.output = output.str();
     at.say("conductorctl " + words.front() + " ends:\n" + outcome.output);
     return outcome;
 }
@@ -282,6 +344,7 @@ std::optional<Sight> status(Host& at, Words options) {
     ctl::Session session{context};
     const auto began = terminal.now();
     const auto& members = session.refresh().members;
+    if (terminal.recording) hash_sight(at, *terminal.recording, session.cluster());
     if (std::ranges::none_of(members, [](const auto& member) { return member.report.has_value(); })) return {};
     Sight sight{session.cluster(), ctl::problems_of(session)};
     for (const auto& problem : sight.problems)

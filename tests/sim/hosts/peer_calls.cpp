@@ -1,6 +1,7 @@
 #include "peer_calls.hpp"
 
 #include "conductor.hpp"
+#include "core/conductor/peer_status/status_json.hpp"
 
 namespace conductor::sim::hosts {
 
@@ -67,6 +68,7 @@ void PeerCalls::poll_again() {
                 auto& table = member().table();
                 table.set_cluster(to_text(host.conductor->identity().cluster));
                 if (status) host.chain.status_arrived(status->id.text(), host.id);
+                if (status && world.hashes_texts) world.hash_text(status_json(*status));
                 const auto now = world.schedule.now();
                 (void)(status ? table.answered(asked, id, std::move(*status)) : table.silent(now, id));
                 awaited->erase(id);

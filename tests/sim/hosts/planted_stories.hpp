@@ -74,6 +74,11 @@ namespace conductor::sim::hosts {
         {"chat_trusts_a_filter", "chat"},
         {"chat_takes_a_dead_node_for_an_effect", "chat"},
         {"alarm_before_a_block_is_due", "unhealthy_on_time"},
+        {"changed_report", "advice"},
+        {"changed_status_text", "advice"},
+        {"changed_status_json", "advice"},
+        {"changed_status_page", "advice"},
+        {"changed_notification", "chat"},
         {"repeat_skips_the_confirmation", "slow_commits"},
         {"priority_is_ignored", "preferred_member"},
         {"stall_causes_an_election", "conductors_stall"}};

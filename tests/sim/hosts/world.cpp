@@ -134,6 +134,10 @@ std::int64_t World::unix_ms() const {
     return first_ms + schedule.now().time_since_epoch() / 1ms;
 }
 
+void World::hash_text(const std::string& text) {
+    say("shows " + text);
+}
+
 void World::say(const std::string& text) {
     trace.note(std::hash<std::string>{}(text));
     trace.note(static_cast<std::uint64_t>(schedule.now().time_since_epoch().count()));

@@ -105,6 +105,9 @@ public:
     [[nodiscard]] bool one_in(std::uint64_t cases) { return below(cases) == 0; }
     [[nodiscard]] std::int64_t unix_ms() const;
     void say(const std::string& text);
+    /// Adds a text that the product shows to the outside to the hash of the run. Call it only if
+    /// `hashes_texts`.
+    void hash_text(const std::string& text);
     /// A fault or a command explains the elections of the next seconds.
     void disturb() { disturbed_at = std::max(disturbed_at, schedule.now()); }
     [[nodiscard]] LivenessJudge& judge_of(const Host& host);
@@ -127,6 +130,8 @@ public:
     std::optional<Duration>
         slot_time;  ///< for Chain::slot_time; set it first. No LivenessJudge watches such a chain
     std::optional<std::chrono::seconds> unsafe_interval;  ///< in place of that of the setup; set it first
+    bool hashes_texts{false};  ///< the run is to be compared, so the time for rendering all texts is spent
+    unsigned hashed_sights{0};
     bool follows_manual{false};  ///< the members have the settings that docs/nodes.md gives for their node
 
 private:
