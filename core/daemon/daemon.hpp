@@ -120,7 +120,7 @@ private:
     void gather_reports(const ReportExchange::Done& done);
     void add_conductorctl_methods();
     /// The response of `conductor_status`. Any thread; `done` runs on the core thread.
-    void report(std::function<void(cluster_view::Report)> done);
+    void report(std::function<void(report::Report)> done);
     [[nodiscard]] opstack::NodeAdmin node_admin();
     [[nodiscard]] Started add_proxy(const boost::asio::any_io_executor& thread,
                                     std::shared_ptr<http::MemoryBudget> answers);

@@ -104,7 +104,7 @@ Daemon::Started Daemon::start_rpc() {
         // Only a reset ends this standstill, and enabling the admin API would need a restart of every member.
         rpc::add_reset_method(
             methods_, control_->cluster_admin(), [this](const std::function<void(bool)>& done) {
-                control_->report([done](const cluster_view::Report& state) { done(serves_reset(state)); });
+                control_->report([done](const report::Report& state) { done(serves_reset(state)); });
             });
     }
     const auto answers = std::make_shared<http::MemoryBudget>(2 * answer_limit(settings_), uncounted_answer);
@@ -163,12 +163,12 @@ Daemon::Started Daemon::start_rpc() {
     return {};
 }
 
-void Daemon::report(std::function<void(cluster_view::Report)> done) {
-    control_->report([this, done = std::move(done)](cluster_view::Report state) {
+void Daemon::report(std::function<void(report::Report)> done) {
+    control_->report([this, done = std::move(done)](report::Report state) {
         if (relay_) state.relay_connected = relay_->builder_connected();
         locks_.fill(state);
         reload_state_.fill(state);
-        state.keeps_unknown_keys = true;
+        state.payloads.keeps_unknown_keys = true;
         if (raft_node_) payloads_.fill(*raft_node_, state);
         state.exhausted = shortages_.last_seen();
         announcer_->fill(state);
@@ -192,8 +192,7 @@ void Daemon::add_conductorctl_methods() {
     const auto readers = rpc::Access::read(auth::Role::monitor | auth::Role::member);
     methods_.add_with_caller(
         "conductor_status", readers, [this](const rpc::Params& params, const rpc::Caller& caller) {
-            auto asking =
-                rpc::answer_from_callback(std::bind_front(&Daemon::report, this), &cluster_view::to_json);
+            auto asking = rpc::answer_from_callback(std::bind_front(&Daemon::report, this), &report::to_json);
             return disclosed(params, caller.pass.reader(), std::move(asking), &cluster_view::report_for);
         });
     const auto gather = std::bind_front(&Daemon::gather_reports, this);

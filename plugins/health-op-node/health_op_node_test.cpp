@@ -1,3 +1,4 @@
+#include "core/conductor/report/sentences.hpp"
 #include "tests/unit/plugins/recorded.hpp"
 
 using namespace conductor::plugin;
@@ -149,6 +150,10 @@ TEST_CASE("an old head does not hide the silence of L1", "[plugins][health-op-no
     const auto finding = check.judge();
     CHECK(finding.reason == "unsafe.old");
     CHECK_THAT(finding.detail, Catch::Contains("no L1 block"));
+    conductor::report::Report read{
+        .checks = {{.reason = finding.detail, .cause = conductor::report::CheckState::old_head}}};
+    read_sentences(read);
+    CHECK(read.lacks_l1);
 }
 
 TEST_CASE("an old genesis block is stale, and an empty head does not make it healthy",

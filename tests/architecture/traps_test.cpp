@@ -102,3 +102,19 @@ TEST_CASE("every header opens with a paragraph and is included once", "[architec
         CHECK(std::ranges::count(file.lines, "#pragma once") == 1);
     }
 }
+
+TEST_CASE("only sentences.cpp searches a sentence for the diagnosis and the commands", "[architecture]") {
+    auto files = sources_under({"core/conductor/report", "core/tools/cluster_view",
+                                "core/tools/conductorctl/change", "core/tools/conductorctl/cluster",
+                                "core/tools/conductorctl/doctor", "core/tools/conductorctl/show"});
+    std::erase_if(files, [](const SourceFile& file) { return file.path.ends_with("/sentences.cpp"); });
+    // A search for words with a space, a comparison with such words, and any search within a text other than
+    // for a character or for a URL's scheme.
+    for (const auto* pattern :
+         {R"((find|starts_with|ends_with|contains)\([^)]*"[^")]* [^")]*"\))", R"([!=]= "[^"]* [^"]*")",
+          R"(\.r?find\(("[^:]|[a-z][a-z_])[^)]*\) [!=]= [a-z_:.]*npos)"}) {
+        const auto found = lines_matching(files, pattern);
+        CAPTURE(found);
+        CHECK(found.empty());
+    }
+}

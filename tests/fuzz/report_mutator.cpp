@@ -32,7 +32,7 @@ public:
         if (answers.empty() || random_() % 4 == 0) return {};
         const auto answer = any_of(answers);
         if (answer.is_object() && random_() % 3 == 0) {
-            static const auto full_report = cluster_view::to_json({});
+            static const auto full_report = report::to_json({});
             static const auto keys = json::View::parse(full_report).members();
             const auto [key, value] = any_of(keys);
             // The last of equal keys counts.

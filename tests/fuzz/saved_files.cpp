@@ -43,6 +43,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     CONDUCTOR_CHECK(peer_status::read_seen_overrides(peer_status::seen_overrides_json(seen)).size() ==
                     seen.size());
 
-    member::LeadershipHistory{[] { return cluster_view::Event{}; }}.restore(text);
+    member::LeadershipHistory{[] { return report::Event{}; }}.restore(text);
     return 0;
 }

@@ -15,9 +15,9 @@ namespace {
 
 const Variables frequent_checks{{"OP_CONDUCTOR_HEALTHCHECK_INTERVAL", "100ms"}};
 
-cluster_view::Report report_of(ConductorDaemon& daemon) {
-    return cluster_view::read_report(result_of(rpc_call(*daemon.client(), "conductor_status")))
-        .value_or(cluster_view::Report{});
+report::Report report_of(ConductorDaemon& daemon) {
+    return report::read_report(result_of(rpc_call(*daemon.client(), "conductor_status")))
+        .value_or(report::Report{});
 }
 
 bool logs_event(ConductorDaemon& daemon, const std::string& event) {
@@ -27,7 +27,7 @@ bool logs_event(ConductorDaemon& daemon, const std::string& event) {
 std::string history_of(ConductorDaemon& daemon) {
     std::string out;
     for (const auto& event : report_of(daemon).events)
-        out += event.kind + " " + event.member + ": " + event.reason + "\n";
+        out += event.kind.text() + " " + event.member + ": " + event.reason + "\n";
     return out;
 }
 
@@ -53,7 +53,7 @@ TEST_CASE("conductor_status reports members, heads and the reasons for changes o
     const auto old = sites.leader_index();
     const auto& id = sites.at(old).id;
     auto& first = sites.at(old).daemon;
-    cluster_view::Report report;
+    report::Report report;
     REQUIRE(eventually(time_limit, [&] {
         report = report_of(first);
         return report.head && report.sequencing.has_value() &&
@@ -62,7 +62,7 @@ TEST_CASE("conductor_status reports members, heads and the reasons for changes o
     CHECK(report.leader);
     CHECK(report.leader_id == id);
     CHECK(report.sequencing == true);
-    CHECK(report.not_ready.empty());
+    CHECK(report.not_ready.text.empty());
     CHECK(report.address == first.raft_address());
     REQUIRE(report.servers.size() == 3);
     CHECK(report.servers[1].rpc == "http://127.0.0.1:" + std::to_string(sites.at(1).daemon.port()));
@@ -196,7 +196,7 @@ TEST_CASE(
     REQUIRE(host.start_daemon());
     REQUIRE(logs_event(host.daemon(), "no_cluster"));
     CHECK(host.status("/readyz") == 503);
-    CHECK_THAT(report_of(host.daemon()).not_ready, Contains("conductorctl member add"));
+    CHECK_THAT(report_of(host.daemon()).not_ready.text, Contains("conductorctl member add"));
 
     CHECK(host.ask("conductor_bootstrap") == "null");
     CHECK(host.returns("conductor_leader", "true"));
@@ -248,7 +248,7 @@ TEST_CASE("a member that is listed under another name for its address is ready",
                  !Contains("\"error\""));
     CHECK(eventually(time_limit, [&] {
         const auto report = report_of(sites.at(1).daemon);
-        return report.servers.size() == 2 && report.not_ready.empty();
+        return report.servers.size() == 2 && report.not_ready.text.empty();
     }));
 }
 

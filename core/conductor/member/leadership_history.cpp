@@ -34,7 +34,7 @@ std::string reason_to_give_up(const control::Situation& situation, const std::st
 void LeadershipHistory::elected(bool by_transfer, std::optional<std::uint64_t> head_timestamp_s) {
     const auto previous = std::exchange(previous_leader_, {});
     const auto* const how = by_transfer ? "was handed leadership by " : "took over from ";
-    auto& event = add("elected", previous.empty() ? "won the election" : how + previous.text());
+    auto& event = add(EventKind::elected, previous.empty() ? "won the election" : how + previous.text());
     event.planned = by_transfer;
     event.last_block_ms = last_block_ms_;
     if (last_block_ms_ == 0 && head_timestamp_s && std::cmp_less(*head_timestamp_s, event.unix_ms / 1000))
@@ -47,13 +47,13 @@ void LeadershipHistory::block_stored(bool own) {
     if (own || !followed_.empty()) last_block_ms_ = stamp_().unix_ms;
     if (!own || !std::exchange(awaits_block_, false)) return;
     const auto election = std::find_if(events_.rbegin(), events_.rend(),
-                                       [](const auto& event) { return event.kind == "elected"; });
+                                       [](const auto& event) { return event.kind == EventKind::elected; });
     if (election != events_.rend()) election->first_block_ms = last_block_ms_;
     unsaved_ = true;
 }
 
 void LeadershipHistory::stepped_down(Term term, std::string reason) {
-    add("stepped_down", std::move(reason));
+    add(EventKind::stepped_down, std::move(reason));
     events_.back().term = term.value();
 }
 
@@ -62,7 +62,7 @@ void LeadershipHistory::leader_changed(const ServerId& leader, Duration silence)
     if (leader.empty()) {
         const auto earliest = events_.back().unix_ms;
         const auto silent_ms = std::chrono::floor<std::chrono::milliseconds>(silence).count();
-        add("leader_lost",
+        add(EventKind::leader_lost,
             silent_ms > 0 ? "no message for " + std::to_string(silent_ms) + " ms" : "an election has begun",
             followed_);
         events_.back().unix_ms = std::max(earliest, events_.back().unix_ms - silent_ms);
@@ -70,11 +70,12 @@ void LeadershipHistory::leader_changed(const ServerId& leader, Duration silence)
     followed_ = leader.text() == stamp_().member ? ServerId{} : leader;
     if (followed_.empty()) return;
     previous_leader_ = leader;
-    add("new_leader", {}, leader);
+    add(EventKind::new_leader, {}, leader);
 }
 
 void LeadershipHistory::operator_transfer(const ServerId& target, std::string choice, std::string by) {
-    auto& event = add("transfer", "requested by an operator" + (choice.empty() ? ", to " + target.text() : ""));
+    auto& event =
+        add(EventKind::transfer, "requested by an operator" + (choice.empty() ? ", to " + target.text() : ""));
     event.target = target.text();
     event.choice = std::move(choice);
     event.planned = true;
@@ -84,7 +85,7 @@ void LeadershipHistory::operator_transfer(const ServerId& target, std::string ch
 // The strategy answers only after the transfer has begun, and the sequencer may have stopped meanwhile.
 void LeadershipHistory::note_target(const ServerId& target, const std::string& choice) {
     const auto transfer = std::find_if(events_.rbegin(), events_.rend(),
-                                       [](const auto& event) { return event.kind == "transfer"; });
+                                       [](const auto& event) { return event.kind == EventKind::transfer; });
     if (transfer == events_.rend()) return;
     transfer->target = target.text();
     transfer->choice = choice;
@@ -98,21 +99,21 @@ void LeadershipHistory::members_changed(std::set<std::string> ids, bool leads) {
 }
 
 void LeadershipHistory::operator_call(std::string_view method, std::string_view params, std::string by) {
-    static const std::map<std::string_view, const char*> own_changes{
-        {"conductor_pause", "paused"},          {"conductor_resume", "resumed"},
-        {"conductor_bootstrap", "founded"},     {"conductor_resetUnsafeHead", "head_reset"},
-        {"conductor_waivePeerCheck", "waived"}, {"conductor_stop", "stopped"}};
-    static const std::map<std::string_view, const char*> changes_of_members{
-        {"conductor_addServerAsVoter", "voter_added"},
-        {"conductor_addServerAsNonvoter", "nonvoter_added"},
-        {"conductor_demoteVoter", "demoted"},
-        {"conductor_removeServer", "removed"}};
+    static const std::map<std::string_view, EventKind> own_changes{
+        {"conductor_pause", EventKind::paused},          {"conductor_resume", EventKind::resumed},
+        {"conductor_bootstrap", EventKind::founded},     {"conductor_resetUnsafeHead", EventKind::head_reset},
+        {"conductor_waivePeerCheck", EventKind::waived}, {"conductor_stop", EventKind::stopped}};
+    static const std::map<std::string_view, EventKind> changes_of_members{
+        {"conductor_addServerAsVoter", EventKind::voter_added},
+        {"conductor_addServerAsNonvoter", EventKind::nonvoter_added},
+        {"conductor_demoteVoter", EventKind::demoted},
+        {"conductor_removeServer", EventKind::removed}};
     const auto arguments = json::View::parse(params).elements();
     const auto argument = [&](std::size_t at) { return at < arguments.size() ? arguments[at] : json::View{}; };
-    cluster_view::Event* event = nullptr;
+    report::Event* event = nullptr;
     if (const auto own = own_changes.find(method); own != own_changes.end()) {
         const auto order = argument(0);
-        event = &add(order["drain"].boolean() == true ? "drained" : own->second,
+        event = &add(order["drain"].boolean() == true ? EventKind::drained : own->second,
                      order.string().value_or(order["reason"].string().value_or("")));
     } else if (const auto other = changes_of_members.find(method); other != changes_of_members.end()) {
         // As in op-conductor, these two calls also succeed for an id that is no member.
@@ -127,20 +128,20 @@ void LeadershipHistory::operator_call(std::string_view method, std::string_view 
 }
 
 void LeadershipHistory::restore(std::string_view saved) {
-    events_ = cluster_view::read_events(saved);
+    events_ = report::read_events(saved);
     untaken_ = 0;
     if (events_.size() > capacity) events_.erase(events_.begin(), events_.end() - capacity);
 }
 
 std::optional<std::string> LeadershipHistory::take_unsaved() {
     if (!std::exchange(unsaved_, false)) return std::nullopt;
-    auto text = cluster_view::events_json(events_);
-    for (; text.size() > most_bytes; text = cluster_view::events_json(events_))
+    auto text = report::events_json(events_);
+    for (; text.size() > most_bytes; text = report::events_json(events_))
         events_.erase(events_.begin(), events_.begin() + 1 + std::ssize(events_) / 16);
     return text;
 }
 
-std::vector<cluster_view::Event> LeadershipHistory::take_new() {
+std::vector<report::Event> LeadershipHistory::take_new() {
     return {events_.end() - std::min(std::exchange(untaken_, 0), std::ssize(events_)), events_.end()};
 }
 
@@ -153,7 +154,7 @@ void LeadershipHistory::observe(const control::Line& line, const control::Situat
         case health_changed:
             if (health.healthy) return;
             last_fault_ = health_reason(health);
-            if (situation.leads) add("unhealthy", last_fault_);
+            if (situation.leads) add(EventKind::unhealthy, last_fault_);
             return;
         case start_given_up:
         case outranked:
@@ -161,8 +162,8 @@ void LeadershipHistory::observe(const control::Line& line, const control::Situat
             start_error_ = line.cause;
             return;
         case transfer_begun:
-            add("transfer", start_error_.empty() ? reason_to_give_up(situation, last_fault_)
-                                                 : std::exchange(start_error_, {}))
+            add(EventKind::transfer, start_error_.empty() ? reason_to_give_up(situation, last_fault_)
+                                                          : std::exchange(start_error_, {}))
                 .planned = std::exchange(outranked_, false) || situation.stopping;
             return;
         case target_chosen:
@@ -172,26 +173,27 @@ void LeadershipHistory::observe(const control::Line& line, const control::Situat
             if (health.healthy) last_fault_.clear();
             return start_error_.clear();
         case sequencer_stopped:
-            add("sequencer_stopped",
+            add(EventKind::sequencer_stopped,
                 start_error_.empty() ? reason_to_give_up(situation, last_fault_) : start_error_);
             return;
         case sequencer_started:
             if (health.healthy) last_fault_.clear();
-            add("sequencer_started", {});
+            add(EventKind::sequencer_started, {});
             return;
         case reorganised:
-            add("reorganisation", line.cause);
+            add(EventKind::reorganisation, line.cause);
             return;
         case override_set:
         case override_cleared:
-            add(line.milestone == override_set ? "override_on" : "override_off", {}).by = line.cause;
+            add(line.milestone == override_set ? EventKind::override_on : EventKind::override_off, {}).by =
+                line.cause;
             return;
     }
 }
 
-cluster_view::Event& LeadershipHistory::add(std::string kind, std::string reason, const ServerId& member) {
+report::Event& LeadershipHistory::add(EventKind kind, std::string reason, const ServerId& member) {
     auto event = stamp_();
-    event.kind = std::move(kind);
+    event.kind = kind;
     event.reason = std::move(reason);
     if (!member.empty()) event.member = member.text();
     // A caller chooses both texts, and a long one would displace all other events from the saved history.
@@ -202,7 +204,8 @@ cluster_view::Event& LeadershipHistory::add(std::string kind, std::string reason
         words->resize(end);
     }
     // Retries of a failing transfer, or a script that repeats its call, must not displace the earlier events.
-    if (!events_.empty() && (event.kind == "transfer" || event.kind == "paused" || event.kind == "resumed")) {
+    if (!events_.empty() && (event.kind == EventKind::transfer || event.kind == EventKind::paused ||
+                             event.kind == EventKind::resumed)) {
         auto& last = events_.back();
         if (last.kind == event.kind && last.term == event.term && last.reason == event.reason) return last;
     }

@@ -17,13 +17,15 @@
 
 namespace conductor::member {
 
+using report::EventKind;
+
 class LeadershipHistory {
 public:
     static constexpr std::size_t capacity = 256;
     static constexpr std::size_t most_bytes = std::size_t{60} << 10U;  ///< of the saved text
 
     /// `stamp` returns an event with the current time, the current term and this member's id.
-    explicit LeadershipHistory(std::function<cluster_view::Event()> stamp) : stamp_{std::move(stamp)} {}
+    explicit LeadershipHistory(std::function<report::Event()> stamp) : stamp_{std::move(stamp)} {}
 
     /// `head_timestamp_s` is that of the newest block in the log. It dates the last block if this process has
     /// seen none, as after a restart of all members.
@@ -39,7 +41,7 @@ public:
     void leader_handed_over() { followed_ = {}; }
     /// `choice` says why this member has chosen the `target`; it is empty if the operator has named it.
     void operator_transfer(const ServerId& target, std::string choice, std::string by);
-    void plugin_crashed(std::string what) { add("plugin_crashed", std::move(what)); }
+    void plugin_crashed(std::string what) { add(EventKind::plugin_crashed, std::move(what)); }
     /// Records the milestone of a log line of the control loop, if it has one.
     void observe(const control::Line& line, const control::Situation& situation);
     /// `leads`: this member has made that change.
@@ -55,17 +57,17 @@ public:
     /// `added` is called inside the change that adds an event. Its caller is set only after that change.
     void on_event(std::function<void()> added) { added_ = std::move(added); }
     /// The events that were added since the last call, oldest first.
-    [[nodiscard]] std::vector<cluster_view::Event> take_new();
+    [[nodiscard]] std::vector<report::Event> take_new();
 
     /// Oldest first.
-    [[nodiscard]] const std::vector<cluster_view::Event>& events() const { return events_; }
+    [[nodiscard]] const std::vector<report::Event>& events() const { return events_; }
 
 private:
     void note_target(const ServerId& target, const std::string& choice);
-    cluster_view::Event& add(std::string kind, std::string reason, const ServerId& member = {});
+    report::Event& add(EventKind kind, std::string reason, const ServerId& member = {});
 
-    std::function<cluster_view::Event()> stamp_;
-    std::vector<cluster_view::Event> events_;
+    std::function<report::Event()> stamp_;
+    std::vector<report::Event> events_;
     ServerId followed_;         ///< the other member that leads; empty if none is known
     ServerId previous_leader_;  ///< the last other member that led
     std::string start_error_;   ///< the reason for the transfer that follows

@@ -110,8 +110,7 @@ control::StoredChain Member::applied_chain() const {
 void Member::restore() {
     auto& saved = ports_.saved;
     orders_.restore(read_orders(saved));
-    if (const auto& pause = orders_.orders().state().paused;
-        pause && pause->reason == cluster_view::founding_pause)
+    if (const auto& pause = orders_.orders().state().paused; pause && pause->reason == report::founding_pause)
         loop_.founded();
     history_.restore(saved.read(saved_name::history).value_or(""));
     saved_by_hand_ = saved.read(saved_name::started_by_hand).has_value();

@@ -109,7 +109,7 @@ public:
 
     // ---- reports (member_report.cpp); the first two ask the node for its head ----
     void own_status(std::function<void(peer_status::Status)> done);
-    void report(std::function<void(cluster_view::Report)> done);
+    void report(std::function<void(report::Report)> done);
     /// This member leads, the chain stands, and no node is known to have the replicated head.
     [[nodiscard]] bool stranded() const;
     [[nodiscard]] control::OrderFacts order_facts() const;
@@ -147,14 +147,14 @@ private:
     void save_history();
     void update_fast_failover(const peer_status::View& view);
 
-    [[nodiscard]] cluster_view::Event event_stamp() const;
+    [[nodiscard]] report::Event event_stamp() const;
     [[nodiscard]] peer_status::Health checked_health() const;
-    void with_facts(std::function<void(const cluster_view::Facts&)> done);
-    [[nodiscard]] cluster_view::Facts current_facts() const;
-    [[nodiscard]] cluster_view::Report full_report(const cluster_view::Facts& facts) const;
-    void add_log_end(cluster_view::Report& report) const;
-    void add_cluster(cluster_view::Report& report) const;
-    void add_orders(cluster_view::Report& report) const;
+    void with_facts(std::function<void(const report::Facts&)> done);
+    [[nodiscard]] report::Facts current_facts() const;
+    [[nodiscard]] report::Report full_report(const report::Facts& facts) const;
+    void add_log_end(report::Report& report) const;
+    void add_cluster(report::Report& report) const;
+    void add_orders(report::Report& report) const;
 
     // The surroundings of `rejoin_` and `sole_voter_`.
     void ask(Purpose purpose, Answered done) override;

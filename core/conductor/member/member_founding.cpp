@@ -18,7 +18,7 @@ void Member::bootstrap(const control::OperatorDone& done) {
     rejoin_.allow_bootstrap([this, done](const std::string& refusal) {
         if (!refusal.empty()) return done(refusal);
         // The pause comes first, so that the new member does not stop a running sequencer before its election.
-        orders_.pause_for({.reason = cluster_view::founding_pause},
+        orders_.pause_for({.reason = report::founding_pause},
                           [this, done](const std::string&) { create_cluster(done); });
     });
 }
@@ -31,7 +31,7 @@ void Member::create_cluster(const control::OperatorDone& done) {
         const auto error = refusal ? consensus::client_text(*refusal, {}) : std::string{};
         if (!refusal) {
             loop_.founded();
-            orders_.pause_for({.reason = cluster_view::founding_pause}, [](const std::string&) {});
+            orders_.pause_for({.reason = report::founding_pause}, [](const std::string&) {});
             write_log({Level::warn, "Raft cluster bootstrapped, pausing conductor.", "", {}});
         } else if (refusal == consensus::RejectReason::already_bootstrapped) {
             write_log({Level::warn, "Raft cluster already exists, skipping bootstrap", "", {}});

@@ -15,24 +15,24 @@ namespace {
 
 constexpr Duration stranded_after = std::chrono::seconds{3};
 
-cluster_view::CheckState state_of(const control::CheckReport& check, Instant now, std::int64_t now_unix_ms) {
-    cluster_view::CheckState out{
-        check.instance, check.role == control::CheckRole::gate, std::string{to_text(check.status)},
-        check.detail.empty() ? check.reason : check.detail, check.broken_since.has_value()};
+report::CheckState state_of(const control::CheckReport& check, Instant now, std::int64_t now_unix_ms) {
+    report::CheckState out{check.instance, check.role == control::CheckRole::gate,
+                           report::ReportedVerdict{to_text(check.status)},
+                           check.detail.empty() ? check.reason : check.detail, check.broken_since.has_value()};
     out.cause = check.instance + "/" + check.reason;
-    if (check.fault == control::FaultClass::stale) out.cause = cluster_view::CheckState::old_head;
-    if (check.fault == control::FaultClass::node_down) out.cause = cluster_view::CheckState::node_down;
+    if (check.fault == control::FaultClass::stale) out.cause = report::CheckState::old_head;
+    if (check.fault == control::FaultClass::node_down) out.cause = report::CheckState::node_down;
     if (out.broken) out.reason = check.error.empty() ? "no result" : "no result: " + check.error;
     if (const auto since = out.broken ? check.broken_since : check.since)
         out.since_ms = now_unix_ms - std::chrono::floor<std::chrono::milliseconds>(now - *since).count();
     return out;
 }
 
-std::string failing_gates(const std::vector<cluster_view::CheckState>& checks) {
+std::string failing_gates(const std::vector<report::CheckState>& checks) {
     std::vector<std::string> gates;
     for (const auto& check : checks)
-        if (check.gate && (check.verdict == "unhealthy" || check.verdict == "degraded"))
-            gates.push_back(check.name + ": " + (check.reason.empty() ? check.verdict : check.reason));
+        if (check.gate && check.fails())
+            gates.push_back(check.name + ": " + (check.reason.empty() ? check.verdict.text() : check.reason));
     return text::join(gates, "; ");
 }
 
@@ -42,8 +42,8 @@ std::string start_error_text(const control::StartFailure& failure) {
     return failure.text + " (" + name_of(failure.why) + (members.empty() ? "" : ":" + members) + ")";
 }
 
-cluster_view::StartObstacle reported_obstacle(const control::StartFailure& failure) {
-    cluster_view::StartObstacle out{cluster_view::read_start_reason(name_of(failure.why))};
+report::StartBlocker reported_blocker(const control::StartFailure& failure) {
+    report::StartBlocker out{report::read_start_reason(name_of(failure.why))};
     for (const auto& id : failure.blocked_by) out.members.push_back(id.text());
     return out;
 }
@@ -54,7 +54,7 @@ std::optional<std::int64_t> unix_ms(const std::optional<control::OrderRecord::Wa
 
 }  // namespace
 
-void Member::with_facts(std::function<void(const cluster_view::Facts&)> done) {
+void Member::with_facts(std::function<void(const report::Facts&)> done) {
     watch_.glance([this, done = std::move(done)] {
         // The control loop takes the result of the look in its next turn.
         ports_.clock.post([this, done] { done(current_facts()); });
@@ -62,11 +62,11 @@ void Member::with_facts(std::function<void(const cluster_view::Facts&)> done) {
 }
 
 void Member::own_status(std::function<void(peer_status::Status)> done) {
-    with_facts([done = std::move(done)](const cluster_view::Facts& facts) { done(status_of(facts)); });
+    with_facts([done = std::move(done)](const report::Facts& facts) { done(status_of(facts)); });
 }
 
-void Member::report(std::function<void(cluster_view::Report)> done) {
-    with_facts([this, done = std::move(done)](const cluster_view::Facts& facts) { done(full_report(facts)); });
+void Member::report(std::function<void(report::Report)> done) {
+    with_facts([this, done = std::move(done)](const report::Facts& facts) { done(full_report(facts)); });
 }
 
 control::OrderFacts Member::order_facts() const {
@@ -75,7 +75,7 @@ control::OrderFacts Member::order_facts() const {
                                 node().stored_head(), publishes_unstored());
 }
 
-cluster_view::Event Member::event_stamp() const {
+report::Event Member::event_stamp() const {
     return {.unix_ms = std::chrono::floor<std::chrono::milliseconds>(ports_.clock.wall()).count(),
             .term = raft_runs() ? raft().term().value() : 0,
             .member = self_.text()};
@@ -110,10 +110,10 @@ peer_status::Health Member::checked_health() const {
     return control::own_health(loop_.policy().situation().health, head, needed);
 }
 
-cluster_view::Facts Member::current_facts() const {
+report::Facts Member::current_facts() const {
     const auto& policy = loop_.policy();
     const auto& situation = policy.situation();
-    cluster_view::Facts out;
+    report::Facts out;
     out.id = self_;
     out.protocol = peer_status::Protocol::conductord;
     out.version = settings_.version;
@@ -150,7 +150,7 @@ cluster_view::Facts Member::current_facts() const {
     return out;
 }
 
-cluster_view::Report Member::full_report(const cluster_view::Facts& facts) const {
+report::Report Member::full_report(const report::Facts& facts) const {
     const auto& policy = loop_.policy();
     const auto& situation = policy.situation();
     auto out = report_of(facts);
@@ -167,8 +167,8 @@ cluster_view::Report Member::full_report(const cluster_view::Facts& facts) const
         out.block_time_ms = *time / std::chrono::milliseconds{1};
     const bool refused = policy.start_refusal() && situation.sequencer.active() != control::Active::yes;
     if (const auto failure = refused ? policy.start_refusal() : policy.head_refusal()) {
-        out.start_obstacle = reported_obstacle(*failure);
-        out.start_error = start_error_text(*failure);
+        out.start.blocker = reported_blocker(*failure);
+        out.start.error = start_error_text(*failure);
     }
     node().add_details(now(), out);
     out.publishes_unstored = publishes_unstored();
@@ -178,22 +178,23 @@ cluster_view::Report Member::full_report(const cluster_view::Facts& facts) const
 
 // A leader has applied all earlier terms. So an entry of its own term that it has not applied is one that it
 // has not acknowledged. Any other member, and any later process, must assume that the block was published.
-void Member::add_log_end(cluster_view::Report& report) const {
+void Member::add_log_end(report::Report& report) const {
     const auto chain = ports_.raft.logged_chain();
     if (!chain.head) return;
     const auto number = chain.head->number.value();
     const auto parent = number > 0 ? chain.hash_at(BlockNumber{number - 1}) : std::nullopt;
-    report.log_end = cluster_view::LogEnd{{number, to_hex(chain.head->hash)},
-                                          to_hex(parent.value_or(BlockHash{})),
-                                          raft().last().term == led_in_ && chain.head != node().stored_head()};
-    report.log_end_timestamp_s = chain.head_timestamp_s;
+    report.log_end = report::LogEnd{{number, to_hex(chain.head->hash)},
+                                    to_hex(parent.value_or(BlockHash{})),
+                                    raft().last().term == led_in_ && chain.head != node().stored_head(),
+                                    chain.head_timestamp_s};
     const auto head = node().node_head();
     if (!head || head->number >= chain.head->number || head->hash == BlockHash{}) return;
     const bool has_dropped_blocks = node().standing(now()).rewind.has_value();
-    report.off_log = has_dropped_blocks || chain.hash_at(head->number).value_or(head->hash) != head->hash;
+    report.log_end->node_has_left =
+        has_dropped_blocks || chain.hash_at(head->number).value_or(head->hash) != head->hash;
 }
 
-void Member::add_cluster(cluster_view::Report& report) const {
+void Member::add_cluster(report::Report& report) const {
     const auto& cluster = ports_.raft;
     report.leader = cluster.holds_lease();
     report.leader_id = cluster.leader().id.text();
@@ -203,25 +204,25 @@ void Member::add_cluster(cluster_view::Report& report) const {
                                   server.suffrage == consensus::Suffrage::voter,
                                   ports_.peers.rpc_url(server.id)});
     report.membership_version = membership.version.value();
-    report.not_ready = loop_.stopped() ? "stopped" : readiness_.not_ready();
+    report.not_ready.text = loop_.stopped() ? "stopped" : readiness_.not_ready();
     report.address = readiness_.advertised();
     report.address_moved = !loop_.stopped() && readiness_.address_moved();
-    auto& drained = report.drained_peers.emplace();
+    auto& drained = report.peers.drained.emplace();
     for (const auto& row : peers().rows) {
-        if (!row.known && row.asked) report.unknown_peers.push_back(row.member.id.text());
+        if (!row.known && row.asked) report.peers.unknown.push_back(row.member.id.text());
         if (row.was_drained) drained.push_back(row.member.id.text());
     }
     if (!open_) return;
     report.refused_leader = cluster.refused_leader();
     report.displaced = sole_voter_.displaced_by().has_value();
-    report.awaited_peers = sole_voter_.awaited();
+    report.peers.awaited = sole_voter_.awaited();
     if (!raft_runs()) return;
     report.term = raft().term().value();
     if (report.leader_id.empty()) add_log_end(report);
     report.vote_held = raft().vote_hold() == consensus::VoteHold::held;
     const auto committed = raft().commit_index();
     for (const auto& contact : raft().contacts()) {
-        auto& out = report.contacts.emplace_back(cluster_view::RaftContact{contact.id.text()});
+        auto& out = report.contacts.emplace_back(report::RaftContact{contact.id.text()});
         if (contact.at == Instant::min()) continue;
         out.age_ms = std::chrono::floor<std::chrono::milliseconds>(now() - contact.at).count();
         if (contact.match && *contact.match != LogIndex{})
@@ -229,16 +230,16 @@ void Member::add_cluster(cluster_view::Report& report) const {
     }
 }
 
-void Member::add_orders(cluster_view::Report& report) const {
+void Member::add_orders(report::Report& report) const {
     const auto& state = orders_.orders().state();
     if (const auto& pause = state.paused; pause && report.paused)
-        report.pause = cluster_view::Pause{unix_ms(pause->since), pause->by, pause->reason, pause->drained};
-    if (state.overridden) report.override_until_ms = unix_ms(state.overridden->until);
+        report.pause = report::Pause{unix_ms(pause->since), pause->by, pause->reason, pause->drained};
+    if (state.overridden) report.own_override.until_ms = unix_ms(state.overridden->until);
     if (const auto block = state.overridden.value_or(state.ended.value_or(control::OrderRecord{})).highest)
-        report.override_head = cluster_view::Block{block->number.value(), to_hex(block->hash)};
-    report.override_ending = orders_.orders().ending();
-    report.override_ended = state.ended.has_value();
-    for (const auto& id : table_.held_overrides()) report.held_overrides.push_back(id.text());
+        report.own_override.head = report::Block{block->number.value(), to_hex(block->hash)};
+    report.own_override.ending = orders_.orders().ending();
+    report.own_override.ended = state.ended.has_value();
+    for (const auto& id : table_.held_overrides()) report.peers.overridden.push_back(id.text());
 }
 
 }  // namespace conductor::member

@@ -16,9 +16,9 @@ constexpr Duration rivals_persist_after = std::chrono::seconds{2};
 constexpr std::uint64_t rivals_flood = 16;
 constexpr Duration rivals_end_after = std::chrono::seconds{3};
 
-std::optional<cluster_view::Block> reported_block(const std::optional<control::Head>& head) {
+std::optional<report::Block> reported_block(const std::optional<control::Head>& head) {
     if (!head) return std::nullopt;
-    return cluster_view::Block{head->number.value(), to_hex(head->hash)};
+    return report::Block{head->number.value(), to_hex(head->hash)};
 }
 
 std::optional<std::int64_t> reported_age(Instant now, const std::optional<Instant>& since) {
@@ -28,7 +28,7 @@ std::optional<std::int64_t> reported_age(Instant now, const std::optional<Instan
 
 }  // namespace
 
-using cluster_view::Branch;
+using report::Branch;
 
 void NodeStanding::stored_moved(Instant now, const control::Head& head) {
     const auto before = std::exchange(stored_, head);
@@ -289,7 +289,7 @@ control::Standing NodeStanding::standing(Instant now) const {
     return out;
 }
 
-void NodeStanding::fill(Instant now, cluster_view::Facts& facts) const {
+void NodeStanding::fill(Instant now, report::Facts& facts) const {
     facts.head = node_head();
     if (branch() != Branch::unknown) facts.forked = peer_status::tristate(branch() == Branch::forked);
     facts.contains = contained();
@@ -310,9 +310,9 @@ void NodeStanding::fill(Instant now, cluster_view::Facts& facts) const {
     facts.node_seen = std::min(facts.node_seen.value_or(Duration::max()), now - *fit_offered_at_);
 }
 
-void NodeStanding::add_details(Instant now, cluster_view::Report& report) const {
+void NodeStanding::add_details(Instant now, report::Report& report) const {
     report.stored_head = reported_block(stored_);
-    if (answers_ && !testifies_) report.node_obstacle = obstacle_;
+    if (answers_ && !testifies_) report.node_blocker.text = obstacle_;
     report.head_age_ms = reported_age(now, node_moved_at_);
     report.stored_head_age_ms = reported_age(now, stored_moved_at_);
     report.watched_ms = reported_age(now, began_);

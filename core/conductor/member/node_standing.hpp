@@ -74,9 +74,9 @@ public:
     [[nodiscard]] Duration standstill(Instant now) const { return now - stored_moved_at_.value_or(began_); }
     [[nodiscard]] Duration watched(Instant now) const { return now - began_; }
     /// Sets `head` and the member's judgement of its node.
-    void fill(Instant now, cluster_view::Facts& facts) const;
+    void fill(Instant now, report::Facts& facts) const;
     /// Sets the two heads, their ages, `watched_ms` and the same judgement.
-    void add_details(Instant now, cluster_view::Report& report) const;
+    void add_details(Instant now, report::Report& report) const;
 
 private:
     /// Rivals that were offered without a long gap, and without a good block between them.
@@ -89,7 +89,7 @@ private:
     /// The node's own head, while its execution client still shows blocks that the node has left.
     struct OwnHead {
         control::Head block;
-        cluster_view::Branch branch{cluster_view::Branch::unknown};
+        report::Branch branch{report::Branch::unknown};
     };
     struct Heights {
         BlockNumber newest, settled;
@@ -101,8 +101,8 @@ private:
     [[nodiscard]] std::optional<Departure> find_departure(Instant now, const Evidence& evidence,
                                                           const control::StoredChain& chain) const;
     [[nodiscard]] bool settled_contradicts(const control::StoredChain& chain) const;
-    [[nodiscard]] cluster_view::Branch own_branch() const;
-    [[nodiscard]] cluster_view::Branch branch() const;
+    [[nodiscard]] report::Branch own_branch() const;
+    [[nodiscard]] report::Branch branch() const;
     [[nodiscard]] std::optional<control::Head> contained() const;
     [[nodiscard]] bool offers_rival(Instant now) const;
     [[nodiscard]] bool receives_blocks(Instant now) const;
@@ -113,7 +113,7 @@ private:
     std::optional<control::Head> node_;  ///< the newest block of the execution client, as last seen
     std::optional<Instant> node_moved_at_;
     bool answers_{false};
-    cluster_view::Branch branch_{cluster_view::Branch::unknown};  ///< of `node_`
+    report::Branch branch_{report::Branch::unknown};  ///< of `node_`
     std::optional<control::Head>
         against_;  ///< the replicated head that `branch_` is about, if `node_` reaches it
     std::optional<OwnHead> own_;

@@ -9,7 +9,6 @@
 namespace conductor::member {
 
 /// What is left of the wait at `now_ms`. `history` is the member's own, oldest first.
-[[nodiscard]] Duration wait_after_relapses(const std::vector<cluster_view::Event>& history,
-                                           std::int64_t now_ms);
+[[nodiscard]] Duration wait_after_relapses(const std::vector<report::Event>& history, std::int64_t now_ms);
 
 }  // namespace conductor::member

@@ -12,6 +12,10 @@ struct NodeTraits {
     bool polling_disturbs{false};  ///< the question whether it sequences can delay its work
     bool override_futile{false};   ///< it needs a commit for each block, also under an override
     bool recognised{true};         ///< false: all this is the driver's guess
+    void fields(auto& f) {
+        f("name", name)("recognised", recognised)("refusedCommitHarms", refusal_harms);
+        f("pollingDisturbs", polling_disturbs)("overrideMakesNoBlock", override_futile);
+    }
     friend bool operator==(const NodeTraits&, const NodeTraits&) = default;
 };
 

@@ -2,9 +2,8 @@
 
 #include <algorithm>
 
-namespace conductor::cluster_view {
+namespace conductor::report {
 
-using peer_status::Health;
 using peer_status::tristate;
 using peer_status::Tristate;
 
@@ -39,22 +38,22 @@ Report report_of(const Facts& facts) {
     out.id = facts.id.text();
     out.version = facts.version;
     out.cluster_id = facts.cluster_id;
-    out.health = to_text(facts.health);
+    out.health = facts.health;
     out.paused = facts.paused == Tristate::yes;
     out.overridden = facts.overridden == Tristate::yes;
     if (facts.node_answers && facts.active != Tristate::unknown) out.sequencing = facts.active == Tristate::yes;
     if (facts.head) out.head = Block{facts.head->number.value(), to_hex(facts.head->hash)};
     if (facts.forked != Tristate::unknown)
-        out.branch = facts.forked == Tristate::yes ? Branch::forked : Branch::on_chain;
-    out.offers_rival = facts.offers_rival == Tristate::yes;
-    out.left = facts.departed;
-    out.abandoned = facts.abandoned;
-    out.follows_reorganisations = facts.follows_reorganisations;
+        out.fork.branch = facts.forked == Tristate::yes ? Branch::forked : Branch::on_chain;
+    out.fork.offers_conflict = facts.offers_rival == Tristate::yes;
+    out.fork.left = facts.departed;
+    out.fork.abandoned = facts.abandoned;
+    out.fork.follows_reorganisations = facts.follows_reorganisations;
     out.receives_blocks = facts.receives_blocks;
-    out.continues = to_text(facts.continuation);
-    out.priority = facts.priority;
-    out.gave_up = facts.gave_up;
-    out.relapse_wait_ms = whole_ms(facts.relapse_wait);
+    out.rank.continues = facts.continuation;
+    out.rank.priority = facts.priority;
+    out.rank.gave_up = facts.gave_up;
+    out.rank.relapse_wait_ms = whole_ms(facts.relapse_wait);
     out.gossip_missing_ms = whole_ms(facts.gossip_missing);
     out.witness = facts.witness;
     out.has_builder = facts.builder == Tristate::yes;
@@ -65,24 +64,24 @@ Report report_of(const Facts& facts) {
 Facts facts_of(const Report& report) {
     Facts out;
     out.id = ServerId{report.id};
-    out.health = peer_status::health_of(report.health);
+    out.health = report.health.value();
     out.unproven_gate = std::ranges::any_of(
         report.checks, [](const CheckState& check) { return check.gate && check.verdict.empty(); });
     out.paused = tristate(report.paused);
     out.overridden = tristate(report.overridden);
-    out.ready = tristate(report.not_ready.empty());
-    if (report.branch != Branch::unknown) out.forked = tristate(report.branch == Branch::forked);
-    out.offers_rival = tristate(report.offers_rival);
-    out.continuation = peer_status::continuation_of(report.continues);
-    out.priority = report.priority;
-    out.gave_up = report.gave_up;
-    if (report.relapse_wait_ms)
+    out.ready = tristate(report.not_ready.text.empty());
+    if (report.fork.branch != Branch::unknown) out.forked = tristate(report.fork.branch == Branch::forked);
+    out.offers_rival = tristate(report.fork.offers_conflict);
+    out.continuation = report.rank.continues.value();
+    out.priority = report.rank.priority;
+    out.gave_up = report.rank.gave_up;
+    if (report.rank.relapse_wait_ms)
         out.relapse_wait =
-            std::chrono::milliseconds{std::clamp<std::int64_t>(*report.relapse_wait_ms, 0, INT32_MAX)};
+            std::chrono::milliseconds{std::clamp<std::int64_t>(*report.rank.relapse_wait_ms, 0, INT32_MAX)};
     out.witness = report.witness;
     // A member that does not rank itself tells nothing of its builder either.
-    if (!report.continues.empty()) out.builder = tristate(report.has_builder);
+    if (!report.rank.continues.empty()) out.builder = tristate(report.has_builder);
     return out;
 }
 
-}  // namespace conductor::cluster_view
+}  // namespace conductor::report

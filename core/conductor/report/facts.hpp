@@ -5,14 +5,13 @@
 #include "core/conductor/peer_status/table.hpp"
 #include "core/conductor/report/report.hpp"
 
-namespace conductor::cluster_view {
+namespace conductor::report {
 
 /// Here `health` is the result of the checks alone.
 struct Facts : peer_status::Status {
     bool unproven_gate{false};  ///< a gate has had no result yet
     bool node_answers{true};    ///< in time, so `active` is up to date
-    bool departed{
-        false};  ///< its node has left the replicated head, with or without the proof that `left` needs
+    bool departed{false};  ///< its node has left the replicated head, even without the proof that `left` needs
     bool compat_go{false};
 };
 
@@ -23,4 +22,4 @@ struct Facts : peer_status::Status {
 /// The way back, as far as the choice of a successor needs it.
 [[nodiscard]] Facts facts_of(const Report& report);
 
-}  // namespace conductor::cluster_view
+}  // namespace conductor::report

@@ -1,22 +1,20 @@
-// The state of one member as it reports it in `conductor_status` (docs/formats/status.md). The daemon
-// fills and writes a Report; conductorctl and the status page read it. An empty string or optional means
-// "unknown": op-conductor can tell only some of these facts. Pure; any thread.
+// The state of one member as it reports it in `conductor_status` (docs/formats/status.md). The daemon fills and
+// writes a Report; conductorctl and the status page read it. An empty string or optional means "unknown":
+// op-conductor can tell only some of these facts. Pure; any thread.
+//
+// Each JSON object has one list of its keys, `fields()`, which drives both the writer and the reader
+// (report.cpp). A field that no list names is a fact that the reader takes from a sentence (sentences.hpp).
 #pragma once
 
-#include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "core/conductor/peer_status/node_traits.hpp"
-#include "core/conductor/report/start_obstacle.hpp"
+#include "core/conductor/report/names.hpp"
 
-namespace conductor::cluster_view {
-
-/// The value of `Report::not_ready` while the node says that it uses no conductor.
-inline constexpr const char* conductor_not_enabled = "starting: its node has no conductor enabled";
+namespace conductor::report {
 
 /// The reason of the pause with which a member founds a cluster. Released tools and charts read it too.
 inline constexpr const char* founding_pause = "it has founded the cluster";
@@ -27,12 +25,14 @@ struct Server {
     std::string address{};  ///< host:port of its Raft port
     bool voter{true};
     std::string rpc{};  ///< URL of its conductor, without credentials
+    void fields(auto& f) { f("id", id)("address", address).required("voter", voter)("rpc", rpc); }
     friend bool operator==(const Server&, const Server&) = default;
 };
 
 struct Block {
     std::uint64_t number{0};
     std::string hash{};  ///< with 0x
+    void fields(auto& f) { f.required("number", number)("hash", hash); }
     friend bool operator==(const Block&, const Block&) = default;
 };
 
@@ -41,6 +41,14 @@ struct LogEnd {
     Block block{};
     std::string parent{};
     bool commit_failed{false};  ///< this process has proposed it as leader, and has never acknowledged it
+    std::optional<std::uint64_t> timestamp_s{};
+    /// Its node is below this block, and on another branch or has dropped those blocks in a reorganisation.
+    bool node_has_left{false};
+    void fields(auto& f) {
+        block.fields(f);
+        f("parentHash", parent)("commitFailed", commit_failed)("timestamp", timestamp_s);
+        f("nodeHasLeft", node_has_left);
+    }
     friend bool operator==(const LogEnd&, const LogEnd&) = default;
 };
 
@@ -48,7 +56,7 @@ struct LogEnd {
 struct Event {
     std::int64_t unix_ms{0};
     std::uint64_t term{0};
-    std::string kind{};    ///< describe() lists them
+    ReportedKind kind{};
     std::string member{};  ///< id of the member that the event is about
     std::string reason{};
     std::string by{};     ///< the caller, as `host:port` or `name@host:port`
@@ -60,6 +68,13 @@ struct Event {
     // it.
     std::string target{};
     std::string choice{};
+    bool after_failed_start{false};
+    void fields(auto& f) {
+        f("unixMs", unix_ms)("term", term)("kind", kind)("member", member)("reason", reason);
+        f.unless_empty("by", by).unless_empty("planned", planned);
+        f.unless_empty("lastBlockMs", last_block_ms).unless_empty("firstBlockMs", first_block_ms);
+        f.unless_empty("target", target).unless_empty("choice", choice);
+    }
     friend bool operator==(const Event&, const Event&) = default;
 };
 
@@ -68,14 +83,8 @@ struct RaftContact {
     std::string id{};
     std::optional<std::int64_t> age_ms{};  ///< of the last message
     std::optional<std::uint64_t> lag{};    ///< committed entries that the other member lacks
+    void fields(auto& f) { f("id", id)("ageMs", age_ms)("lag", lag); }
     friend bool operator==(const RaftContact&, const RaftContact&) = default;
-};
-
-/// How the head of a member's node relates to the member's own log, judged by hashes.
-enum class Branch : std::uint8_t {
-    unknown,
-    on_chain,  ///< one of the two heads descends from the other
-    forked,
 };
 
 /// Who paused a member, when and why.
@@ -84,6 +93,7 @@ struct Pause {
     std::string by{};
     std::string reason{};
     bool drained{false};  ///< an operator was told that the member may be stopped
+    void fields(auto& f) { f("sinceMs", since_ms)("by", by)("reason", reason)("drained", drained); }
     friend bool operator==(const Pause&, const Pause&) = default;
 };
 
@@ -91,7 +101,7 @@ struct Pause {
 struct CheckState {
     std::string name{};
     bool gate{true};                         ///< false: it only gives advice
-    std::string verdict{};                   ///< healthy, degraded or unhealthy; empty before the first result
+    ReportedVerdict verdict{};               ///< empty before the first result
     std::string reason{};                    ///< with the error, if the check itself is broken
     bool broken{false};                      ///< its last run had no result
     std::optional<std::int64_t> since_ms{};  ///< unix time of its first error, or else of its verdict
@@ -100,6 +110,11 @@ struct CheckState {
     std::string cause{};
     static constexpr const char* old_head = "old head";
     static constexpr const char* node_down = "node down";
+    [[nodiscard]] bool fails() const { return verdict == Verdict::unhealthy || verdict == Verdict::degraded; }
+    void fields(auto& f) {
+        f("name", name)("gate", gate)("verdict", verdict)("reason", reason)("broken", broken);
+        f("sinceMs", since_ms)("cause", cause);
+    }
     friend bool operator==(const CheckState&, const CheckState&) = default;
 };
 
@@ -110,6 +125,9 @@ struct PluginFault {
     bool crashed{false};   ///< its process has failed lately; otherwise it is an observer whose events fail
     std::string error{};
     bool hangs{false};  ///< with `crashed`: it runs inside the daemon, and a call has not returned
+    void fields(auto& f) {
+        f("instance", instance)("plugin", plugin)("crashed", crashed)("hangs", hangs)("error", error);
+    }
     friend bool operator==(const PluginFault&, const PluginFault&) = default;
 };
 
@@ -119,33 +137,144 @@ struct MissingPlugin {
     std::string error{};
     bool runs{false};    ///< the member has loaded it earlier
     bool needed{false};  ///< the member cannot start without it
+    void fields(auto& f) { f("instance", instance)("error", error)("runs", runs)("needed", needed); }
     friend bool operator==(const MissingPlugin&, const MissingPlugin&) = default;
 };
 
-/// A problem of `status`, as observers are told of it.
-struct ToldProblem {
+/// A problem of `status`, as observers are notified of it.
+struct Alert {
     std::string key{};  ///< stays while the text changes
     std::string code{};
     std::string member{};
     std::string text{};
     std::string fix{};
     bool critical{false};
-    std::int64_t told_ms{1};            ///< unix time, or just after the last end of this key if that is later
-    bool seen{true};                    ///< as it was told, by this member's latest diagnosis
+    std::int64_t notified_ms{1};        ///< unix time, or just after the last end of this key if that is later
+    bool seen{true};                    ///< as it was notified, by this member's latest diagnosis
     std::vector<std::string> causes{};  ///< digests, in ascending order
-    std::string likeness{};             ///< a digest, equal in the problems of one post; empty from version 0.5
+    std::string group_key{};            ///< a digest, equal in the problems of one post; empty from version 0.5
     bool filtered{false};  ///< an observer has passed over its beginning or its end, so a reader may lack that
-    friend bool operator==(const ToldProblem&, const ToldProblem&) = default;
+    void fields(auto& f) {
+        f("key", key)("code", code)("member", member)("text", text)("fix", fix)("critical", critical);
+        f("toldMs", notified_ms)("seen", seen)("causes", causes)("likeness", group_key);
+        f("filtered", filtered);
+    }
+    friend bool operator==(const Alert&, const Alert&) = default;
 };
 
-/// What the members need in order to tell an observer each problem once (cluster_view/problem_feed.hpp).
+/// What the members need in order to notify an observer of each problem once (cluster_view/problem_feed.hpp).
 struct ObserverState {
     std::string name{};
-    std::int64_t since_ms{0};         ///< unix time at which this member began to watch for it
-    std::vector<ToldProblem> open{};  ///< some member has delivered their beginning
-    std::map<std::string, std::int64_t>
-        ended{};  ///< by key: the end of all that was told until then is delivered
+    std::int64_t since_ms{0};                     ///< unix time at which this member began to watch for it
+    std::vector<Alert> open{};                    ///< some member has delivered their beginning
+    std::map<std::string, std::int64_t> ended{};  ///< by key: all alerts until then have had their end
+    void fields(auto& f) { f("name", name)("sinceMs", since_ms)("open", open)("ended", ended); }
     friend bool operator==(const ObserverState&, const ObserverState&) = default;
+};
+
+struct StartBlocker {
+    StartReason reason{StartReason::unknown};
+    std::vector<std::string> members{};  ///< ids of the other members that hold the start back
+    void fields(auto& f) { f.required("reason", reason)("members", members); }
+    friend bool operator==(const StartBlocker&, const StartBlocker&) = default;
+};
+
+// ---- The parts of a Report. Their keys stand in its own object, so its list names them.
+
+/// Why the member is not ready.
+struct Unready {
+    std::string text{};                ///< the reason that /readyz gives; empty: ready
+    bool starting{false};              ///< it has not opened its log, or its node has not responded yet
+    bool awaits_node{false};           ///< only the latter
+    bool node_lacks_conductor{false};  ///< its node says that it uses no conductor
+    friend bool operator==(const Unready&, const Unready&) = default;
+};
+
+struct OverrideState {
+    std::optional<std::int64_t> until_ms{};  ///< unix time of the expiry
+    bool ending{false};  ///< it has expired or was ended, and the node has not confirmed its stop yet
+    bool ended{false};   ///< and no resume has followed. op-node keeps its own override until it restarts
+    /// The highest block that its node has had under the override, which no log has. It stays after the end of
+    /// the override, until the next resume. Versions up to 0.9 do not tell.
+    std::optional<Block> head{};
+    friend bool operator==(const OverrideState&, const OverrideState&) = default;
+};
+
+/// Why this leader's last attempt to start its sequencer failed.
+struct FailedStart {
+    std::optional<StartBlocker> blocker{};
+    std::string error{};     ///< the same as a sentence, only for display
+    bool wrong_hash{false};  ///< op-node has said that its head is another block
+    friend bool operator==(const FailedStart&, const FailedStart&) = default;
+};
+
+/// Why its node needs an operator.
+struct NodeBlocker {
+    std::string text{};  ///< as `CAUSE; REMEDY`; empty: it needs none
+    std::string cause{};
+    std::string remedy{};
+    friend bool operator==(const NodeBlocker&, const NodeBlocker&) = default;
+};
+
+struct ForkStatus {
+    Branch branch{Branch::unknown};
+    bool offers_conflict{false};  ///< its node keeps committing a block that conflicts with a stored one
+    /// Its node has left the replicated head, because the chain's protocol has dropped that block. `branch` is
+    /// then `forked`, and the report's `head` is the block on which the node would build, which may be an
+    /// ancestor.
+    bool left{false};
+    bool abandoned{false};                ///< its node is on a branch that a reset has given up
+    bool follows_reorganisations{false};  ///< its driver can give the evidence that an automatic reset needs
+    friend bool operator==(const ForkStatus&, const ForkStatus&) = default;
+};
+
+/// What its rank consists of, apart from its health; as in `conductor_peerStatus`.
+struct Rank {
+    ReportedContinuation continues{};
+    std::uint64_t priority{0};
+    bool gave_up{false};
+    std::optional<std::int64_t> relapse_wait_ms{};
+    friend bool operator==(const Rank&, const Rank&) = default;
+};
+
+struct Payloads {
+    std::vector<std::string> unknown_keys{};  ///< of the replicated head, as far as it has them in memory
+    /// It could give such keys of that block to its node. Versions up to 0.5 do not tell, and drop them.
+    std::optional<bool> keeps_unknown_keys{};
+    std::string unknown_layout{};  ///< why it could not decode a payload; no block was stored since
+    std::string wrong_hash{};      ///< of the last payload that it has checked, although all keys are known
+    friend bool operator==(const Payloads&, const Payloads&) = default;
+};
+
+struct Plugins {
+    std::vector<PluginFault> faults{};
+    std::vector<MissingPlugin> missing{};
+    /// The instances that it cannot start without, and whose library on disk is not the one that runs.
+    std::vector<std::string> changed{};
+    friend bool operator==(const Plugins&, const Plugins&) = default;
+};
+
+/// The other members, by id.
+struct Peers {
+    std::vector<std::string> unreachable{};  ///< followers whose Raft port it cannot reach
+    std::vector<std::string> unknown{};      ///< it gets no status from them
+    std::vector<std::string> loopback{};     ///< only their own host can reach their RPC port
+    /// It is the only voter in its own data, and does not lead until these conductors of `peers.rpc` respond.
+    std::vector<std::string> awaited{};
+    std::vector<std::string> overridden{};  ///< it has seen their override, and they have not denied it since
+    std::map<std::string, std::string> configured{};  ///< the URLs of `peers.rpc`, masked
+    /// They were drained when it last heard from them. Versions up to 0.6 do not tell.
+    std::optional<std::vector<std::string>> drained{};
+    friend bool operator==(const Peers&, const Peers&) = default;
+};
+
+struct TlsState {
+    ReportedTlsMode mode{};
+    /// Until its certificate or that of its CA expires; negative afterwards. Empty without TLS.
+    std::optional<std::int64_t> left_ms{};
+    bool expires_soon{false};          ///< either of the two
+    std::vector<std::string> hosts{};  ///< of its certificate
+    friend bool operator==(const TlsState&, const TlsState&) = default;
 };
 
 // NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): few exist, so the members are ordered by subject
@@ -163,55 +292,32 @@ struct Report {
     std::string cluster_id{};
     std::string refused_leader{};  ///< id and address of another cluster's leader that it has refused lately
     bool vote_held{false};         ///< it may have lost its data, and gives no vote
-    std::string not_ready{};       ///< the reason that /readyz gives; empty: ready
-    bool address_moved{false};     ///< it is not ready because the cluster lists it under another address
-    /// It is the only voter in its own data, and does not lead until these conductors of `peers.rpc` respond.
-    std::vector<std::string> awaited_peers{};
-    bool displaced{false};  ///< it has founded a cluster, and an earlier one of its chain has called it
+    Unready not_ready{};
+    bool address_moved{false};  ///< it is not ready because the cluster lists it under another address
+    bool displaced{false};      ///< it has founded a cluster, and an earlier one of its chain has called it
 
-    std::string health{};         ///< healthy, degraded, stalled or unhealthy, by its checks alone
+    ReportedHealth health{};      ///< by its checks alone
     std::string health_reason{};  ///< the failing checks, each with its reason
+    bool old_safe_head{false};    ///< is among these reasons
+    bool lacks_l1{false};         ///< its node's head is old, and it has had no block of L1 for minutes
     std::vector<CheckState> checks{};
-    std::vector<PluginFault> plugin_faults{};
-    std::vector<MissingPlugin> missing_plugins{};
-    /// The instances that it cannot start without, and whose library on disk is not the one that runs.
-    std::vector<std::string> changed_plugins{};
+    Plugins plugins{};
     std::vector<ObserverState> observers{};
     bool paused{false};
     std::optional<Pause> pause{};
     bool overridden{false};
-    std::optional<std::int64_t> override_until_ms{};  ///< unix time of the expiry
-    /// The override has expired or was ended, and the node has not confirmed its stop yet.
-    bool override_ending{false};
-    /// The highest block that its node has had under its override, which no log has. It stays after the end of
-    /// the override, until the next resume. Versions up to 0.9 do not tell.
-    std::optional<Block> override_head{};
-    /// Other members whose override it has seen, and that have not denied it since.
-    std::vector<std::string> held_overrides{};
-    /// An override has ended, and no resume has followed. op-node keeps its own override until it restarts.
-    bool override_ended{false};
+    OverrideState own_override{};
     std::optional<peer_status::NodeTraits> node{};  ///< empty until its driver tells; versions up to 0.6 do not
     bool guards_commits{false};                     ///< as control::Protections
     std::optional<bool> sequencing{};
-    /// Why this leader's last attempt to start its sequencer failed.
-    std::optional<StartObstacle> start_obstacle{};
-    std::string start_error{};           ///< the same as a sentence, only for display
+    FailedStart start{};
     bool publishes_unstored{false};      ///< this leader's node makes blocks and does not commit them
     std::optional<Block> head{};         ///< newest block of its node
     std::optional<Block> stored_head{};  ///< the replicated head, as far as it has applied the log
     std::optional<LogEnd> log_end{};     ///< only while it knows no leader; versions up to 0.8 do not tell
-    std::optional<std::uint64_t> log_end_timestamp_s{};
-    /// Its node is below `log_end`, and on another branch or has dropped those blocks in a reorganisation.
-    bool off_log{false};
-    std::string node_obstacle{};  ///< why its node needs an operator, as `CAUSE; REMEDY`
-    std::string wrong_chain{};    ///< the fact by which its node is on another chain than the configured one
-    Branch branch{Branch::unknown};
-    bool offers_rival{false};  ///< its node keeps committing a rival of a stored block
-    /// Its node has left the replicated head, because the chain's protocol has dropped that block. `branch` is
-    /// then `forked`, and `head` is the block on which the node would build, which may be an ancestor.
-    bool left{false};
-    bool abandoned{false};                ///< its node is on a branch that a reset has given up
-    bool follows_reorganisations{false};  ///< its driver can give the evidence that an automatic reset needs
+    NodeBlocker node_blocker{};
+    std::string wrong_chain{};  ///< the fact by which its node is on another chain than the configured one
+    ForkStatus fork{};
     /// Within the last 5 s, its stopped node has got a block that is neither stored nor derived.
     bool receives_blocks{false};
     /// Only on a leader: the replicated head has stood still for 3 s, the leader's node cannot continue it, and
@@ -220,47 +326,58 @@ struct Report {
     // Times on the member's steady clock. An age is empty until this process has seen that head change.
     std::optional<std::int64_t> head_age_ms{};
     std::optional<std::int64_t> stored_head_age_ms{};
-    std::optional<std::int64_t> watched_ms{};     ///< for how long it has been watching the heads
-    std::optional<std::int64_t> block_time_ms{};  ///< by the timestamps of the latest blocks
-
-    std::vector<std::string> unknown_keys{};  ///< of the replicated head, as far as it has them in memory
-    /// It could give such keys of that block to its node. Versions up to 0.5 do not tell, and drop them.
-    std::optional<bool> keeps_unknown_keys{};
-    std::string unknown_layout{};  ///< why it could not decode a payload; no block was stored since
-    std::string wrong_hash{};      ///< of the last payload that it has checked, although all keys are known
-
-    // What its rank consists of, apart from `health`; as in `conductor_peerStatus`.
-    std::string continues{};  ///< ready, behind or cannot
-    std::uint64_t priority{0};
-    bool gave_up{false};
-    std::optional<std::int64_t> relapse_wait_ms{};
-    std::optional<std::int64_t>
-        gossip_missing_ms{};  ///< for how long its node has had new blocks only from its log
+    std::optional<std::int64_t> watched_ms{};         ///< for how long it has been watching the heads
+    std::optional<std::int64_t> block_time_ms{};      ///< by the timestamps of the latest blocks
+    std::optional<std::int64_t> gossip_missing_ms{};  ///< for so long its node has had blocks only from its log
+    Payloads payloads{};
+    Rank rank{};
 
     bool witness{false};                    ///< it has no node
     bool has_builder{false};                ///< a gate checks its builder
     std::optional<bool> relay_connected{};  ///< to the builder; empty without a relay
     std::vector<RaftContact> contacts{};
-    std::vector<std::string> unreachable_peers{};  ///< other followers whose Raft port it cannot reach
-    std::vector<std::string> unknown_peers{};      ///< members from which it gets no status
-    std::vector<std::string> loopback_peers{};     ///< members whose RPC port only their own host can reach
-    std::map<std::string, std::string> configured_peers{};  ///< the other URLs of `peers.rpc` by id, masked
-    /// The members that were drained when it last heard from them. Versions up to 0.6 do not tell.
-    std::optional<std::vector<std::string>> drained_peers{};
-
+    Peers peers{};
     /// The marks of the credentials that may read this report; nothing if everyone may.
     std::optional<std::vector<std::string>> readers{};
-    std::string tls_mode{};
-    /// Until its certificate or that of its authority expires; negative afterwards. Empty without TLS.
-    std::optional<std::int64_t> certificate_left_ms{};
-    bool certificate_expires_soon{false};  ///< either of the two, by expires_soon()
-    std::vector<std::string> certificate_hosts{};
+    TlsState tls{};
     std::string exhausted{};       ///< the limits of its process that are reached: tasks, descriptors, or both
     std::string reload_refused{};  ///< why its last reload or its changed files were refused
     std::vector<std::string> restart_pending{};  ///< changed options and plugin instances
 
     std::map<std::string, std::string> settings{};  ///< options that must be equal on all members, by name
     std::vector<Event> events{};                    ///< oldest first
+    void fields(auto& f) {
+        f("id", id)("version", version)("unixMs", unix_ms).required("leader", leader);
+        f("leaderId", leader_id)("term", term)("address", address)("servers", servers);
+        f("membershipVersion", membership_version)("clusterId", cluster_id)("refusedLeader", refused_leader);
+        f("voteHeld", vote_held)("notReady", not_ready.text)("addressMoved", address_moved);
+        f("awaitedPeers", peers.awaited)("displaced", displaced);
+        f("health", health)("healthReason", health_reason).required("paused", paused)("pause", pause);
+        f("overridden", overridden)("overrideUntilMs", own_override.until_ms);
+        f("overrideEnding", own_override.ending)("overrideHead", own_override.head);
+        f("heldOverrides", peers.overridden)("overrideEnded", own_override.ended);
+        f("sequencing", sequencing)("startError", start.error)("startObstacle", start.blocker);
+        f("publishesUnstored", publishes_unstored)("head", head)("storedHead", stored_head);
+        f("logEnd", log_end)("branch", fork.branch)("offersRival", fork.offers_conflict);
+        f("nodeObstacle", node_blocker.text)("left", fork.left)("abandoned", fork.abandoned);
+        f("followsReorganisations", fork.follows_reorganisations)("receivesBlocks", receives_blocks);
+        f("stranded", stranded)("headAgeMs", head_age_ms)("storedHeadAgeMs", stored_head_age_ms);
+        f("watchedMs", watched_ms)("settings", settings)("events", events)("blockTimeMs", block_time_ms);
+        f("continues", rank.continues)("priority", rank.priority)("gaveUp", rank.gave_up);
+        f("gossipMissingMs", gossip_missing_ms)("witness", witness)("hasBuilder", has_builder);
+        f("relayConnected", relay_connected)("contacts", contacts);
+        f("unreachablePeers", peers.unreachable)("unknownPeers", peers.unknown);
+        f("tlsMode", tls.mode)("certificateLeftMs", tls.left_ms);
+        f("certificateExpiresSoon", tls.expires_soon)("certificateHosts", tls.hosts);
+        f("exhausted", exhausted)("reloadRefused", reload_refused)("restartPending", restart_pending);
+        f("checks", checks)("pluginFaults", plugins.faults)("observers", observers);
+        f("relapseWaitMs", rank.relapse_wait_ms)("loopbackPeers", peers.loopback);
+        f("configuredPeers", peers.configured)("unknownKeys", payloads.unknown_keys);
+        f("keepsUnknownKeys", payloads.keeps_unknown_keys)("unknownLayout", payloads.unknown_layout);
+        f("wrongHash", payloads.wrong_hash)("missingPlugins", plugins.missing)("wrongChain", wrong_chain);
+        f("readers", readers)("node", node)("guardsCommits", guards_commits);
+        f("changedPlugins", plugins.changed)("drainedPeers", peers.drained);
+    }
     friend bool operator==(const Report&, const Report&) = default;
 };
 
@@ -270,11 +387,11 @@ struct Report {
 /// The member is still opening its log. It cannot tell its cluster, its blocks or its pause yet, so the empty
 /// values of its report mean "unknown".
 [[nodiscard]] inline bool is_starting(const Report& report) {
-    return !report.term && report.not_ready.starts_with("starting");
+    return !report.term && report.not_ready.starting;
 }
 
 [[nodiscard]] inline bool stopped_on_other_branch(const Report& report) {
-    return report.branch == Branch::forked && report.sequencing == false;
+    return report.fork.branch == Branch::forked && report.sequencing == false;
 }
 
 /// The states in which a leader serves `conductor_resetUnsafeHead`, with the hash of its `head`, without
@@ -283,10 +400,10 @@ struct Report {
     return report.stranded || stopped_on_other_branch(report);
 }
 
-[[nodiscard]] std::string events_json(const std::vector<Event>& events);
+[[nodiscard]] std::string events_json(std::vector<Event> events);
 [[nodiscard]] std::vector<Event> read_events(std::string_view text);
 
-[[nodiscard]] std::string observers_json(const std::vector<ObserverState>& observers);
+[[nodiscard]] std::string observers_json(std::vector<ObserverState> observers);
 [[nodiscard]] std::vector<ObserverState> read_observers(std::string_view text);
 
 [[nodiscard]] std::string to_json(const Report& report);
@@ -295,4 +412,4 @@ struct Report {
 /// The reports in a JSON array.
 [[nodiscard]] std::vector<Report> read_reports(std::string_view text);
 
-}  // namespace conductor::cluster_view
+}  // namespace conductor::report

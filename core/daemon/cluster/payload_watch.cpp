@@ -67,15 +67,15 @@ void PayloadWatch::name_unknown_keys(const payload::Envelope& head) {
     });
 }
 
-void PayloadWatch::fill(const chain_log::ChainLog& log, cluster_view::Report& report) const {
+void PayloadWatch::fill(const chain_log::ChainLog& log, report::Report& report) const {
     const auto head = log.whole_head();
-    report.keeps_unknown_keys = log.has_entry_of_head();
-    if (hashes_ != nullptr) report.wrong_hash = hashes_->stats().error;
+    report.payloads.keeps_unknown_keys = log.has_entry_of_head();
+    if (hashes_ != nullptr) report.payloads.wrong_hash = hashes_->stats().error;
     const std::lock_guard lock{mutex_};
-    if (head && !head->unknown_keys.empty()) report.unknown_keys = unknown_names_;
-    report.unknown_layout = refusals_.at(place_of(rpc::PayloadFault::unknown_layout)).why;
-    if (report.wrong_hash.empty())
-        report.wrong_hash = refusals_.at(place_of(rpc::PayloadFault::wrong_hash)).why;
+    if (head && !head->unknown_keys.empty()) report.payloads.unknown_keys = unknown_names_;
+    report.payloads.unknown_layout = refusals_.at(place_of(rpc::PayloadFault::unknown_layout)).why;
+    if (report.payloads.wrong_hash.empty())
+        report.payloads.wrong_hash = refusals_.at(place_of(rpc::PayloadFault::wrong_hash)).why;
 }
 
 }  // namespace conductor::daemon

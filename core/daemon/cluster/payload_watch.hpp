@@ -26,7 +26,7 @@ public:
     void refused(rpc::PayloadFault fault, const std::string& why);
     /// Call it once a second.
     void look(const chain_log::ChainLog& log);
-    void fill(const chain_log::ChainLog& log, cluster_view::Report& report) const;
+    void fill(const chain_log::ChainLog& log, report::Report& report) const;
 
 private:
     struct Refusal {

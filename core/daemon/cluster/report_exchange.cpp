@@ -4,6 +4,7 @@
 #include <boost/endian/conversion.hpp>
 #include <utility>
 
+#include "core/lib/base/json_view.hpp"
 #include "core/lib/base/text.hpp"
 
 namespace conductor::daemon {
@@ -38,7 +39,7 @@ void ReportExchange::open(raft_node::RaftLinks& links) {
     links_ = &links;
     links.serve_full_reports(
         [this](const std::function<void(const std::string&)>& send) {
-            own_report_([send](const cluster_view::Report& report) { send(to_json(report)); });
+            own_report_([send](const report::Report& report) { send(to_json(report)); });
         },
         std::bind_front(&ReportExchange::admits, this));
 }
@@ -74,13 +75,12 @@ void ReportExchange::begin_round() {
         const auto answered = [this, round, id](const Result<std::string, ErrorText>& text) {
             asked_.erase(id);
             // The text goes into this member's response, so it must be that member's report and nothing else.
-            const auto report = text ? cluster_view::read_report(*text) : std::nullopt;
-            take(round, report && report->id == id.text() ? *text : "");
+            take(round, text && json::View::parse(*text)["id"].string() == id.text() ? *text : "");
         };
         links_->ask_for_report(id, answered,
                                {true, token.empty() ? wire::Question::Proof{} : proof_of(token, id)});
     }
-    own_report_([this, round](const cluster_view::Report& own) {
+    own_report_([this, round](const report::Report& own) {
         round->reports.insert(round->reports.begin(), to_json(own));
         take(round, {});
     });

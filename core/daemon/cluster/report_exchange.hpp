@@ -15,7 +15,7 @@ namespace conductor::daemon {
 
 class ReportExchange {
 public:
-    using OwnReport = std::function<void(std::function<void(cluster_view::Report)>)>;
+    using OwnReport = std::function<void(std::function<void(report::Report)>)>;
     /// Gets a JSON array of reports, of which the first is this member's.
     using Done = std::function<void(std::string)>;
 

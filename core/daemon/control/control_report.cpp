@@ -74,18 +74,18 @@ void ControlRuntime::own_status(std::function<void(peer_status::Status)> done) {
     boost::asio::post(deps_.core, [this, done = std::move(done)] { member_.own_status(done); });
 }
 
-void ControlRuntime::report(std::function<void(cluster_view::Report)> done) {
+void ControlRuntime::report(std::function<void(report::Report)> done) {
     boost::asio::post(deps_.core, [this, done = std::move(done)] {
-        member_.report([this, done](cluster_view::Report state) {
+        member_.report([this, done](report::Report state) {
             state.settings = cluster_wide_options(settings_);
             add_plugins(state.settings, deps_.plugins);
             state.wrong_chain = chain_.wrong_chain();
-            state.unreachable_peers = links_.unreachable();
-            state.loopback_peers = peers_.book().on_loopback(raft_.membership().servers);
+            state.peers.unreachable = links_.unreachable();
+            state.peers.loopback = peers_.book().on_loopback(raft_.membership().servers);
             for (const auto& peer : peers_.book().listed())
-                state.configured_peers[peer.member.id.text()] = http::Endpoint{peer.url, peer.trust}.shown();
+                state.peers.configured[peer.member.id.text()] = http::Endpoint{peer.url, peer.trust}.shown();
             if (probe_ && !probe_succeeded_ && !probe_->waits_for().empty())
-                state.not_ready = probe_->waits_for();
+                state.not_ready.text = probe_->waits_for();
             done(std::move(state));
         });
     });

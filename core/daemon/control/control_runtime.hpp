@@ -57,7 +57,7 @@ public:
     [[nodiscard]] member::SavedState& saved_state() { return saved_; }
 
     /// The response of `conductor_status`. Any thread; `done` runs on the core thread.
-    void report(std::function<void(cluster_view::Report)> done);
+    void report(std::function<void(report::Report)> done);
     void own_status(std::function<void(peer_status::Status)> done) override;
     void peers(std::function<void(peer_status::View)> done) override;
     void health(std::function<void(control::HealthReport)> done) override;

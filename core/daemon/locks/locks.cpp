@@ -80,17 +80,17 @@ std::vector<std::string> Locks::apply(LockFiles files, bool renewal) {
     return changed;
 }
 
-void Locks::fill(cluster_view::Report& report) const {
+void Locks::fill(report::Report& report) const {
     report.readers = auth::accepted_readers(files_.auth);
-    report.tls_mode = files_.values.text("tls.mode");
+    report.tls.mode = report::ReportedTlsMode{files_.values.text("tls.mode")};
     const auto& trust = files_.tls.trust;
     if (!trust) return;
-    report.certificate_hosts = trust->own_hosts();
+    report.tls.hosts = trust->own_hosts();
     const auto left = first_expiry_ - std::chrono::system_clock::now();
-    report.certificate_left_ms = std::chrono::floor<std::chrono::milliseconds>(left).count();
+    report.tls.left_ms = std::chrono::floor<std::chrono::milliseconds>(left).count();
     const auto own = trust->own();
-    report.certificate_expires_soon = (own && is_near(own->expires, own->lifetime)) ||
-                                      is_near(trust->authority_expires(), trust->authority_lifetime());
+    report.tls.expires_soon = (own && is_near(own->expires, own->lifetime)) ||
+                              is_near(trust->authority_expires(), trust->authority_lifetime());
 }
 
 void Locks::watch_expiry() {

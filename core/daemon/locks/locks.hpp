@@ -25,7 +25,7 @@ public:
     /// Returns the options whose value or file has changed. A `renewal` keeps the record of callers.
     std::vector<std::string> apply(LockFiles files, bool renewal = false);
     /// Sets the mode and the facts about the certificate.
-    void fill(cluster_view::Report& report) const;
+    void fill(report::Report& report) const;
 
     [[nodiscard]] tls::LivePolicy tls() const { return tls_; }
     [[nodiscard]] auth::LivePolicy auth() const { return auth_; }

@@ -1,6 +1,6 @@
 #include "core/daemon/node/node_probe.hpp"
 
-#include "core/conductor/report/report.hpp"
+#include "core/conductor/report/sentences.hpp"
 #include "core/lib/base/check.hpp"
 #include "core/lib/runtime/logging.hpp"
 
@@ -37,7 +37,7 @@ void NodeProbe::attempt() {
 void NodeProbe::answered(const control::Answer& answer) {
     if (const auto* enabled = std::get_if<control::ActiveIs>(&answer)) {
         if (enabled->active) return done_({});
-        waits_for_ = cluster_view::conductor_not_enabled;
+        waits_for_ = report::conductor_not_enabled;
         if (disabled_responses_ == 0)
             logging::warn("conductor is not enabled on sequencer, waiting",
                           {{"fix",

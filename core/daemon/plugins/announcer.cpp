@@ -32,7 +32,7 @@ asio::awaitable<void> survey_into(http::Client& client, cluster_view::SurveyPlan
                                   rpc::Pending<cluster_view::Cluster> result) {
     cluster_view::Cluster cluster;
     try {
-        auto reports = cluster_view::read_reports(gathered);
+        auto reports = report::read_reports(gathered);
         cluster = co_await survey_from_within(client, std::move(plan), std::move(reports));
     } catch (const std::exception& error) {
         cluster_view::log_failed_diagnosis(error);
@@ -50,10 +50,10 @@ Announcer::Announcer(Dependencies deps)
     tasks_.spawn(deps_.core, watch());
 }
 
-void Announcer::fill(cluster_view::Report& report) const {
-    report.plugin_faults = deps_.plugins.faults();
-    report.missing_plugins = deps_.plugins.missing();
-    report.changed_plugins = deps_.plugins.changed();
+void Announcer::fill(report::Report& report) const {
+    report.plugins.faults = deps_.plugins.faults();
+    report.plugins.missing = deps_.plugins.missing();
+    report.plugins.changed = deps_.plugins.changed();
     for (const auto& [name, feed] : feeds_) report.observers.push_back(feed->state());
 }
 
@@ -81,7 +81,8 @@ asio::awaitable<cluster_view::Cluster> Announcer::survey(Duration timeout) {
 
 void Announcer::take_events() {
     for (const auto& event : deps_.history.take_new()) {
-        if (held_.empty() && (stopped_ || !needs_other_members(event) || deps_.plugins.observers().empty())) {
+        if (held_.empty() &&
+            (stopped_ || !cluster_view::needs_other_members(event) || deps_.plugins.observers().empty())) {
             tell(event);
             continue;
         }
@@ -105,9 +106,9 @@ asio::awaitable<void> Announcer::correct_and_tell() {
     }
 }
 
-void Announcer::tell(const cluster_view::Event& event) {
-    deps_.plugins.tell(plugin::completed({event.unix_ms, event.term, event.planned, event.kind, event.member,
-                                          event.reason, event.by, describe(event)},
+void Announcer::tell(const report::Event& event) {
+    deps_.plugins.tell(plugin::completed({event.unix_ms, event.term, event.planned, event.kind.text(),
+                                          event.member, event.reason, event.by, cluster_view::describe(event)},
                                          deps_.settings.raft.server_id, deps_.settings.network.profile));
 }
 
@@ -139,8 +140,8 @@ void Announcer::renew_feeds() {
     std::erase_if(feeds_, [&](const auto& feed) { return std::ranges::count(observers, feed.first) == 0; });
     for (const auto& name : observers) {
         if (feeds_.contains(name)) continue;
-        cluster_view::ObserverState state{name};
-        for (auto& earlier : cluster_view::read_observers(saved_))
+        report::ObserverState state{name};
+        for (auto& earlier : report::read_observers(saved_))
             if (earlier.name == name) state = std::move(earlier);
         state.since_ms = unix_ms();
         feeds_[name] =
@@ -212,7 +213,7 @@ void Announcer::post(const std::string& observer, const cluster_view::Post& post
 // Until the log is open, the directory may be another program's.
 void Announcer::save() {
     if (!deps_.log_is_open()) return;
-    std::vector<cluster_view::ObserverState> states;
+    std::vector<report::ObserverState> states;
     for (const auto& [name, feed] : feeds_)
         if (!feed->state().open.empty() || !feed->state().ended.empty()) states.push_back(feed->state());
     auto text = observers_json(states);

@@ -37,14 +37,14 @@ public:
     Announcer(const Announcer&) = delete;
     Announcer& operator=(const Announcer&) = delete;
 
-    void fill(cluster_view::Report& report) const;
+    void fill(report::Report& report) const;
     /// Afterwards events are told as this member alone sees them.
     boost::asio::awaitable<void> stop();
 
 private:
     boost::asio::awaitable<cluster_view::Cluster> survey(Duration timeout);
     void take_events();
-    void tell(const cluster_view::Event& event);
+    void tell(const report::Event& event);
     boost::asio::awaitable<void> correct_and_tell();
     boost::asio::awaitable<void> watch();
     void note_faults();
@@ -55,8 +55,8 @@ private:
     void save();
 
     Dependencies deps_;
-    http::Client client_;                   ///< of the side thread
-    std::deque<cluster_view::Event> held_;  ///< the first one waits for a survey
+    http::Client client_;             ///< of the side thread
+    std::deque<report::Event> held_;  ///< the first one waits for a survey
     std::map<std::string, std::shared_ptr<cluster_view::ProblemFeed>> feeds_;  ///< by observer
     std::string saved_;  ///< the feeds, as they were last saved
     std::set<std::string> crashed_;

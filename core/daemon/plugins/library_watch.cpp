@@ -32,7 +32,7 @@ struct WatchedLibrary {
 };
 
 struct Findings {
-    std::vector<cluster_view::MissingPlugin> missing;
+    std::vector<report::MissingPlugin> missing;
     std::vector<std::string> changed;
 };
 
@@ -120,7 +120,7 @@ void LibraryWatch::follow(const PluginPlan& plan) {
     shared_->findings = {};
 }
 
-std::vector<cluster_view::MissingPlugin> LibraryWatch::missing() const {
+std::vector<report::MissingPlugin> LibraryWatch::missing() const {
     const std::lock_guard lock{shared_->mutex};
     return shared_->findings.missing;
 }

@@ -23,7 +23,7 @@ public:
     /// Call it with each plan that takes effect.
     void follow(const PluginPlan& plan);
     /// As of the last look, which is about a second old.
-    [[nodiscard]] std::vector<cluster_view::MissingPlugin> missing() const;
+    [[nodiscard]] std::vector<report::MissingPlugin> missing() const;
     /// The instances that a start needs, and whose file is no longer the library that runs. The bundled plugins
     /// do not count, because one upgrade replaces them and the daemon.
     [[nodiscard]] std::vector<std::string> changed() const;

@@ -279,8 +279,8 @@ std::vector<control::PluginRow> PluginManager::rows() const {
     return out;
 }
 
-std::vector<cluster_view::PluginFault> PluginManager::faults() const {
-    std::vector<cluster_view::PluginFault> out;
+std::vector<report::PluginFault> PluginManager::faults() const {
+    std::vector<report::PluginFault> out;
     for (const auto& slot : slots_) {
         const auto crash = failure_of_instance(*slot.instance);
         const auto error = crash.empty() && slot.queue ? slot.queue->failure() : crash;
@@ -294,8 +294,8 @@ std::vector<cluster_view::PluginFault> PluginManager::faults() const {
     return out;
 }
 
-std::vector<cluster_view::MissingPlugin> PluginManager::missing() const {
-    auto out = library_watch_ ? library_watch_->missing() : std::vector<cluster_view::MissingPlugin>{};
+std::vector<report::MissingPlugin> PluginManager::missing() const {
+    auto out = library_watch_ ? library_watch_->missing() : std::vector<report::MissingPlugin>{};
     for (const auto& [name, why] : plan_.missing) out.push_back({name, why});
     return out;
 }

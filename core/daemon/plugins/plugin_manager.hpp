@@ -68,8 +68,8 @@ public:
     /// Null on a witness, which has only observers.
     [[nodiscard]] plugin::Instance* driver() { return driver_; }
     [[nodiscard]] plugin::LeaderTransfer* transfer() { return transfer_ ? &*transfer_ : nullptr; }
-    [[nodiscard]] std::vector<cluster_view::PluginFault> faults() const;
-    [[nodiscard]] std::vector<cluster_view::MissingPlugin> missing() const;
+    [[nodiscard]] std::vector<report::PluginFault> faults() const;
+    [[nodiscard]] std::vector<report::MissingPlugin> missing() const;
     /// See LibraryWatch::changed().
     [[nodiscard]] std::vector<std::string> changed() const;
     /// The files of the running libraries. Any thread may read the result.

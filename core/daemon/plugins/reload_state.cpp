@@ -52,7 +52,7 @@ void ReloadState::files_judged(const std::vector<std::string>& problems) {
     update_gauges();
 }
 
-void ReloadState::fill(cluster_view::Report& report) const {
+void ReloadState::fill(report::Report& report) const {
     report.reload_refused = reload_refusal_.empty() ? files_refusal_ : reload_refusal_;
     report.restart_pending = pending_;
 }

@@ -20,7 +20,7 @@ public:
     void reloaded(const control::ReloadReport& report, bool only_files);
     /// As RenewalWatch::Events::refused. Call it without problems after a renewal.
     void files_judged(const std::vector<std::string>& problems);
-    void fill(cluster_view::Report& report) const;
+    void fill(report::Report& report) const;
 
 private:
     void update_gauges();

@@ -55,6 +55,11 @@ Advice run_command(std::vector<std::string> arguments) {
     return {.action = Action::run, .command = std::move(arguments)};
 }
 
+Advice configure_on(const std::string& id, const std::string& step) {
+    return {
+        .action = Action::configure, .members = {id}, .remark = "On " + id + ", " + step, .names_host = true};
+}
+
 std::string_view name_of(Action action) {
     constexpr auto names = std::to_array<std::string_view>(
         {"run", "wait", "start_conductor", "restart_conductor", "check_host", "check_from_another_host",

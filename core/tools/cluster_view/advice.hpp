@@ -37,6 +37,7 @@ struct Advice {
     bool doctor{false};  ///< the reports do not show the cause, so the text ends with `conductorctl doctor`
     std::string node{"op-node"};  ///< what the text calls the node
     bool names_mtu{false};        ///< the text names a path MTU black hole as the other possible cause
+    bool names_host{false};       ///< `remark` begins with `On` and the first of `members`
 
     [[nodiscard]] bool needs_person() const { return action != Action::run && action != Action::wait; }
     friend bool operator==(const Advice&, const Advice&) = default;
@@ -47,6 +48,8 @@ inline constexpr const char* mtu_hint =
     "If it responds on its own host, the network loses large packets instead: check the MTU.";
 
 [[nodiscard]] Advice run_command(std::vector<std::string> arguments);
+/// `On ID, ` and `step`.
+[[nodiscard]] Advice configure_on(const std::string& id, const std::string& step);
 /// The name of the enumerator, for JSON.
 [[nodiscard]] std::string_view name_of(Action action);
 /// A command in the text ends at a semicolon or at the end.

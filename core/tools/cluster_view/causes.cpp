@@ -10,16 +10,16 @@ namespace {
 
 bool has_only_crashed_gates(const Report& report) {
     return std::ranges::none_of(report.checks, [&](const CheckState& check) {
-        return check.gate && check.verdict == "unhealthy" &&
+        return check.gate && check.verdict == Verdict::unhealthy &&
                !(check.broken &&
-                 std::ranges::count(report.plugin_faults, check.name, &PluginFault::instance) > 0);
+                 std::ranges::count(report.plugins.faults, check.name, &PluginFault::instance) > 0);
     });
 }
 
 /// The instances of a library share a process, and have its error.
 bool have_crashed_together(const Report& report, const Problem& one, const Problem& other) {
     const auto error_of = [&](const Problem& problem) {
-        return std::ranges::find(report.plugin_faults, problem.particulars.subject, &PluginFault::instance)
+        return std::ranges::find(report.plugins.faults, problem.particulars.subject, &PluginFault::instance)
             ->error;
     };
     return error_of(one) == error_of(other);
@@ -61,7 +61,7 @@ bool explains(const Cluster& cluster, const Problem& cause, const Problem& probl
     return false;
 }
 
-std::string likeness_of(const Problem& problem) {
+std::string group_key_of(const Problem& problem) {
     if (problem.member.empty() || problem.critical) return {};
     return text::concat(name_of(problem.code), "/", problem.particulars.subject, "/",
                         problem.effect_of ? name_of(*problem.effect_of) : "", "/",
@@ -79,7 +79,7 @@ std::vector<Problem> by_cause(const Cluster& cluster, std::vector<Problem> probl
         // It gets no post of its own, so the critical problem is told again if it comes or goes.
         if (cause != problem && cause->critical && kind_of(problem->code).effect != Effect::lag)
             cause->particulars.causes.insert(text::concat(name_of(problem->code), "/", problem->member));
-        problem->likeness = likeness_of(*problem);
+        problem->group_key = group_key_of(*problem);
     }
     std::vector<Problem> out;
     for (const auto& problem : problems)
@@ -91,7 +91,7 @@ std::vector<Problem> by_cause(const Cluster& cluster, std::vector<Problem> probl
 std::vector<const Problem*> alike_of(const Problem& problem, const std::vector<Problem>& all) {
     std::vector<const Problem*> out;
     for (const auto& other : all)
-        if (&other == &problem || (!problem.likeness.empty() && other.likeness == problem.likeness))
+        if (&other == &problem || (!problem.group_key.empty() && other.group_key == problem.group_key))
             out.push_back(&other);
     return out;
 }
@@ -112,8 +112,8 @@ Problem merged(const std::vector<const Problem*>& alike) {
     out.text = shared_with(out.text, others);
     if (!out.advice.command.empty()) return out;
     out.advice.members.insert(out.advice.members.end(), others.begin(), others.end());
-    if (const auto place = "On " + out.member; out.advice.remark.starts_with(place))
-        out.advice.remark.insert(place.size(), ", " + names);
+    if (out.advice.names_host && out.advice.members.front() == out.member)
+        out.advice.remark.insert(("On " + out.member).size(), ", " + names);
     out.fix = to_text(out.advice);
     return out;
 }

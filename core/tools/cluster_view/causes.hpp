@@ -6,7 +6,7 @@
 
 namespace conductor::cluster_view {
 
-/// Sets `effect_of` and `likeness`, and moves each problem to the first one that is like it.
+/// Sets `effect_of` and `group_key`, and moves each problem to the first one that is like it.
 [[nodiscard]] std::vector<Problem> by_cause(const Cluster& cluster, std::vector<Problem> problems);
 
 /// The elements of `all` that are like `problem`, which is one of them.

@@ -26,9 +26,9 @@ bool override_left_the_log(const Cluster& cluster) {
         const auto& report = *member.report;
         if (report.leader && report.sequencing == true && !report.overridden) return false;
         if (member.listed && !report.witness) ++nodes;
-        if (report.branch != Branch::forked || (report.left && !report.overridden)) continue;
+        if (report.fork.branch != Branch::forked || (report.fork.left && !report.overridden)) continue;
         ++off_the_log;
-        by_override = by_override || report.overridden || report.override_ended;
+        by_override = by_override || report.overridden || report.own_override.ended;
     }
     return by_override && off_the_log >= std::min<std::size_t>(2, nodes);
 }
@@ -69,7 +69,7 @@ const Member* Cluster::leader() const {
 const Member* Cluster::waiting_sole_voter() const {
     if (voters() != 1 || !leaders().empty()) return nullptr;
     const auto& voter = *std::ranges::find_if(members, &Member::voter);
-    return voter.report && !voter.report->awaited_peers.empty() ? &voter : nullptr;
+    return voter.report && !voter.report->peers.awaited.empty() ? &voter : nullptr;
 }
 
 std::size_t Cluster::voters() const {
@@ -96,7 +96,7 @@ const Member* Cluster::override_producer() const {
     const auto& report = *member.report;
     // A node that builds nothing may have come back without its last blocks.
     if (!report.overridden || !report.head || stands_still(*this, report)) return nullptr;
-    return report.branch != Branch::forked || override_left_the_log(*this) ? &member : nullptr;
+    return report.fork.branch != Branch::forked || override_left_the_log(*this) ? &member : nullptr;
 }
 
 bool Cluster::forked(const Member& member) const {
@@ -109,11 +109,11 @@ bool Cluster::forked(const Member& member) const {
     const auto& best = leading != nullptr ? *leading->report : report;
     for (const auto& block :
          {best.stored_head,
-          best.sequencing == true && best.branch != Branch::forked ? best.head : std::optional<Block>{}})
-        if (block && report.head && block->number == report.head->number && report.branch != Branch::forked &&
-            block->hash != report.head->hash)
+          best.sequencing == true && best.fork.branch != Branch::forked ? best.head : std::optional<Block>{}})
+        if (block && report.head && block->number == report.head->number &&
+            report.fork.branch != Branch::forked && block->hash != report.head->hash)
             return true;
-    return report.branch == Branch::forked && (!report.head || report.head != best.stored_head);
+    return report.fork.branch == Branch::forked && (!report.head || report.head != best.stored_head);
 }
 
 std::optional<std::uint64_t> Cluster::lag(const Member& member) const {
@@ -140,7 +140,8 @@ std::optional<Block> Cluster::published_in_log(const Member& member) const {
     const auto& end = member.report->log_end;
     if (!end || leader() != nullptr) return member.report->stored_head;
     for (const auto& proposer : members)
-        if (proposer.report && proposer.report->log_end == LogEnd{end->block, end->parent, true})
+        if (const auto own = proposer.report ? proposer.report->log_end : std::nullopt;
+            own && own->commit_failed && own->block == end->block && own->parent == end->parent)
             return proposer.report->stored_head;
     return end->block;
 }

@@ -1,9 +1,11 @@
 // The reports of all members at one moment, and the questions that tools ask about them. Pure; any thread.
 #pragma once
 
-#include "core/conductor/report/report.hpp"
+#include "core/conductor/report/sentences.hpp"
 
 namespace conductor::cluster_view {
+
+using namespace report;  // a cluster consists of reports
 
 /// Why a member has no report.
 enum class NoReport : std::uint8_t {
@@ -39,8 +41,9 @@ struct Member {
     std::string found_id{};  ///< for NoReport::other_id
     /// For NoReport::other_cluster. It is kept apart, so that nothing takes it for a fact about this cluster.
     std::optional<Report> foreign{};
-    std::string unlock{};  ///< for NoReport::locked: the fix, if the one who asked knows it
-    bool hangs{false};     ///< for NoReport::timed_out: its host has accepted the connection
+    std::string unlock{};             ///< for NoReport::locked: the fix, if the one who asked knows it
+    bool hangs{false};                ///< for NoReport::timed_out: its host has accepted the connection
+    bool certificate_expired{false};  ///< as the handshake has shown
     /// Why its RPC port cannot be asked, if its report has come through another member. `cause` has the kind.
     std::string rpc_error{};
 

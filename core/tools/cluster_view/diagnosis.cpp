@@ -54,7 +54,7 @@ Members Diagnosis::silent_voters() const {
 Members Diagnosis::fed_from_outside() const {
     // The last blocks of an override are above the log too.
     const auto overridden =
-        select([](const Report& report) { return report.overridden || report.override_ended; });
+        select([](const Report& report) { return report.overridden || report.own_override.ended; });
     const bool all_respond = std::ranges::all_of(
         cluster.members, [](const Member& member) { return member.report || !member.listed; });
     Members out;

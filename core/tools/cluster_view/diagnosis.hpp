@@ -29,7 +29,7 @@ struct Problem {
     bool stopped{false};       ///< the chain has stopped
     Particulars particulars{};
     std::optional<Code> effect_of{};  ///< an earlier problem that explains it
-    std::string likeness{};           ///< equal in the problems that one cause has given several members
+    std::string group_key{};          ///< equal in the problems that one cause has given several members
 };
 
 /// Critical problems first, and causes before their effects: the advice of the first problem is the next step.

@@ -39,24 +39,24 @@ Advice advice_for_fork(const Diagnosis& d) {
     const auto& report = *d.leader->report;
     const auto on_the_chain = [&](const Member& member) {
         const auto& other = *member.report;
-        if (other.branch != Branch::unknown) return other.branch == Branch::on_chain;
+        if (other.fork.branch != Branch::unknown) return other.fork.branch == Branch::on_chain;
         return other.head != report.head && !has_had_its_turn(d.cluster, member);
     };
     if (auto advice = move_on(d, on_the_chain)) return *advice;
     const auto keepers =
-        d.select([](const Report& other) { return !other.leader && other.branch == Branch::on_chain; });
+        d.select([](const Report& other) { return !other.leader && other.fork.branch == Branch::on_chain; });
     if (!keepers.empty() || !report.head) return advice_for_branch(*d.leader);
     // A silent member's node may have the replicated chain, or the blocks of an override.
     if (const auto silent = d.silent_voters(); !silent.empty()) return advice_for_silent(silent);
     return advice_for_lost_head(d.cluster, HeadLoss::other_branch);
 }
 
-Advice advice_for_peers(const Diagnosis& d, const StartObstacle& obstacle) {
-    for (const auto& id : obstacle.members) {
+Advice advice_for_peers(const Diagnosis& d, const StartBlocker& blocker) {
+    for (const auto& id : blocker.members) {
         const auto* member = d.cluster.find(id);
         if (member == nullptr) continue;
-        if (obstacle.reason == StartReason::peer_ahead && member->report) {
-            if (member->report->branch == Branch::forked)
+        if (blocker.reason == StartReason::peer_ahead && member->report) {
+            if (member->report->fork.branch == Branch::forked)
                 return {Action::decide,
                         {id},
                         {},
@@ -80,16 +80,16 @@ Advice advice_for_peers(const Diagnosis& d, const StartObstacle& obstacle) {
                     {},
                     "If its newest blocks may be given up: conductorctl waive-peer-check --force"};
         }
-        Advice advice{obstacle.reason == StartReason::peer_silent ? Action::check_network : Action::decide,
+        Advice advice{blocker.reason == StartReason::peer_silent ? Action::check_network : Action::decide,
                       {id}};
         if (!member->report) advice = advice_for_silence(*member);
         if (node_is_silent(*member)) advice = {Action::restart_node, {id}};
-        if (obstacle.reason == StartReason::peer_silent && member->report)
+        if (blocker.reason == StartReason::peer_silent && member->report)
             advice.remark = "The leader gets no status from its RPC port, so check peers.rpc too. ";
         else if (!advice.remark.empty())
             return advice;
         advice.remark +=
-            obstacle.reason == StartReason::peer_ahead
+            blocker.reason == StartReason::peer_ahead
                 ? "If its newest blocks may be given up: conductorctl waive-peer-check --force"
                 : "If " + id + " neither sequences nor has newer blocks: conductorctl waive-peer-check";
         return advice;
@@ -105,16 +105,16 @@ Advice advice_for_start(const Diagnosis& d) {
     const auto& leader = *d.leader;
     const auto& report = *leader.report;
     const auto untried = [&](const Member& member) { return !has_had_its_turn(d.cluster, member); };
-    const auto obstacle = report.start_obstacle.value_or(StartObstacle{});
+    const auto blocker = report.start.blocker.value_or(StartBlocker{});
     if (node_is_silent(leader)) return move_on(d, any_member).value_or(advice_for_health(leader));
-    if (obstacle.reason == fork || (d.cluster.forked(leader) && obstacle.reason != peer_silent))
+    if (blocker.reason == fork || (d.cluster.forked(leader) && blocker.reason != peer_silent))
         return advice_for_fork(d);
-    switch (obstacle.reason) {
+    switch (blocker.reason) {
         case no_unsafe_head:
         case peer_active:
         case peer_ahead:
         case peer_silent:
-            return advice_for_peers(d, obstacle);
+            return advice_for_peers(d, blocker);
         case rival_of_override:
             return {Action::resync_node,
                     {leader.id},
@@ -149,11 +149,11 @@ Advice advice_for_start(const Diagnosis& d) {
         default:
             break;
     }
-    if (report.start_obstacle && report.start_obstacle->reason == StartReason::start_failed &&
+    if (report.start.blocker && report.start.blocker->reason == StartReason::start_failed &&
         !node_is_silent(leader))
         return move_on(d, untried)
             .value_or(Advice{Action::restart_node, {leader.id}, {}, remedy_of_failed_start(leader)});
-    if (!report.start_obstacle && !why_unfit(d.cluster, leader) && !stands_still(d.cluster, report))
+    if (!report.start.blocker && !why_unfit(d.cluster, leader) && !stands_still(d.cluster, report))
         return {Action::wait};
     return move_on(d, untried)
         .value_or(Advice{Action::restart_node,
@@ -165,13 +165,13 @@ Advice advice_for_start(const Diagnosis& d) {
 Advice resume_everyone(const Diagnosis& d) {
     // A bootstrap has ended early, and a resume would add no member.
     const auto& own = *d.leader->report;
-    const bool unfinished = own.servers.size() == 1 && !own.stored_head && !own.configured_peers.empty();
+    const bool unfinished = own.servers.size() == 1 && !own.stored_head && !own.peers.configured.empty();
     auto advice = unfinished ? run_command({"bootstrap"}) : run_command({"resume", "--all"});
     for (const auto* member : d.responding) {
         if (member->report->overridden) return advice_for_override(d, *member);
         // Another operator's maintenance goes on.
         if (is_drained(*member) || node_is_silent(*member)) return advice_for_pause(*d.leader);
-        if (!member->report->override_ended) continue;
+        if (!member->report->own_override.ended) continue;
         advice.action = Action::restart_node;
         advice.members.push_back(member->id);
         advice.remark = advice_for_pause(*member).remark;
@@ -187,12 +187,12 @@ Advice advice_for_paused_leader(const Diagnosis& d) {
     if (leader.report->sequencing == true) {
         // Once resumed, it may stop its unhealthy sequencer, so another member must be able to take over.
         const auto* next = best_successor(d.cluster, leader.id);
-        const bool stuck = leader.report->health == "unhealthy" && stops_if_unhealthy(*leader.report) &&
+        const bool stuck = leader.report->health == Health::unhealthy && stops_if_unhealthy(*leader.report) &&
                            (next == nullptr || why_unfit(d.cluster, *next));
         return stuck ? advice_for_health(leader) : own;
     }
     // The last blocks of its override may be on its node alone, so no other member could start.
-    if (leader.report->override_ended) return own;
+    if (leader.report->own_override.ended) return own;
     const bool leader_is_able = !node_is_silent(leader) && !advice_for_pause(leader).needs_person();
     if (leader_is_able && !own.needs_person()) return own;
     const auto other = move_on(d, any_member);
@@ -232,7 +232,7 @@ void check_production(Diagnosis& d, const Member& producer) {
         if (report.overridden && d.leader != nullptr) return advice_for_override(d, producer);
         return report.paused && !report.overridden ? advice_for_paused_leader(d) : otherwise;
     };
-    if (report.not_ready == conductor_not_enabled)
+    if (report.not_ready.node_lacks_conductor)
         return d.add(Severity::critical, Code::unstored_blocks, &producer,
                      "The node of " + id +
                          " publishes blocks without storing them, because it has no conductor enabled.",
@@ -241,8 +241,8 @@ void check_production(Diagnosis& d, const Member& producer) {
         d.add(Severity::critical, Code::unstored_blocks, &producer,
               "The node of " + id + " publishes blocks without storing them, because it is still overridden.",
               report.overridden ? advice_for_override(d, producer) : Advice{Action::restart_node, {id}});
-    if (!report.overridden && (report.offers_rival || d.cluster.forked(producer)))
-        d.add(Severity::critical, report.offers_rival ? Code::offers_rival : Code::forked, &producer,
+    if (!report.overridden && (report.fork.offers_conflict || d.cluster.forked(producer)))
+        d.add(Severity::critical, report.fork.offers_conflict ? Code::offers_rival : Code::forked, &producer,
               "The sequencer of the leader " + id + " builds on another branch than the replicated chain.",
               cure(advice_for_branch(producer)));
     if (!stands_still(d.cluster, report)) return;
@@ -260,7 +260,7 @@ void check_production(Diagnosis& d, const Member& producer) {
     d.add(Severity::stopped, Code::chain_stalled, &producer,
           "The sequencer of " + id + " is active, but builds no block" +
               (age ? "; the newest one came " + span_text(*age) + " ago." : ".") +
-              (lacks_l1(producer) ? " Its node gets no blocks from L1." : ""),
+              (report.lacks_l1 ? " Its node gets no blocks from L1." : ""),
           cure(advice));
 }
 
@@ -306,9 +306,9 @@ void report_other_sequencer(Diagnosis& d) {
 // The leader does not start while another member is overridden, or was when it was last seen.
 bool check_overrides_in_the_way(Diagnosis& d) {
     const auto& report = *d.leader->report;
-    auto held = report.held_overrides;
-    if (report.start_obstacle && report.start_obstacle->reason == StartReason::peer_overridden)
-        held.insert(held.end(), report.start_obstacle->members.begin(), report.start_obstacle->members.end());
+    auto held = report.peers.overridden;
+    if (report.start.blocker && report.start.blocker->reason == StartReason::peer_overridden)
+        held.insert(held.end(), report.start.blocker->members.begin(), report.start.blocker->members.end());
     for (const auto& member : d.cluster.members) {
         if (member.report && member.report->overridden && (&member != d.leader || report.paused)) {
             d.add(node_is_silent(member) ? Severity::critical : Severity::stopped, Code::no_sequencer, d.leader,
@@ -364,11 +364,11 @@ void check_idle_leader(Diagnosis& d) {
                      paused + (node_is_silent(*d.leader) ? ", and the node of " + id + " does not respond."
                                                          : ", and no sequencer produces blocks."),
                      advice_for_paused_leader(d));
-    if (report.start_obstacle && report.start_obstacle->reason == StartReason::other_sequencer)
+    if (report.start.blocker && report.start.blocker->reason == StartReason::other_sequencer)
         return report_other_sequencer(d);
     d.add(Severity::stopped, Code::no_sequencer, d.leader,
           "The leader " + id + " does not produce blocks" +
-              (report.start_error.empty() ? "." : ": " + report.start_error),
+              (report.start.error.empty() ? "." : ": " + report.start.error),
           advice_for_start(d));
 }
 
@@ -378,7 +378,7 @@ Advice advice_for_override(const Diagnosis& d, const Member& member) {
     const auto& report = *member.report;
     const auto off = run_command({"override", "off", member.id});
     // The override ends only when the node has confirmed its stop.
-    if (report.override_ending) return {Action::restart_node, {member.id}};
+    if (report.own_override.ending) return {Action::restart_node, {member.id}};
     if (node_is_silent(member)) return {Action::restart_node, {member.id}, off.command};
     if (d.leader == nullptr) {
         const auto silent = d.silent_voters();
@@ -442,11 +442,11 @@ void check_chain(Diagnosis& d) {
     if (leader_refuses_payloads(d)) return check_sequencers(d);
     // Such a node also lacks the head or refuses its start, and the advice for those would not help.
     if (d.leader != nullptr && !d.leader->report->paused && stands_still(d.cluster, *d.leader->report) &&
-        d.cluster.override_producer() == nullptr && check_node_obstacle(d, *d.leader, Severity::stopped))
+        d.cluster.override_producer() == nullptr && check_node_blocker(d, *d.leader, Severity::stopped))
         return check_sequencers(d);
     // A stuck node may hold the blocks that the others lack, and `reset-head` would give them up for good.
     const auto is_stuck = [&](const Member* member) {
-        return check_node_obstacle(d, *member, Severity::stopped);
+        return check_node_blocker(d, *member, Severity::stopped);
     };
     if (lost_head(d.cluster) && std::ranges::any_of(d.responding, is_stuck)) return check_sequencers(d);
     const bool head_is_lost = check_lost_head(d);

@@ -12,8 +12,8 @@ namespace {
 
 // Such a member often cannot be asked, and then only the failed handshake tells.
 bool has_expired(const Member& member) {
-    if (member.report) return member.report->certificate_left_ms.value_or(1) <= 0;
-    return member.error.find("certificate has expired") != std::string::npos;
+    if (member.report) return member.report->tls.left_ms.value_or(1) <= 0;
+    return member.certificate_expired;
 }
 
 bool is_gate(const Report& report, const std::string& instance) {
@@ -29,22 +29,18 @@ void report_fault(Diagnosis& d, const Member& member, const PluginFault& fault) 
               {Action::restart_conductor, {id}}, {fault.instance});
     else if (fault.crashed)
         d.add(Severity::warning, Code::plugin_crashed, &member, "The plugin " + what,
-              {Action::configure,
-               {id},
-               {},
-               "On " + id +
-                   ", if it keeps failing, copy a corrected library or program over the old one or remove the "
-                   "instance, and reload."},
+              configure_on(
+                  id,
+                  "if it keeps failing, copy a corrected library or program over the old one or remove the "
+                  "instance, and reload."),
               {fault.instance});
     else
         d.add(Severity::warning, Code::observer_failing, &member, "The observer " + what,
-              {Action::configure,
-               {id},
-               {},
-               "On " + id +
-                   ", correct its receiver or its options, and reload. A new CA in the system's bundle needs a "
-                   "restart of the conductor. To send a test event there: " +
-                   command_for("plugin try", fault.instance)},
+              configure_on(
+                  id,
+                  "correct its receiver or its options, and reload. A new CA in the system's bundle needs a "
+                  "restart of the conductor. To send a test event there: " +
+                      command_for("plugin try", fault.instance)),
               {fault.instance});
 }
 
@@ -53,10 +49,7 @@ void report_missing(Diagnosis& d, const Member& member, const MissingPlugin& plu
                          : plugin.runs ? " would lack a plugin after its next start: "
                                        : " runs without a plugin: ";
     d.add(Severity::warning, Code::plugin_missing, &member, member.id + effect + plugin.error,
-          {Action::configure,
-           {member.id},
-           {},
-           "On " + member.id + ", correct that or remove the instance, and reload."},
+          configure_on(member.id, "correct that or remove the instance, and reload."),
           {plugin.instance, {effect}});
 }
 
@@ -67,18 +60,15 @@ void report_changed(Diagnosis& d, const Member& member, const std::string& insta
         Severity::warning, Code::plugin_changed, &member,
         "The library of the plugin " + instance + " has changed on the disk of " + member.id +
             ". If the new one does not work, the next start fails.",
-        {Action::configure,
-         {member.id},
-         {},
-         "On " + member.id + ", try the new library, and then reload: " + command_for("plugin try", instance)},
+        configure_on(member.id, "try the new library, and then reload: " + command_for("plugin try", instance)),
         {instance});
 }
 
 void report_advice(Diagnosis& d, const Member& member, const CheckState& check) {
-    const bool degraded = check.verdict == "degraded";
-    if (check.gate || (!degraded && check.verdict != "unhealthy")) return;
+    const bool degraded = check.verdict == Verdict::degraded;
+    if (check.gate || !check.fails()) return;
     if (check.broken &&
-        std::ranges::count(member.report->plugin_faults, check.name, &PluginFault::instance) != 0)
+        std::ranges::count(member.report->plugins.faults, check.name, &PluginFault::instance) != 0)
         return;
     d.add(Severity::warning, Code::advice_failing, &member,
           "The check " + check.name + (degraded ? " is degraded on " : " fails on ") + member.id +
@@ -94,7 +84,7 @@ void check_certificates(Diagnosis& d) {
     for (const auto& member : d.cluster.members)
         if (has_expired(member)) expired.push_back(&member);
     if (expired.empty()) return;
-    const auto required = d.select([](const Report& report) { return report.tls_mode == "require"; });
+    const auto required = d.select([](const Report& report) { return report.tls.mode == TlsMode::require; });
     const bool parts = !required.empty() || std::ranges::any_of(expired, &Member::locked);
     const auto* about = expired.size() == 1 ? expired.front() : nullptr;
     d.add(parts && d.leader == nullptr ? Severity::critical : Severity::warning, Code::certificate_expired,
@@ -107,7 +97,7 @@ void check_certificates(Diagnosis& d) {
 
 void check_crashed_gates(Diagnosis& d) {
     for (const auto* member : d.responding)
-        for (const auto& fault : member->report->plugin_faults)
+        for (const auto& fault : member->report->plugins.faults)
             if (fault.hangs || is_gate(*member->report, fault.instance)) report_fault(d, *member, fault);
 }
 
@@ -117,16 +107,14 @@ void check_plugins(Diagnosis& d) {
             d.add(Severity::warning, Code::limit_exhausted, member,
                   "The conductor of " + member->id + " has reached its limit of " + limit +
                       ". It keeps running, but refuses reloads, and checks may have no result.",
-                  {Action::configure,
-                   {member->id},
-                   {},
-                   "On " + member->id +
-                       ", find what uses them up, or raise the limit: TasksMax or LimitNOFILE under systemd, "
-                       "pids or nofile in a container."},
+                  configure_on(
+                      member->id,
+                      "find what uses them up, or raise the limit: TasksMax or LimitNOFILE under systemd, "
+                      "pids or nofile in a container."),
                   {.causes = {limit}});
-        for (const auto& plugin : member->report->missing_plugins) report_missing(d, *member, plugin);
-        for (const auto& instance : member->report->changed_plugins) report_changed(d, *member, instance);
-        for (const auto& fault : member->report->plugin_faults)
+        for (const auto& plugin : member->report->plugins.missing) report_missing(d, *member, plugin);
+        for (const auto& instance : member->report->plugins.changed) report_changed(d, *member, instance);
+        for (const auto& fault : member->report->plugins.faults)
             if (!fault.hangs && !is_gate(*member->report, fault.instance)) report_fault(d, *member, fault);
         for (const auto& check : member->report->checks) report_advice(d, *member, check);
     }
@@ -134,10 +122,10 @@ void check_plugins(Diagnosis& d) {
 
 void check_changes(Diagnosis& d) {
     for (const auto* member : d.responding)
-        if (member->report->certificate_expires_soon && !has_expired(*member))
+        if (member->report->tls.expires_soon && !has_expired(*member))
             d.add(Severity::warning, Code::certificate_expiring, member,
                   "The certificate of " + member->id + ", or that of its CA, expires in " +
-                      span_text(member->report->certificate_left_ms.value_or(0)) + ".",
+                      span_text(member->report->tls.left_ms.value_or(0)) + ".",
                   {Action::configure,
                    {member->id},
                    {},

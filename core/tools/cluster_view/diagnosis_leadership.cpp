@@ -110,7 +110,7 @@ bool report_displaced_founder(Diagnosis& d) {
 bool report_waiting_sole_voter(Diagnosis& d) {
     const auto* member = d.cluster.waiting_sole_voter();
     if (member == nullptr) return false;
-    const auto& awaited = member->report->awaited_peers;
+    const auto& awaited = member->report->peers.awaited;
     Advice advice{Action::check_from_another_host,
                   awaited,
                   {},
@@ -133,7 +133,7 @@ const Member* override_candidate(const Diagnosis& d) {
     const Member* best = nullptr;
     for (const auto* member : d.responding) {
         if (member->report->overridden && !member->override_is_futile()) return member;
-        if (!member->report->held_overrides.empty()) return nullptr;
+        if (!member->report->peers.overridden.empty()) return nullptr;
         if (member->override_is_futile()) continue;
         // A nonvoter comes last, because it cannot lead if its last blocks reach no other node.
         const auto rank = [](const Member& one) { return std::pair{one.voter, !one.report->vote_held}; };

@@ -29,9 +29,9 @@ std::string pause_details(const Report& report) {
 }
 
 std::string expiry_details(const Report& report) {
-    if (report.override_ending) return " The override is ending, but the node has not confirmed its stop.";
-    if (!report.override_until_ms) return {};
-    const auto until = *report.override_until_ms;
+    if (report.own_override.ending) return " The override is ending, but the node has not confirmed its stop.";
+    if (!report.own_override.until_ms) return {};
+    const auto until = *report.own_override.until_ms;
     const bool ahead = report.unix_ms && *report.unix_ms >= 0 && until > *report.unix_ms;
     return " The override expires at " + time_text(until) +
            (ahead ? ", in " + span_text(until - *report.unix_ms) : "") + ", and its sequencer is then stopped.";
@@ -105,7 +105,7 @@ void check_membership(Diagnosis& d, const Member& member, const Report& report) 
                         (report.address.empty() ? "RAFT_ADDRESS" : shell_word(report.address));
     const auto warn = [&](Code code, const std::string& text, const Advice& advice) {
         d.add(Severity::warning, code, &member, text, advice,
-              code == Code::not_ready ? Particulars{.causes = {report.not_ready}} : Particulars{});
+              code == Code::not_ready ? Particulars{.causes = {report.not_ready.text}} : Particulars{});
     };
     if (d.has(Code::founder_displaced, id)) return;
     if (!report.refused_leader.empty() && !report.displaced)
@@ -118,8 +118,8 @@ void check_membership(Diagnosis& d, const Member& member, const Report& report) 
               "correct "
               "the Raft address that leads it here."});
     if (loopback_fault(d.cluster, member)) return;  // check_addresses() has the remedy
-    if (report.not_ready == conductor_not_enabled) {
-        warn(Code::not_ready, id + " is not ready: " + report.not_ready, {Action::restart_node, {id}});
+    if (report.not_ready.node_lacks_conductor) {
+        warn(Code::not_ready, id + " is not ready: " + report.not_ready.text, {Action::restart_node, {id}});
     } else if (!member.listed) {
         // An operator may have removed it on purpose.
         if (d.cluster.voters() > 0 && !report.leader)
@@ -129,21 +129,21 @@ void check_membership(Diagnosis& d, const Member& member, const Report& report) 
         warn(Code::other_configuration,
              id + " lists other members or addresses than the leader " + d.leader->id + ".",
              {Action::empty_member, {id}, {}, "Do this only if it lasts: a change of members takes a moment."});
-    } else if (!report.not_ready.empty() && report.servers.size() == 1 && report.servers.front().id == id &&
-               d.cluster.voters() > 1) {
+    } else if (!report.not_ready.text.empty() && report.servers.size() == 1 &&
+               report.servers.front().id == id && d.cluster.voters() > 1) {
         // It runs on a copy of its data from the time when it was the only voter.
-        warn(Code::not_ready, id + " is not ready: " + report.not_ready, {Action::empty_member, {id}});
+        warn(Code::not_ready, id + " is not ready: " + report.not_ready.text, {Action::empty_member, {id}});
     } else if (report.vote_held) {
         if (!d.has(Code::vote_held, ""))
             warn(Code::not_ready, id + " is not ready: its vote is held until a leader has given it the log.",
                  {.remark = "If this lasts beside a leader:", .doctor = true});
     } else if (report.address_moved) {
-        warn(Code::not_ready, id + " is not ready: " + report.not_ready,
+        warn(Code::not_ready, id + " is not ready: " + report.not_ready.text,
              d.leader != nullptr && !report.address.empty()
                  ? run_command({"member", "add", id, report.address})
                  : Advice{Action::configure, {id}, {}, "Give it the listed address again."});
-    } else if (!report.not_ready.empty() && !d.has(Code::sole_voter_waits, id)) {
-        const auto text = id + " is not ready: " + report.not_ready;
+    } else if (!report.not_ready.text.empty() && !d.has(Code::sole_voter_waits, id)) {
+        const auto text = id + " is not ready: " + report.not_ready.text;
         if (!node_is_silent(member)) return warn(Code::not_ready, text, {.doctor = true});
         d.add(Severity::warning, Code::awaits_node, &member, text,
               {Action::restart_node, {id}, {}, "If that does not help:", true},
@@ -158,8 +158,7 @@ void check_membership(Diagnosis& d, const Member& member, const Report& report) 
 Particulars failing_gates(const Member& member) {
     Particulars out;
     for (const auto& check : member.report->checks)
-        if (check.gate && member.report->health != "stalled" &&
-            (check.verdict == "unhealthy" || check.verdict == "degraded"))
+        if (check.gate && member.report->health != Health::stalled && check.fails())
             out.causes.insert(check.cause);
     out.causes.erase(CheckState::old_head);
     if (node_hangs(member)) out.causes.insert(CheckState::node_down);
@@ -168,12 +167,12 @@ Particulars failing_gates(const Member& member) {
 
 void check_node(Diagnosis& d, const Member& member, const Report& report) {
     const auto& id = member.id;
-    if (check_node_obstacle(d, member, Severity::warning)) return;
+    if (check_node_blocker(d, member, Severity::warning)) return;
     if (d.has(Code::forked, id) || d.has(Code::offers_rival, id)) return;
     // The nodes are not at fault, and each of them looks forked, behind or unhealthy.
     if (d.leader != nullptr && d.has(Code::head_lost, d.leader->id) && !node_is_silent(member)) return;
     const auto* producer = d.cluster.override_producer();
-    if (report.left && d.cluster.forked(member))
+    if (report.fork.left && d.cluster.forked(member))
         return d.add(
             Severity::warning, Code::forked, &member,
             "The node of " + id +
@@ -190,27 +189,29 @@ void check_node(Diagnosis& d, const Member& member, const Report& report) {
                                                             : "the replicated chain") +
                 ". It cannot take over.",
             {Action::resync_node, {id}});
-    if (report.offers_rival)
+    if (report.fork.offers_conflict)
         return d.add(Severity::warning, Code::offers_rival, &member,
                      "The node of " + id +
                          " keeps committing a block that conflicts with a stored one. It gets no leadership.",
                      {Action::resync_node, {id}});
     // While the chain stands still, every member is stalled. That is a consequence, not a cause.
-    const bool consequence = report.health == "stalled" && !d.problems.empty() && d.problems.front().critical;
+    const bool consequence =
+        report.health == Health::stalled && !d.problems.empty() && d.problems.front().critical;
     const auto gates = failing_gates(member);
     if (engine_is_silent(member))
-        d.add(Severity::warning, report.health == "unhealthy" ? Code::unhealthy : Code::node_silent, &member,
+        d.add(Severity::warning, report.health == Health::unhealthy ? Code::unhealthy : Code::node_silent,
+              &member,
               "The execution client of " + id + " does not respond, although " + member.node_name() + " does.",
               advice_for_health(member), gates);
     // op-conductor names no cause, and is unhealthy on every stopped chain.
-    else if (!report.health.empty() && report.health != "healthy" && !consequence)
+    else if (!report.health.empty() && report.health != Health::healthy && !consequence)
         d.add(Severity::warning, gates.causes.empty() ? Code::stalled : Code::unhealthy, &member,
-              "The sequencer of " + id + " is " + report.health +
+              "The sequencer of " + id + " is " + report.health.text() +
                   (report.health_reason.empty() ? "." : ": " + report.health_reason),
               advice_for_health(member), gates);
     // The health check waits longer for a node that hangs.
-    else if (report.not_ready.empty() && !d.has(Code::no_sequencer, id) && !d.has(Code::leader_paused, id) &&
-             node_hangs(member))
+    else if (report.not_ready.text.empty() && !d.has(Code::no_sequencer, id) &&
+             !d.has(Code::leader_paused, id) && node_hangs(member))
         d.add(Severity::warning, Code::node_silent, &member, "The node of " + id + " does not respond.",
               {Action::restart_node, {id}, {}, "If that does not help, check its execution client."}, gates);
     if (const auto lag = d.cluster.lag(member).value_or(0); is_behind(d.cluster, member))
@@ -228,11 +229,9 @@ void check_network_of(Diagnosis& d, const Member& member) {
     if (difference.empty()) return;
     d.add(Severity::warning, Code::wrong_chain, &member,
           "The node of " + member.id + " is on another chain than the configured one: " + difference + ".",
-          {Action::configure,
-           {member.id},
-           {},
-           "On " + member.id +
-               ", correct network or rollup.config, or point node.rpc and execution.rpc at this chain's node."},
+          configure_on(
+              member.id,
+              "correct network or rollup.config, or point node.rpc and execution.rpc at this chain's node."),
           {.causes = {difference}});
 }
 
@@ -253,34 +252,35 @@ void check_pause(Diagnosis& d, const Member& member, const Report& report) {
               (leads ? " is paused. If its sequencer fails, it does not transfer leadership."
                      : " is paused and will not take over.") +
               (details.empty() ? "" : " It was paused" + details + "."),
-          leads && report.health == "unhealthy" ? advice_for_health(member) : advice_for_pause(member),
+          leads && report.health == Health::unhealthy ? advice_for_health(member) : advice_for_pause(member),
           {.causes = {reason, leads ? "leader" : "follower"}});
 }
 
 }  // namespace
 
-bool check_node_obstacle(Diagnosis& d, const Member& member, Severity severity) {
+bool check_node_blocker(Diagnosis& d, const Member& member, Severity severity) {
     const auto& report = *member.report;
-    if (report.node_obstacle.empty()) return false;
+    if (report.node_blocker.text.empty()) return false;
     if (d.has(Code::node_stuck, member.id)) return true;
     d.add(severity, Code::node_stuck, &member,
-          "The node of " + member.id + " cannot continue: " + cause_of_obstacle(report) + ".",
-          advice_for_obstacle(member), {.causes = {remedy_of_obstacle(report)}});
+          "The node of " + member.id + " cannot continue: " + report.node_blocker.cause + ".",
+          advice_for_node_blocker(member), {.causes = {report.node_blocker.remedy}});
     return true;
 }
 
-std::string loopback_remedy(const std::string& id) {
-    return "On " + id +
-           ", set consensus.addr to 0.0.0.0 and consensus.advertised to the HOST:PORT at which the other hosts "
-           "reach it, and restart its conductor.";
+Advice loopback_remedy(const std::string& id) {
+    return configure_on(
+        id,
+        "set consensus.addr to 0.0.0.0 and consensus.advertised to the HOST:PORT at which the other hosts "
+        "reach it, and restart its conductor.");
 }
 
 std::optional<LoopbackFault> loopback_fault(const Cluster& cluster, const Member& member) {
     if (!member.report) return std::nullopt;
     const auto& id = member.id;
     const auto& advertised = member.report->address;
-    const Advice open_port{Action::configure, {id}, {}, loopback_remedy(id)};
-    if (std::ranges::count(member.report->unreachable_peers, id) > 0)
+    const auto open_port = loopback_remedy(id);
+    if (std::ranges::count(member.report->peers.unreachable, id) > 0)
         return LoopbackFault{id + " advertises " + advertised + ", but its Raft port listens on loopback only",
                              open_port};
 
@@ -353,7 +353,7 @@ void check_members(Diagnosis& d) {
               "Leadership is overridden on " + member->id + ". Its blocks are not replicated." +
                   expiry_details(*member->report),
               advice_for_override(d, *member),
-              member->report->override_ending ? Particulars{.causes = {"ending"}} : Particulars{});
+              member->report->own_override.ending ? Particulars{.causes = {"ending"}} : Particulars{});
     check_crashed_gates(d);
     for (const auto& member : d.cluster.members) {
         if (member.foreign) continue;

@@ -15,6 +15,6 @@ struct LoopbackFault {
 /// Empty if all members may be on one machine, or if a proxy serves the advertised address.
 [[nodiscard]] std::optional<LoopbackFault> loopback_fault(const Cluster& cluster, const Member& member);
 /// Names the options that open the member's Raft port to other hosts.
-[[nodiscard]] std::string loopback_remedy(const std::string& id);
+[[nodiscard]] Advice loopback_remedy(const std::string& id);
 
 }  // namespace conductor::cluster_view

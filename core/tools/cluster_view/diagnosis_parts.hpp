@@ -65,7 +65,7 @@ void check_chain(Diagnosis& diagnosis);
 /// every advice to rewind a node.
 void check_growing_branch(Diagnosis& diagnosis);
 /// Returns false if the driver of this member names no obstacle.
-bool check_node_obstacle(Diagnosis& diagnosis, const Member& member, Severity severity);
+bool check_node_blocker(Diagnosis& diagnosis, const Member& member, Severity severity);
 /// What keeps a single member from taking over.
 void check_members(Diagnosis& diagnosis);
 /// What works now, but would not survive the loss of one member; and the leader's builder.

@@ -11,7 +11,7 @@ namespace conductor::cluster_view {
 namespace {
 
 bool drops_unknown_keys(const Member& member) {
-    return !member.report->keeps_unknown_keys.has_value();
+    return !member.report->payloads.keeps_unknown_keys.has_value();
 }
 
 std::string program_of(const Member& member) {
@@ -19,11 +19,12 @@ std::string program_of(const Member& member) {
 }
 
 void check_layouts(Diagnosis& d) {
-    const auto refusing = d.select([](const Report& report) { return !report.unknown_layout.empty(); });
+    const auto refusing =
+        d.select([](const Report& report) { return !report.payloads.unknown_layout.empty(); });
     if (refusing.empty()) return;
     d.add(leader_refuses_payloads(d) ? Severity::stopped : Severity::critical, Code::unknown_layout, nullptr,
           "The conductor of " + names_of(refusing) + " cannot decode a block, and has stored none since: " +
-              refusing.front()->report->unknown_layout + ".",
+              refusing.front()->report->payloads.unknown_layout + ".",
           {Action::configure,
            ids_of(refusing),
            {},
@@ -33,7 +34,7 @@ void check_layouts(Diagnosis& d) {
 }
 
 void check_hashes(Diagnosis& d) {
-    const auto finding = d.select([](const Report& report) { return !report.wrong_hash.empty(); });
+    const auto finding = d.select([](const Report& report) { return !report.payloads.wrong_hash.empty(); });
     if (finding.empty()) return;
     Advice advice{
         Action::configure,
@@ -51,7 +52,7 @@ void check_hashes(Diagnosis& d) {
     d.add(Severity::critical, Code::wrong_hash, nullptr,
           "The hash of a block does not match its contents. If a standby needs that block from the log, its "
           "node will reject it, and the failover may stop the chain. " +
-              finding.front()->id + " has checked " + finding.front()->report->wrong_hash + ".",
+              finding.front()->id + " has checked " + finding.front()->report->payloads.wrong_hash + ".",
           advice);
 }
 
@@ -63,25 +64,23 @@ void check_payloads(Diagnosis& d) {
 }
 
 bool leader_refuses_payloads(const Diagnosis& d) {
-    return d.leader != nullptr && !d.leader->report->unknown_layout.empty() &&
+    return d.leader != nullptr && !d.leader->report->payloads.unknown_layout.empty() &&
            stands_still(d.cluster, *d.leader->report);
 }
 
 void check_unknown_keys(Diagnosis& d) {
-    const auto knowing = d.select([](const Report& report) { return !report.unknown_keys.empty(); });
+    const auto knowing = d.select([](const Report& report) { return !report.payloads.unknown_keys.empty(); });
     if (knowing.empty()) return;
     const auto fields = " could not give the new fields of the blocks (" +
-                        text::join(knowing.front()->report->unknown_keys) + ") back to its node";
+                        text::join(knowing.front()->report->payloads.unknown_keys) + ") back to its node";
     for (const auto* member : d.responding) {
-        if (!member->listed || member->is_witness() || member->report->keeps_unknown_keys == true) continue;
+        if (!member->listed || member->is_witness() || member->report->payloads.keeps_unknown_keys == true)
+            continue;
         if (drops_unknown_keys(*member))
             d.add(Severity::warning, Code::new_fields_missing, member,
                   member->id + fields + ", because it runs " + program_of(*member) +
                       ". As leader it would store blocks without them.",
-                  {Action::configure,
-                   {member->id},
-                   {},
-                   "On " + member->id + ", install conductord 0.6 or later."},
+                  configure_on(member->id, "install conductord 0.6 or later."),
                   {.causes = {program_of(*member)}});
         else
             d.add(Severity::warning, Code::new_fields_missing, member,

@@ -12,7 +12,7 @@ namespace {
 constexpr std::int64_t noticed_after_ms = 5000;
 
 bool is_settled_voter(const Member& member) {
-    return member.voter && member.report && member.report->not_ready.empty() &&
+    return member.voter && member.report && member.report->not_ready.text.empty() &&
            member.report->watched_ms.value_or(noticed_after_ms) >= noticed_after_ms;
 }
 
@@ -39,12 +39,12 @@ void check_links(Diagnosis& d, const Member& member) {
     for (const auto& other : d.cluster.members) {
         if (!is_settled_voter(other) || d.has(Code::cut_off, other.id) || d.has(Code::cut_off, member.id))
             continue;
-        if (std::ranges::count(report.unreachable_peers, other.id) != 0)
+        if (std::ranges::count(report.peers.unreachable, other.id) != 0)
             d.add(Severity::warning, Code::peer_unreachable, &member,
                   member.id + " cannot reach the Raft port of " + other.id + " at " + other.address +
                       ". If the leader is lost, the chain may stop.",
                   {Action::check_network, {member.id}, {}, "To find the broken link:", true}, {other.id});
-        else if (std::ranges::count(report.unknown_peers, other.id) != 0)
+        else if (std::ranges::count(report.peers.unknown, other.id) != 0)
             d.add(Severity::warning, Code::peer_unknown, &member,
                   member.id + " gets no status from " + other.id + ", so it cannot choose a healthy successor.",
                   {Action::check_network, {member.id}, {}, "Check peers.rpc too:", true}, {other.id});
@@ -54,7 +54,7 @@ void check_links(Diagnosis& d, const Member& member) {
 // This does not wait until the member has settled: an operator stops the next one as soon as `status` allows
 // it.
 void check_log(Diagnosis& d, const Member& member) {
-    if (!member.voter || !member.report->not_ready.empty() || d.has(Code::cut_off, member.id)) return;
+    if (!member.voter || !member.report->not_ready.text.empty() || d.has(Code::cut_off, member.id)) return;
     const auto missing = missing_log(d.cluster, member);
     if (missing.empty()) return;
     d.add(Severity::warning, Code::log_behind, &member,
@@ -73,11 +73,11 @@ void offer_nonvoter(Diagnosis& d) {
     const auto halt = std::ranges::find_if(d.problems, &Problem::stopped);
     const auto has_node = [](const Member* member) {
         return member->voter && !member->is_witness() && !node_hangs(*member) &&
-               member->report->node_obstacle.empty();
+               member->report->node_blocker.text.empty();
     };
     if (halt == d.problems.end() || d.leader->report->paused || std::ranges::any_of(d.responding, has_node) ||
         !d.select([](const Report& report) {
-              return report.overridden || !report.held_overrides.empty();
+              return report.overridden || !report.peers.overridden.empty();
           }).empty())
         return;
     for (const auto* member : d.responding) {
@@ -124,7 +124,7 @@ void check_builder(Diagnosis& d) {
         leader.report->paused)
         return;
     for (const auto* other : d.responding)
-        if (other->report->has_builder && other->report->health == "healthy" &&
+        if (other->report->has_builder && other->report->health == Health::healthy &&
             !why_not_leader(d.cluster, *other))
             return d.add(
                 Severity::warning, Code::no_builder, &leader,

@@ -11,7 +11,7 @@ namespace conductor::cluster_view {
 namespace {
 
 bool accepts(const Report& report, const auth::Reader& reader) {
-    return reader.is_among(report.readers) && !(reader.exposed && report.tls_mode == "require");
+    return reader.is_among(report.readers) && !(reader.exposed && report.tls.mode == TlsMode::require);
 }
 
 }  // namespace

@@ -57,21 +57,8 @@ peer_status::View view_of(const Cluster& cluster, std::span<const Member> member
 
 }  // namespace
 
-std::string cause_of_obstacle(const Report& report) {
-    return report.node_obstacle.substr(0, report.node_obstacle.rfind("; "));
-}
-
-std::string remedy_of_obstacle(const Report& report) {
-    const auto end_of_cause = report.node_obstacle.rfind("; ");
-    return end_of_cause == std::string::npos ? "read the log of the node"
-                                             : report.node_obstacle.substr(end_of_cause + 2);
-}
-
-Advice advice_for_obstacle(const Member& member) {
-    return {Action::configure,
-            {member.id},
-            {},
-            "On " + member.id + ", " + remedy_of_obstacle(*member.report) + "."};
+Advice advice_for_node_blocker(const Member& member) {
+    return configure_on(member.id, member.report->node_blocker.remedy + ".");
 }
 
 std::optional<Hindrance> why_unfit(const Cluster& cluster, const Member& member) {
@@ -81,25 +68,25 @@ std::optional<Hindrance> why_unfit(const Cluster& cluster, const Member& member)
     const auto& report = *member.report;
     const Advice ask_doctor{.doctor = true};
     if (member.starting()) return Hindrance{opening_log_of(member), advice_for_opening_log({id})};
-    if (!report.not_ready.empty())
-        return Hindrance{id + " is not ready: " + report.not_ready,
+    if (!report.not_ready.text.empty())
+        return Hindrance{id + " is not ready: " + report.not_ready.text,
                          advice_for_known_cause(member).value_or(ask_doctor)};
     if (follows_growing_branch(cluster, member))
         return Hindrance{"the node of " + id + " is on another branch, and gets new blocks there",
                          {Action::decide, {id}, {}, "Two sequencers may run. Find the one that it follows."}};
     if (cluster.forked(member))
         return Hindrance{"the node of " + id + " is on another branch", advice_for_branch(member)};
-    if (report.offers_rival)
+    if (report.fork.offers_conflict)
         return Hindrance{"the node of " + id + " commits a block that conflicts with a stored one",
                          {Action::resync_node, {id}}};
     // Such a node can pass its health checks for as long as its last block is young.
-    if (!report.node_obstacle.empty())
-        return Hindrance{"the node of " + id + " cannot continue: " + cause_of_obstacle(report),
-                         advice_for_obstacle(member)};
+    if (!report.node_blocker.text.empty())
+        return Hindrance{"the node of " + id + " cannot continue: " + report.node_blocker.cause,
+                         advice_for_node_blocker(member)};
     if (engine_is_silent(member))
         return Hindrance{"the execution client of " + id + " does not respond", advice_for_health(member)};
     if (report.health.empty()) return Hindrance{id + " has no health result yet", {Action::wait}};
-    if (report.health == "unhealthy")
+    if (report.health == Health::unhealthy)
         return Hindrance{
             id + " is unhealthy" + (report.health_reason.empty() ? "" : ": " + report.health_reason),
             advice_for_health(member)};
@@ -134,7 +121,7 @@ std::optional<Hindrance> why_not_leader(const Cluster& cluster, const Member& me
 }
 
 bool is_working_voter(const Member& member) {
-    if (!member.voter || !member.report || !member.report->not_ready.empty()) return false;
+    if (!member.voter || !member.report || !member.report->not_ready.text.empty()) return false;
     return member.report->leader || !member.report->leader_id.empty();
 }
 
@@ -164,7 +151,7 @@ const Member* best_successor(const Cluster& cluster, const std::string& leaving)
     // If no member could lead now, the one that an operator can mend with the least effort is named.
     const auto ease = [&](const Member& member) {
         return std::tuple{!why_unfit(cluster, member),
-                          member.report && !cluster.forked(member) && !member.report->offers_rival,
+                          member.report && !cluster.forked(member) && !member.report->fork.offers_conflict,
                           member.report && !node_is_silent(member), !is_drained(member)};
     };
     const auto view = view_of(cluster, cluster.members);
@@ -211,7 +198,7 @@ std::optional<Hindrance> why_override_must_last(const Cluster& cluster, const Me
                                  {Action::resync_node, {other.id}}};
     // A leader gives up a replicated block that an override has replaced only if every voter reports the new
     // head.
-    if (!member.report || member.report->branch != Branch::forked) return std::nullopt;
+    if (!member.report || member.report->fork.branch != Branch::forked) return std::nullopt;
     for (const auto& other : cluster.members) {
         if (!other.voter || other.is_witness() || other.id == member.id) continue;
         if (other.report && !node_is_silent(other)) {
@@ -253,26 +240,19 @@ bool engine_is_silent(const Member& member) {
            std::ranges::count(report.checks, CheckState::node_down, &CheckState::cause) == 0;
 }
 
-bool lacks_l1(const Member& member) {
-    return member.report && std::ranges::any_of(member.report->checks, [](const CheckState& check) {
-               return check.cause == CheckState::old_head &&
-                      check.reason.find("no L1 block") != std::string::npos;
-           });
-}
-
 // A node that gets its blocks from the log lags by the wait for gossip, and is ready all the same. But no log
 // has the blocks of an override.
 bool is_behind(const Cluster& cluster, const Member& member) {
     const auto& report = member.report;
-    if (report && report->gossip_missing_ms && report->continues == "ready" && !report->leader_id.empty() &&
-        cluster.override_producer() == nullptr)
+    if (report && report->gossip_missing_ms && report->rank.continues == Continuation::ready &&
+        !report->leader_id.empty() && cluster.override_producer() == nullptr)
         return false;
     return cluster.lag(member).value_or(0) > cluster.tolerated_lag();
 }
 
 bool stops_if_unhealthy(const Report& report) {
     const auto compat = report.settings.find("compat");
-    return report.continues.empty() || (compat != report.settings.end() && compat->second == "go");
+    return report.rank.continues.empty() || (compat != report.settings.end() && compat->second == "go");
 }
 
 bool is_drained(const Member& member) {
@@ -280,8 +260,8 @@ bool is_drained(const Member& member) {
 }
 
 std::optional<bool> knows_of_drain(const Member& member, const std::string& id) {
-    if (!member.report || !member.report->drained_peers) return std::nullopt;
-    return std::ranges::count(*member.report->drained_peers, id) > 0;
+    if (!member.report || !member.report->peers.drained) return std::nullopt;
+    return std::ranges::count(*member.report->peers.drained, id) > 0;
 }
 
 std::string opening_log_of(const Member& member) {
@@ -350,48 +330,38 @@ Advice advice_for_silence(const Member& member) {
 std::optional<Advice> advice_for_known_cause(const Member& member) {
     if (!member.report) return std::nullopt;
     const auto& report = *member.report;
-    if (report.not_ready == conductor_not_enabled)
-        return Advice{
-            Action::configure,
-            {member.id},
-            {},
-            "On " + member.id +
-                ", restart the node with its conductor enabled, as with OP_NODE_CONDUCTOR_ENABLED=true and "
-                "OP_NODE_CONDUCTOR_RPC. If it sequences, follow adoption.md."};
+    if (report.not_ready.node_lacks_conductor)
+        return configure_on(
+            member.id,
+            "restart the node with its conductor enabled, as with OP_NODE_CONDUCTOR_ENABLED=true and "
+            "OP_NODE_CONDUCTOR_RPC. If it sequences, follow adoption.md.");
     const auto driver = report.settings.find("driver");
-    for (const auto& fault : report.plugin_faults)
+    for (const auto& fault : report.plugins.faults)
         if (fault.hangs && driver != report.settings.end() && fault.plugin == driver->second)
             return Advice{Action::restart_conductor, {member.id}};
     if (engine_is_silent(member))
-        return Advice{
-            Action::configure,
-            {member.id},
-            {},
-            "On " + member.id + ", start or restart the execution client. If it runs, correct execution.rpc."};
-    if (lacks_l1(member))
-        return Advice{Action::configure,
-                      {member.id},
-                      {},
-                      "On " + member.id +
-                          ", restore the node's access to L1, without which a sequencer stops at the end of "
-                          "the sequencer drift. Do not restart " +
-                          member.node_name() + " before that, because it needs L1 to start."};
+        return configure_on(member.id,
+                            "start or restart the execution client. If it runs, correct execution.rpc.");
+    if (report.lacks_l1)
+        return configure_on(member.id,
+                            "restore the node's access to L1, without which a sequencer stops at the end of "
+                            "the sequencer drift. Do not restart " +
+                                member.node_name() + " before that, because it needs L1 to start.");
     return std::nullopt;
 }
 
 Advice advice_for_health(const Member& member) {
     if (node_is_silent(member)) return {Action::restart_node, {member.id}};
     if (auto advice = advice_for_known_cause(member)) return *std::move(advice);
-    const bool safe_head_is_old =
-        member.report && member.report->health_reason.find(": safe head ") != std::string::npos;
-    const std::string hint =
-        safe_head_is_old ? "If the safe head is old on all members, check op-batcher. Otherwise: " : "";
+    const std::string hint = member.report && member.report->old_safe_head
+                                 ? "If the safe head is old on all members, check op-batcher. Otherwise: "
+                                 : "";
     return {Action::inspect, {member.id}, {}, hint + command_for("health", member.id)};
 }
 
 // A node that has left follows its own view of L1, and would leave again after a restart.
 Advice advice_for_branch(const Member& member) {
-    if (!member.report || !member.report->left) return {Action::resync_node, {member.id}};
+    if (!member.report || !member.report->fork.left) return {Action::resync_node, {member.id}};
     return {Action::inspect,
             {member.id},
             {},
@@ -403,7 +373,7 @@ Advice advice_for_branch(const Member& member) {
 // op-node reports neither its override nor its start time, so the advice stays until the member is resumed.
 Advice advice_for_pause(const Member& member) {
     const auto& id = member.id;
-    if (member.report && member.report->override_ended)
+    if (member.report && member.report->own_override.ended)
         return {Action::restart_node, {id}, {"undrain", id}, unless_restarted};
     if (is_drained(member)) return {Action::finish_maintenance, {id}, {"undrain", id}};
     if (node_is_silent(member)) return {Action::restart_node, {id}, {"undrain", id}};
@@ -415,7 +385,7 @@ std::string fix_for_pause(const Member& member) {
 }
 
 std::string before_resume(const Member& member) {
-    if (!member.report || !member.report->override_ended) return {};
+    if (!member.report || !member.report->own_override.ended) return {};
     return "Restart " + member.node_name() + " on " + member.id + " first. " + unless_restarted + " ";
 }
 

@@ -42,8 +42,6 @@ struct Hindrance {
 [[nodiscard]] bool node_hangs(const Member& member);
 /// The node has a separate execution client, and only that does not respond.
 [[nodiscard]] bool engine_is_silent(const Member& member);
-/// The node's head is old, and it has had no block of L1 for minutes.
-[[nodiscard]] bool lacks_l1(const Member& member);
 [[nodiscard]] bool is_behind(const Cluster& cluster, const Member& member);
 /// As a leader it follows op-conductor's table, and stops an unhealthy sequencer even without a successor.
 [[nodiscard]] bool stops_if_unhealthy(const Report& report);
@@ -70,10 +68,8 @@ struct Hindrance {
 /// otherwise empty. Put it before every command that resumes the member.
 [[nodiscard]] std::string before_resume(const Member& member);
 
-/// The two parts of `Report::node_obstacle`, and the second as advice.
-[[nodiscard]] std::string cause_of_obstacle(const Report& report);
-[[nodiscard]] std::string remedy_of_obstacle(const Report& report);
-[[nodiscard]] Advice advice_for_obstacle(const Member& member);
+/// For a member with a `Report::node_blocker`.
+[[nodiscard]] Advice advice_for_node_blocker(const Member& member);
 /// For a member whose node only looks broken, so that a plain restart of it would not help.
 [[nodiscard]] std::optional<Advice> advice_for_known_cause(const Member& member);
 

@@ -13,7 +13,7 @@ namespace {
 using Elections = std::map<std::uint64_t, Event>;  // by term
 
 bool is_election(const Event& event) {
-    return event.kind == "elected" || event.kind == "new_leader";
+    return event.kind == EventKind::elected || event.kind == EventKind::new_leader;
 }
 
 /// The last transfer that a leader has begun in this term, or null.
@@ -23,8 +23,8 @@ const Event* transfer_in(const Cluster& cluster, std::uint64_t term) {
         if (!member.report) continue;
         for (const auto& event : member.report->events) {
             if (event.term != term) continue;
-            if (event.kind == "transfer") found = &event;
-            if (event.kind == "sequencer_started") found = nullptr;  // that transfer has failed
+            if (event.kind == EventKind::transfer) found = &event;
+            if (event.kind == EventKind::sequencer_started) found = nullptr;  // that transfer has failed
         }
     }
     return found;
@@ -35,7 +35,7 @@ Elections elections_of(const Cluster& cluster) {
     for (const auto& member : cluster.members) {
         if (!member.report) continue;
         for (const auto& event : member.report->events)
-            if (event.kind == "elected") elections.emplace(event.term, event);
+            if (event.kind == EventKind::elected) elections.emplace(event.term, event);
     }
     return elections;
 }
@@ -48,13 +48,13 @@ bool was_handed_over(const Elections& elections, const Event& loss) {
 }
 
 bool is_start(const Event& event) {
-    return event.kind == "sequencer_started";
+    return event.kind == EventKind::sequencer_started;
 }
 
 bool is_step_of_failover(const Event& event) {
-    static const std::set<std::string_view> others{"unhealthy", "transfer", "sequencer_stopped", "stepped_down",
-                                                   "leader_lost"};
-    return is_election(event) || is_start(event) || others.contains(event.kind);
+    using enum EventKind;
+    static const std::set others{unhealthy, transfer, sequencer_stopped, stepped_down, leader_lost};
+    return is_election(event) || is_start(event) || others.contains(event.kind.value());
 }
 
 /// In ms. The times come from other members, and may have any value.
@@ -73,13 +73,14 @@ std::vector<Event>::iterator first_step(std::vector<Event>& events, std::vector<
         if (last_block != 0 && event.unix_ms > last_block) continue;
         const auto gap_ms = between(event.unix_ms, first->unix_ms);
         // A stop that blocks have followed ends an earlier failover.
-        if (event.kind == "sequencer_stopped" && last_block != 0 && gap_ms > 1000) break;
+        if (event.kind == EventKind::sequencer_stopped && last_block != 0 && gap_ms > 1000) break;
         // So does the late stop or resignation of a leader that another one has replaced since.
-        const bool ends_a_term = event.kind == "sequencer_stopped" || event.kind == "stepped_down";
+        const bool ends_a_term =
+            event.kind == EventKind::sequencer_stopped || event.kind == EventKind::stepped_down;
         const bool was_replaced = producer != events.rend() && producer->member != event.member;
         if (ends_a_term && was_replaced && gap_ms > 1000) break;
-        if (is_election(event) || is_start(event) || (event.kind == "unhealthy" && gap_ms > 1000) ||
-            (event.kind == "transfer" && gap_ms > 5000))
+        if (is_election(event) || is_start(event) || (event.kind == EventKind::unhealthy && gap_ms > 1000) ||
+            (event.kind == EventKind::transfer && gap_ms > 5000))
             break;
     }
     return first;
@@ -88,13 +89,13 @@ std::vector<Event>::iterator first_step(std::vector<Event>& events, std::vector<
 }  // namespace
 
 bool needs_other_members(const Event& event) {
-    return event.kind == "leader_lost" || (event.kind == "elected" && event.planned);
+    return event.kind == EventKind::leader_lost || (event.kind == EventKind::elected && event.planned);
 }
 
 std::optional<Event> corrected(const Cluster& cluster, Event event) {
     if (!needs_other_members(event)) return event;
     const auto* transfer = transfer_in(cluster, event.term - 1);
-    if (event.kind == "elected") {
+    if (event.kind == EventKind::elected) {
         // The winner knows that it was handed leadership, but only the old leader knows why.
         if (transfer != nullptr) event.planned = transfer->planned;
         return event;
@@ -115,21 +116,21 @@ std::vector<Event> history(const Cluster& cluster) {
         if (!member.report) continue;
         for (const auto& event : member.report->events) {
             if (const auto known = corrected(cluster, event)) by_time.emplace(event.unix_ms, *known);
-            if (event.kind == "elected") won_terms.insert(event.term);
+            if (event.kind == EventKind::elected) won_terms.insert(event.term);
         }
     }
     std::vector<Event> out;
     std::map<std::string, double> ended_at;  // by leader
     for (const auto& [time, event] : by_time) {
         // The winner's own event has the reason, so it replaces those of the followers.
-        if (event.kind == "new_leader" && !won_terms.insert(event.term).second) continue;
+        if (event.kind == EventKind::new_leader && !won_terms.insert(event.term).second) continue;
         if (is_election(event)) ended_at.erase(event.member);
-        if (event.kind == "leader_lost" || event.kind == "stepped_down") {
+        if (event.kind == EventKind::leader_lost || event.kind == EventKind::stepped_down) {
             // Followers may notice one loss in different terms, so its time identifies it.
             constexpr double same_loss_ms = 3000;
             const auto at = static_cast<double>(time);
             const bool known = ended_at.contains(event.member) && at - ended_at[event.member] < same_loss_ms;
-            if (known && event.kind == "leader_lost") continue;
+            if (known && event.kind == EventKind::leader_lost) continue;
             ended_at[event.member] = at;
         }
         out.push_back(event);
@@ -152,28 +153,30 @@ std::vector<Event> last_failover(const Cluster& cluster) {
         });
     std::vector<Event> out{first_step(events, std::prev(found.base())), end};
 
-    const auto add_block = [&](auto place, const char* kind, std::int64_t at) {
+    const auto add_block = [&](auto place, EventKind kind, std::int64_t at) {
         out.insert(place, Event{at, election.term, kind, election.member});
     };
     // A node that builds nothing is noticed long after the chain has stopped.
     if (election.last_block_ms != 0 && !is_planned(out) &&
         between(election.last_block_ms, out.front().unix_ms) >
             2.0 * static_cast<double>(cluster.block_time_ms().value_or(2000)))
-        add_block(out.begin(), "last_block", election.last_block_ms);
+        add_block(out.begin(), EventKind::last_block, election.last_block_ms);
     if (election.first_block_ms != 0)
-        add_block(out.end(), "first_block", std::max(election.first_block_ms, out.back().unix_ms));
+        add_block(out.end(), EventKind::first_block, std::max(election.first_block_ms, out.back().unix_ms));
     return out;
 }
 
 bool is_planned(const std::vector<Event>& events) {
     return std::ranges::any_of(events, &Event::planned) && std::ranges::none_of(events, [](const Event& event) {
-               return event.kind == "leader_lost" || (event.kind == "transfer" && !event.planned);
+               return event.kind == EventKind::leader_lost ||
+                      (event.kind == EventKind::transfer && !event.planned);
            });
 }
 
 bool has_had_its_turn(const Cluster& cluster, const Member& member) {
     const auto events = history(cluster);
-    for (auto event = events.rbegin(); event != events.rend() && event->kind != "sequencer_started"; ++event)
+    for (auto event = events.rbegin(); event != events.rend() && event->kind != EventKind::sequencer_started;
+         ++event)
         if (is_election(*event) && event->member == member.id) return true;
     return false;
 }
@@ -188,7 +191,7 @@ std::string recent_reorganisation(const Cluster& cluster) {
             // Both times are from this member's clock.
             const auto age = static_cast<std::uint64_t>(std::max(*member.report->unix_ms, event.unix_ms)) -
                              static_cast<std::uint64_t>(event.unix_ms);
-            if (event.kind == "reorganisation" && age < recent_ms) by_age.emplace(age, &event);
+            if (event.kind == EventKind::reorganisation && age < recent_ms) by_age.emplace(age, &event);
         }
     }
     if (by_age.empty()) return {};
@@ -204,34 +207,34 @@ std::string recent_reorganisation(const Cluster& cluster) {
 }
 
 std::string describe(const Event& event) {
-    static const std::map<std::string_view, std::string_view> verbs{
-        {"unhealthy", "became unhealthy"},
-        {"transfer", "began to transfer leadership"},
-        {"sequencer_stopped", "stopped its sequencer"},
-        {"stepped_down", "stepped down"},
-        {"leader_lost", "was lost as leader"},
-        {"elected", "was elected"},
-        {"new_leader", "became leader"},
-        {"sequencer_started", "started its sequencer"},
-        {"last_block", "got the last block of the old leader"},
-        {"first_block", "stored its first block"},
-        {"paused", "was paused"},
-        {"drained", "was drained"},
-        {"resumed", "was resumed"},
-        {"override_on", "was overridden"},
-        {"override_off", "is no longer overridden"},
-        {"founded", "bootstrapped the cluster"},
-        {"voter_added", "became a voter"},
-        {"nonvoter_added", "was listed as a nonvoter"},
-        {"demoted", "lost its vote"},
-        {"removed", "was removed"},
-        {"head_reset", "reset the replicated head"},
-        {"reorganisation", "followed a reorganisation"},
-        {"plugin_crashed", "has a failing plugin"},
-        {"waived", "waived the check of the peers"},
-        {"stopped", "was asked to exit"}};
-    const auto verb = verbs.find(event.kind);
-    auto text = event.member + " " + (verb == verbs.end() ? event.kind : std::string{verb->second});
+    static const std::map<EventKind, std::string_view> verbs{
+        {EventKind::unhealthy, "became unhealthy"},
+        {EventKind::transfer, "began to transfer leadership"},
+        {EventKind::sequencer_stopped, "stopped its sequencer"},
+        {EventKind::stepped_down, "stepped down"},
+        {EventKind::leader_lost, "was lost as leader"},
+        {EventKind::elected, "was elected"},
+        {EventKind::new_leader, "became leader"},
+        {EventKind::sequencer_started, "started its sequencer"},
+        {EventKind::last_block, "got the last block of the old leader"},
+        {EventKind::first_block, "stored its first block"},
+        {EventKind::paused, "was paused"},
+        {EventKind::drained, "was drained"},
+        {EventKind::resumed, "was resumed"},
+        {EventKind::override_on, "was overridden"},
+        {EventKind::override_off, "is no longer overridden"},
+        {EventKind::founded, "bootstrapped the cluster"},
+        {EventKind::voter_added, "became a voter"},
+        {EventKind::nonvoter_added, "was listed as a nonvoter"},
+        {EventKind::demoted, "lost its vote"},
+        {EventKind::removed, "was removed"},
+        {EventKind::head_reset, "reset the replicated head"},
+        {EventKind::reorganisation, "followed a reorganisation"},
+        {EventKind::plugin_crashed, "has a failing plugin"},
+        {EventKind::waived, "waived the check of the peers"},
+        {EventKind::stopped, "was asked to exit"}};
+    const auto verb = verbs.find(event.kind.value());
+    auto text = event.member + " " + (verb == verbs.end() ? event.kind.text() : std::string{verb->second});
     if (!event.reason.empty()) text += ": " + event.reason;
     if (!event.by.empty()) text += " (by " + event.by + ")";
     if (!event.choice.empty())

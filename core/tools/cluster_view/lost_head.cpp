@@ -18,16 +18,16 @@ constexpr std::int64_t long_repair_ms = 45'000;
 constexpr std::int64_t node_reset_ms = 25'000;
 
 StartReason reason_of(const Report& report) {
-    return report.start_obstacle ? report.start_obstacle->reason : StartReason::unknown;
+    return report.start.blocker ? report.start.blocker->reason : StartReason::unknown;
 }
 
 // An override may replace the replicated head, and the leader then takes its branch without a reset.
 bool override_is_involved(const Member& member) {
     if (!member.report) return false;
     const auto& report = *member.report;
-    const bool names_others = report.leader && report.start_obstacle && !report.start_obstacle->members.empty();
-    return report.overridden || !report.held_overrides.empty() || names_others ||
-           (report.override_ended && report.branch == Branch::forked && !report.left);
+    const bool names_others = report.leader && report.start.blocker && !report.start.blocker->members.empty();
+    return report.overridden || !report.peers.overridden.empty() || names_others ||
+           (report.own_override.ended && report.fork.branch == Branch::forked && !report.fork.left);
 }
 
 std::optional<HeadLoss> loss_of(const Report& report) {
@@ -36,10 +36,10 @@ std::optional<HeadLoss> loss_of(const Report& report) {
     if (reason == other_sequencer) return std::nullopt;
     if (report.head == report.stored_head)
         return disowns_head(report) ? std::optional{HeadLoss::unseen} : std::nullopt;
-    if (report.left) return HeadLoss::left;
-    if (report.branch == Branch::forked || reason == fork) return HeadLoss::other_branch;
+    if (report.fork.left) return HeadLoss::left;
+    if (report.fork.branch == Branch::forked || reason == fork) return HeadLoss::other_branch;
     if (report.head->number > report.stored_head->number) return std::nullopt;
-    if (reason == left || report.offers_rival) return HeadLoss::dropped;
+    if (reason == left || report.fork.offers_conflict) return HeadLoss::dropped;
     if (is_being_repaired(report)) return std::nullopt;
     if (reason == not_inserted || reason == post_failed || reason == post_too_large) return HeadLoss::refused;
     if (reason == behind || reason == payload_corrupt || report.stranded) return HeadLoss::behind;
@@ -51,13 +51,13 @@ std::optional<HeadLoss> loss_of(const Report& report) {
 bool may_be_repaired(const Cluster& cluster, const Member& member) {
     if (!member.voter || !member.report) return false;
     const auto& report = *member.report;
-    return report.branch == Branch::on_chain && !report.offers_rival && !report.start_obstacle &&
+    return report.fork.branch == Branch::on_chain && !report.fork.offers_conflict && !report.start.blocker &&
            report.head != cluster.leader()->report->head && !has_had_its_turn(cluster, member);
 }
 
 std::int64_t patience_ms(const Report& report, HeadLoss loss) {
-    if (loss == HeadLoss::behind && report.branch == Branch::on_chain)
-        return report.continues.empty() ? long_repair_ms : reaction_ms;
+    if (loss == HeadLoss::behind && report.fork.branch == Branch::on_chain)
+        return report.rank.continues.empty() ? long_repair_ms : reaction_ms;
     return loss == HeadLoss::left && !report.stranded ? reaction_ms : 0;
 }
 
@@ -95,17 +95,16 @@ std::string condition_for(const Member& leader, HeadLoss loss) {
 }  // namespace
 
 bool is_being_repaired(const Report& report) {
-    return report.branch == Branch::on_chain && report.head && report.stored_head &&
+    return report.fork.branch == Branch::on_chain && report.head && report.stored_head &&
            report.head->number < report.stored_head->number &&
            report.head_age_ms.value_or(reaction_ms) < reaction_ms;
 }
 
-// For an older member, only a sentence tells this refusal from others. It is op-node's, and the same in all its
-// versions.
+// An older member has no code for this refusal.
 bool disowns_head(const Report& report) {
     if (reason_of(report) == StartReason::left) return true;
-    return !report.follows_reorganisations && reason_of(report) == StartReason::start_failed &&
-           report.start_error.find("block hash does not match") != std::string::npos;
+    return !report.fork.follows_reorganisations && reason_of(report) == StartReason::start_failed &&
+           report.start.wrong_hash;
 }
 
 bool keeps_head(const Cluster& cluster, const Member& member) {
@@ -114,11 +113,12 @@ bool keeps_head(const Cluster& cluster, const Member& member) {
         return false;
     const auto& report = *member.report;
     const auto& stored = *leader->report->stored_head;
-    if (report.left || report.offers_rival || disowns_head(report)) return false;
-    if (report.head != stored) return report.head->number > stored.number && report.branch != Branch::forked;
+    if (report.fork.left || report.fork.offers_conflict || disowns_head(report)) return false;
+    if (report.head != stored)
+        return report.head->number > stored.number && report.fork.branch != Branch::forked;
     // An older member reports the head of its engine, which stays when the node goes back. Only a start shows
     // that.
-    return report.follows_reorganisations || !member.conductord || !has_had_its_turn(cluster, member);
+    return report.fork.follows_reorganisations || !member.conductord || !has_had_its_turn(cluster, member);
 }
 
 std::optional<LostHead> lost_head(const Cluster& cluster) {
@@ -142,7 +142,7 @@ Advice advice_for_lost_head(const Cluster& cluster, HeadLoss loss) {
     if (const auto unseen = unseen_nodes(cluster); !unseen.empty())
         advice.remark = "The node of " + text::join(unseen, " or ") +
                         " cannot be seen and may have that block: if you can, bring it back first. ";
-    if (leader.report->abandoned) {
+    if (leader.report->fork.abandoned) {
         advice.action = Action::inspect;
         advice.remark +=
             "The node of " + leader.id +

@@ -122,9 +122,8 @@ awaitable<std::optional<Report>> query_op_conductor(Calls& calls, const Contact&
     if (leader.empty()) co_return std::nullopt;
     const auto version = co_await calls.ask(conductor, "health_status");
 
-    // Under an override, op-conductor hides the Raft leader behind this text.
     const auto leader_id = json::View::parse(leader)["id"].string().value_or("");
-    report.overridden = leader_id == "N/A (Leader overridden)";
+    report.overridden = is_override_in_place_of_id(leader_id);
     if (!report.overridden) report.leader_id = leader_id;
     report.leader = *leads && !report.overridden;
     report.id = contact.id;
@@ -136,7 +135,7 @@ awaitable<std::optional<Report>> query_op_conductor(Calls& calls, const Contact&
         if (report.leader) report.id = leader_id;
     }
     report.paused = !*active;
-    report.health = *healthy ? "healthy" : "unhealthy";
+    report.health = *healthy ? Health::healthy : Health::unhealthy;
     report.version = json::View::parse(version).string().value_or("");
     // The conductor passes calls on to its node only while it leads.
     const auto& node = contact.node ? *contact.node : conductor;
@@ -171,11 +170,11 @@ awaitable<void> explain_lockout(Calls& calls, const Contact& contact, Member& me
 bool is_lockout(const http::RpcFailure& failure) {
     using Kind = http::RpcFailure::Kind;
     if (failure.kind == Kind::remote)
-        return failure.code == permission_denied && failure.message.starts_with("permission denied");
+        return failure.code == permission_denied && read_error(failure.message).denies_role;
     if (failure.kind == Kind::status) return failure.code == 401 || failure.code == 403;
     // A handshake that times out proves no more than any other silence.
     return failure.kind == Kind::transport && failure.cause == http::Errc::unreachable &&
-           failure.message.find("tls: ") != std::string::npos;
+           read_error(failure.message).handshake_failed;
 }
 
 awaitable<std::vector<Report>> query_cluster(http::Client& client, const Contact& contact, Duration timeout) {
@@ -198,6 +197,7 @@ awaitable<void> query_member(http::Client& client, const Contact& contact, Durat
         member.hangs = calls.hangs();
     }
     if (member.locked()) co_await explain_lockout(calls, contact, member);
+    member.certificate_expired = read_error(member.error).theirs_expired;
 }
 
 }  // namespace conductor::cluster_view

@@ -4,9 +4,9 @@
 #include <tuple>
 #include <utility>
 
+#include "core/tools/cluster_view/alert.hpp"
 #include "core/tools/cluster_view/causes.hpp"
 #include "core/tools/cluster_view/progress.hpp"
-#include "core/tools/cluster_view/told_problem.hpp"
 
 namespace conductor::cluster_view {
 namespace {
@@ -29,8 +29,8 @@ bool is_outside(const Cluster& cluster, const std::string& id) {
 }
 
 /// Null for a code of a later version.
-const ProblemKind* kind_told(const ToldProblem& told) {
-    const auto* found = std::ranges::find(catalogue, std::string_view{told.code}, &ProblemKind::name);
+const ProblemKind* kind_of_alert(const Alert& alert) {
+    const auto* found = std::ranges::find(catalogue, std::string_view{alert.code}, &ProblemKind::name);
     return found == catalogue.end() ? nullptr : found;
 }
 
@@ -88,40 +88,40 @@ std::vector<Post> ProblemFeed::look(Instant now, std::int64_t unix_ms, const Clu
     }
     // It has the key of its member's health, and the health checks say more.
     std::ranges::stable_partition(problems, [](const Problem& one) { return one.code != Code::awaits_node; });
-    const auto untold = note_sightings(now, cluster, problems);
+    const auto unnotified = note_sightings(now, cluster, problems);
 
     std::vector<Post> posts;
     const auto wait = wait_for_turn(cluster);
     add_ends(now, wait, posts);
-    add_beginnings(now, wait, untold, posts);
+    add_beginnings(now, wait, unnotified, posts);
     for (auto& post : posts) {
-        post.problem.told_ms = unix_ms;
+        post.problem.notified_ms = unix_ms;
         for (const auto& part : post.parts)
-            post.problem.told_ms = std::max(post.problem.told_ms, last_step_of(part.key));
+            post.problem.notified_ms = std::max(post.problem.notified_ms, last_step_of(part.key));
     }
     return posts;
 }
 
 // ---- what has been delivered
 
-const ToldProblem* ProblemFeed::told_of(const std::string& key) const {
-    const auto found = std::ranges::find(state_.open, key, &ToldProblem::key);
+const Alert* ProblemFeed::alert_of(const std::string& key) const {
+    const auto found = std::ranges::find(state_.open, key, &Alert::key);
     return found == state_.open.end() ? nullptr : &*found;
 }
 
 // The members' clocks differ, so each step of a key gets a later time than this one.
 std::int64_t ProblemFeed::last_step_of(const std::string& key) const {
-    const auto* told = told_of(key);
+    const auto* alert = alert_of(key);
     const auto ended = state_.ended.contains(key) ? state_.ended.at(key) : 0;
-    return std::min(std::max(ended, told != nullptr ? told->told_ms : 0), INT64_MAX - 1);
+    return std::min(std::max(ended, alert != nullptr ? alert->notified_ms : 0), INT64_MAX - 1);
 }
 
 bool ProblemFeed::is_outdated(const Post& post) const {
-    return std::ranges::all_of(post.parts, [&](const ToldProblem& part) {
-        const auto* told = told_of(part.key);
-        if (told != nullptr && told->filtered) return false;
-        if (last_step_of(part.key) > post.problem.told_ms) return true;
-        return post.began ? told != nullptr && says_the_same(*told, part) : told == nullptr;
+    return std::ranges::all_of(post.parts, [&](const Alert& part) {
+        const auto* alert = alert_of(part.key);
+        if (alert != nullptr && alert->filtered) return false;
+        if (last_step_of(part.key) > post.problem.notified_ms) return true;
+        return post.began ? alert != nullptr && says_the_same(*alert, part) : alert == nullptr;
     });
 }
 
@@ -139,54 +139,56 @@ void ProblemFeed::settled(Instant now, std::int64_t unix_ms, const Post& post, D
         else if (missed && (filtered || !post.began))
             note_filtered(now, post.began, part);
         if (delivery != Delivery::done) continue;
-        part.told_ms = std::max(unix_ms, last_step_of(part.key) + 1);
-        post.began ? open(now, part) : close(part.key, std::max(post.problem.told_ms, last_step_of(part.key)));
+        part.notified_ms = std::max(unix_ms, last_step_of(part.key) + 1);
+        post.began ? open(now, part)
+                   : close(part.key, std::max(post.problem.notified_ms, last_step_of(part.key)));
     }
 }
 
 // Another member may select the post, so it stays due. It is recorded all the same, because all members may
 // select only beginnings or only ends, or fail at every end, and the next step must then be posted.
-void ProblemFeed::note_filtered(Instant now, bool began, ToldProblem told) {
-    const auto* known = told_of(told.key);
+void ProblemFeed::note_filtered(Instant now, bool began, Alert alert) {
+    const auto* known = alert_of(alert.key);
     if (began ? known != nullptr : known == nullptr || known->filtered) return;
-    told.filtered = true;
-    told.told_ms = last_step_of(told.key) + 1;  // so that any delivery is newer
-    open(now, told);
+    alert.filtered = true;
+    alert.notified_ms = last_step_of(alert.key) + 1;  // so that any delivery is newer
+    open(now, alert);
 }
 
-void ProblemFeed::open(Instant now, const ToldProblem& told) {
-    if (state_.ended.contains(told.key) && state_.ended.at(told.key) >= told.told_ms) return;
-    auto& seen = sightings_[told.key];
-    const auto* known = told_of(told.key);
+void ProblemFeed::open(Instant now, const Alert& alert) {
+    if (state_.ended.contains(alert.key) && state_.ended.at(alert.key) >= alert.notified_ms) return;
+    auto& seen = sightings_[alert.key];
+    const auto* known = alert_of(alert.key);
     const auto seen_at = now - interval;  // another member's look may be so old
-    if (known == nullptr || told.seen) seen.last = std::max(seen.last, seen_at);
-    const auto order = [](const ToldProblem& one) { return std::pair{one.told_ms, !one.filtered}; };
-    if (known != nullptr && order(told) <= order(*known)) {
-        if (told.seen && says_the_same(told, *known)) seen.last_as_told = std::max(seen.last_as_told, seen_at);
+    if (known == nullptr || alert.seen) seen.last = std::max(seen.last, seen_at);
+    const auto order = [](const Alert& one) { return std::pair{one.notified_ms, !one.filtered}; };
+    if (known != nullptr && order(alert) <= order(*known)) {
+        if (alert.seen && says_the_same(alert, *known))
+            seen.last_as_notified = std::max(seen.last_as_notified, seen_at);
         return;
     }
-    if (!told.filtered) {
+    if (!alert.filtered) {
         const auto returns = [&](const std::string& cause) {
-            return seen.told_causes.contains(cause) && std::ranges::count(known->causes, cause) == 0;
+            return seen.notified_causes.contains(cause) && std::ranges::count(known->causes, cause) == 0;
         };
-        if (known != nullptr && known->critical == told.critical && std::ranges::any_of(told.causes, returns))
+        if (known != nullptr && known->critical == alert.critical && std::ranges::any_of(alert.causes, returns))
             seen.calm = std::min(4 * seen.calm, longest_calm);
-        if (seen.told_causes.size() < most_causes)
-            seen.told_causes.insert(told.causes.begin(), told.causes.end());
-        seen.untold.count = seen.election.count = 0;
-        seen.last_as_told = now;
+        if (seen.notified_causes.size() < most_causes)
+            seen.notified_causes.insert(alert.causes.begin(), alert.causes.end());
+        seen.unnotified.count = seen.election.count = 0;
+        seen.last_as_notified = now;
     }
-    std::erase_if(state_.open, [&](const ToldProblem& one) { return one.key == told.key; });
-    state_.open.push_back(shortened(told));
+    std::erase_if(state_.open, [&](const Alert& one) { return one.key == alert.key; });
+    state_.open.push_back(shortened(alert));
 }
 
 void ProblemFeed::close(const std::string& key, std::int64_t unix_ms) {
     auto& end = state_.ended[key];
     end = std::max(end, unix_ms);
-    if (const auto* told = told_of(key); told != nullptr && told->told_ms <= end) {
+    if (const auto* alert = alert_of(key); alert != nullptr && alert->notified_ms <= end) {
         auto& calm = sightings_[key].calm;
-        if (!told->critical) calm = std::min(4 * calm, longest_calm);
-        std::erase_if(state_.open, [&](const ToldProblem& one) { return one.key == key; });
+        if (!alert->critical) calm = std::min(4 * calm, longest_calm);
+        std::erase_if(state_.open, [&](const Alert& one) { return one.key == key; });
     }
     if (state_.ended.size() > most_ends)
         state_.ended.erase(
@@ -195,7 +197,7 @@ void ProblemFeed::close(const std::string& key, std::int64_t unix_ms) {
 
 void ProblemFeed::learn(Instant now, const ObserverState& other) {
     for (const auto& [key, unix_ms] : other.ended) close(key, std::min(unix_ms, INT64_MAX - 1));
-    for (const auto& told : other.open) open(now, told);
+    for (const auto& alert : other.open) open(now, alert);
 }
 
 // ---- whose turn it is
@@ -213,7 +215,7 @@ const ObserverState* ProblemFeed::state_of(const Member& member) const {
 Duration ProblemFeed::wait_for_turn(const Cluster& cluster) const {
     const auto fails = [&](const Member* one) {
         return one != nullptr && one->report &&
-               std::ranges::count(one->report->plugin_faults, state_.name, &PluginFault::instance) != 0;
+               std::ranges::count(one->report->plugins.faults, state_.name, &PluginFault::instance) != 0;
     };
     const auto before = std::ranges::count_if(cluster.members, [&](const Member& member) {
         const auto* theirs = state_of(member);
@@ -229,31 +231,31 @@ bool ProblemFeed::another_hears_more(const Cluster& cluster) const {
     const auto* own = cluster.find(self_);
     return own != nullptr && own->report && std::ranges::any_of(cluster.members, [&](const Member& other) {
                return other.listed && other.report && state_of(other) != nullptr &&
-                      other.report->unknown_peers.size() < own->report->unknown_peers.size();
+                      other.report->peers.unknown.size() < own->report->peers.unknown.size();
            });
 }
 
 // A problem that the diagnosis lacks may only be hidden: its member is silent, or this member is on the smaller
 // side of a partition. An override that produces blocks stands in for the leader, because it can last for
 // hours.
-bool ProblemFeed::can_judge(const Cluster& cluster, const ToldProblem& told) const {
-    const auto* member = cluster.find(told.member);
+bool ProblemFeed::can_judge(const Cluster& cluster, const Alert& alert) const {
+    const auto* member = cluster.find(alert.member);
     if (is_outside(cluster, self_))
-        return !told.critical && told.member == self_ && member != nullptr && member->report;
-    const auto* kind = kind_told(told);
+        return !alert.critical && alert.member == self_ && member != nullptr && member->report;
+    const auto* kind = kind_of_alert(alert);
     const bool of_link = kind != nullptr && kind->effect == Effect::link;
     if (of_link && another_hears_more(cluster)) return false;
     if (cluster.leader() != nullptr || cluster.override_producer() != nullptr)
-        return told.critical || member == nullptr || member->report;
+        return alert.critical || member == nullptr || member->report;
     // Links and lags are measured against the leader. Other warnings show in their member's own report.
-    return !told.critical && kind != nullptr && !of_link && kind->effect != Effect::lag && member != nullptr &&
+    return !alert.critical && kind != nullptr && !of_link && kind->effect != Effect::lag && member != nullptr &&
            member->report;
 }
 
 bool ProblemFeed::may_post(Instant now, const std::string& key, bool critical) const {
     const auto& seen = sightings_.at(key);
-    const auto* told = told_of(key);
-    const bool urgent = critical || (told != nullptr && told->critical);
+    const auto* alert = alert_of(key);
+    const bool urgent = critical || (alert != nullptr && alert->critical);
     return seen.under_way == 0 && now >= seen.next_post && (urgent || now >= seen.next_warning);
 }
 
@@ -271,99 +273,100 @@ void ProblemFeed::end_for_removed_members(Instant now, std::int64_t unix_ms, con
         if (!is_outside(cluster, id)) continue;
         senders_.erase(id);
         auto assumed =
-            as_told({.critical = true,
-                     .code = Code::no_quorum,
-                     .text = printable(id) + " was out of reach, and may have reported a lost majority. "
-                                             "It is no longer a member, and the cluster has a leader.",
-                     .particulars = {.causes = {"removed"}}});
-        assumed.told_ms = std::max(unix_ms, last_step_of(assumed.key) + 1);
-        if (was_cut_off && told_of(assumed.key) == nullptr) open(now, assumed);
+            as_alert({.critical = true,
+                      .code = Code::no_quorum,
+                      .text = printable(id) + " was out of reach, and may have reported a lost majority. "
+                                              "It is no longer a member, and the cluster has a leader.",
+                      .particulars = {.causes = {"removed"}}});
+        assumed.notified_ms = std::max(unix_ms, last_step_of(assumed.key) + 1);
+        if (was_cut_off && alert_of(assumed.key) == nullptr) open(now, assumed);
     }
 }
 
 ProblemFeed::Streak& ProblemFeed::streak_of(const Problem& problem) {
-    auto& seen = sightings_.at(as_told(problem).key);
-    return is_election_beside_blocks(problem) ? seen.election : seen.untold;
+    auto& seen = sightings_.at(as_alert(problem).key);
+    return is_election_beside_blocks(problem) ? seen.election : seen.unnotified;
 }
 
 std::vector<Problem> ProblemFeed::note_sightings(Instant now, const Cluster& cluster,
                                                  const std::vector<Problem>& problems) {
-    std::vector<Problem> untold;
+    std::vector<Problem> unnotified;
     std::set<std::string> keys, unchanged;
     const auto drained = maintenance_.look(now, cluster);
     for (const auto& problem : problems) {
-        const auto state = as_told(problem);
-        const auto* told = told_of(state.key);
+        const auto state = as_alert(problem);
+        const auto* alert = alert_of(state.key);
         const bool quiet = !problem.critical && drained.contains(problem.member);
-        if (told == nullptr ? quiet || problem.effect_of : quiet && told->critical) continue;
+        if (alert == nullptr ? quiet || problem.effect_of : quiet && alert->critical) continue;
         if (!keys.insert(state.key).second) continue;
         auto& seen = sightings_[state.key];
         seen.last = now;
-        if (told != nullptr && (quiet || says_the_same(*told, state))) {
+        if (alert != nullptr && (quiet || says_the_same(*alert, state))) {
             unchanged.insert(state.key);
-            if (quiet || !told->filtered) continue;
+            if (quiet || !alert->filtered) continue;
         }
         auto& streak = streak_of(problem);
         if (now - std::exchange(streak.last, now) >= first_calm + interval) streak.count = 0;
         if (streak.count < sightings_needed(problem)) streak.due = now;
         streak.count = std::min(streak.count + 1, sightings_needed(problem));
-        untold.push_back(problem);
+        unnotified.push_back(problem);
     }
-    for (auto& told : state_.open) {
+    for (auto& alert : state_.open) {
         // Version 0.5 has other keys for plugins and links, and an upgrade must not end those problems.
         const auto is_renamed = [&](const Problem& problem) {
-            return told.likeness.empty() && !problem.particulars.subject.empty() &&
-                   name_of(problem.code) == told.code;
+            return alert.group_key.empty() && !problem.particulars.subject.empty() &&
+                   name_of(problem.code) == alert.code;
         };
-        told.seen = unchanged.contains(told.key) || std::ranges::any_of(problems, is_renamed);
-        auto& seen = sightings_[told.key];
-        if (told.seen) seen.last_as_told = now;
+        alert.seen = unchanged.contains(alert.key) || std::ranges::any_of(problems, is_renamed);
+        auto& seen = sightings_[alert.key];
+        if (alert.seen) seen.last_as_notified = now;
         const bool has_restarted = seen.last == Instant{};
-        if (told.seen || has_restarted || !can_judge(cluster, told)) seen.last = now;
+        if (alert.seen || has_restarted || !can_judge(cluster, alert)) seen.last = now;
     }
     std::erase_if(sightings_, [&](const auto& entry) {
         const auto& [key, seen] = entry;
-        return now - seen.last >= relapse_memory && seen.under_way == 0 && told_of(key) == nullptr;
+        return now - seen.last >= relapse_memory && seen.under_way == 0 && alert_of(key) == nullptr;
     });
-    return untold;
+    return unnotified;
 }
 
 // What is worse or new is told at once. Any other change waits as an end does, and until no member sees the
 // old state. Otherwise a flapping cause, or two members with different views, would post without end.
-bool ProblemFeed::is_damped(Instant now, Duration wait, const ToldProblem& state) const {
-    const auto* told = told_of(state.key);
-    if (told == nullptr || told->filtered) return false;
+bool ProblemFeed::is_damped(Instant now, Duration wait, const Alert& state) const {
+    const auto* alert = alert_of(state.key);
+    if (alert == nullptr || alert->filtered) return false;
     const auto& seen = sightings_.at(state.key);
-    if (told->critical != state.critical) return told->critical && now - seen.last_as_told < first_calm + wait;
-    const bool grows = std::ranges::includes(state.causes, told->causes);
+    if (alert->critical != state.critical)
+        return alert->critical && now - seen.last_as_notified < first_calm + wait;
+    const bool grows = std::ranges::includes(state.causes, alert->causes);
     const bool is_new =
-        seen.told_causes.size() < most_causes && !std::ranges::includes(seen.told_causes, state.causes);
-    return !grows && !is_new && now - seen.last_as_told < seen.calm + wait;
+        seen.notified_causes.size() < most_causes && !std::ranges::includes(seen.notified_causes, state.causes);
+    return !grows && !is_new && now - seen.last_as_notified < seen.calm + wait;
 }
 
-void ProblemFeed::add_beginnings(Instant now, Duration wait, const std::vector<Problem>& untold,
+void ProblemFeed::add_beginnings(Instant now, Duration wait, const std::vector<Problem>& unnotified,
                                  std::vector<Post>& posts) {
     const auto must_wait = [&](const Problem* problem) {
-        const auto state = as_told(*problem);
+        const auto state = as_alert(*problem);
         return !may_post(now, state.key, state.critical) || is_damped(now, wait, state);
     };
-    for (const auto& problem : untold) {
+    for (const auto& problem : unnotified) {
         const auto& streak = streak_of(problem);
         if (streak.count < sightings_needed(problem) || now < streak.due + wait || must_wait(&problem))
             continue;
-        auto alike = alike_of(problem, untold);
+        auto alike = alike_of(problem, unnotified);
         std::erase_if(alike, must_wait);
-        Post post{true, as_told(merged(alike))};
+        Post post{true, as_alert(merged(alike))};
         for (const auto* each : alike) {
-            auto& part = post.parts.emplace_back(as_told(*each));
+            auto& part = post.parts.emplace_back(as_alert(*each));
             part.fix = post.problem.fix;
-            const auto* told = told_of(part.key);
-            if (told == nullptr) continue;
-            if (told->critical && !part.critical) {
-                send({false, *told, {*told}}, posts);  // a pager waits for that end
-            } else if (!told->filtered) {
+            const auto* alert = alert_of(part.key);
+            if (alert == nullptr) continue;
+            if (alert->critical && !part.critical) {
+                send({false, *alert, {*alert}}, posts);  // a pager waits for that end
+            } else if (!alert->filtered) {
                 // Programs pair a beginning with its end by these two.
-                std::tie(part.code, part.member) = std::tie(told->code, told->member);
+                std::tie(part.code, part.member) = std::tie(alert->code, alert->member);
                 post.replaces = true;
             }
         }
@@ -374,19 +377,19 @@ void ProblemFeed::add_beginnings(Instant now, Duration wait, const std::vector<P
 }
 
 void ProblemFeed::add_ends(Instant now, Duration wait, std::vector<Post>& posts) {
-    for (const auto& told : state_.open) {
-        const auto& seen = sightings_.at(told.key);
-        if (now - seen.last < (told.critical ? first_calm : seen.calm) + wait ||
-            !may_post(now, told.key, false))
+    for (const auto& alert : state_.open) {
+        const auto& seen = sightings_.at(alert.key);
+        if (now - seen.last < (alert.critical ? first_calm : seen.calm) + wait ||
+            !may_post(now, alert.key, false))
             continue;
         // Members that have recovered together share one post.
         Post post;
         std::vector<std::string> others;
         for (const auto& other : state_.open) {
             const auto& theirs = sightings_.at(other.key);
-            const bool joins = !told.likeness.empty() && other.likeness == told.likeness && theirs.last < now &&
-                               theirs.calm <= seen.calm && may_post(now, other.key, false);
-            if (&other != &told && !joins) continue;
+            const bool joins = !alert.group_key.empty() && other.group_key == alert.group_key &&
+                               theirs.last < now && theirs.calm <= seen.calm && may_post(now, other.key, false);
+            if (&other != &alert && !joins) continue;
             if (!post.parts.empty()) others.push_back(other.member);
             post.parts.push_back(other);
         }

@@ -12,9 +12,9 @@ namespace conductor::cluster_view {
 
 struct Post {
     bool began{false};
-    ToldProblem problem{};             ///< `told_ms` is the time of this post
-    std::vector<ToldProblem> parts{};  ///< the problems that it stands for, one for each member
-    bool replaces{false};              ///< an earlier beginning, because the problem has changed
+    Alert problem{};             ///< `notified_ms` is the time of this post
+    std::vector<Alert> parts{};  ///< the problems that it stands for, one for each member
+    bool replaces{false};        ///< an earlier beginning, because the problem has changed
 };
 
 enum class Delivery : std::uint8_t {
@@ -53,27 +53,27 @@ private:
     /// Outlasts its problem, so that a relapse is recognised.
     struct Sightings {
         Instant last{};
-        Instant last_as_told{};
-        Streak untold{};
-        Streak election{};                    ///< in place of `untold`, while blocks come without a leader
-        Duration calm{first_calm};            ///< a warning is over, or has shrunk, after so long
-        std::set<std::string> told_causes{};  ///< of all its posts
-        int under_way{0};                     ///< posts
+        Instant last_as_notified{};
+        Streak unnotified{};
+        Streak election{};          ///< in place of `unnotified`, while blocks come without a leader
+        Duration calm{first_calm};  ///< a warning is over, or has shrunk, after so long
+        std::set<std::string> notified_causes{};  ///< of all its posts
+        int under_way{0};                         ///< posts
         Instant next_post{};
         Instant next_warning{};
     };
 
-    [[nodiscard]] const ToldProblem* told_of(const std::string& key) const;
+    [[nodiscard]] const Alert* alert_of(const std::string& key) const;
     [[nodiscard]] std::int64_t last_step_of(const std::string& key) const;
     void learn(Instant now, const ObserverState& other);
-    void open(Instant now, const ToldProblem& told);
+    void open(Instant now, const Alert& alert);
     void close(const std::string& key, std::int64_t unix_ms);
-    void note_filtered(Instant now, bool began, ToldProblem told);
+    void note_filtered(Instant now, bool began, Alert alert);
 
     [[nodiscard]] const ObserverState* state_of(const Member& member) const;
     [[nodiscard]] Duration wait_for_turn(const Cluster& cluster) const;
     [[nodiscard]] bool another_hears_more(const Cluster& cluster) const;
-    [[nodiscard]] bool can_judge(const Cluster& cluster, const ToldProblem& told) const;
+    [[nodiscard]] bool can_judge(const Cluster& cluster, const Alert& alert) const;
     [[nodiscard]] bool may_post(Instant now, const std::string& key, bool critical) const;
 
     void end_for_removed_members(Instant now, std::int64_t unix_ms, const Cluster& cluster);
@@ -81,8 +81,8 @@ private:
     /// Returns the problems whose state the reader does not know.
     std::vector<Problem> note_sightings(Instant now, const Cluster& cluster,
                                         const std::vector<Problem>& problems);
-    [[nodiscard]] bool is_damped(Instant now, Duration wait, const ToldProblem& state) const;
-    void add_beginnings(Instant now, Duration wait, const std::vector<Problem>& untold,
+    [[nodiscard]] bool is_damped(Instant now, Duration wait, const Alert& state) const;
+    void add_beginnings(Instant now, Duration wait, const std::vector<Problem>& unnotified,
                         std::vector<Post>& posts);
     void add_ends(Instant now, Duration wait, std::vector<Post>& posts);
     void send(Post post, std::vector<Post>& posts);

@@ -50,7 +50,7 @@ std::optional<std::int64_t> younger(std::optional<std::int64_t> one, std::option
 
 bool builds_unstored(const Report& report) {
     return report.overridden ||
-           ((report.override_ended || report.publishes_unstored) && !report.left && !report.stranded);
+           ((report.own_override.ended || report.publishes_unstored) && !report.fork.left && !report.stranded);
 }
 
 std::optional<std::int64_t> newest_block_age_ms(const Cluster& cluster) {
@@ -74,7 +74,7 @@ bool stands_still(const Cluster& cluster, const Report& report) {
     auto quiet = younger(report.stored_head_age_ms, report.watched_ms);
     if (!report.leader || builds_unstored(report)) quiet = younger(quiet, report.head_age_ms);
     if (quiet && *quiet < overdue_ms(cluster)) return false;
-    if (report.health == "stalled") return quiet.value_or(stalled_quiet_ms) >= stalled_quiet_ms;
+    if (report.health == Health::stalled) return quiet.value_or(stalled_quiet_ms) >= stalled_quiet_ms;
     return quiet >= std::min(unsafe_interval_ms(report), missed_blocks_ms(report));
 }
 
@@ -84,7 +84,7 @@ bool stores_blocks(const Cluster& cluster, const Report& report) {
 }
 
 bool above_the_log(const Report& report) {
-    return report.head && report.branch != Branch::forked &&
+    return report.head && report.fork.branch != Branch::forked &&
            (!report.stored_head || report.head->number > report.stored_head->number);
 }
 
@@ -107,10 +107,10 @@ std::int64_t longest_block_gap_ms(std::int64_t block_time_ms) {
 bool follows_growing_branch(const Cluster& cluster, const Member& member) {
     if (!cluster.forked(member)) return false;
     const auto& report = *member.report;
-    if (report.sequencing == true || report.abandoned || !report.wrong_chain.empty()) return false;
+    if (report.sequencing == true || report.fork.abandoned || !report.wrong_chain.empty()) return false;
     // On a slow chain `receives_blocks` ends before the next block is due.
     return report.receives_blocks ||
-           (!report.left && report.head_age_ms >= receiving_ms &&
+           (!report.fork.left && report.head_age_ms >= receiving_ms &&
             report.head_age_ms < longest_block_gap_ms(report.block_time_ms.value_or(slowest_block_ms)));
 }
 

@@ -75,13 +75,13 @@ std::string checks_html(const Cluster& cluster) {
     for (const auto& member : cluster.members) {
         if (!member.report) continue;
         for (const auto& check : member.report->checks) {
-            const auto* failing = check.gate && check.verdict == "unhealthy" ? "critical" : "warning";
+            const auto* failing = check.gate && check.verdict == Verdict::unhealthy ? "critical" : "warning";
             const auto since =
                 check.since_ms ? "since " + utc_text(*check.since_ms).substr(0, 19) + " UTC" : "";
             rows += "<li>" + element("span", member.id, "dim") + " " +
                     element("span", check.name + (check.gate ? "" : " (advice)")) + " " +
-                    element("b", check.verdict.empty() ? "no result yet" : check.verdict,
-                            check.verdict == "healthy" && !check.broken ? "ok" : failing) +
+                    element("b", check.verdict.empty() ? "no result yet" : check.verdict.text(),
+                            check.verdict == Verdict::healthy && !check.broken ? "ok" : failing) +
                     " " + element("span", since, "dim") + " " + element("span", check.reason) + "</li>\n";
         }
     }

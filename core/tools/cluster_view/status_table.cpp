@@ -28,9 +28,9 @@ std::string age_text(std::int64_t ms) {
     return std::to_string(ms / 1000) + "." + std::to_string(ms / 100 % 10) + " s";
 }
 
-Tone health_tone(const std::string& health) {
-    if (health == "healthy") return Tone::good;
-    return health == "unhealthy" ? Tone::bad : Tone::warning;
+Tone health_tone(Health health) {
+    if (health == Health::healthy) return Tone::good;
+    return health == Health::unhealthy ? Tone::bad : Tone::warning;
 }
 
 /// The cells from HEALTH to LAG. The problems below the table give the reasons.
@@ -41,7 +41,7 @@ std::vector<Cell> node_cells(const Cluster& cluster, const Member& member) {
     if (report.witness) return {{"witness"}, paused, {}, {}, {}};
     const auto lag = cluster.lag(member);
     return {
-        {report.health, health_tone(report.health)},
+        {report.health.text(), health_tone(report.health.value())},
         paused,
         {flag_text(report.sequencing), when(report.sequencing == true, report.leader ? Tone::good : Tone::bad)},
         {report.head ? std::to_string(report.head->number) : ""},

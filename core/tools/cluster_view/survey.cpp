@@ -121,7 +121,7 @@ Member& add_row(Survey& out, const Query& query) {
 bool hears(const Member& member, const std::string& id) {
     return member.report && member.conductord &&
            std::ranges::count(member.report->servers, id, &Server::id) > 0 &&
-           std::ranges::count(member.report->unknown_peers, id) == 0;
+           std::ranges::count(member.report->peers.unknown, id) == 0;
 }
 
 // A caller that a member refuses must not get that member's report from another one.
@@ -134,7 +134,7 @@ bool may_be_relayed(const Member& member) {
 void explain_loopback(Cluster& cluster) {
     for (auto& member : cluster.members) {
         const auto knows_why = [&](const Member& other) {
-            return hears(other, member.id) && std::ranges::count(other.report->loopback_peers, member.id) > 0;
+            return hears(other, member.id) && std::ranges::count(other.report->peers.loopback, member.id) > 0;
         };
         if (!may_be_relayed(member) || std::ranges::none_of(cluster.members, knows_why)) continue;
         member.cause = NoReport::locked;

@@ -200,7 +200,7 @@ void check_cause(const Blow& blow, const Host& struck, const Sight& sight) {
     };
     for (const auto& other : sight.problems)
         require(&other == &first || other.effect_of || (first.critical && node_is_down(other.member)) ||
-                    (!other.likeness.empty() && other.likeness == first.likeness),
+                    (!other.group_key.empty() && other.group_key == first.group_key),
                 "cause: " + describe(other) + " stands beside " + describe(first));
 }
 

@@ -36,10 +36,10 @@ private:
     const Hosts hosts_;
     const Hosts filtering_;
     std::map<std::string, cluster_view::ObserverState>
-        states_;  ///< by member, as in its report and on its disk
-    std::map<std::string, cluster_view::ToldProblem> believed_;  ///< by topic
-    std::map<std::string, unsigned> beginnings_;                 ///< by topic
-    std::set<std::string> ended_;                                ///< topics
+        states_;                                           ///< by member, as in its report and on its disk
+    std::map<std::string, cluster_view::Alert> believed_;  ///< by topic
+    std::map<std::string, unsigned> beginnings_;           ///< by topic
+    std::set<std::string> ended_;                          ///< topics
     std::map<std::string, Instant> shown_at_;  ///< by topic: when the status of any host last had it
     std::set<std::string> drained_;
     unsigned posts_{0};

@@ -2,6 +2,7 @@
 
 #include <sstream>
 
+#include "core/conductor/report/sentences.hpp"
 #include "core/lib/base/go_duration.hpp"
 #include "tests/sim/cluster/loop_hash.hpp"
 
@@ -100,11 +101,12 @@ void Conductor::commit(const payload::Envelope& block, const Respond<bool>& resp
 }
 
 // The daemon adds its settings to a report. Without this one the diagnosis assumes the packaged value.
-void Conductor::report(const Respond<cluster_view::Report>& respond) {
+void Conductor::report(const Respond<report::Report>& respond) {
     member_.report([&its_world = world, respond](auto state) {
         if (const auto interval = its_world.unsafe_interval)
             state.settings["healthcheck.unsafe-interval"] = go_duration(*interval);
         if (its_world.hashes_texts) its_world.hash_text(to_json(state));
+        read_sentences(state);  // as the receiver's reader would; the simulated network parses nothing
         respond(std::move(state));
     });
 }

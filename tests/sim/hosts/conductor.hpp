@@ -55,7 +55,7 @@ public:
     void connection_closed(const std::string& other);
 
     // Calls of conductorctl.
-    void report(const Respond<cluster_view::Report>& respond);
+    void report(const Respond<report::Report>& respond);
     void serve(const RpcRequest& request, const Respond<RpcAnswer>& respond);
 
 private:

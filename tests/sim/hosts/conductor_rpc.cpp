@@ -50,7 +50,7 @@ void Conductor::serve(const RpcRequest& request, const Respond<RpcAnswer>& respo
         return respond({"this is " + host.id, http::misdirected_request});
 
     if (method == "conductor_status")
-        return report([respond](const cluster_view::Report& state) { respond({to_json(state)}); });
+        return report([respond](const report::Report& state) { respond({to_json(state)}); });
     if (method == "conductor_peerStatus")
         return member_.own_status(
             [respond](const peer_status::Status& status) { respond({status_json(status)}); });
@@ -100,7 +100,7 @@ void Conductor::change_members(consensus::Change change, const std::vector<json:
 
 void Conductor::reset_head(const std::string& hash, const Done& done, const Respond<RpcAnswer>& respond) {
     world.reset_asked_at = now();
-    member_.report([this, hash, done, respond](const cluster_view::Report& state) {
+    member_.report([this, hash, done, respond](const report::Report& state) {
         if (!serves_reset(state))
             return respond(
                 {"the method conductor_resetUnsafeHead does not exist/is not available", method_not_found});

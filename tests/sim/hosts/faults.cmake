@@ -210,9 +210,9 @@ plant(abandoned_block_is_acknowledged conductor/control/ancestry.cpp
 plant_in_node_loop(repeat_skips_the_confirmation)
 
 # These once kept the chat silent.
-plant(chat_ignores_severity tools/cluster_view/told_problem.cpp
-  [[const ToldProblem& other) {]] [[const ToldProblem& other) { if (PLANTED && one.critical != other.critical) return true;]])
-plant(chat_ignores_causes tools/cluster_view/told_problem.cpp
+plant(chat_ignores_severity tools/cluster_view/alert.cpp
+  [[const Alert& other) {]] [[const Alert& other) { if (PLANTED && one.critical != other.critical) return true;]])
+plant(chat_ignores_causes tools/cluster_view/alert.cpp
   [[one.causes == other.causes]] [[(PLANTED || one.causes == other.causes)]])
 plant(chat_trusts_a_filter tools/cluster_view/problem_feed.cpp
   [[    const bool missed =]] [[    if (PLANTED && delivery == Delivery::filtered) delivery = Delivery::done;
@@ -232,5 +232,5 @@ plant(changed_status_json tools/conductorctl/show/status.cpp
   [["effectOf"]] [[PLANTED ? "causedBy" : "effectOf"]])
 plant(changed_status_page tools/cluster_view/status_page.cpp
   [["The cluster is degraded"]] [[PLANTED ? "The cluster is impaired" : "The cluster is degraded"]])
-plant(changed_notification tools/cluster_view/told_problem.cpp
+plant(changed_notification tools/cluster_view/alert.cpp
   [[problem.fix,]] [[problem.fix + (PLANTED ? " " : ""),]])

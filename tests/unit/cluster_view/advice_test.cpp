@@ -19,10 +19,10 @@ Report running_member(const std::string& id) {
         {"a", "a:1", true, "http://a"}, {"b", "b:1", true, "http://b"}, {"c", "c:1", true, "http://c"}};
     report.membership_version = 5;
     report.cluster_id = "ours";
-    report.health = "healthy";
+    report.health = Health::healthy;
     report.sequencing = id == "a";
     report.head = report.stored_head = Block{100, "0x64"};
-    report.branch = Branch::on_chain;
+    report.fork.branch = Branch::on_chain;
     report.head_age_ms = report.stored_head_age_ms = 500;
     report.watched_ms = 600'000;
     return report;
@@ -87,10 +87,10 @@ TEST_CASE_METHOD(Three, "a held vote does not count towards an election", "[clus
 
 TEST_CASE_METHOD(Three, "a sequencer that builds nothing is a stopped chain, one that catches up is not",
                  "[cluster_view]") {
-    a.health = b.health = c.health = "stalled";
+    a.health = b.health = c.health = Health::stalled;
     CHECK_FALSE(first().critical);
     a.head_age_ms = a.stored_head_age_ms = 13'000;
-    a.health = GENERATE("stalled", "healthy");  // healthy: its clock has gone back
+    a.health = GENERATE(Health::stalled, Health::healthy);  // healthy: its clock has gone back
     CHECK(first().code == Code::chain_stalled);
     CHECK(first().advice.action == Action::restart_node);
     CHECK_THAT(status_page(cluster(), "a", 0), Catch::Contains("<title>The chain has stopped"));
@@ -116,15 +116,15 @@ TEST_CASE_METHOD(Three, "the chain has stopped only when a block is overdue", "[
     a.block_time_ms = b.block_time_ms = c.block_time_ms = pace.measured_ms;
 
     SECTION("all safe heads are old") {
-        a.health = b.health = c.health = "stalled";
+        a.health = b.health = c.health = Health::stalled;
         set_unsafe_interval("1h");
     }
     SECTION("only the followers have measured the block time") {
-        a.health = "stalled";
+        a.health = Health::stalled;
         a.block_time_ms.reset();
     }
     SECTION("the health check allows less than a block time") {
-        a.health = GENERATE("healthy", "degraded", "stalled", "unhealthy");
+        a.health = GENERATE(Health::healthy, Health::degraded, Health::stalled, Health::unhealthy);
         set_unsafe_interval(GENERATE("0s", "1s", "2s"));
     }
     SECTION("the leader's node commits, but does not respond") {
@@ -133,7 +133,7 @@ TEST_CASE_METHOD(Three, "the chain has stopped only when a block is overdue", "[
     }
     SECTION("the leader cannot be asked") {
         reports.erase("a");
-        b.health = c.health = "stalled";
+        b.health = c.health = Health::stalled;
     }
     SECTION("a new leader has not started its sequencer yet") {
         a.sequencing = false;
@@ -180,13 +180,13 @@ TEST_CASE_METHOD(Three, "a standby cluster is not told to start beside another s
 TEST_CASE_METHOD(Three, "an override is ended before anything else", "[cluster_view]") {
     a.sequencing = false;
     c.paused = c.overridden = true;
-    c.override_until_ms = 600'000;
+    c.own_override.until_ms = 600'000;
     c.sequencing = GENERATE(true, false);
     CHECK(command() == Words{"override", "off", "c"});
     CHECK_THAT(diagnose(cluster()).back().text,
                Catch::Contains("expires at 1970-01-01 00:10:00 UTC, in 10 min"));
     reports.erase("c");
-    a.held_overrides = {"c"};
+    a.peers.overridden = {"c"};
     CHECK(first().code == Code::override_held);
     CHECK(first().advice.action == Action::start_conductor);
     a.head = Block{104, "0x68"};
@@ -198,7 +198,7 @@ TEST_CASE_METHOD(Three, "an override that has replaced a block lasts until every
     a.sequencing = false;
     c.paused = c.overridden = true;
     c.sequencing = true;
-    a.branch = b.branch = c.branch = Branch::forked;
+    a.fork.branch = b.fork.branch = c.fork.branch = Branch::forked;
     a.head = b.head = c.head = Block{110, "0xff"};
     CHECK(command() == Words{"override", "off", "c"});
     reports.erase("b");
@@ -225,7 +225,7 @@ TEST_CASE_METHOD(Three, "under an override the chain is that of the overridden n
     }
     SECTION("a sequencer that builds nothing may have lost blocks that the others have") {
         a.head = b.head = Block{200, "0xc8"};
-        c.health = "stalled";
+        c.health = Health::stalled;
         c.head_age_ms = c.stored_head_age_ms = 13'000;
         const auto seen = cluster();
         CHECK_FALSE(seen.forked(*seen.find("b")));
@@ -235,11 +235,11 @@ TEST_CASE_METHOD(Three, "under an override the chain is that of the overridden n
 TEST_CASE_METHOD(Three, "a forked node is named, makes nobody lag, and gets no leadership", "[cluster_view]") {
     SECTION("by its own judgement") {
         b.head = Block{120, "0xff"};
-        b.branch = Branch::forked;
+        b.fork.branch = Branch::forked;
     }
     SECTION("by its hash, if it cannot judge") {
         b.head->hash = "0xff";
-        b.branch = Branch::unknown;
+        b.fork.branch = Branch::unknown;
     }
     CHECK(diagnose(cluster()).size() == 1);
     CHECK(first().code == Code::forked);
@@ -249,18 +249,18 @@ TEST_CASE_METHOD(Three, "a forked node is named, makes nobody lag, and gets no l
 }
 
 TEST_CASE_METHOD(Three, "a command chooses the successor by the leader's ranking", "[cluster_view]") {
-    b.continues = c.continues = "ready";
+    b.rank.continues = c.rank.continues = Continuation::ready;
     const auto equal = cluster();
     CHECK(best_successor(equal, "a")->id == "b");
     SECTION("priority") {
-        c.priority = 1;
+        c.rank.priority = 1;
     }
     SECTION("a node that must first import blocks") {
-        b.priority = 1;
-        b.continues = "behind";
+        b.rank.priority = 1;
+        b.rank.continues = Continuation::behind;
     }
     SECTION("a turn without a block") {
-        b.gave_up = true;
+        b.rank.gave_up = true;
     }
     const auto seen = cluster();
     CHECK(best_successor(seen, "a")->id == "c");
@@ -270,17 +270,17 @@ TEST_CASE_METHOD(Three, "lost gossip shows although the log keeps the node at th
     b.gossip_missing_ms = 1000;
     CHECK(diagnose(cluster()).empty());
     b.gossip_missing_ms = 6000;
-    b.continues = "ready";
+    b.rank.continues = Continuation::ready;
     b.head = Block{a.head->number - 8, "0x5c"};
     CHECK(first().code == Code::gossip_missing);
 }
 
 TEST_CASE_METHOD(Three, "no transfer is advised to a member that has just failed to start", "[cluster_view]") {
     a.sequencing = false;
-    a.start_obstacle = StartObstacle{StartReason::start_failed};
-    b.events = {{1, 1, "elected", "b", ""}};
+    a.start.blocker = StartBlocker{StartReason::start_failed};
+    b.events = {{1, 1, EventKind::elected, "b", ""}};
     CHECK(command() == Words{"transfer", "--to", "c"});
-    c.events = {{2, 2, "elected", "c", ""}};
+    c.events = {{2, 2, EventKind::elected, "c", ""}};
     CHECK(first().advice.action == Action::restart_node);
 }
 
@@ -289,7 +289,7 @@ TEST_CASE_METHOD(Three, "a leader that waits for another sequencer is not told t
     a.head = b.head = Block{104, "0x68"};
     SECTION("blocks arrive") {
         reports.erase("c");
-        a.start_obstacle = StartObstacle{StartReason::other_sequencer};
+        a.start.blocker = StartBlocker{StartReason::other_sequencer};
         CHECK(first().code == Code::other_sequencer);
         CHECK_FALSE(first().stopped);
         CHECK(first().advice.members == Words{"c"});
@@ -297,20 +297,20 @@ TEST_CASE_METHOD(Three, "a leader that waits for another sequencer is not told t
             CHECK_THAT(problem.fix, !Catch::Contains("waive") && !Catch::Contains("member replace"));
     }
     SECTION("a member gives the leader no report") {
-        a.start_obstacle = StartObstacle{StartReason::peer_silent, {"c"}};
+        a.start.blocker = StartBlocker{StartReason::peer_silent, {"c"}};
         CHECK(first().advice.action == Action::check_network);
         CHECK_THAT(first().fix, Catch::EndsWith("nor has newer blocks: conductorctl waive-peer-check"));
     }
     SECTION("a silent member has the last blocks") {
         reports.erase("c");
-        a.start_obstacle = StartObstacle{StartReason::peer_ahead, {"c"}};
+        a.start.blocker = StartBlocker{StartReason::peer_ahead, {"c"}};
         CHECK(first().advice.action == Action::start_conductor);
         CHECK_THAT(first().fix, Catch::EndsWith("waive-peer-check --force"));
     }
     SECTION("a nonvoter has them, and its promotion is for a person to decide") {
         a.servers[2].voter = b.servers[2].voter = c.servers[2].voter = false;
         c.head = Block{106, "0x6a"};
-        a.start_obstacle = StartObstacle{StartReason::peer_ahead, {"c"}};
+        a.start.blocker = StartBlocker{StartReason::peer_ahead, {"c"}};
         CHECK(first().advice.action == Action::decide);
         CHECK_THAT(first().fix, Catch::Contains("member promote c;"));
     }
@@ -320,10 +320,10 @@ TEST_CASE_METHOD(Three, "a witness does not count among the nodes that follow an
     reports.erase("a");
     b.witness = true;
     b.head.reset();
-    b.branch = Branch::unknown;
+    b.fork.branch = Branch::unknown;
     c.paused = c.overridden = true;
     c.sequencing = true;
-    c.branch = Branch::forked;
+    c.fork.branch = Branch::forked;
     c.head = Block{110, "0xff"};
     const auto seen = cluster();
     CHECK(seen.override_producer() == seen.find("c"));
@@ -413,7 +413,7 @@ TEST_CASE_METHOD(Three, "a nonvoter is offered if it has the only node that work
     for (auto& [id, report] : reports) {
         report.servers[2].voter = false;
         report.head_age_ms = report.stored_head_age_ms = 60'000;
-        report.health = "stalled";
+        report.health = Health::stalled;
     }
     a.sequencing.reset();
     CHECK_THAT(first().fix, !Catch::Contains("promote"));
@@ -436,12 +436,13 @@ TEST_CASE("a request names its addressee, whatever the id contains", "[cluster_v
 
 TEST_CASE_METHOD(Three, "an outage of L1 is named, and no restart is advised", "[cluster_view]") {
     for (auto& [id, report] : reports) {
-        report.health = "stalled";
+        report.health = Health::stalled;
         report.head_age_ms = report.stored_head_age_ms = 60'000;
         report.checks = {{.name = "sync",
-                          .verdict = "unhealthy",
+                          .verdict = Verdict::unhealthy,
                           .reason = "the node has seen no L1 block after 5 for 1900 s",
                           .cause = CheckState::old_head}};
+        read_sentences(report);
     }
     CHECK_THAT(first().text, Catch::Contains("no blocks from L1"));
     CHECK(first().advice.action == Action::configure);

@@ -5,8 +5,8 @@
 #include <functional>
 
 #include "core/lib/base/text.hpp"
+#include "core/tools/cluster_view/alert.hpp"
 #include "core/tools/cluster_view/causes.hpp"
-#include "core/tools/cluster_view/told_problem.hpp"
 #include "tests/support/checkout.hpp"
 
 using namespace conductor::cluster_view;
@@ -22,7 +22,7 @@ struct Trio {
                                 .leader_id = "a",
                                 .term = 2,
                                 .address = id + ":1",
-                                .health = "healthy",
+                                .health = Health::healthy,
                                 .sequencing = id == "a",
                                 .head = Block{100, "0x01"},
                                 .stored_head = Block{100, "0x01"}};
@@ -61,9 +61,9 @@ struct Trio {
         return *this;
     }
     Trio& fails(char id, const std::string& cause, const std::string& words = "no") {
-        (*this)[id].health = "unhealthy";
+        (*this)[id].health = Health::unhealthy;
         (*this)[id].health_reason = words;
-        (*this)[id].checks.push_back({.name = "gate", .verdict = "unhealthy", .cause = cause});
+        (*this)[id].checks.push_back({.name = "gate", .verdict = Verdict::unhealthy, .cause = cause});
         return *this;
     }
     Trio& fed_from_outside() {
@@ -74,13 +74,13 @@ struct Trio {
     Trio& forked() {
         for (const char id : {'a', 'b', 'c'}) {
             (*this)[id].head = Block{100, "0x02"};
-            (*this)[id].branch = Branch::forked;
+            (*this)[id].fork.branch = Branch::forked;
         }
         return *this;
     }
     Trio& expired(const char* mode) {
-        (*this)['b'].certificate_left_ms = -1;
-        (*this)['b'].tls_mode = mode;
+        (*this)['b'].tls.left_ms = -1;
+        (*this)['b'].tls.mode = ReportedTlsMode{mode};
         return *this;
     }
 
@@ -96,7 +96,7 @@ std::multimap<std::string, void (*)(Trio&)> faults_by_problem() {
         {"!locked_out", [](Trio& t) { t.leaderless().silent("bc", NoReport::locked); }},
         {"!vote_held", [](Trio& t) { t.leaderless().silent("c")['b'].vote_held = true; }},
         {"!founder_displaced", [](Trio& t) { t.leaderless().sole_voter()['a'].displaced = true; }},
-        {"!sole_voter_waits", [](Trio& t) { t.leaderless().sole_voter()['a'].awaited_peers = {"b"}; }},
+        {"!sole_voter_waits", [](Trio& t) { t.leaderless().sole_voter()['a'].peers.awaited = {"b"}; }},
         {"!majority_moved", [](Trio& t) { t.leaderless()['a'].address_moved = t['b'].address_moved = true; }},
         {"!two_leaders", [](Trio& t) { t['b'].leader = true; }},
         {"!no_leader", [](Trio& t) { t.leaderless(); }},
@@ -104,12 +104,12 @@ std::multimap<std::string, void (*)(Trio&)> faults_by_problem() {
         {"!chain_stalled", [](Trio& t) { t.stalled(); }},
         {"!two_sequencers", [](Trio& t) { t['b'].sequencing = true; }},
         {"!follower_sequences", [](Trio& t) { t.idle()['b'].sequencing = true; }},
-        {"!unknown_layout", [](Trio& t) { t['b'].unknown_layout = "too long"; }},
-        {"!wrong_hash", [](Trio& t) { t['b'].wrong_hash = "block 7"; }},
+        {"!unknown_layout", [](Trio& t) { t['b'].payloads.unknown_layout = "too long"; }},
+        {"!wrong_hash", [](Trio& t) { t['b'].payloads.wrong_hash = "block 7"; }},
         {"!head_lost", [](Trio& t) { t.idle().stalled().forked()['a'].stranded = true; }},
         {"!other_sequencer",
-         [](Trio& t) { t.idle()['a'].start_obstacle = StartObstacle{StartReason::other_sequencer}; }},
-        {"!override_held", [](Trio& t) { t.idle().silent("b")['a'].held_overrides = {"b"}; }},
+         [](Trio& t) { t.idle()['a'].start.blocker = StartBlocker{StartReason::other_sequencer}; }},
+        {"!override_held", [](Trio& t) { t.idle().silent("b")['a'].peers.overridden = {"b"}; }},
         {"!unstored_blocks", [](Trio& t) { t['a'].publishes_unstored = true; }},
         {"!leader_paused", [](Trio& t) { t.idle().paused("a"); }},
         {"leader_paused", [](Trio& t) { t.fed_from_outside().paused("a"); }},
@@ -119,43 +119,45 @@ std::multimap<std::string, void (*)(Trio&)> faults_by_problem() {
         {"stranger", [](Trio& t) { t.silent("b").member('b').foreign = Report{}; }},
         {"!certificate_expired", [](Trio& t) { t.leaderless().expired("require"); }},
         {"certificate_expired", [](Trio& t) { t.expired("prefer"); }},
-        {"certificate_expiring", [](Trio& t) { t['b'].certificate_expires_soon = true; }},
+        {"certificate_expiring", [](Trio& t) { t['b'].tls.expires_soon = true; }},
         {"!wrong_address", [](Trio& t) { t.leaderless()['b'].address = "c:1"; }},
         {"wrong_address", [](Trio& t) { t['b'].address = "c:1"; }},
         {"unreachable", [](Trio& t) { t.silent("b"); }},
         {"no_address", [](Trio& t) { t.silent("b").member('b').rpc.clear(); }},
         {"locked", [](Trio& t) { t.silent("b", NoReport::locked); }},
         {"leader_unreachable", [](Trio& t) { t.silent("a"); }},
-        {"not_ready", [](Trio& t) { t['b'].not_ready = "stopped"; }},
+        {"not_ready", [](Trio& t) { t['b'].not_ready.text = "stopped"; }},
         {"not_ready",
          [](Trio& t) {
-             t['b'].not_ready = "starting";
+             t['b'].not_ready = {"starting", true};
              t['b'].sequencing.reset();
          }},
         {"cut_off", [](Trio& t) { t['b'].leader_id.clear(); }},
         {"log_behind", [](Trio& t) { t['a'].contacts = {{"b", 1, 99}, {"c", 1, 0}}; }},
-        {"peer_unreachable", [](Trio& t) { t['b'].unreachable_peers = {"c"}; }},
-        {"peer_unknown", [](Trio& t) { t['b'].unknown_peers = {"c"}; }},
+        {"peer_unreachable", [](Trio& t) { t['b'].peers.unreachable = {"c"}; }},
+        {"peer_unknown", [](Trio& t) { t['b'].peers.unknown = {"c"}; }},
         {"!forked", [](Trio& t) { t['a'].head = Block{100, "0x02"}; }},
         {"forked", [](Trio& t) { t['b'].head = Block{100, "0x02"}; }},
-        {"!offers_rival", [](Trio& t) { t['a'].offers_rival = true; }},
-        {"offers_rival", [](Trio& t) { t['b'].offers_rival = true; }},
-        {"!node_stuck", [](Trio& t) { t.stalled()['a'].node_obstacle = "no state; restart it"; }},
-        {"node_stuck", [](Trio& t) { t['b'].node_obstacle = "no state; restart it"; }},
+        {"!offers_rival", [](Trio& t) { t['a'].fork.offers_conflict = true; }},
+        {"offers_rival", [](Trio& t) { t['b'].fork.offers_conflict = true; }},
+        {"!node_stuck",
+         [](Trio& t) { t.stalled()['a'].node_blocker = {"no state; restart it", "no state", "restart it"}; }},
+        {"node_stuck",
+         [](Trio& t) { t['b'].node_blocker = {"no state; restart it", "no state", "restart it"}; }},
         {"paused", [](Trio& t) { t.paused("b"); }},
         {"overridden", [](Trio& t) { t['b'].overridden = true; }},
         {"unhealthy", [](Trio& t) { t.fails('b', "peers"); }},
-        {"unhealthy", [](Trio& t) { t['b'].health = "stalled"; }},
+        {"unhealthy", [](Trio& t) { t['b'].health = Health::stalled; }},
         {"wrong_chain", [](Trio& t) { t['b'].wrong_chain = "chain_id"; }},
         {"node_silent", [](Trio& t) { t['b'].sequencing.reset(); }},
         {"behind", [](Trio& t) { t['b'].head = Block{50, "0x05"}; }},
         {"gossip_missing", [](Trio& t) { t['b'].gossip_missing_ms = 9000; }},
-        {"plugin_crashed", [](Trio& t) { t['b'].plugin_faults = {{"mine", "org.example", true}}; }},
-        {"plugin_missing", [](Trio& t) { t['b'].missing_plugins = {{"mine", "no file"}}; }},
-        {"plugin_changed", [](Trio& t) { t['b'].changed_plugins = {"mine"}; }},
-        {"advice_failing", [](Trio& t) { t['b'].checks = {{"mine", false, "degraded"}}; }},
-        {"observer_failing", [](Trio& t) { t['b'].plugin_faults = {{"mine", "org.example", false}}; }},
-        {"advice_failing", [](Trio& t) { t['b'].checks = {{"mine", false, "unhealthy"}}; }},
+        {"plugin_crashed", [](Trio& t) { t['b'].plugins.faults = {{"mine", "org.example", true}}; }},
+        {"plugin_missing", [](Trio& t) { t['b'].plugins.missing = {{"mine", "no file"}}; }},
+        {"plugin_changed", [](Trio& t) { t['b'].plugins.changed = {"mine"}; }},
+        {"advice_failing", [](Trio& t) { t['b'].checks = {{"mine", false, Verdict::degraded}}; }},
+        {"observer_failing", [](Trio& t) { t['b'].plugins.faults = {{"mine", "org.example", false}}; }},
+        {"advice_failing", [](Trio& t) { t['b'].checks = {{"mine", false, Verdict::unhealthy}}; }},
         {"foreign_leader", [](Trio& t) { t['b'].refused_leader = "x"; }},
         {"other_configuration",
          [](Trio& t) {
@@ -166,7 +168,7 @@ std::multimap<std::string, void (*)(Trio&)> faults_by_problem() {
         {"limit_exhausted", [](Trio& t) { t['b'].exhausted = "tasks"; }},
         {"reload_refused", [](Trio& t) { t['b'].reload_refused = "line 1"; }},
         {"restart_pending", [](Trio& t) { t['b'].restart_pending = {"rpc.port"}; }},
-        {"new_fields_missing", [](Trio& t) { t['a'].unknown_keys = {"slot"}; }},
+        {"new_fields_missing", [](Trio& t) { t['a'].payloads.unknown_keys = {"slot"}; }},
         {"no_reserve", [](Trio& t) { t.sole_voter(); }},
         {"relay_without_builder", [](Trio& t) { t['a'].relay_connected = false; }},
         {"no_builder",
@@ -239,17 +241,17 @@ TEST_CASE("problems are merged by their causes, whatever their words", "[cluster
 
 TEST_CASE("a node that has not started yet gives one post", "[cluster_view][catalogue]") {
     Trio trio;
-    trio.fails('b', CheckState::node_down)['b'].not_ready = "starting";
+    trio.fails('b', CheckState::node_down)['b'].not_ready = {"starting", true};
     trio['b'].sequencing.reset();
     const auto problems = diagnose(trio.cluster);
     REQUIRE(problems.size() == 2);
-    CHECK(as_told(problems[0]).key == as_told(problems[1]).key);
-    CHECK(says_the_same(as_told(problems[0]), as_told(problems[1])));
+    CHECK(as_alert(problems[0]).key == as_alert(problems[1]).key);
+    CHECK(says_the_same(as_alert(problems[0]), as_alert(problems[1])));
 }
 
 TEST_CASE("a library that waits for a restart gives one warning", "[cluster_view][catalogue]") {
     Trio trio;
-    trio['b'].changed_plugins = trio['b'].restart_pending = {"driver"};
+    trio['b'].plugins.changed = trio['b'].restart_pending = {"driver"};
     CHECK(diagnose(trio.cluster).size() == 1);
 }
 
@@ -265,7 +267,7 @@ TEST_CASE("a second fault is no effect of the first", "[cluster_view][catalogue]
         trio.expired("prefer").silent("c");
     }
     SECTION("a second link breaks") {
-        trio['b'].unknown_peers = {"a", "c"};
+        trio['b'].peers.unknown = {"a", "c"};
     }
     const auto problems = diagnose(trio.cluster);
     REQUIRE(problems.size() == 2);
@@ -282,12 +284,12 @@ TEST_CASE("a problem gains a cause when the blocks that it mentions cease", "[cl
         before.leaderless().fed_from_outside().silent("ac");
     }
     SECTION("the override of a silent member") {
-        before.fed_from_outside().silent("c")['a'].held_overrides = {"c"};
+        before.fed_from_outside().silent("c")['a'].peers.overridden = {"c"};
     }
     auto after = before;
     after['b'].sequencing = false;
     after['b'].head_age_ms = 60'000;
-    const auto told = as_told(diagnose(before.cluster).at(0)), due = as_told(diagnose(after.cluster).at(0));
+    const auto told = as_alert(diagnose(before.cluster).at(0)), due = as_alert(diagnose(after.cluster).at(0));
     CHECK(due.key == told.key);
     CHECK(due.causes != told.causes);
     CHECK(std::ranges::includes(due.causes, told.causes));
@@ -300,9 +302,9 @@ TEST_CASE("a warning is told again if its fix no longer holds", "[cluster_view][
         after.paused("abc").fed_from_outside();
     }
     SECTION("a node does not confirm the end of its override") {
-        before['a'].overridden = after['a'].overridden = after['a'].override_ending = true;
+        before['a'].overridden = after['a'].overridden = after['a'].own_override.ending = true;
     }
-    const auto told = as_told(diagnose(before.cluster).at(0)), due = as_told(diagnose(after.cluster).at(0));
+    const auto told = as_alert(diagnose(before.cluster).at(0)), due = as_alert(diagnose(after.cluster).at(0));
     REQUIRE(due.key == told.key);
     REQUIRE(due.fix != told.fix);
     CHECK_FALSE(says_the_same(told, due));

@@ -18,7 +18,7 @@ Cluster healthy_cluster() {
                             .leader = id == "a",
                             .leader_id = "a",
                             .term = 2,
-                            .health = "healthy",
+                            .health = Health::healthy,
                             .sequencing = id == "a",
                             .head = Block{100, "0x01"}};
         cluster.members.push_back({id, "http://" + id, id + ":50050", true, true, true, report, ""});
@@ -48,7 +48,7 @@ TEST_CASE("the diagnosis names the cause first, with its fix", "[cluster_view]")
         a.paused = b.paused = c.paused = true;
         CHECK(codes(cluster) == Texts{"all_paused"});
         a.sequencing = false;
-        a.health = b.health = c.health = "stalled";
+        a.health = b.health = c.health = Health::stalled;
         CHECK(codes(cluster) == Texts{"!all_paused"});
         CHECK(fix() == "conductorctl resume --all");
     }
@@ -71,9 +71,9 @@ TEST_CASE("the diagnosis names the cause first, with its fix", "[cluster_view]")
     }
     SECTION("a start error that a transfer would not cure") {
         a.sequencing = false;
-        a.start_obstacle = StartObstacle{StartReason::no_unsafe_head};
+        a.start.blocker = StartBlocker{StartReason::no_unsafe_head};
         CHECK(fix().ends_with("conductorctl waive-peer-check"));
-        a.start_obstacle = StartObstacle{StartReason::fork};
+        a.start.blocker = StartBlocker{StartReason::fork};
         CHECK(fix().ends_with("conductorctl reset-head 0x01"));
         b.head->hash = "0x02";
         CHECK(fix() == "conductorctl transfer --to b");
@@ -89,7 +89,7 @@ TEST_CASE("the diagnosis names the cause first, with its fix", "[cluster_view]")
         CHECK(fix() == "conductorctl override off c");
     }
     SECTION("after an override, op-node must restart before the member is resumed") {
-        a.paused = a.override_ended = true;
+        a.paused = a.own_override.ended = true;
         a.sequencing = GENERATE(true, false);
         b.paused = c.paused = GENERATE(true, false);
         CHECK(fix().starts_with("Restart op-node on a first"));
@@ -114,12 +114,14 @@ TEST_CASE("the diagnosis names the cause first, with its fix", "[cluster_view]")
 
 TEST_CASE("the last failover runs from its cause to the next start, with each event once", "[cluster_view]") {
     auto cluster = healthy_cluster();
-    cluster.members[2].report->events = {{1, 1, "elected", "c", ""}, {2, 1, "sequencer_started", "c", ""}};
-    cluster.members[1].report->events = {
-        {11, 2, "leader_lost", "c", ""}, {19, 2, "new_leader", "a", ""}, {90, 2, "unhealthy", "b", ""}};
-    cluster.members[0].report->events = {{10, 1, "leader_lost", "c", "timeout"},
-                                         {20, 2, "elected", "a", ""},
-                                         {25, 2, "sequencer_started", "a", ""}};
+    cluster.members[2].report->events = {{1, 1, EventKind::elected, "c", ""},
+                                         {2, 1, EventKind::sequencer_started, "c", ""}};
+    cluster.members[1].report->events = {{11, 2, EventKind::leader_lost, "c", ""},
+                                         {19, 2, EventKind::new_leader, "a", ""},
+                                         {90, 2, EventKind::unhealthy, "b", ""}};
+    cluster.members[0].report->events = {{10, 1, EventKind::leader_lost, "c", "timeout"},
+                                         {20, 2, EventKind::elected, "a", ""},
+                                         {25, 2, EventKind::sequencer_started, "a", ""}};
     Texts steps;
     for (const auto& event : last_failover(cluster)) steps.push_back(describe(event));
     CHECK(steps == Texts{"c was lost as leader: timeout", "a was elected", "a started its sequencer"});
@@ -130,23 +132,23 @@ TEST_CASE("a failover's timeline has no step from the time in which the old lead
           "[cluster_view]") {
     auto cluster = healthy_cluster();
     auto& old = cluster.members[2].report->events;
-    old = {{1, 1, "elected", "c"},       {2, 1, "sequencer_started", "c"},
-           {3000, 1, "unhealthy", "c"},  {4000, 1, "plugin_crashed", "c"},
-           {80'000, 1, "transfer", "c"}, {80'010, 1, "stepped_down", "c"}};
+    old = {{1, 1, EventKind::elected, "c"},       {2, 1, EventKind::sequencer_started, "c"},
+           {3000, 1, EventKind::unhealthy, "c"},  {4000, 1, EventKind::plugin_crashed, "c"},
+           {80'000, 1, EventKind::transfer, "c"}, {80'010, 1, EventKind::stepped_down, "c"}};
     auto& next = cluster.members[0].report->events;
-    next = {{80'020, 2, "elected", "a", "", "", true, 79'900, 80'048},
-            {80'030, 2, "sequencer_started", "a"},
-            {99'000, 2, "unhealthy", "a"}};
+    next = {{80'020, 2, EventKind::elected, "a", "", "", true, 79'900, 80'048},
+            {80'030, 2, EventKind::sequencer_started, "a"},
+            {99'000, 2, EventKind::unhealthy, "a"}};
     const auto steps = [&] {
         Texts out;
-        for (const auto& event : last_failover(cluster)) out.push_back(event.kind);
+        for (const auto& event : last_failover(cluster)) out.push_back(event.kind.text());
         return out;
     };
     CHECK(steps() == Texts{"transfer", "stepped_down", "elected", "sequencer_started", "first_block"});
     CHECK(last_failover(cluster).back().unix_ms == 80'048);
 
     // A former leader's stop is confirmed only when its node is back.
-    cluster.members[1].report->events = {{72'000, 1, "sequencer_stopped", "b"}};
+    cluster.members[1].report->events = {{72'000, 1, EventKind::sequencer_stopped, "b"}};
     CHECK(steps() == Texts{"transfer", "stepped_down", "elected", "sequencer_started", "first_block"});
     cluster.members[1].report->events.clear();
 
@@ -159,12 +161,15 @@ TEST_CASE("a failover's timeline has no step from the time in which the old lead
 TEST_CASE("a failover's timeline omits a former leader's return if the last block is unknown",
           "[cluster_view]") {
     auto cluster = healthy_cluster();
-    cluster.members[1].report->events = {{1000, 2, "elected", "b"}, {1010, 2, "sequencer_started", "b"}};
-    cluster.members[2].report->events = {{20'000, 2, GENERATE("sequencer_stopped", "stepped_down"), "c"}};
-    cluster.members[0].report->events = {{126'000, 3, "elected", "a"}, {126'010, 3, "sequencer_started", "a"}};
+    cluster.members[1].report->events = {{1000, 2, EventKind::elected, "b"},
+                                         {1010, 2, EventKind::sequencer_started, "b"}};
+    cluster.members[2].report->events = {
+        {20'000, 2, GENERATE(EventKind::sequencer_stopped, EventKind::stepped_down), "c"}};
+    cluster.members[0].report->events = {{126'000, 3, EventKind::elected, "a"},
+                                         {126'010, 3, EventKind::sequencer_started, "a"}};
     CHECK(last_failover(cluster).front().unix_ms == 126'000);
 
-    cluster.members[1].report->events.push_back({61'000, 2, "sequencer_stopped", "b"});
+    cluster.members[1].report->events.push_back({61'000, 2, EventKind::sequencer_stopped, "b"});
     CHECK(last_failover(cluster).front().unix_ms == 61'000);
 }
 
@@ -188,9 +193,9 @@ TEST_CASE("a plugin that crashes on all members is one problem, before the healt
           "[cluster_view]") {
     auto cluster = healthy_cluster();
     for (auto& member : cluster.members) {
-        member.report->health = "unhealthy";
-        member.report->checks = {{.name = "mine", .verdict = "unhealthy", .broken = true}};
-        member.report->plugin_faults = {{"mine", "org.example.mine", true, "segmentation fault"}};
+        member.report->health = Health::unhealthy;
+        member.report->checks = {{.name = "mine", .verdict = Verdict::unhealthy, .broken = true}};
+        member.report->plugins.faults = {{"mine", "org.example.mine", true, "segmentation fault"}};
     }
     CHECK(codes(cluster) == Texts{"plugin_crashed a", "plugin_crashed b", "plugin_crashed c", "unhealthy a",
                                   "unhealthy b", "unhealthy c"});
@@ -200,22 +205,33 @@ TEST_CASE("a plugin that crashes on all members is one problem, before the healt
     CHECK(shown[0].fix.starts_with("On a, b, c, if it keeps failing, copy"));
     CHECK(shown[1].effect_of == Code::plugin_crashed);
 
-    cluster.members[1].report->checks.push_back({.name = "other", .verdict = "unhealthy"});
+    cluster.members[1].report->checks.push_back({.name = "other", .verdict = Verdict::unhealthy});
     CHECK(diagnose(cluster).back().effect_of == std::nullopt);
 }
 
 TEST_CASE("a report survives JSON, and other JSON is no report", "[cluster_view]") {
     auto report = *healthy_cluster().members[0].report;
     report.servers = {{"a", "a:1", true, ""}, {"b\"", "b:1", false, "http://b:2"}};
-    report.override_ended = report.address_moved = true;
-    report.*GENERATE(&Report::left, &Report::follows_reorganisations, &Report::receives_blocks,
-                     &Report::stranded) = true;
-    report.start_obstacle = StartObstacle{StartReason::peer_ahead, {"b (new)", "c"}};
+    report.own_override.ended = report.address_moved = true;
+    *std::array{&report.fork.left, &report.fork.follows_reorganisations, &report.receives_blocks,
+                &report.stranded}
+         .at(GENERATE(0U, 1U, 2U, 3U)) = true;
+    report.start.blocker = StartBlocker{StartReason::peer_ahead, {"b (new)", "c"}};
     report.settings = {{"raft.lease-timeout", "500ms"}};
-    report.events = {{5, 2, "elected", "a", "timeout"}};
+    report.events = {{5, 2, EventKind::elected, "a", "timeout"}};
     CHECK(read_report(to_json(report)) == report);
     for (const auto* text : {"", "null", "[]", "{}", R"({"id":"a","leader":"yes","paused":false})"})
         CHECK_FALSE(read_report(text));
+}
+
+TEST_CASE("a value of a later version is unknown, and is passed on", "[cluster_view]") {
+    const auto report =
+        read_report(R"({"id":"a","leader":true,"paused":false,"health":"warming","events":[{"kind":"moved"}]})")
+            .value();
+    CHECK(report.health == Health::unknown);
+    CHECK(report.events.at(0).kind == EventKind::unknown);
+    CHECK_THAT(to_json(report),
+               Catch::Contains(R"("health":"warming")") && Catch::Contains(R"("kind":"moved")"));
 }
 
 TEST_CASE("the reasons of a member of version 0.1 are read from its sentences", "[cluster_view]") {
@@ -224,17 +240,17 @@ TEST_CASE("the reasons of a member of version 0.1 are read from its sentences", 
     };
     CHECK(read(R"("notReady":"listed as a:1, advertises a:2")").address_moved);
     CHECK_FALSE(read(R"("notReady":"vote is held")").address_moved);
-    CHECK_FALSE(read(R"("startError":"")").start_obstacle);
-    CHECK(read(R"x("startError":"unsafe head mismatch (fork)")x").start_obstacle ==
-          StartObstacle{StartReason::fork});
-    CHECK(read(R"x("startError":"a (b): b c (peer_overridden: b c)")x").start_obstacle ==
-          StartObstacle{StartReason::peer_overridden, {"b", "c"}});
-    CHECK(read(R"x("startError":"odd ()")x").start_obstacle == StartObstacle{});
+    CHECK_FALSE(read(R"("startError":"")").start.blocker);
+    CHECK(read(R"x("startError":"unsafe head mismatch (fork)")x").start.blocker ==
+          StartBlocker{StartReason::fork});
+    CHECK(read(R"x("startError":"a (b): b c (peer_overridden: b c)")x").start.blocker ==
+          StartBlocker{StartReason::peer_overridden, {"b", "c"}});
+    CHECK(read(R"x("startError":"odd ()")x").start.blocker == StartBlocker{});
     // With the codes present, the sentences do not count.
     const auto later = read(R"x("notReady":"listed as x","addressMoved":false,"startError":"x (fork)",)x"
                             R"("startObstacle":{"reason":"a_later_code","members":["b"]})");
     CHECK_FALSE(later.address_moved);
-    CHECK(later.start_obstacle == StartObstacle{StartReason::unknown, {"b"}});
+    CHECK(later.start.blocker == StartBlocker{StartReason::unknown, {"b"}});
 }
 
 TEST_CASE("the status page escapes every text of a member", "[cluster_view]") {
@@ -242,9 +258,9 @@ TEST_CASE("the status page escapes every text of a member", "[cluster_view]") {
     auto cluster = healthy_cluster();
     auto& member = cluster.members[1];
     auto& report = *member.report;
-    member.id = member.address = report.version = report.health = report.health_reason = report.not_ready =
-        markup;
-    report.events = {{1, 1, markup, markup, markup}, {2, 2, "elected", markup, markup}};
+    member.id = member.address = report.version = report.health_reason = report.not_ready.text = markup;
+    report.health = ReportedHealth{markup};
+    report.events = {{1, 1, ReportedKind{markup}, markup, markup}, {2, 2, EventKind::elected, markup, markup}};
     cluster.members[2].report.reset();
     cluster.members[2].error = cluster.members[2].rpc = markup;
     CHECK_THAT(status_page(cluster, markup, 0),
@@ -284,9 +300,10 @@ TEST_CASE("a leader whose node builds without answering has not stopped the chai
 TEST_CASE("a transfer is planned unless a fault has caused it", "[cluster_view]") {
     auto cluster = healthy_cluster();
     auto& transfer =
-        cluster.members[0].report->events.emplace_back(Event{10, 2, "transfer", "a", "", "", true});
-    auto& election = cluster.members[1].report->events.emplace_back(Event{30, 3, "elected", "b", "", "", true});
-    cluster.members[2].report->events = {{20, 3, "leader_lost", "a"}};
+        cluster.members[0].report->events.emplace_back(Event{10, 2, EventKind::transfer, "a", "", "", true});
+    auto& election =
+        cluster.members[1].report->events.emplace_back(Event{30, 3, EventKind::elected, "b", "", "", true});
+    cluster.members[2].report->events = {{20, 3, EventKind::leader_lost, "a"}};
     CHECK(history(cluster).size() == 2);
     CHECK(is_planned(last_failover(cluster)));
     transfer.planned = false;

@@ -16,11 +16,11 @@ struct Standstill {
     Standstill() {
         for (const std::string id : {"a", "b", "c"}) {
             Report report{.id = id, .unix_ms = 1'000'000, .leader = id == "a", .leader_id = "a", .term = 2};
-            report.health = "stalled";
+            report.health = Health::stalled;
             report.sequencing = false;
             report.head = report.stored_head = Block{100, "0x64"};
-            report.branch = Branch::on_chain;
-            report.follows_reorganisations = true;
+            report.fork.branch = Branch::on_chain;
+            report.fork.follows_reorganisations = true;
             report.head_age_ms = report.stored_head_age_ms = 60'000;
             report.watched_ms = 600'000;
             cluster.members.push_back({id, "http://" + id, id + ":1", true, true, true, report, ""});
@@ -31,9 +31,9 @@ struct Standstill {
     Report& leader() { return of(0); }
     void move(std::size_t place, const Block& head, Branch branch, bool left = false) {
         of(place).head = head;
-        of(place).branch = branch;
-        of(place).left = left;
-        of(place).health = "unhealthy";
+        of(place).fork.branch = branch;
+        of(place).fork.left = left;
+        of(place).health = Health::unhealthy;
     }
     void move_all(const Block& head, Branch branch, bool left = false) {
         for (std::size_t place = 0; place < cluster.members.size(); ++place) move(place, head, branch, left);
@@ -68,18 +68,18 @@ TEST_CASE_METHOD(Standstill, "if all nodes have left the replicated head, the re
         cluster.members[1].report.reset();
         of(2).head.reset();
         of(2).sequencing.reset();
-        of(2).branch = Branch::unknown;
+        of(2).fork.branch = Branch::unknown;
         CHECK_THAT(first().fix, Catch::StartsWith("The node of b or c cannot be seen"));
     }
     SECTION("an op-conductor tells no head") {
         cluster.members[1].conductord = false;
-        of(1) = {.id = "b", .leader_id = "a", .health = "unhealthy"};
+        of(1) = {.id = "b", .leader_id = "a", .health = Health::unhealthy};
     }
     SECTION("an older member shows the head of its engine, and has failed to start on it") {
         move(1, {100, "0x64"}, Branch::on_chain);
-        of(1).follows_reorganisations = false;
+        of(1).fork.follows_reorganisations = false;
         CHECK(first().code != Code::head_lost);
-        of(1).events = {{1, 1, "elected", "b"}};
+        of(1).events = {{1, 1, EventKind::elected, "b"}};
     }
     check_decision("reset-head 0x60");
 }
@@ -87,7 +87,8 @@ TEST_CASE_METHOD(Standstill, "if all nodes have left the replicated head, the re
 TEST_CASE_METHOD(Standstill, "reset-head is not advised while a stuck node may hold the blocks",
                  "[lost_head]") {
     move_all({96, "0x60"}, Branch::forked, true);
-    of(1).node_obstacle = "it has lost their state; execute them again";
+    of(1).node_blocker.text = "it has lost their state; execute them again";
+    read_sentences(of(1));
     CHECK(first().code == Code::node_stuck);
     for (const auto& problem : diagnose(cluster)) CHECK_THAT(problem.fix, !Catch::Contains("reset-head"));
 }
@@ -102,38 +103,39 @@ TEST_CASE_METHOD(Standstill, "a cluster gets the time to follow a reorganisation
 TEST_CASE_METHOD(Standstill, "if no report shows where the nodes are, reset-head is left to ask",
                  "[lost_head]") {
     for (std::size_t place = 0; place < 3; ++place) {
-        of(place).follows_reorganisations = false;
-        of(place).events = {{1, place, "elected", of(place).id}};
+        of(place).fork.follows_reorganisations = false;
+        of(place).events = {{1, place, EventKind::elected, of(place).id}};
     }
-    leader().start_obstacle = StartObstacle{StartReason::start_failed};
-    leader().start_error = "failed to start sequencer: block hash does not match: head 0x60, received 0x64";
+    leader().start.blocker = StartBlocker{StartReason::start_failed};
+    leader().start.error = "failed to start sequencer: block hash does not match: head 0x60, received 0x64";
+    read_sentences(leader());
     check_decision("reset-head");
 }
 
 TEST_CASE_METHOD(Standstill, "nodes below the replicated head", "[lost_head]") {
     move_all({99, "0x63"}, Branch::on_chain);
     SECTION("drop what is posted") {
-        leader().start_obstacle = StartObstacle{StartReason::left};
+        leader().start.blocker = StartBlocker{StartReason::left};
         leader().head_age_ms = 100;
         check_decision("reset-head 0x63");
     }
     SECTION("build rivals") {
-        leader().sequencing = leader().offers_rival = true;
+        leader().sequencing = leader().fork.offers_conflict = true;
         check_decision("reset-head 0x63");
     }
     SECTION("refuse a stored block") {
-        leader().start_obstacle = StartObstacle{GENERATE(StartReason::not_inserted, StartReason::post_failed)};
+        leader().start.blocker = StartBlocker{GENERATE(StartReason::not_inserted, StartReason::post_failed)};
         check_decision("reset-head 0x63");
         CHECK_THAT(first().fix,
                    Catch::Contains("block 100") && Catch::Contains("Only if the block is invalid"));
     }
     SECTION("wait for the reset of op-node") {
-        leader().start_obstacle = StartObstacle{StartReason::post_failed};
+        leader().start.blocker = StartBlocker{StartReason::post_failed};
         leader().head_age_ms = 12'000;
         CHECK(first().advice.action == Action::wait);
     }
     SECTION("are being repaired from the log") {
-        leader().start_obstacle = StartObstacle{StartReason::behind};
+        leader().start.blocker = StartBlocker{StartReason::behind};
         leader().stranded = true;
         SECTION("block by block") {
             leader().head_age_ms = 100;
@@ -157,7 +159,7 @@ TEST_CASE_METHOD(Standstill, "after an expired window, derived blocks do not cou
     leader().sequencing = GENERATE(true, false);
     leader().stranded = true;
     if (leader().sequencing == false && branch == Branch::unknown)
-        leader().start_obstacle = StartObstacle{StartReason::behind};
+        leader().start.blocker = StartBlocker{StartReason::behind};
     check_decision("reset-head 0x07");
     CHECK_THAT(first().fix, Catch::Contains("admin_setRecoverMode") && Catch::Contains("batcher"));
     CHECK(production_text(cluster, chain_state(cluster, diagnose(cluster))) ==
@@ -182,23 +184,23 @@ TEST_CASE_METHOD(Standstill, "one node that has left is sent to its L1 endpoint"
         leader().sequencing = true;
         leader().stored_head_age_ms = 500;
         move(1, {96, "0x60"}, Branch::forked, true);
-        of(2).health = leader().health = "healthy";
+        of(2).health = leader().health = Health::healthy;
         CHECK(first().code == Code::forked);
         CHECK_THAT(first().fix, Catch::StartsWith("Check the L1 endpoint of op-node on b"));
     }
     SECTION("the leader") {
         move(0, {96, "0x60"}, Branch::forked, true);
         CHECK(first().fix == "conductorctl transfer --to b");
-        of(1).health = of(2).health = "unhealthy";
+        of(1).health = of(2).health = Health::unhealthy;
         CHECK_THAT(first().fix, Catch::StartsWith("Check the L1 endpoint of op-node on a"));
     }
 }
 
 TEST_CASE_METHOD(Standstill, "a reorganisation is shown for ten minutes, and is no problem", "[lost_head]") {
-    for (std::size_t place = 0; place < 3; ++place) of(place).health = "healthy";
+    for (std::size_t place = 0; place < 3; ++place) of(place).health = Health::healthy;
     leader().sequencing = true;
     leader().stored_head_age_ms = 500;
-    const Event event{970'000, 2, "reorganisation", "a", "L1 has dropped 4 blocks"};
+    const Event event{970'000, 2, EventKind::reorganisation, "a", "L1 has dropped 4 blocks"};
     leader().events = {event};
     const std::string text{"30 s ago, a followed a reorganisation: L1 has dropped 4 blocks."};
     CHECK(recent_reorganisation(cluster) == text);
@@ -213,6 +215,7 @@ TEST_CASE_METHOD(Standstill, "a reorganisation is shown for ten minutes, and is 
 TEST_CASE_METHOD(Standstill, "an old safe head points to the batcher", "[advice]") {
     const std::string head = GENERATE("safe", "unsafe");
     leader().health_reason = "op-node-sync: " + head + " head 3 is 1300 s old, at most 1200 s";
+    read_sentences(leader());
     const auto advice = advice_for_health(cluster.members.front());
     CHECK((advice.remark.find("op-batcher") != std::string::npos) == (head == "safe"));
 }

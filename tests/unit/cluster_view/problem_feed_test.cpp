@@ -51,7 +51,7 @@ struct Feeds {
                                    .observers = read_observers(observers_json({feed.state()})),
                                    .paused = id == drained,
                                    .pause = Pause{.drained = true}};
-            if (unheard.contains(id)) member.report.value().unknown_peers = {unheard.at(id)};
+            if (unheard.contains(id)) member.report.value().peers.unknown = {unheard.at(id)};
         }
         return out;
     }
@@ -200,7 +200,7 @@ TEST_CASE("no restart renews the ten minutes of a drained member", "[cluster_vie
     for (const auto* id : {"a", "b", "c"}) {
         auto& member = cluster.members.emplace_back();
         member.id = id;
-        member.report.emplace().drained_peers = std::vector<std::string>{"b"};
+        member.report.emplace().peers.drained = std::vector<std::string>{"b"};
     }
     auto& drained = cluster.members[1].report;
     drained->paused = true;
@@ -212,7 +212,7 @@ TEST_CASE("no restart renews the ten minutes of a drained member", "[cluster_vie
 
     drained.reset();
     CHECK(Maintenance{}.look(start, cluster).contains("b"));
-    cluster.members[0].report->drained_peers->clear();
+    cluster.members[0].report->peers.drained->clear();
     CHECK(Maintenance{}.look(start, cluster).empty());
 }
 

@@ -4,9 +4,10 @@
 #include "tests/unit/conductorctl/scripted_cluster.hpp"
 
 using Catch::Contains;
-using conductor::cluster_view::Branch;
-using conductor::cluster_view::StartObstacle;
-using conductor::cluster_view::StartReason;
+using conductor::report::Branch;
+using conductor::report::Health;
+using conductor::report::StartBlocker;
+using conductor::report::StartReason;
 using conductor::test::ScriptedCluster;
 
 namespace {
@@ -22,7 +23,7 @@ struct Scripted : ScriptedCluster {
     void strand() {
         for (auto& [id, report] : reports) {
             report.head = Block{96, "0x60"};
-            report.health = "unhealthy";
+            report.health = Health::unhealthy;
         }
         a.stranded = true;
     }
@@ -73,7 +74,7 @@ TEST_CASE_METHOD(Scripted, "reset-head takes a stranded leader to an ancestor", 
 
 TEST_CASE_METHOD(Scripted, "reset-head needs every member unless the leader is stranded", "[reset_head]") {
     a.head = Block{100, "0xff"};
-    a.branch = Branch::forked;
+    a.fork.branch = Branch::forked;
     silent = {"c"};
     CHECK_THAT(be_refused("reset-head", {{"HASH", "0xff"}}), Contains("c is not"));
 }
@@ -90,7 +91,7 @@ TEST_CASE_METHOD(Scripted, "a hash stands for its branch while the node derives 
     SECTION("during the command") {
         on_change = [this] {
             a.head = Block{97, "0x61"};
-            a.branch = Branch::forked;
+            a.fork.branch = Branch::forked;
         };
         succeed("reset-head", {{"HASH", "0x60"}});
         CHECK(changes == Calls{R"(a conductor_resetUnsafeHead ["0x61"])"});
@@ -142,14 +143,14 @@ TEST_CASE_METHOD(Scripted, "reset-head does not wait for a leader that produces 
 
 TEST_CASE_METHOD(Scripted, "reset-head asks op-node before it says that there is nothing to do",
                  "[reset_head]") {
-    a.follows_reorganisations = false;
+    a.fork.follows_reorganisations = false;
     CHECK_THAT(succeed("reset-head"), Contains("Nothing to do"));
     own_head = Block{96, "0x60"};
     b.head = own_head;
     const Values forced{{"--force", "true"}};
     CHECK_THAT(be_refused("reset-head", forced),
                Contains("has gone back to block 96") && Contains("--to b") && Contains("reset-head 0x60"));
-    b.follows_reorganisations = c.follows_reorganisations = false;
+    b.fork.follows_reorganisations = c.fork.follows_reorganisations = false;
     CHECK_THAT(be_refused("reset-head", forced), Contains("conductord 0.3"));
 }
 
@@ -173,7 +174,7 @@ TEST_CASE_METHOD(Scripted, "no command lets the leader ignore a node that has pu
     CAPTURE(command);
     SECTION("its override is held, and its blocks still arrive") {
         silent = {"c"};
-        a.held_overrides = {"c"};
+        a.peers.overridden = {"c"};
         a.witness = GENERATE(false, true);
         b.head_age_ms = 100;
         on_survey = [this] { ++b.head.value().number; };
@@ -191,7 +192,7 @@ TEST_CASE_METHOD(Scripted, "no command lets the leader ignore a node that has pu
     }
     SECTION("a leader of an older version only names it") {
         silent = {"c"};
-        a.start_obstacle = StartObstacle{StartReason::peer_ahead, {"c"}};
+        a.start.blocker = StartBlocker{StartReason::peer_ahead, {"c"}};
         CHECK_THAT(be_refused(command, values), Contains("would fork the chain"));
     }
 }
@@ -199,7 +200,7 @@ TEST_CASE_METHOD(Scripted, "no command lets the leader ignore a node that has pu
 TEST_CASE_METHOD(Scripted, "a silent member may be removed once nothing depends on it", "[unstored]") {
     silent = {"c"};
     SECTION("its override is held, and no block arrives") {
-        a.held_overrides = {"c"};
+        a.peers.overridden = {"c"};
         CHECK_THAT(succeed("member remove", {{"ID", "c"}}),
                    Contains("The removal forks the chain if the node of c"));
     }
@@ -241,12 +242,12 @@ TEST_CASE_METHOD(Scripted, "no sequencer is started by hand where it could fork 
     }
     SECTION("beside the override of a silent member") {
         silent = {"c"};
-        a.held_overrides = {"c"};
+        a.peers.overridden = {"c"};
         CHECK_THAT(be_refused("sequencer start"), Contains("c is overridden"));
     }
     SECTION("on another branch") {
         a.head = Block{100, "0xff"};
-        a.branch = Branch::forked;
+        a.fork.branch = Branch::forked;
         CHECK_THAT(be_refused("sequencer start"), Contains("on another branch"));
     }
     SECTION("below the node of another member") {
@@ -259,7 +260,7 @@ TEST_CASE_METHOD(Scripted, "no sequencer is started by hand where it could fork 
     }
     SECTION("on an unhealthy member, in place of one that works") {
         a.sequencing = true;
-        b.health = "unhealthy";
+        b.health = Health::unhealthy;
         CHECK_THAT(be_refused("sequencer move", {{"ID", "b"}}), Contains("b is unhealthy"));
     }
 }
@@ -282,18 +283,18 @@ TEST_CASE_METHOD(Scripted, "an override is refused where another sequencer may r
     }
     SECTION("a silent member had one") {
         silent = {"b", "c"};
-        a.held_overrides = {"c"};
+        a.peers.overridden = {"c"};
         CHECK_THAT(refusal(), Contains("c was overridden"));
     }
     SECTION("its own node builds rivals") {
         silent = {"b", "c"};
         a.sequencing = true;
-        a.offers_rival = true;
+        a.fork.offers_conflict = true;
         CHECK_THAT(refusal(), Contains("builds blocks that conflict with replicated ones"));
     }
     SECTION("its last override has not ended yet") {
         silent = {"b", "c"};
-        a.overridden = a.override_ending = true;
+        a.overridden = a.own_override.ending = true;
         CHECK_THAT(refusal(), Contains("has not confirmed the stop"));
     }
 }
@@ -308,7 +309,7 @@ TEST_CASE_METHOD(Scripted, "a resume is refused if it would stop or fork the cha
     SECTION("an unhealthy op-conductor would stop the only sequencer") {
         op_conductors = {"a"};
         a.sequencing = true;
-        a.health = b.health = c.health = "unhealthy";
+        a.health = b.health = c.health = Health::unhealthy;
         CHECK_THAT(be_refused("resume", {{"ID", "a"}}), Contains("no voter can take over"));
     }
 }

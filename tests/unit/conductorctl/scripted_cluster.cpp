@@ -47,7 +47,7 @@ public:
         cluster_.on_survey();
         if (auto& leader = cluster_.reports.at("a"); producing_) {
             leader.sequencing = true;
-            leader.head = leader.stored_head = cluster_view::Block{leader.head.value().number + 1, "0xee"};
+            leader.head = leader.stored_head = report::Block{leader.head.value().number + 1, "0xee"};
         }
         cluster_view::SurveyRounds rounds{plan};
         for (auto queries = rounds.next(); !queries.empty(); queries = rounds.next()) {
@@ -69,8 +69,7 @@ public:
     }
 
 private:
-    [[nodiscard]] Response ask_node(const cluster_view::Report& report,
-                                    const std::vector<json::View>& params) const {
+    [[nodiscard]] Response ask_node(const report::Report& report, const std::vector<json::View>& params) const {
         const auto method = params.at(0).string();
         if (method == "admin_sequencerActive") return success(report.sequencing == true ? "true" : "false");
         if (method == "block_at") {
@@ -98,7 +97,7 @@ private:
             if (params.at(0).string() != report.head.value().hash) return remote_error(-32000, "another head");
         }
         cluster_.changes.push_back(report.id + " " + call.method + " " + call.params);
-        report.held_overrides.clear();
+        report.peers.overridden.clear();
         producing_ = true;
         return success("null");
     }
@@ -114,15 +113,15 @@ ScriptedCluster::ScriptedCluster() {
     for (const auto* id : {"a", "b", "c"}) add(id, true);
 }
 
-cluster_view::Report& ScriptedCluster::add(const std::string& id, bool voter) {
+report::Report& ScriptedCluster::add(const std::string& id, bool voter) {
     Report report{.id = id, .leader = id == "a", .leader_id = "a", .term = 2, .address = id + ":1"};
     if (!reports.empty()) report.servers = reports.begin()->second.servers;
     report.membership_version = 5;
-    report.health = "stalled";
+    report.health = report::Health::stalled;
     report.sequencing = false;
     report.head = report.stored_head = Block{100, "0x64"};
-    report.branch = cluster_view::Branch::on_chain;
-    report.follows_reorganisations = true;
+    report.fork.branch = cluster_view::Branch::on_chain;
+    report.fork.follows_reorganisations = true;
     report.head_age_ms = report.stored_head_age_ms = report.watched_ms = 60'000;
     reports[id] = report;
     for (auto& [name, each] : reports) each.servers.push_back({id, id + ":1", voter, "http://" + id});

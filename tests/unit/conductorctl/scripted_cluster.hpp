@@ -14,8 +14,8 @@ namespace conductor::test {
 
 /// At first `a` leads three voters, all at block 100, and no sequencer is active.
 struct ScriptedCluster {
-    using Block = cluster_view::Block;
-    using Report = cluster_view::Report;
+    using Block = report::Block;
+    using Report = report::Report;
 
     struct Run {
         int code{0};

@@ -37,7 +37,7 @@ struct WatchedMember {
     }
     /// As another member reads it.
     [[nodiscard]] peer_status::Status status() const {
-        cluster_view::Facts out;
+        report::Facts out;
         out.id = self;
         out.protocol = peer_status::Protocol::conductord;
         node.fill(now, out);

@@ -5,8 +5,8 @@
 
 using namespace conductor;
 using namespace conductor::control::test;
-using cluster_view::Branch;
 using control::Head;
+using report::Branch;
 
 namespace {
 
@@ -23,8 +23,8 @@ struct JudgedMember {
         };
         return node.node_seen(now, control::Link{head, parent}, {block(10), hash_at});
     }
-    [[nodiscard]] cluster_view::Report report() const {
-        cluster_view::Facts facts;
+    [[nodiscard]] report::Report report() const {
+        report::Facts facts;
         node.fill(now, facts);
         auto out = report_of(facts);
         node.add_details(now, out);
@@ -44,7 +44,7 @@ TEST_CASE("a node up to the replicated head is judged by the log", "[member][anc
                                        {off_chain(10), Branch::forked},
                                        {block(2), Branch::unknown}}) {
         CHECK_FALSE(member.see(head));
-        CHECK(member.report().branch == branch);
+        CHECK(member.report().fork.branch == branch);
     }
 }
 
@@ -53,14 +53,14 @@ TEST_CASE("a node above the replicated head is asked, and a fork counts until it
     JudgedMember member;
     CHECK_FALSE(member.see(block(11), hash(10)));
     CHECK(member.see(off_chain(20)) == block(10));
-    CHECK(member.report().branch == Branch::unknown);
+    CHECK(member.report().fork.branch == Branch::unknown);
     member.node.block_read(block(10), control::HeadIs{off_chain(10)});
     CHECK(member.see(block(21)) == block(10));
     member.node.block_read(block(10), control::Failed{});
     CHECK(member.node.standing(member.now).forked_at == block(21));
     member.node.block_read(block(10), control::HeadIs{block(10)});
 
-    cluster_view::Facts status;
+    report::Facts status;
     status.id = self;
     status.protocol = peer_status::Protocol::conductord;
     member.node.fill(member.now, status);
@@ -73,7 +73,7 @@ TEST_CASE("rivals count only while they keep coming", "[member][ancestry]") {
     JudgedMember member;
     for (int i = 0; i < 3; ++i, member.now += 1s) {
         CHECK(member.node.offered(member.now, true));
-        CHECK(member.report().offers_rival == (i == 2));
+        CHECK(member.report().fork.offers_conflict == (i == 2));
     }
     SECTION("a good block ends them") {
         CHECK_FALSE(member.node.offered(member.now, false));
@@ -81,7 +81,7 @@ TEST_CASE("rivals count only while they keep coming", "[member][ancestry]") {
     SECTION("silence ends them") {
         member.now += 3s;
     }
-    CHECK_FALSE(member.report().offers_rival);
+    CHECK_FALSE(member.report().fork.offers_conflict);
 }
 
 TEST_CASE("a flood of rivals counts at once, and rarely reaches the control loop", "[member][ancestry]") {
@@ -89,7 +89,7 @@ TEST_CASE("a flood of rivals counts at once, and rarely reaches the control loop
     int reported = 0;
     for (int i = 0; i < 1000; ++i) reported += member.node.offered(member.now, true) ? 1 : 0;
     CHECK(reported == 16);
-    CHECK(member.report().offers_rival);
+    CHECK(member.report().fork.offers_conflict);
 }
 
 TEST_CASE("the blocks of an override count as unstored until the log has reached them", "[member][ancestry]") {

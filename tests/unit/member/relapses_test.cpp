@@ -11,10 +11,11 @@ struct Reigns {
     /// Returns the wait at the end of that reign.
     Duration end_at(std::int64_t seconds, const char* last_event = "stepped_down", bool planned = false) {
         for (const auto* kind : {"elected", "sequencer_started", "transfer", last_event})
-            events.push_back({.unix_ms = seconds * 1000, .kind = kind, .planned = planned});
+            events.push_back(
+                {.unix_ms = seconds * 1000, .kind = report::ReportedKind{kind}, .planned = planned});
         return member::wait_after_relapses(events, seconds * 1000);
     }
-    std::vector<cluster_view::Event> events;
+    std::vector<report::Event> events;
 };
 
 }  // namespace

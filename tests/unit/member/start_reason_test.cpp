@@ -1,5 +1,5 @@
 // The report names a refused start by the control loop's own word for it.
-#include "core/conductor/report/start_obstacle.hpp"
+#include "core/conductor/report/names.hpp"
 #include "tests/unit/control/support.hpp"
 
 using namespace conductor;
@@ -7,6 +7,6 @@ using namespace conductor;
 TEST_CASE("every refusal of a start has a reason in the report", "[member][report]") {
     for (int value = 0; value <= static_cast<int>(control::StartRefusal::peer_silent); ++value) {
         const std::string_view name = name_of(static_cast<control::StartRefusal>(value));
-        CHECK(code_of(cluster_view::read_start_reason(name)) == name);
+        CHECK(to_text(report::read_start_reason(name)) == name);
     }
 }

@@ -175,7 +175,7 @@ void plan_wait_for_healthy_leader(Change& change, const std::string& id) {
     change.step("wait until " + id + " is healthy", [&change, id] {
         change.wait([&] {
             const auto report = change.report(id);
-            const bool healthy = report.health == "healthy" || report.health == "degraded";
+            const bool healthy = report.health == Health::healthy || report.health == Health::degraded;
             return healthy ? ""
                            : id + " is not healthy" +
                                  (report.health_reason.empty() ? "" : ": " + report.health_reason);
@@ -185,7 +185,7 @@ void plan_wait_for_healthy_leader(Change& change, const std::string& id) {
 
 void check_nodes_use_conductors(Change& change) {
     const auto lacks_it = [](const Member& member) {
-        return member.report && member.report->not_ready == cluster_view::conductor_not_enabled;
+        return member.report && member.report->not_ready.node_lacks_conductor;
     };
     // A conductor asks its node every 5 s, and that node may just have been restarted.
     change.settle([&] { return std::ranges::none_of(change.cluster().members, lacks_it); },
@@ -331,8 +331,8 @@ std::string still_starting(const Change& change) {
             return {};  // a wrong address or credential: waiting is useless
         if (!member.report) return member.id + " does not respond at " + member.rpc + ": " + member.error;
         const auto& not_ready = member.report->not_ready;
-        if (not_ready == cluster_view::conductor_not_enabled) continue;  // the plan refuses that
-        if (not_ready.starts_with("starting: ")) return member.id + " is " + not_ready;
+        if (not_ready.node_lacks_conductor) continue;  // the plan refuses that
+        if (not_ready.awaits_node) return member.id + " is " + not_ready.text;
         if (member.conductord && (!member.report->sequencing ||
                                   (!member.report->head && !member.is_witness()) || member.address.empty()))
             return "the node of " + member.id + " has not responded to its conductor yet";

@@ -31,7 +31,7 @@ std::string versions(std::uint64_t planned, std::uint64_t current) {
 
 // True for a moment after a restart. A plan would refuse such a member.
 bool awaits_first_health_result(const Member& member) {
-    return member.report && member.report->not_ready.empty() && member.report->health.empty();
+    return member.report && member.report->not_ready.text.empty() && member.report->health.empty();
 }
 
 const Member* first_starting(const Cluster& cluster) {
@@ -288,8 +288,8 @@ void Change::poll(const Pending& pending) {
 void Change::wait(const Pending& pending) {
     poll([&] {
         for (const auto& member : session.refresh().members)
-            if (member.report && member.report->start_obstacle &&
-                member.report->start_obstacle->reason == cluster_view::StartReason::start_failed)
+            if (member.report && member.report->start.blocker &&
+                member.report->start.blocker->reason == cluster_view::StartReason::start_failed)
                 fails_to_start = member.id;
         return pending();
     });
@@ -300,7 +300,7 @@ void Change::wait(const std::string& id, const std::function<bool(const Report&)
     wait([&]() -> std::string {
         const auto& member = session.member(id);
         if (!member.report) return id + " does not respond: " + member.error;
-        const auto& cause = member.report->start_error;
+        const auto& cause = member.report->start.error;
         return reached(*member.report) ? "" : id + " " + unmet + (cause.empty() ? "" : ": " + cause);
     });
 }
@@ -335,9 +335,8 @@ void Change::edit_configuration(Edit edit, const std::string& id, const std::str
         session.command(leader(), methods.at(edit),
                         address.empty() ? params_of(id, version_) : params_of(id, address, version_));
     } catch (const CommandError& error) {
-        const std::string message = error.what();
-        const auto at = message.find("configuration changed since");
-        if (at != std::string::npos) throw concurrent_change(message.substr(at));
+        if (const auto detail = report::read_error(error.what()).newer_configuration; !detail.empty())
+            throw concurrent_change(std::string{detail});
         throw;
     }
     auto& [listed_address, voter] = expected_[id];

@@ -2,7 +2,6 @@
 #include <algorithm>
 
 #include "core/lib/base/text.hpp"
-#include "core/lib/raft/consensus/message.hpp"
 #include "core/tools/cluster_view/diagnosis.hpp"
 #include "core/tools/cluster_view/progress.hpp"
 #include "core/tools/conductorctl/change/steps.hpp"
@@ -99,12 +98,12 @@ void plan_resuming(Change& change) {
     bool leader_resumed = false;
     for (const auto& id : selection.responding) {
         // Only a resume ends the record of an override, also on a member that was never paused.
-        if (!change.report(id).paused && !change.report(id).override_ended) continue;
+        if (!change.report(id).paused && !change.report(id).own_override.ended) continue;
         check_end_of_standby(change);
         check_resume(change, change.session.member(id));
         if (const auto advice = before_resume(change.session.member(id)); !advice.empty()) change.note(advice);
         if (const auto report = change.report(id); report.leader && report.sequencing == true &&
-                                                   report.health == "unhealthy" &&
+                                                   report.health == Health::unhealthy &&
                                                    cluster_view::stops_if_unhealthy(report)) {
             const auto* next = best_successor(change.cluster(), id);
             if (next == nullptr || unfit(change.cluster(), *next))
@@ -165,10 +164,10 @@ void record_drain(Change& change, const std::string& id, const std::string& reas
 void announce_drain(Change& change, const std::string& id) {
     const auto has_yet_to_hear = [&](const Member& other) {
         return other.listed && other.id != id && knows_of_drain(other, id) == false &&
-               std::ranges::count(other.report->unknown_peers, id) == 0;
+               std::ranges::count(other.report->peers.unknown, id) == 0;
     };
     change.settle([&] {
-        return !change.session.member(id).report.value_or(Report{}).drained_peers ||
+        return !change.session.member(id).report.value_or(Report{}).peers.drained ||
                std::ranges::none_of(change.cluster().members, has_yet_to_hear);
     });
 }
@@ -177,8 +176,8 @@ void announce_drain(Change& change, const std::string& id) {
 // node.
 bool keeps_chain_stopped(const Cluster& cluster, const Member& member) {
     const auto& report = member.report;
-    return report && report->leader && report->health == "unhealthy" && report->sequencing == false &&
-           report->not_ready.empty() && report->node_obstacle.empty() && !cluster.forked(member) &&
+    return report && report->leader && report->health == Health::unhealthy && report->sequencing == false &&
+           report->not_ready.text.empty() && report->node_blocker.text.empty() && !cluster.forked(member) &&
            active_sequencers(cluster).empty();
 }
 
@@ -262,12 +261,12 @@ void plan_wait_for_blocks(Change& change, const std::string& id) {
             const auto& report = *member->report;
             // An op-conductor without its proxy tells nothing about its node.
             if (!member->conductord && !report.head)
-                return report.health == "healthy" ? "" : member->id + " is unhealthy";
+                return report.health == Health::healthy ? "" : member->id + " is unhealthy";
             if (report.sequencing != true || !report.head)
                 return member->id + " does not sequence" +
-                       (report.start_error.empty() ? "" : ": " + report.start_error);
+                       (report.start.error.empty() ? "" : ": " + report.start.error);
             const auto newest =
-                member->conductord && !builds_unstored(report) ? report.stored_head : report.head;
+                member->conductord && !cluster_view::builds_unstored(report) ? report.stored_head : report.head;
             const auto number = newest ? newest->number : 0;
             first = std::min(first.value_or(number), number);  // a reorganisation lowers it
             return number > *first ? "" : member->id + " has produced no new block";
@@ -276,7 +275,7 @@ void plan_wait_for_blocks(Change& change, const std::string& id) {
         change.settle([&] {
             return active_sequencers(change.cluster()).size() <= 1 &&
                    std::ranges::none_of(change.cluster().members, [](const Member& member) {
-                       return member.report && member.report->health == "stalled";
+                       return member.report && member.report->health == Health::stalled;
                    });
         });
     });
@@ -290,14 +289,12 @@ void transfer_leadership(Change& change, const std::string& target) {
     try {
         change.session.command(from, "conductor_transferLeaderToServer", params);
     } catch (const CommandError& error) {
-        const auto error_contains = [&](const char* part) {
-            return std::string{error.what()}.find(part) != std::string::npos;
-        };
-        if (error_contains("not the leader") || error_contains("transfer in progress"))
+        const auto refusal = report::read_error(error.what());
+        if (refusal.lost_race)
             throw CommandError{"another transfer or an election came first (" + std::string{error.what()} + ")",
                                "conductorctl log"};
         // A paused target declines once (docs/design/raft.md#declining-a-transfer).
-        if (!error_contains(consensus::not_eligible)) throw;
+        if (!refusal.target_declined) throw;
         change.session.refresh();
         if (!was_drained && is_drained(change.session.member(target)))
             throw CommandError{"another operator has drained " + target + " meanwhile", "conductorctl status"};
@@ -333,7 +330,7 @@ std::string plan_transfer(Change& change, std::string target) {
     // A node that does not respond cannot be stopped, but without leadership it gets no block committed.
     const auto report = change.report(from);
     const bool harmless = report.sequencing == false || (node_is_silent(change.session.member(from)) &&
-                                                         !report.overridden && !report.override_ended);
+                                                         !report.overridden && !report.own_override.ended);
     if (report.paused && !harmless)
         change.refuse("the leader " + from + " is paused and would not stop its sequencer",
                       fix_for_pause(change.session.member(from)));
@@ -371,7 +368,7 @@ int undrain(const Context& context) {
         if (member.starting()) (void)change.report(member.id);
         if (member.report && member.report->overridden)
             change.refuse(member.id + " is overridden", command_for("override off", member.id));
-        if (member.report && !member.report->paused && !member.report->override_ended &&
+        if (member.report && !member.report->paused && !member.report->own_override.ended &&
             !unfit(change.cluster(), member) && missing_log(change.cluster(), member).empty())
             return;
         check_end_of_standby(change);

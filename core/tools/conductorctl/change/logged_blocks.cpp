@@ -57,7 +57,7 @@ std::string restore_blocks(Change& change, const std::string& id, std::uint64_t 
         feed.block_stored(session.now(), BlockNumber{last});
         feed.node_seen(session.now(), {BlockNumber{head}});
         post_due_blocks(session, id, feed, error);
-        return lacks(report.node_obstacle.empty() ? error : report.node_obstacle);
+        return lacks(report.node_blocker.text.empty() ? error : report.node_blocker.text);
     };
     try {
         // A node that has come back active builds rivals of the stored blocks, and their commits fail.
@@ -72,7 +72,8 @@ std::string restore_blocks(Change& change, const std::string& id, std::uint64_t 
 
 std::optional<cluster_view::Block> block_to_restore(const Cluster& cluster, const Member& member) {
     const auto& report = member.report;
-    if (!report || !report->log_end || !report->head || report->off_log || cluster.forked(member))
+    if (!report || !report->log_end || !report->head || report->log_end->node_has_left ||
+        cluster.forked(member))
         return std::nullopt;
     const auto last = cluster.published_in_log(member);
     return last && last->number > report->head->number ? last : std::nullopt;
@@ -100,7 +101,7 @@ void check_node_follows_log(Change& change, const std::string& id) {
     const auto* const rewind =
         "Rewind its execution client to a block of the replicated chain; recovery.md has the commands. "
         "Then repeat this command.";
-    if (report.off_log && end && report.head)
+    if (end && end->node_has_left && report.head)
         return change.refuse("the node of " + id + " is on another branch than its log, or L1 has dropped " +
                                  numbers_text(report.head->number + 1, end->block.number) + " of the log",
                              std::string{"Unless L1 has dropped them: "} + rewind);

@@ -62,10 +62,11 @@ void check_address_is_free(const Change& change, const WantedMember& wanted) {
         const bool by_default = other.report && is_loopback_address(wanted.address);
         throw CommandError{
             "refused: " + wanted.address + " is the address of " + other.id,
-            by_default ? "Each member needs its own address. " + cluster_view::loopback_remedy(wanted.id) +
-                             " On one machine, another consensus.port is enough."
-                       : command_for("member replace", other.id) + " " + cluster_view::shell_word(wanted.id) +
-                             " " + cluster_view::shell_word(wanted.address)};
+            by_default
+                ? "Each member needs its own address. " + cluster_view::loopback_remedy(wanted.id).remark +
+                      " On one machine, another consensus.port is enough."
+                : command_for("member replace", other.id) + " " + cluster_view::shell_word(wanted.id) + " " +
+                      cluster_view::shell_word(wanted.address)};
     }
 }
 
@@ -136,7 +137,7 @@ void wait_until_caught_up(Change& change, const WantedMember& wanted) {
     change.wait(id, has_log, "has not received the leader's log at " + wanted.address);
     if (change.forced()) return;
     change.wait([&] {
-        const auto reason = change.report(id).not_ready;
+        const auto reason = change.report(id).not_ready.text;
         return reason.empty() ? missing_log(change.cluster(), change.session.member(id))
                               : id + " is not ready: " + reason;
     });

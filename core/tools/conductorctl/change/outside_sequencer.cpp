@@ -95,7 +95,7 @@ bool log_is_current(const Cluster& cluster) {
     for (const auto& member : cluster.members) {
         if (!member.report) continue;
         const auto& report = *member.report;
-        if (!report.held_overrides.empty() || (report.leader && report.start_obstacle)) return false;
+        if (!report.peers.overridden.empty() || (report.leader && report.start.blocker)) return false;
         has_leader = has_leader || !report.leader_id.empty();
     }
     return has_leader;

@@ -21,7 +21,7 @@ std::optional<std::uint64_t> reach_of(const Cluster& cluster, const Member& memb
     if (!logged) return member.report->head->number;
     // The commit of the log's last block may have failed, which the member forgets at a restart. The override
     // has then published another block of that number.
-    const auto& published = member.report->override_head;
+    const auto& published = member.report->own_override.head;
     const bool may_be_replaced = logged != member.report->stored_head && published &&
                                  published->number >= logged->number && published != logged;
     return logged->number - (may_be_replaced ? 1 : 0);
@@ -41,14 +41,14 @@ std::uint64_t reach_of_any_leader(const Cluster& cluster, const Member& overridd
 std::optional<OverrideGap> override_gap(const Cluster& cluster, const std::string& starter) {
     const auto* const starting = cluster.find(starter);
     for (const auto& member : cluster.members) {
-        if (!member.report || !member.report->override_head) continue;
+        if (!member.report || !member.report->own_override.head) continue;
         // If the chain has gone on elsewhere, these blocks are a fork already, and an operator must be able to
         // keep the replicated branch.
         auto others = active_sequencers(cluster);
         std::erase(others, member.id);
         const bool given_up = !others.empty() || (starting != nullptr && cluster.forked(member));
         if (given_up && &member != starting) continue;
-        const auto& last = *member.report->override_head;
+        const auto& last = *member.report->own_override.head;
         const auto reach =
             starting != nullptr ? reach_of(cluster, *starting) : reach_of_any_leader(cluster, member);
         if (reach && *reach < last.number) return OverrideGap{member.id, *reach, last};
@@ -61,8 +61,8 @@ std::string way_to_regain(const Cluster& cluster, const OverrideGap& gap, const 
     std::string fix;
     if (report->sequencing == true)
         fix = "First stop its sequencer: " + command_for("sequencer stop", id) + "; ";
-    if (!report->node_obstacle.empty())
-        fix += "The driver of " + id + " reports: " + report->node_obstacle + ". ";
+    if (!report->node_blocker.text.empty())
+        fix += "The driver of " + id + " reports: " + report->node_blocker.text + ". ";
     const auto first = (report->head ? report->head->number : gap.reached) + 1;
     return fix + "Get " + numbers_text(first, gap.last.number) +
            " from another node, such as a verifier, so that the execution client of " + id + " has block " +

@@ -34,7 +34,7 @@ bool branches_differ(Change& change, const Member& one, const Member& other) {
 void check_no_rival_ahead(Change& change, const std::string& id) {
     const auto& overridden = change.session.member(id);
     const auto own = reported_head(overridden);
-    if (!own || overridden.report->branch == cluster_view::Branch::forked) return;
+    if (!own || overridden.report->fork.branch == cluster_view::Branch::forked) return;
     for (const auto& other : change.cluster().members) {
         const auto head = reported_head(other);
         if (!other.voter || other.id == id || !head || head->number < own->number) continue;
@@ -72,7 +72,7 @@ std::string why_not_taken_over(Change& change, const std::string& id, const std:
         return head && head->hash == last;
     };
     const auto& own = change.session.member(id).report;
-    if (own && own->branch == cluster_view::Branch::forked && !change.forced())
+    if (own && own->fork.branch == cluster_view::Branch::forked && !change.forced())
         for (const auto& member : cluster.members)  // see why_override_must_last()
             if (member.voter && !member.is_witness() && member.id != id && !has_it(member))
                 return "the node of " + member.id + " lacks block " + last;
@@ -93,7 +93,7 @@ void produce_again(Change& change, const std::string& id, const std::string& rea
     const auto report = change.report(id);
     auto others = active_sequencers(change.cluster());
     std::erase(others, id);
-    if (!report.overridden || report.override_ending || !others.empty())
+    if (!report.overridden || report.own_override.ending || !others.empty())
         throw CommandError{reason + ", and the override of " + id + " no longer keeps the others waiting",
                            "conductorctl status"};
     start_sequencer(change, id);

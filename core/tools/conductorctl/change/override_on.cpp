@@ -83,7 +83,7 @@ void check_override_is_needed(Change& change, const std::string& id) {
         if (!other.report) continue;
         if (other.id != id && other.report->overridden)
             change.refuse(other.id + " is overridden already", command_for("override off", other.id));
-        for (const auto& held : other.report->held_overrides)
+        for (const auto& held : other.report->peers.overridden)
             if (const auto* member = change.cluster().find(held);
                 member != nullptr && !member->report && !change.context.has("--i-fenced-the-others"))
                 change.refuse_with_own_flag(
@@ -103,7 +103,8 @@ void check_active_node_has_the_log(Change& change, const std::string& id) {
     const auto contradicts = [&] {
         const auto report = change.report(id);
         if (report.sequencing != true) return false;
-        return report.offers_rival || std::ranges::any_of(change.cluster().members, [&](const Member& other) {
+        return report.fork.offers_conflict ||
+               std::ranges::any_of(change.cluster().members, [&](const Member& other) {
                    const auto stored = change.cluster().published_in_log(other);
                    return report.head && stored && stored->number > report.head->number;
                });
@@ -163,7 +164,7 @@ void override_node(Change& change, const std::string& id) {
 void await_overridden_block(Change& change, const std::string& id) {
     std::optional<std::uint64_t> first;
     const auto moved = [&](const Report& report) {
-        if (!report.overridden || report.override_ending) return true;  // its time is over
+        if (!report.overridden || report.own_override.ending) return true;  // its time is over
         if (!report.head) return false;
         if (!first) first = report.head->number;
         return report.head->number > *first;
@@ -178,7 +179,7 @@ void await_overridden_block(Change& change, const std::string& id) {
     // After a standstill the health checks need another round.
     change.settle([&] {
         const auto& report = change.session.member(id).report;
-        return !report || !report->overridden || report->health != "stalled";
+        return !report || !report->overridden || report->health != Health::stalled;
     });
 }
 
@@ -225,7 +226,7 @@ void note_first_parent(Change& change, const std::string& id,
     std::optional<std::int64_t> age_ms;
     if (restored) {
         number = restored->number;
-        if (report.log_end && report.log_end->block == restored) timestamp_s = report.log_end_timestamp_s;
+        if (report.log_end && report.log_end->block == restored) timestamp_s = report.log_end->timestamp_s;
         age_ms = report.stored_head_age_ms;
     } else if (const auto status = change.session.call_node(id, "optimism_syncStatus")) {
         const auto head = json::View::parse(*status)["unsafe_l2"];
@@ -263,10 +264,10 @@ void plan_override_on(Change& change) {
         const auto seconds = std::chrono::ceil<std::chrono::seconds>(change.context.duration("--for"));
         params = params_of(true, seconds.count());
         period = " for " + go_duration(seconds);
-    } else if (report.override_until_ms && !report.override_ending) {
-        period = " until " + cluster_view::utc_text(*report.override_until_ms) + " UTC";
+    } else if (report.own_override.until_ms && !report.own_override.ending) {
+        period = " until " + cluster_view::utc_text(*report.own_override.until_ms) + " UTC";
     }
-    if (report.override_ending)
+    if (report.own_override.ending)
         throw CommandError{
             "refused: the override of " + id + " is ending, and its node has not confirmed the stop",
             "Restart " + change.cluster().node_name({id}) + " on " + id + ", then repeat this command."};
@@ -274,7 +275,7 @@ void plan_override_on(Change& change) {
                 ". When a majority is back: " + command_for("override off", id));
     // A node may restart with its sequencer active. Its commits fail until it is overridden again.
     const bool is_short =
-        report.override_head && (!report.head || report.head->number < report.override_head->number);
+        report.own_override.head && (!report.head || report.head->number < report.own_override.head->number);
     const bool running = report.overridden && report.paused && report.sequencing == true && !is_short;
     const auto restored = running ? std::nullopt : plan_preparation(change, id);
     require_node(change, id);

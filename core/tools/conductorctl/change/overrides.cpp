@@ -15,8 +15,8 @@ std::string overridden_member(const Change& change) {
     for (const auto& member : change.cluster().members) {
         if (!member.report) continue;
         if (member.report->overridden) ids.push_back(member.id);
-        if (member.report->override_ended && member.report->paused) ended = member.id;
-        for (const auto& held : member.report->held_overrides)
+        if (member.report->own_override.ended && member.report->paused) ended = member.id;
+        for (const auto& held : member.report->peers.overridden)
             if (const auto* other = change.cluster().find(held); other != nullptr && !other->report)
                 silent = held;
     }
@@ -97,7 +97,7 @@ std::string rival_sequencer(const Cluster& cluster, const std::string& id, const
     auto others = active_sequencers(cluster);
     std::erase(others, id);
     const bool diverged =
-        report.branch == cluster_view::Branch::forked || (report.overridden && report.sequencing == true);
+        report.fork.branch == cluster_view::Branch::forked || (report.overridden && report.sequencing == true);
     return diverged && !others.empty() ? others.front() : "";
 }
 
@@ -109,7 +109,7 @@ void plan_override_off(Change& change) {
     const bool ordinary_leader = report.leader && !report.paused && !report.publishes_unstored;
     const auto rival = rival_sequencer(change.cluster(), id, report);
     std::string goal = id + " is not overridden.";
-    if (report.overridden ? !ordinary_leader : report.override_ended && report.paused)
+    if (report.overridden ? !ordinary_leader : report.own_override.ended && report.paused)
         goal = "the override has ended, but " + change.cluster().node_name({id}) + " on " + id +
                " keeps its own until it restarts. After that restart: " + command_for("undrain", id);
     if (!rival.empty())
@@ -140,7 +140,7 @@ void plan_sole_voter_waiver(Change& change, const std::string& id) {
     if (const auto* locked = change.cluster().first_locked())
         change.refuse(cluster_view::silence_of(*locked), locked->unlock);
     change.note("The waiver forks the chain if a sequencer runs on " +
-                text::join(report.awaited_peers, " or ") + ". Make sure that none does.");
+                text::join(report.peers.awaited, " or ") + ". Make sure that none does.");
     // As leader it gives its node the blocks of its log.
     check_start(change, id, block_to_restore(change.cluster(), change.session.member(id)));
     change.step("let " + id + " lead without the missing responses", [&change, id] {
@@ -173,7 +173,7 @@ void plan_waiver(Change& change) {
         // The last response of a member counts for two poll intervals, and a waiver does not cover it.
         change.settle([&] {
             change.session.command(id, "conductor_waivePeerCheck");
-            return change.report(id).held_overrides.empty();
+            return change.report(id).peers.overridden.empty();
         });
     });
     if (!report.paused) plan_wait_for_blocks(change);

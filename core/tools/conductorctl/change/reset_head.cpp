@@ -66,8 +66,8 @@ std::optional<Block> own_head(Change& change, const std::string& id) {
 /// The way to a leader that can reset the head in place of `id`.
 std::string fix_by_another_leader(const Cluster& cluster, const std::string& id) {
     for (const auto& other : cluster.members)
-        if (other.voter && other.id != id && other.report && other.report->follows_reorganisations &&
-            other.report->head && !other.report->abandoned)
+        if (other.voter && other.id != id && other.report && other.report->fork.follows_reorganisations &&
+            other.report->head && !other.report->fork.abandoned)
             return "Let " + other.id + " do it: conductorctl pause --all; " +
                    command_for("transfer --force --to", other.id) + "; " +
                    command_for("reset-head", other.report->head->hash) + "; conductorctl resume --all";
@@ -79,12 +79,12 @@ std::string fix_by_another_leader(const Cluster& cluster, const std::string& id)
 // conductord or driver knows only that head, and would take the state for a sound one.
 std::optional<CommandError> hidden_own_head(Change& change, const std::string& id) {
     const auto report = change.report(id);
-    if (!change.session.member(id).conductord || !report.head || report.left) return std::nullopt;
-    if (report.follows_reorganisations && report.head != report.stored_head) return std::nullopt;
+    if (!change.session.member(id).conductord || !report.head || report.fork.left) return std::nullopt;
+    if (report.fork.follows_reorganisations && report.head != report.stored_head) return std::nullopt;
     const auto own = own_head(change, id);
-    const bool hidden =
-        own ? own->number <= report.head->number && own != report.head
-            : report.head == report.stored_head && (report.offers_rival || disowns_head(report));
+    const bool hidden = own ? own->number <= report.head->number && own != report.head
+                            : report.head == report.stored_head &&
+                                  (report.fork.offers_conflict || cluster_view::disowns_head(report));
     if (!hidden) return std::nullopt;
     return CommandError{"the node of " + id + " has gone back" + (own ? " to " + block_text(*own) : "") +
                             ", but its conductor sees only the head of the execution client, and cannot "
@@ -120,7 +120,7 @@ void check_reset_is_served(Change& change, const std::string& id, const Report& 
         throw CommandError{
             "refused: without rpc.enable-admin, " + id +
                 " resets the head only if it knows that its node cannot continue the replicated head",
-            lost_head(change.cluster()) && !report.follows_reorganisations && !serves_reset(report)
+            lost_head(change.cluster()) && !report.fork.follows_reorganisations && !serves_reset(report)
                 ? fix_by_another_leader(change.cluster(), id)
                 : "Set OP_CONDUCTOR_RPC_ENABLE_ADMIN=true on all members and restart them."};
 }
@@ -132,9 +132,9 @@ void check_loss(Change& change, const std::string& id, const Block& stored, cons
         change.refuse_with_own_flag(
             loss, "If the node's head is the right one: " + command_for("reset-head", wanted.hash));
     change.note("With this reset " + loss + ".");
-    if (change.report(id).abandoned) change.note("An earlier reset has given up the branch of this node.");
+    if (change.report(id).fork.abandoned) change.note("An earlier reset has given up the branch of this node.");
     for (const auto& other : change.cluster().members)
-        if (other.id != id && other.report && other.report->follows_reorganisations &&
+        if (other.id != id && other.report && other.report->fork.follows_reorganisations &&
             keeps_head(change.cluster(), other))
             change.note("The node of " + other.id + " has that block, and is forked afterwards.");
 }
@@ -154,9 +154,9 @@ void reset_to_branch(Change& change, std::string id, const Block& wanted) {
                 const auto* leader = change.cluster().leader();
                 if (leader == nullptr || !leader->report->head || !serves_reset(*leader->report)) return false;
                 // Above an ancestor of the replicated head lie the blocks that are to be given up.
-                if (planned.branch == cluster_view::Branch::on_chain && leader->report->head == wanted)
+                if (planned.fork.branch == cluster_view::Branch::on_chain && leader->report->head == wanted)
                     return true;
-                return leader->report->branch != cluster_view::Branch::on_chain &&
+                return leader->report->fork.branch != cluster_view::Branch::on_chain &&
                        (leader->id != id || leader->report->head != head);
             };
             change.session.refresh();
@@ -175,13 +175,13 @@ void reset_to_branch(Change& change, std::string id, const Block& wanted) {
 // the replicated head first, and then looks sound for a moment. Only a newly stored block proves it sound.
 bool state_lasts(const Report& leader, const Report& earlier, const std::string& hash) {
     if (leader.stranded) {
-        if (!leader.head || !is_being_repaired(leader)) return leader.head != leader.stored_head;
+        if (!leader.head || !cluster_view::is_being_repaired(leader)) return leader.head != leader.stored_head;
         // The node has just moved, so it may be half way up.
         const bool fell = earlier.head && leader.head->number < earlier.head->number;
         return hash.empty() ? fell : leader.head->hash == hash;
     }
     // After a restart of the node or an election, the leader needs a round of checks to know its state.
-    if (!leader.sequencing || (leader.stored_head && leader.branch == cluster_view::Branch::unknown))
+    if (!leader.sequencing || (leader.stored_head && leader.fork.branch == cluster_view::Branch::unknown))
         return false;
     return serves_reset(leader) || leader.stored_head != earlier.stored_head ||
            (leader.paused && leader.head == leader.stored_head);

@@ -11,15 +11,20 @@ namespace {
 
 constexpr std::int64_t invalid_params_code = -32602;
 
-/// `harmless` is the part of the error with which op-node says that the call was not needed.
-void check_node_response(const Change& change, const std::string& id, const Response& response,
-                         const std::string& harmless = {}) {
-    if (response || (!harmless.empty() && response.error().message.find(harmless) != std::string::npos)) return;
+void check_node_response(const Change& change, const std::string& id, const Response& response) {
+    if (response) return;
     const auto node = change.cluster().node_name({id});
     throw CommandError{node + " of " + id + ": " + response.error().message,
                        is_unknown_method(response) && node == "op-node"
                            ? "Set OP_NODE_RPC_ENABLE_ADMIN=true on it."
                            : command_for("health", id)};
+}
+
+Response send_stop(Change& change, const std::string& id) {
+    auto stopped = change.session.call_node(id, "admin_stopSequencer");
+    if (!stopped && !report::read_error(stopped.error().message).already_stopped)
+        check_node_response(change, id, stopped);
+    return stopped;
 }
 
 // A report can be a second old, so the node itself is asked.
@@ -71,7 +76,7 @@ std::string try_start(Change& change, const std::string& id, std::uint64_t least
     // Only a node that is called past a driver rejects the hash: that of op-conductor or conductord 0.1.
     if (!started && started.error().code == invalid_params_code)
         started = change.session.call_node(id, "admin_startSequencer");
-    if (!started && started.error().message.find("already") != std::string::npos) return {};
+    if (!started && report::read_error(started.error().message).already_started) return {};
     if (!started && ++failures > 1) change.fails_to_start = id;  // a single start may only have been slow
     return passing_error(change, id, started);
 }
@@ -84,7 +89,7 @@ std::string missing_head(Change& change, const std::string& id, HeadWanted wante
         return {};
     const auto report = *member.report;
     const auto status = change.session.call_node(id, "optimism_syncStatus");
-    const auto obstacle = report.node_obstacle.empty() ? "" : ": " + report.node_obstacle;
+    const auto obstacle = report.node_blocker.text.empty() ? "" : ": " + report.node_blocker.text;
     if (!status) return passing_error(change, id, status) + obstacle;
     // While it searches, a node shows a hash of zeros, or an older block than its engine has.
     const auto head = json::View::parse(*status)["unsafe_l2"];
@@ -131,12 +136,12 @@ void check_no_override(Change& change, const std::string& id) {
     const auto report = change.report(id);
     for (const auto& other : change.cluster().members) {
         if (other.id == id) continue;
-        const bool held = !other.report && std::ranges::count(report.held_overrides, other.id) != 0;
+        const bool held = !other.report && std::ranges::count(report.peers.overridden, other.id) != 0;
         if (held || (other.report && other.report->overridden))
             change.refuse(other.id + " is overridden, and its node may publish blocks without a commit",
                           held ? "conductorctl status" : command_for("override off", other.id));
     }
-    if (report.override_ended)
+    if (report.own_override.ended)
         change.note("Unless " + change.cluster().node_name({id}) + " on " + id +
                     " was restarted after its override, its blocks are not replicated.");
 }
@@ -286,7 +291,7 @@ void start_sequencer(Change& change, const std::string& id, const std::function<
         if (!report) return id + " does not respond";
         if (again && report->sequencing != true) before_retry();
         // The node keeps its own override, but no leader would wait for its blocks.
-        if (overridden && (!report->overridden || report->override_ending))
+        if (overridden && (!report->overridden || report->own_override.ending))
             throw CommandError{"the override of " + id + " has ended before its node could start",
                                "conductorctl status"};
         overridden = report->overridden;
@@ -311,8 +316,7 @@ void plan_start_sequencer(Change& change, const std::string& id) {
 }
 
 std::string stop_sequencer(Change& change, const std::string& id) {
-    const auto stopped = change.session.call_node(id, "admin_stopSequencer");
-    check_node_response(change, id, stopped, "not running");
+    const auto stopped = send_stop(change, id);
     const auto returned = stopped ? json::View::parse(*stopped).string() : std::nullopt;
     return returned ? *returned : head_hash(change, id);
 }
@@ -327,7 +331,7 @@ void plan_stop_sequencer(Change& change, const std::string& id, const std::strin
             return report.sequencing == false || (report.leader && !report.paused);
         };
         if (successor.empty()) {
-            check_node_response(change, id, change.session.call_node(id, "admin_stopSequencer"), "not running");
+            (void)send_stop(change, id);
             return change.wait(id, is_stopped, "still sequences");
         }
         const auto last = stop_sequencer(change, id);

@@ -15,14 +15,14 @@ using cluster_view::Branch;
 using cluster_view::StartReason;
 
 bool obstacle_names(const Report& leader, StartReason reason, const std::string& id) {
-    const auto& obstacle = leader.start_obstacle;
+    const auto& obstacle = leader.start.blocker;
     return obstacle && obstacle->reason == reason && std::ranges::count(obstacle->members, id) != 0;
 }
 
 bool override_is_held(const Cluster& cluster, const std::string& id) {
     return std::ranges::any_of(cluster.members, [&](const Member& other) {
         return other.report &&
-               (std::ranges::count(other.report->held_overrides, id) != 0 ||
+               (std::ranges::count(other.report->peers.overridden, id) != 0 ||
                 (other.report->leader && obstacle_names(*other.report, StartReason::peer_overridden, id)));
     });
 }
@@ -35,7 +35,7 @@ struct LastHead {
 /// The head of the member's node. If it reports none, the last unstored one that the leader remembers.
 std::optional<LastHead> last_head(Change& change, const Member& member, const Member& leader) {
     if (member.report && member.report->head)
-        return LastHead{*member.report->head, member.report->branch == Branch::forked};
+        return LastHead{*member.report->head, member.report->fork.branch == Branch::forked};
     if (!leader.conductord) return std::nullopt;
     const auto status =
         change.session.call(change.session.contact(leader.id).conductor, "conductor_peerStatus");
@@ -64,8 +64,8 @@ bool has_blocks_alone(Change& change, const std::string& id) {
     return std::ranges::none_of(change.cluster().members, [&](const Member& other) {
         if (other.id == id || !other.voter || !other.report || !other.report->head) return false;
         const auto& head = *other.report->head;
-        return head == own->block ||
-               (head.number > own->block.number && (other.report->branch == Branch::forked) == own->forked);
+        return head == own->block || (head.number > own->block.number &&
+                                      (other.report->fork.branch == Branch::forked) == own->forked);
     });
 }
 
@@ -90,7 +90,7 @@ bool check_override(Change& change, const std::string& id, const std::string& ac
 void check_leader_may_ignore(Change& change, const std::vector<std::string>& ids, const std::string& act) {
     const auto leader = change.leader();
     bool may_produce =
-        change.report(leader).start_obstacle == cluster_view::StartObstacle{StartReason::other_sequencer};
+        change.report(leader).start.blocker == cluster_view::StartBlocker{StartReason::other_sequencer};
     for (const auto& id : ids) may_produce = check_override(change, id, act) || may_produce;
     if (may_produce) check_no_outside_sequencer(change);
     for (const auto& id : ids) {

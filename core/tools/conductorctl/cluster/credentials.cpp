@@ -165,13 +165,13 @@ std::shared_ptr<const TlsTrust> Credentials::trust_for_discovered(std::shared_pt
 }
 
 std::string Credentials::hint(std::string_view error) const {
-    const auto says = [&](std::string_view part) { return error.find(part) != std::string_view::npos; };
-    if (says("refused our certificate"))
+    const auto facts = report::read_error(error);
+    if (facts.ours_refused)
         return "Give --client-cert a current certificate from the cluster's CA. On a member's host, renew "
                "tls.cert.";
-    if (says("certificate has expired")) return cluster_view::expiry_remedy;
-    if (says("mismatch")) return "Use a host name or address that the member's certificate has.";
-    if (says("failed to verify certificate")) return "Give the cluster's current CA with --cert FILE.";
+    if (facts.theirs_expired) return cluster_view::expiry_remedy;
+    if (facts.wrong_name) return "Use a host name or address that the member's certificate has.";
+    if (facts.unverified) return "Give the cluster's current CA with --cert FILE.";
     return hint_;
 }
 

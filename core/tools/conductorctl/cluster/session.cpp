@@ -143,7 +143,7 @@ void Session::include_local_peers() {
 void Session::include_reported_peers() {
     const auto* named = given_.size() == 1 && file_.path.empty() ? cluster().find(given_.front().id) : nullptr;
     if (named == nullptr || !named->report) return;
-    for (const auto& [id, url] : named->report->configured_peers) {
+    for (const auto& [id, url] : named->report->peers.configured) {
         auto endpoint = http::read_endpoint(url, "");
         if (!endpoint || url.ends_with(url_mask))
             throw CommandError{"the URL of " + id + " in peers.rpc has a path, which may be secret",
@@ -378,9 +378,8 @@ Response Session::call_node(const std::string& id, const std::string& method, co
         const auto params = hash.empty() ? params_of(method) : params_of(method, hash);
         auto response = reads ? call(addressed_to(id), "conductor_callNode", params)
                               : try_command(id, "conductor_callNode", params);
-        // Version 0.1 sends no data, only the sentence.
         const bool declined = !response && (response.error().data == json::quote("declined") ||
-                                            response.error().message.starts_with(method + " needs"));
+                                            report::declines_node_call(response.error().message, method));
         if (!declined || !target.node) return response;
     }
     if (!target.node)

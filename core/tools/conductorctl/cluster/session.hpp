@@ -22,6 +22,8 @@ using cluster_view::Cluster;
 using cluster_view::Contact;
 using cluster_view::Member;
 using cluster_view::Report;
+using report::EventKind;
+using report::Health;
 
 [[nodiscard]] bool is_unknown_method(const Response& response);
 

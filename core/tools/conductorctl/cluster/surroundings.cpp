@@ -78,7 +78,7 @@ public:
                                                context.value("--env-file"));
         // The packaged files are closed to ordinary users. An error names them if no conductor responds.
         for (const auto& problem : local.problems)
-            if (!problem.ends_with("permission denied")) context.warn(problem);
+            if (!report::read_error(problem).file_closed) context.warn(problem);
         return local;
     }
 

@@ -64,9 +64,8 @@ std::map<std::string, Groups> differences(const ValuesByMember& members, bool ab
 const cluster_view::Event* last_failed_start(const cluster_view::Report& report) {
     const cluster_view::Event* failure = nullptr;
     for (const auto& event : report.events) {
-        if (event.kind == "sequencer_started" || event.first_block_ms != 0) failure = nullptr;
-        if (event.kind == "transfer" && event.reason.find("failed to start sequencer") != std::string::npos)
-            failure = &event;
+        if (event.kind == report::EventKind::sequencer_started || event.first_block_ms != 0) failure = nullptr;
+        if (event.after_failed_start) failure = &event;
     }
     return failure;
 }
@@ -169,7 +168,7 @@ private:
         for (const auto& link : connections["links"].elements()) {
             // Its operator has chosen that, and failover does not need the port.
             if (string_of(link["port"]) != "raft" && report &&
-                std::ranges::count(report->loopback_peers, string_of(link["id"])) > 0) {
+                std::ranges::count(report->peers.loopback, string_of(link["id"])) > 0) {
                 on_loopback = true;
                 continue;
             }
@@ -235,10 +234,10 @@ private:
             add(Grade::error,
                 id_ + " is locked out of the " + (string_of(link["port"]) == "raft" ? "Raft" : "RPC") +
                     " port of " + other + " at " + address + ": " + detail,
-                detail.find("expired") != std::string::npos ? cluster_view::expiry_remedy
-                                                            : "Go back to tls.mode=prefer and auth.mode=warn "
-                                                              "on both and reload, until the check `locks` "
-                                                              "finds nothing.");
+                report::read_error(detail).any_expired ? cluster_view::expiry_remedy
+                                                       : "Go back to tls.mode=prefer and auth.mode=warn "
+                                                         "on both and reload, until the check `locks` "
+                                                         "finds nothing.");
         } else if (result == "closed") {
             add(Grade::error,
                 "The Raft port of " + other + " (" + address + ") closes connections from " + id_ + ".",

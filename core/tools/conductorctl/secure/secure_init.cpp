@@ -68,7 +68,7 @@ HostsById members_of_cluster(const Context& context) {
         if (!member.rpc.empty()) hosts.insert(session.address_of(member.id).conductor.url.host);
         // A renewal must keep the names under which only clients reach the member.
         if (member.report)
-            for (const auto& host : member.report->certificate_hosts)
+            for (const auto& host : member.report->tls.hosts)
                 if (why_unfit({member.id, true, {host}}).empty()) hosts.insert(host);
         // The local member is asked on loopback; the other members know its real address.
         for (const auto& other : session.cluster().members) {

@@ -48,7 +48,9 @@ int show_health(const Context& context) {
     bool all_healthy = true;
     auto response = responses.begin();
     for (const auto& member : members) {
-        const auto health = member.report ? member.report->health : member.locked() ? "locked" : "unreachable";
+        const auto health = member.report     ? member.report->health.text()
+                            : member.locked() ? "locked"
+                                              : "unreachable";
         auto error = member.rpc_error.empty() ? member.error : closed_port_of(member);
         std::vector<json::Object> checks;
         if (member.takes_calls()) {
@@ -70,7 +72,7 @@ int show_health(const Context& context) {
                      .add("health", unless_empty(health))
                      .add("error", unless_empty(error))
                      .add("checks", checks));
-        all_healthy = all_healthy && health == "healthy";
+        all_healthy = all_healthy && member.report && member.report->health == Health::healthy;
     }
     context.out << (context.json() ? json::Object{}.add("members", rows).text() + '\n'
                                    : table.text(context.color));

@@ -18,7 +18,7 @@ json::Object event_json(const cluster_view::Event& event) {
     return json::Object{}
         .add("unixMs", event.unix_ms)
         .add("term", event.term)
-        .add("kind", event.kind)
+        .add("kind", event.kind.text())
         .add("member", event.member)
         .add("reason", unless_empty(event.reason))
         .add("by", unless_empty(event.by))
@@ -28,9 +28,10 @@ json::Object event_json(const cluster_view::Event& event) {
 
 // Several members see an election or a lost leader, each at its own time. Which of them tells it can change.
 auto identity_of(const cluster_view::Event& event) {
-    const bool election = event.kind == "elected" || event.kind == "new_leader";
-    const bool shared = election || event.kind == "leader_lost";
-    return std::tuple{shared ? 0 : event.unix_ms, event.term, election ? "elected" : event.kind, event.member};
+    const bool election = event.kind == EventKind::elected || event.kind == EventKind::new_leader;
+    const bool shared = election || event.kind == EventKind::leader_lost;
+    return std::tuple{shared ? 0 : event.unix_ms, event.term, election ? "elected" : event.kind.text(),
+                      event.member};
 }
 
 // Ends by a signal, or when the reader closes the pipe. A member that returns may bring older events.
@@ -45,7 +46,7 @@ int follow_log(const Context& context, Session& session, std::size_t skipped) {
                 context.out << event_json(event).text() << '\n';
             else if (is_new)
                 context.out << cluster_view::utc_text(event.unix_ms) << "  term " << event.term << "  "
-                            << describe(event) << '\n';
+                            << cluster_view::describe(event) << '\n';
         }
         context.out.flush();
         session.sleep(std::chrono::milliseconds{500});
@@ -103,7 +104,8 @@ int show_log(const Context& context) {
     Table table{{"time (UTC)", "term", "event"}};
     json::Array rows;
     for (const auto& event : std::span{events}.last(std::min(wanted, events.size()))) {
-        table.add({cluster_view::utc_text(event.unix_ms), std::to_string(event.term), describe(event)});
+        table.add(
+            {cluster_view::utc_text(event.unix_ms), std::to_string(event.term), cluster_view::describe(event)});
         rows.add(event_json(event));
     }
     std::vector<std::string> missing;

@@ -30,7 +30,7 @@ json::Object member_json(const Cluster& cluster, const Member& member) {
         .add("id", member.id)
         .add("role", role_of(member))
         .add("voter", member.voter)
-        .add("health", unless_empty(report.health))
+        .add("health", unless_empty(report.health.text()))
         .add("healthReason", unless_empty(report.health_reason))
         .add("paused", if_known(report.paused))
         .add("overridden", if_known(report.overridden))
@@ -45,7 +45,7 @@ json::Object member_json(const Cluster& cluster, const Member& member) {
         .add("error", unless_empty(member.error))
         .add("forked", if_known(cluster.forked(member)))
         .add("drained", if_known(is_drained(member)))
-        .add("overrideUntilMs", report.override_until_ms)
+        .add("overrideUntilMs", report.own_override.until_ms)
         .add("witness", if_known(report.witness))
         .add("raftLag", cluster.raft_contact(member).lag)
         .add("lastContactMs", cluster.raft_contact(member).age_ms)
@@ -91,9 +91,10 @@ std::string held_back_text(const Context& context, const cluster_view::Cluster& 
     const auto* leader = cluster.leader();
     std::string text;
     for (const auto& member : cluster.members) {
-        if (leader == nullptr || !member.report || member.report->priority <= leader->report->priority)
+        if (leader == nullptr || !member.report ||
+            member.report->rank.priority <= leader->report->rank.priority)
             continue;
-        const auto wait_ms = member.report->relapse_wait_ms.value_or(0);
+        const auto wait_ms = member.report->rank.relapse_wait_ms.value_or(0);
         if (wait_ms > 0)
             text += '\n' + wrapped(cluster_view::printable(member.id) +
                                        " has a higher priority, but has failed as leader. " +

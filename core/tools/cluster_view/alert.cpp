@@ -1,4 +1,4 @@
-#include "core/tools/cluster_view/told_problem.hpp"
+#include "core/tools/cluster_view/alert.hpp"
 
 #include <algorithm>
 #include <boost/crc.hpp>
@@ -23,29 +23,28 @@ std::string key_of(const Problem& problem) {
 
 }  // namespace
 
-ToldProblem as_told(const Problem& problem) {
-    ToldProblem out{key_of(problem), std::string{name_of(problem.code)},
-                    problem.member,  problem.text,
-                    problem.fix,     problem.critical};
+Alert as_alert(const Problem& problem) {
+    Alert out{key_of(problem), std::string{name_of(problem.code)}, problem.member, problem.text, problem.fix,
+              problem.critical};
     for (const auto& cause : problem.particulars.causes) out.causes.push_back(short_digest(cause));
     if (problem.stopped) out.causes.push_back(short_digest(out.code));  // that and why the chain stands
     std::ranges::sort(out.causes);
-    out.likeness = short_digest(problem.likeness.empty() ? out.key : problem.likeness);
+    out.group_key = short_digest(problem.group_key.empty() ? out.key : problem.group_key);
     return out;
 }
 
-bool says_the_same(const ToldProblem& one, const ToldProblem& other) {
+bool says_the_same(const Alert& one, const Alert& other) {
     return one.critical == other.critical && one.causes == other.causes;
 }
 
-ToldProblem shortened(ToldProblem told) {
-    for (auto* words : {&told.text, &told.fix}) {
+Alert shortened(Alert alert) {
+    for (auto* words : {&alert.text, &alert.fix}) {
         std::size_t end = 1000;
         if (words->size() <= end) continue;
         while (end > 0 && ((*words)[end] & 0xc0) == 0x80) --end;  // not inside a character
         words->replace(end, std::string::npos, "…");
     }
-    return told;
+    return alert;
 }
 
 }  // namespace conductor::cluster_view

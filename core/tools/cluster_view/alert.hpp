@@ -6,10 +6,10 @@
 
 namespace conductor::cluster_view {
 
-[[nodiscard]] ToldProblem as_told(const Problem& problem);
+[[nodiscard]] Alert as_alert(const Problem& problem);
 /// For two states of one problem: a reader who knows the one also knows the other.
-[[nodiscard]] bool says_the_same(const ToldProblem& one, const ToldProblem& other);
+[[nodiscard]] bool says_the_same(const Alert& one, const Alert& other);
 /// Limits its texts, because every report and the saved state carry them.
-[[nodiscard]] ToldProblem shortened(ToldProblem told);
+[[nodiscard]] Alert shortened(Alert alert);
 
 }  // namespace conductor::cluster_view

@@ -1,0 +1,91 @@
+// The enumerations of a report, and their names in `conductor_status`, which never change. Pure; any thread.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "core/conductor/peer_status/table.hpp"
+
+namespace conductor::report {
+
+using peer_status::Continuation;
+using peer_status::Health;
+
+enum class Verdict : std::uint8_t { unknown, healthy, degraded, unhealthy };
+enum class TlsMode : std::uint8_t { unknown, off, prefer, require };
+/// How the head of a member's node relates to the member's own log, judged by hashes. `on_chain`: one of the
+/// two heads descends from the other.
+enum class Branch : std::uint8_t { unknown, on_chain, forked };
+
+// clang-format off
+/// cluster_view::describe() has the meaning of each.
+enum class EventKind : std::uint8_t {
+    unknown, unhealthy, transfer, sequencer_stopped, stepped_down, leader_lost, elected, new_leader,
+    sequencer_started, last_block, first_block, paused, drained, resumed, override_on, override_off, founded,
+    voter_added, nonvoter_added, demoted, removed, head_reset, reorganisation, plugin_crashed, waived, stopped
+};
+// clang-format on
+
+[[nodiscard]] std::string_view to_text(Verdict verdict);
+[[nodiscard]] std::string_view to_text(TlsMode mode);
+[[nodiscard]] std::string_view to_text(EventKind kind);
+
+/// A name from a later version has the value `unknown`, and keeps its text, so that it can be shown and passed
+/// on. `to_text(E)` must name each value up to `last`.
+template <class E, E last>
+class OpenEnum {
+public:
+    OpenEnum(E value = E::unknown) : value_{value}, text_{to_text(value)} {}
+    explicit OpenEnum(std::string_view text) : text_{text} {
+        for (int i = 0; i <= static_cast<int>(last); ++i)
+            if (to_text(static_cast<E>(i)) == text) value_ = static_cast<E>(i);
+    }
+
+    [[nodiscard]] E value() const { return value_; }
+    [[nodiscard]] const std::string& text() const { return text_; }
+    /// The member has named nothing.
+    [[nodiscard]] bool empty() const { return text_.empty(); }
+    friend bool operator==(const OpenEnum&, const OpenEnum&) = default;
+    friend bool operator==(const OpenEnum& open, E value) { return open.value_ == value; }
+
+private:
+    E value_{E::unknown};
+    std::string text_;
+};
+
+using ReportedHealth = OpenEnum<Health, Health::unhealthy>;
+using ReportedContinuation = OpenEnum<Continuation, Continuation::ready>;
+using ReportedVerdict = OpenEnum<Verdict, Verdict::unhealthy>;
+using ReportedTlsMode = OpenEnum<TlsMode, TlsMode::require>;
+using ReportedKind = OpenEnum<EventKind, EventKind::stopped>;
+
+/// Why a leader does not start its sequencer. `control::StartRefusal` explains the values.
+enum class StartReason : std::uint8_t {
+    unknown,  ///< a code of a later version
+    unconfirmed,
+    no_first_poll,
+    peer_overridden,
+    peer_active,
+    peer_ahead,
+    no_unsafe_head,
+    head_unreadable,
+    behind,
+    not_inserted,
+    post_failed,
+    post_too_large,
+    payload_corrupt,
+    fork,
+    rival_of_override,
+    payload_unavailable,
+    commit_failed,
+    start_failed,
+    left,             ///< the node has left stored blocks, or has twice dropped those that were posted to it
+    other_sequencer,  ///< blocks that the log lacks arrive at the leader's stopped node
+    peer_silent,      ///< the node is above the log, and `members` answer in Raft but give no report
+};
+
+[[nodiscard]] std::string_view to_text(StartReason reason);
+[[nodiscard]] StartReason read_start_reason(std::string_view code);
+
+}  // namespace conductor::report

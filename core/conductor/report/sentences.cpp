@@ -1,0 +1,81 @@
+// Released versions of conductorctl search for the same words, so our own sentences must keep them.
+// tests/integration/conductorctl/sentences_test.py joins their writers to this reader.
+#include "core/conductor/report/sentences.hpp"
+
+#include <algorithm>
+
+#include "core/lib/base/text.hpp"
+
+namespace conductor::report {
+
+namespace {
+
+bool has(std::string_view text, std::string_view words) {
+    return text.find(words) != std::string_view::npos;
+}
+
+}  // namespace
+
+void read_sentences(Report& report) {
+    auto& unready = report.not_ready;
+    unready.starting = unready.text.starts_with("starting");
+    unready.awaits_node = unready.text.starts_with("starting: ");
+    unready.node_lacks_conductor = unready.text == conductor_not_enabled;
+    report.old_safe_head = has(report.health_reason, ": safe head ");
+    report.lacks_l1 = std::ranges::any_of(report.checks, [](const CheckState& check) {
+        return check.cause == CheckState::old_head && has(check.reason, "no L1 block");
+    });
+    report.start.wrong_hash = has(report.start.error, "block hash does not match");  // in every op-node
+    for (auto& event : report.events)
+        event.after_failed_start =
+            event.kind == EventKind::transfer && has(event.reason, "failed to start sequencer");
+    auto& blocker = report.node_blocker;
+    if (blocker.text.empty()) return;
+    const auto end_of_cause = blocker.text.rfind("; ");
+    blocker.cause = blocker.text.substr(0, end_of_cause);
+    blocker.remedy =
+        end_of_cause == std::string::npos ? "read the log of the node" : blocker.text.substr(end_of_cause + 2);
+}
+
+// Its `startError` ends with ` (code)` or ` (code: id id)`.
+void read_sentences_of_0_1(Report& report) {
+    report.address_moved = report.not_ready.text.starts_with("listed as ");
+    report.vote_held = report.not_ready.text == "vote is held";
+    report.start.blocker.reset();
+    const std::string_view error = report.start.error;
+    if (error.empty()) return;
+    auto& blocker = report.start.blocker.emplace();
+    const auto open = error.rfind(" (");
+    if (open == std::string_view::npos || !error.ends_with(')')) return;
+    const auto words = text::split(error.substr(open + 2, error.size() - open - 3), ' ');
+    if (words.empty()) return;
+    blocker.reason = read_start_reason(text::trim(words.front(), ":"));
+    if (blocker.reason != StartReason::unknown) blocker.members.assign(words.begin() + 1, words.end());
+}
+
+ErrorFacts read_error(std::string_view text) {
+    return {.already_started = has(text, "already"),
+            .already_stopped = has(text, "not running"),
+            .lost_race = has(text, "not the leader") || has(text, "transfer in progress"),
+            .target_declined = has(text, "not eligible for leadership: "),
+            .denies_role = text.starts_with("permission denied"),
+            .open_secret = has(text, "chmod o="),
+            .newer_configuration = text.substr(std::min(text.find("configuration changed since"), text.size())),
+            .handshake_failed = has(text, "tls: "),
+            .ours_refused = has(text, "refused our certificate"),
+            .theirs_expired = has(text, "certificate has expired"),
+            .any_expired = has(text, "expired"),
+            .wrong_name = has(text, "mismatch"),
+            .unverified = has(text, "failed to verify certificate"),
+            .file_closed = text.ends_with("permission denied")};
+}
+
+bool declines_node_call(std::string_view error, const std::string& method) {
+    return error.starts_with(method + " needs");
+}
+
+bool is_override_in_place_of_id(std::string_view leader_id) {
+    return leader_id == "N/A (Leader overridden)";
+}
+
+}  // namespace conductor::report
