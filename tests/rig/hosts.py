@@ -38,9 +38,9 @@ def eventually(condition):
     return until(condition, 60, ConnectionError)
 
 
-def run_tool(line, code=0, env=None, cwd=None):
+def run_tool(line, code=0, env=None, cwd=None, programs=None):
     """Runs conductorctl and checks its exit code, unless `code` is None."""
-    done = subprocess.run([PRODUCT / "conductorctl", *shlex.split(line)], env={**ENVIRONMENT, **(env or {})}, cwd=cwd,
+    done = subprocess.run([(programs or PRODUCT) / "conductorctl", *shlex.split(line)], env={**ENVIRONMENT, **(env or {})}, cwd=cwd,
                           stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=200, check=False)
     done.text = done.stdout + done.stderr
     if code is not None and done.returncode != code:
@@ -64,10 +64,10 @@ class Machine:
         self.tool_variables = tool_variables
         self.inside = hosts.router.attach(self.ip) if hosts.router else contextlib.nullcontext
 
-    def ctl(self, line, code=0):
+    def ctl(self, line, code=0, programs=None):
         """Runs conductorctl on this host."""
         with self.inside():
-            return run_tool(line, code, self.tool_variables, self.hosts.folder)
+            return run_tool(line, code, self.tool_variables, self.hosts.folder, programs)
 
     def launch_tool(self, line, **streams):
         with self.inside():

@@ -3,6 +3,7 @@
 CONDUCTOR_OLD_BIN names the folder of the programs of commit 9762cf5, fe538b8f, 34510548, b2022fdd or 6bb2f929; `./dev check full upgrade` builds them.
 """
 # ctest: STAGE upgrade
+import json
 import os
 import subprocess
 import sys
@@ -81,6 +82,27 @@ class Upgrade(HostsTest):
             hosts[number].ctl("undrain")
             self.await_service(hosts[number])
         self.assert_upgraded()
+
+    def test_the_tool_of_each_version_reads_the_members_of_both(self):
+        hosts = self.old_cluster()
+        old = Path(OLD).resolve()
+        for number in (1, 2):
+            self.restart(hosts[number], PRODUCT)
+            self.await_service(hosts[number])
+        for host in (hosts[1], hosts[3]):
+            if hosts.leader() is not host:
+                host.ctl(f"transfer --to {host.id}")
+                self.await_service(host)
+            for programs in (old, PRODUCT):
+                status = json.loads(host.ctl("status --output json", None, programs).stdout)
+                self.assertEqual(status["leader"], host.id)
+                self.assertEqual([problem for problem in status["problems"] if problem["severity"] == "critical"], [])
+                self.assertEqual({member["version"] for member in status["members"]}, self.versions())
+                self.assertEqual({member["id"]: (member["health"], member["sequencing"]) for member in status["members"]},
+                                 {other.id: ("healthy", other is host) for other in hosts.all})
+                self.assertTrue(all(member["storedHead"]["number"] > 0 for member in status["members"]))
+                events = json.loads(host.ctl("log --output json", 0, programs).stdout)["events"]
+                self.assertIn(("elected", host.id), [(event["kind"], event["member"]) for event in events])
 
     def test_with_plain_restarts_and_the_leader_first(self):
         self.old_cluster()
