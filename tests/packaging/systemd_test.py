@@ -101,7 +101,7 @@ class UnderSystemd(PluginHostsTest):
             shutil.copyfile(host.env_file, member.root / "etc/conductord/conductord.env")
             (member.root / "etc/conductord/conductord.toml").write_text(DRIVER.format(url=RestNode(self, host, hosts.router.address).url))
             member.shell(f"{booted}; dpkg -i /srv/own/driver.deb; conductorctl plugin try driver")
-        self.assertRegex(members[0].shell("conductorctl plugin try driver --rehearse --yes"), "ok +a posted block arrives")
+        self.assertRegex(members[0].shell("conductorctl plugin try driver --rehearse --yes"), "ok +a replayed block arrives")
         for member in members:
             member.shell("systemctl enable --now conductord")
         members[0].shell("conductorctl bootstrap")

@@ -15,7 +15,7 @@ from rig.rest_node import DRIVER, RestNode
 
 REHEARSE = "plugin try driver --rehearse --yes -o json"
 RULES = ["a start on a wrong head is refused", "a start on the head brings blocks", "active asks the node",
-         "a second start is harmless", "no block follows a confirmed stop", "a second stop is harmless", "a posted block arrives"]
+         "a second start is harmless", "no block follows a confirmed stop", "a second stop is harmless", "a replayed block arrives"]
 # The variable FAULT of the service's environment file selects one of these bugs.
 BUGS = {
     'if (active(call)) return conductor::Outcome::already;':

@@ -26,7 +26,7 @@ inline constexpr const char* secret_path_remedy =
 /// After certificates have expired. `prefer` is no way out, because it refuses such a certificate too.
 inline constexpr const char* expiry_remedy =
     "Install renewed certificates; the members apply them by themselves. If you have none, set tls.mode=off on "
-    "every member and reload, or restart if a variable sets it.";
+    "every member and reload, or restart if an environment variable sets it.";
 
 struct Member {
     std::string id{};

@@ -61,8 +61,8 @@ Advice advice_for_peers(const Diagnosis& d, const StartBlocker& blocker) {
                         {id},
                         {},
                         "The node of " + id +
-                            " has blocks of an override on another branch. Let the other "
-                            "nodes sync to it. Or give these blocks up: conductorctl waive-peer-check --force"};
+                            " has blocks of an override on another branch. Let the other nodes sync to it. Or "
+                            "discard these blocks: conductorctl waive-peer-check --force"};
             if (!member->voter)
                 return {
                     Action::decide,
@@ -72,13 +72,13 @@ Advice advice_for_peers(const Diagnosis& d, const StartBlocker& blocker) {
                         " has the last blocks of its override. Repair the peer-to-peer connections, so that "
                         "the other nodes get them. Or restart its node, and let it continue: " +
                         command_for("member promote", id) +
-                        "; or give these blocks up: conductorctl waive-peer-check --force"};
+                        "; or discard these blocks: conductorctl waive-peer-check --force"};
             if (const auto hindrance = why_not_leader(d.cluster, *member)) return hindrance->advice;
             if (!has_had_its_turn(d.cluster, *member)) return transfer_to(*member);
             return {Action::resync_node,
                     {id},
                     {},
-                    "If its newest blocks may be given up: conductorctl waive-peer-check --force"};
+                    "If its newest blocks may be discarded: conductorctl waive-peer-check --force"};
         }
         Advice advice{blocker.reason == StartReason::peer_silent ? Action::check_network : Action::decide,
                       {id}};
@@ -90,7 +90,7 @@ Advice advice_for_peers(const Diagnosis& d, const StartBlocker& blocker) {
             return advice;
         advice.remark +=
             blocker.reason == StartReason::peer_ahead
-                ? "If its newest blocks may be given up: conductorctl waive-peer-check --force"
+                ? "If its newest blocks may be discarded: conductorctl waive-peer-check --force"
                 : "If " + id + " neither sequences nor has newer blocks: conductorctl waive-peer-check";
         return advice;
     }
@@ -274,7 +274,7 @@ bool check_lost_head(Diagnosis& d) {
         {HeadLoss::other_branch, "is at " + at + " on another branch"},
         {HeadLoss::dropped, "is at " + at + ", and drops the stored blocks after it"},
         {HeadLoss::refused, "is at " + at + ", and does not take the next stored block"},
-        {HeadLoss::behind, "is at " + at + ", and is not being repaired from the log"},
+        {HeadLoss::behind, "is at " + at + ", and is not being repaired from the Raft log"},
         {HeadLoss::unseen, "refuses to build on it, although its execution client still has it"}};
     d.add(Severity::stopped, Code::head_lost, d.leader,
           "No node has the replicated head, block " + std::to_string(report.stored_head->number) +
@@ -297,9 +297,8 @@ void report_other_sequencer(Diagnosis& d) {
                         " first, which may be overridden. " + advice.remark;
     d.add(Severity::critical, Code::other_sequencer, nullptr,
           "The leader " + d.leader->id +
-              " does not start, because its stopped node gets blocks that the log lacks. Another sequencer "
-              "produces "
-              "them, and they are not stored.",
+              " does not start, because its stopped node gets blocks that the Raft log lacks. Another "
+              "sequencer produces them, and they are not stored.",
           advice);
 }
 

@@ -116,7 +116,7 @@ bool report_waiting_sole_voter(Diagnosis& d) {
                   {},
                   "If they run, repair the network. If they are down, start them."};
     if (d.fed_from_outside().empty())
-        advice.remark += " If they are gone for good, remove them from peers.rpc and restart " + member->id +
+        advice.remark += " If they are permanently lost, remove them from peers.rpc and restart " + member->id +
                          ". Only if their sequencers are certainly down, because otherwise the chain forks: "
                          "conductorctl waive-peer-check";
     d.add(Severity::critical, Code::sole_voter_waits, member,
@@ -192,7 +192,7 @@ void report_no_majority(Diagnosis& d) {
         remark += by_hold
                       ? " no other member can return, and the loss of the newest blocks is acceptable, start " +
                             names_of(held) + " once with raft.join=new."
-                      : " the others are gone for good: conductorctl recover";
+                      : " the others are permanently lost: conductorctl recover";
     }
     d.add(may_run || !producing.empty() ? Severity::critical : Severity::stopped,
           by_hold ? Code::vote_held : Code::no_quorum, nullptr, text, advice,
@@ -228,15 +228,14 @@ void check_leadership(Diagnosis& d) {
     const auto severity = produces || !d.fed_from_outside().empty() ? Severity::critical : Severity::stopped;
     if (const auto moved = d.select([](const Report& report) { return report.address_moved; });
         moved.size() >= d.cluster.quorum())
-        return d.add(
-            severity, Code::majority_moved, nullptr,
-            "The cluster has no leader, because these members have new Raft addresses: " + names_of(moved) +
-                ".",
-            {Action::configure,
-             ids_of(moved),
-             {},
-             "Restore the old addresses. Or stop all conductors, keep the one with the newest log, and "
-             "add the others again: conductorctl recover --address NEW_ADDRESS"});
+        return d.add(severity, Code::majority_moved, nullptr,
+                     "The cluster has no leader, because these members have new Raft addresses: " +
+                         names_of(moved) + ".",
+                     {Action::configure,
+                      ids_of(moved),
+                      {},
+                      "Restore the old addresses. Or stop all conductors, keep the one with the newest Raft "
+                      "log, and add the others again: conductorctl recover --address NEW_ADDRESS"});
     if (d.cluster.electors() < d.cluster.quorum()) return report_no_majority(d);
     d.add(severity, Code::no_leader, nullptr,
           "The cluster has no leader, although a majority of its voters responds.",

@@ -93,7 +93,7 @@ void check_silent(Diagnosis& d, const Member& member) {
     } else if (d.leader != nullptr && !d.has(Code::override_held, member.id) &&
                !d.has(Code::other_sequencer, "")) {
         advice.remark += std::string{advice.remark.empty() ? "" : " "} +
-                         "If it is gone for good: " + command_for("member replace", member.id) +
+                         "If it is permanently lost: " + command_for("member replace", member.id) +
                          " NEW_ID RAFT_ADDRESS";
     }
     d.add(Severity::warning, Code::unreachable, &member, silence_of(member), advice);
@@ -135,7 +135,8 @@ void check_membership(Diagnosis& d, const Member& member, const Report& report) 
         warn(Code::not_ready, id + " is not ready: " + report.not_ready.text, {Action::empty_member, {id}});
     } else if (report.vote_held) {
         if (!d.has(Code::vote_held, ""))
-            warn(Code::not_ready, id + " is not ready: its vote is held until a leader has given it the log.",
+            warn(Code::not_ready,
+                 id + " is not ready: its vote is held until a leader has given it the Raft log.",
                  {.remark = "If this lasts beside a leader:", .doctor = true});
     } else if (report.address_moved) {
         warn(Code::not_ready, id + " is not ready: " + report.not_ready.text,

@@ -50,8 +50,8 @@ void check_hashes(Diagnosis& d) {
                       ", which drops the new fields of a hard fork. Upgrade it. Until then: " +
                       command_for("transfer --to", finding.front()->id)};
     d.add(Severity::critical, Code::wrong_hash, nullptr,
-          "The hash of a block does not match its contents. If a standby needs that block from the log, its "
-          "node will reject it, and the failover may stop the chain. " +
+          "The hash of a block does not match its contents. If a standby needs that block from the Raft log, "
+          "its node will reject it, and the failover may stop the chain. " +
               finding.front()->id + " has checked " + finding.front()->report->payloads.wrong_hash + ".",
           advice);
 }

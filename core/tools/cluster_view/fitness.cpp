@@ -168,7 +168,7 @@ const Member* best_successor(const Cluster& cluster, const std::string& leaving)
 std::string missing_log(const Cluster& cluster, const Member& member) {
     const auto* leader = cluster.leader();
     if (leader == nullptr || leader->id == member.id || !member.report || !member.listed) return {};
-    const auto subject = "the log of " + member.id;
+    const auto subject = "the Raft log of " + member.id;
     const auto beyond = [&](std::uint64_t lag, std::uint64_t tolerated) {
         return lag <= tolerated ? "" : subject + " lacks " + std::to_string(lag) + " entries";
     };
@@ -209,7 +209,7 @@ std::optional<Hindrance> why_override_must_last(const Cluster& cluster, const Me
         }
         auto advice = other.report ? advice_for_health(other) : advice_for_silence(other);
         if (advice.remark.empty())
-            advice.remark = "If it is gone for good: " + command_for("member remove", other.id);
+            advice.remark = "If it is permanently lost: " + command_for("member remove", other.id);
         return Hindrance{"the override has replaced a replicated block, and " + other.id + " reports no head",
                          advice};
     }
@@ -265,7 +265,7 @@ std::optional<bool> knows_of_drain(const Member& member, const std::string& id) 
 }
 
 std::string opening_log_of(const Member& member) {
-    return member.id + " is starting, and has not opened its log yet";
+    return member.id + " is starting, and has not opened its Raft log yet";
 }
 
 Advice advice_for_opening_log(std::vector<std::string> ids) {

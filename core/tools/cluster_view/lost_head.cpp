@@ -144,16 +144,15 @@ Advice advice_for_lost_head(const Cluster& cluster, HeadLoss loss) {
                         " cannot be seen and may have that block: if you can, bring it back first. ";
     if (leader.report->fork.abandoned) {
         advice.action = Action::inspect;
-        advice.remark +=
-            "The node of " + leader.id +
-            " is on a branch that the log has given up. Check its L1 endpoint, or the source that it "
-            "follows. If that is late, the node leaves the branch by itself.";
+        advice.remark += "The node of " + leader.id +
+                         " is on a branch that the Raft log has discarded. Check its L1 endpoint, or the "
+                         "source that it follows. If that is late, the node leaves the branch by itself.";
         return advice;
     }
     advice.remark += condition_for(leader, loss) +
                      (loss == HeadLoss::unseen
                           ? ", this command asks the node and names the way out: conductorctl reset-head"
-                          : ", give up the replicated blocks that the node lacks: " +
+                          : ", discard the replicated blocks that the node lacks: " +
                                 command_for("reset-head", leader.report->head->hash));
     return advice;
 }

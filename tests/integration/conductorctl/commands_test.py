@@ -94,7 +94,7 @@ class Advice(HostsTest):
             host.sim("sync", False)
         hosts[1].sim("fork", 3, 4)
         eventually(lambda: (row := status(hosts[1])["members"][0])["head"]["number"] > row["storedHead"]["number"])
-        self.assert_prints(hosts[1].ctl("reset-head", 1), "would be given up")
+        self.assert_prints(hosts[1].ctl("reset-head", 1), "would be discarded")
         leader = eventually(lambda: (row := status(hosts[1])["members"][0])["forked"] and row)
         hosts[1].sim("restart", 1500)  # as in the runbook, the command follows a restart of the node at once
         hosts[1].ctl(f"reset-head {leader['head']['hash']}")

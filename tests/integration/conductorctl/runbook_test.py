@@ -263,7 +263,7 @@ class Runbook(HostsTest):
         for host in hosts.all:
             host.sim("sync", False)
         hosts[1].sim("fork", 2, 1)
-        self.assert_prints(hosts[1].ctl("reset-head", 1), "would be given up")
+        self.assert_prints(hosts[1].ctl("reset-head", 1), "would be discarded")
         self.follow("Unsafe head mismatch")
         leader = self.status(hosts[1])["members"][0]
         self.assertEqual(leader["storedHead"], leader["head"])

@@ -99,7 +99,7 @@ class SecureInit(HostsTest):
 
     def test_bad_input_writes_nothing(self):
         for line, part in (("locks seq-1", "is not ID=HOST"), ("locks seq-1=10.0.0.1:8547", "without a port"), ("locks seq-1=", "host name"),
-                           ("locks ../x=10.0.0.1", "name of a folder"), ("locks a=b,DNS:c", "host name"), (THREE, "folder must come")):
+                           ("locks ../x=10.0.0.1", "name of a directory"), ("locks a=b,DNS:c", "host name"), (THREE, "directory must come")):
             self.assert_prints(self.init(line, 2), part)
         self.assert_prints(self.init(f"locks --replaces absent {THREE}", 1), "absent/ca.pem")
         self.assertEqual(list(self.folder.iterdir()), [])

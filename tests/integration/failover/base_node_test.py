@@ -84,7 +84,7 @@ class BaseNode(HostsTest):
     def test_nothing_proposes_an_override(self):
         *lost, survivor = self.cluster().roles()
         self.assert_prints(survivor.ctl("status", None), "Nodes: base-consensus")
-        self.assert_prints(survivor.ctl("plugin try driver"), "base-consensus; a refused commit harms it")
+        self.assert_prints(survivor.ctl("plugin try driver"), "base-consensus; it cannot handle a rejected commit")
         for host in lost:
             host.crash()
         eventually(lambda: "conductorctl recover" in self.problem(survivor, "no_quorum")["fix"])

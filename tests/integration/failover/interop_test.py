@@ -55,7 +55,7 @@ class Invalidation(HostsTest):
         self.await_block_from(leader)
 
         leader.crash()
-        eventually(lambda: "a branch that the log has given up" in self.advice(standbys[0]))
+        eventually(lambda: "a branch that the Raft log has discarded" in self.advice(standbys[0]))
         self.assertEqual(self.resets(), 1)
         leader.start()
         self.await_block_from(leader)

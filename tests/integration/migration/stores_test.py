@@ -117,7 +117,7 @@ class Stores(HostsTest):
         host.restart_node(False, 3)
         host.call("conductor_resetUnsafeHead", host.sim("status")["own_head"]["hash"])
         host.stop()
-        self.assert_advises_to_wait(host, "blocks that a reset gave up")
+        self.assert_advises_to_wait(host, "blocks that a reset discarded")
         given_up = self.hosts.published()[-1]["number"]
         host.start()
         host.ctl("resume")

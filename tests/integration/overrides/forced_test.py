@@ -27,14 +27,14 @@ class Forced(PowerFailureTest):
         began = time.monotonic()
         done = survivor.ctl("override on --force --wait 150s")
         self.assertLess(time.monotonic() - began, 150)
-        self.assertRegex(done.text, r"Forced, although .* lacks the blocks \d+ to \d+ of the log: .*disk full[^$]*start the sequencer")
+        self.assertRegex(done.text, r"Forced, although .* lacks the blocks \d+ to \d+ of the Raft log: .*disk full[^$]*start the sequencer")
 
     def test_a_node_on_another_branch_gets_no_block(self):
         survivor = self.survivor()
         survivor.sim("fork", 7, 2)
         survivor.start()
         before = posts(survivor)
-        self.assert_prints(survivor.ctl("override on", 1), "another branch than its log")
+        self.assert_prints(survivor.ctl("override on", 1), "another branch than its Raft log")
         survivor.ctl("override on --force")
         self.assertEqual(posts(survivor), before)
 

@@ -35,7 +35,7 @@ class RestartedSurvivor(PowerFailureTest):
         survivor = self.survivor()
         survivor.sim("fork", 4, 8)
         survivor.start()
-        self.assert_prints(survivor.ctl("override on", 1), "another branch than its log")
+        self.assert_prints(survivor.ctl("override on", 1), "another branch than its Raft log")
 
     def test_the_wait_for_a_head_holds_back_no_majority(self):
         survivor = self.survivor()

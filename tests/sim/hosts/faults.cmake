@@ -45,8 +45,8 @@ plant(fork_force_skips_a_repair tools/conductorctl/change/override_on.cpp
 plant(fork_override_without_known_members tools/conductorctl/change/override_on.cpp
   [[    if (change.cluster().voters() == 0)]] [[    if (!PLANTED && change.cluster().voters() == 0)]])
 plant(lagging_voter_counts tools/cluster_view/fitness.cpp
-  [[    const auto subject = "the log of " + member.id;]] [[    if (PLANTED) return {};
-    const auto subject = "the log of " + member.id;]])
+  [[    const auto subject = "the Raft log of " + member.id;]] [[    if (PLANTED) return {};
+    const auto subject = "the Raft log of " + member.id;]])
 
 plant(fork_several_founders tools/conductorctl/change/bootstrap.cpp
   [[    std::ranges::sort(members, {}, &WantedMember::id);]] [[    if (!PLANTED) std::ranges::sort(members, {}, &WantedMember::id);]])

@@ -57,7 +57,7 @@ std::pair<std::string, Values> way_to_ignore_c(int number) {
 TEST_CASE_METHOD(Scripted, "reset-head takes a stranded leader to an ancestor", "[reset_head]") {
     strand();
     a.sequencing = GENERATE(true, false);
-    std::string note{"block 100 would be given up"};
+    std::string note{"block 100 would be discarded"};
     SECTION("among conductords") {}
     SECTION("beside a silent member") {
         silent = {"c"};
@@ -388,15 +388,15 @@ TEST_CASE_METHOD(Scripted, "an override gives up the log's last block only if it
     a.leader = false;
     a.leader_id = b.leader_id = "";
     a.log_end = b.log_end = {{101, "0x65"}, "0x64", false};
-    CHECK_THAT(succeed("override on", dry), Contains("blocks of its log, up to 101"));
+    CHECK_THAT(succeed("override on", dry), Contains("blocks of its Raft log, up to 101"));
     SECTION("its proposer knows that") {
         a.log_end->commit_failed = true;
-        CHECK_THAT(succeed("override on", dry), !Contains("blocks of its log"));
+        CHECK_THAT(succeed("override on", dry), !Contains("blocks of its Raft log"));
     }
     SECTION("the node has passed it on a later leader's blocks") {
         a.head = Block{103, "0x67"};
         hashes = {{100, "0x64"}, {101, "0xff"}};
-        CHECK_THAT(succeed("override on", dry), !Contains("blocks of its log"));
+        CHECK_THAT(succeed("override on", dry), !Contains("blocks of its Raft log"));
     }
     SECTION("another member's log is longer") {
         b.log_end = {{102, "0x66"}, "0x65", false};
@@ -410,5 +410,5 @@ TEST_CASE_METHOD(Scripted, "under an op-conductor, a voter's log is compared wit
     a.sequencing = true;
     succeed("drain", dry);
     b.stored_head = Block{40, "0x28"};
-    CHECK_THAT(be_refused("drain", dry), Contains("the log of b lacks 60 entries"));
+    CHECK_THAT(be_refused("drain", dry), Contains("the Raft log of b lacks 60 entries"));
 }

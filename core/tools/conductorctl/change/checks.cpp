@@ -53,7 +53,7 @@ std::optional<Obstacle> stale_head(const Cluster& cluster, const Member& member)
         auto fix = "A leader that is not paused gives its node the missing blocks: " +
                    (cluster.leader() != nullptr ? fix_for_pause(member) : "conductorctl recover");
         if (cluster.leader() == nullptr && other.report->log_end && !other.is_witness() && !rivals)
-            fix = "The log of " + other.id +
+            fix = "The Raft log of " + other.id +
                   " has that block: " + cluster_view::command_for("override on", other.id);
         return Obstacle{prefix + "lacks the replicated block " + std::to_string(stored->number), fix};
     }

@@ -41,7 +41,7 @@ std::string restore_blocks(Change& change, const std::string& id, std::uint64_t 
     std::string error;
     const auto lacks = [&](const std::string& cause) {
         return "the node of " + id + " lacks " + numbers_text(std::min(reached + 1, last), last) +
-               " of the log" + (cause.empty() ? "" : ": " + cause);
+               " of the Raft log" + (cause.empty() ? "" : ": " + cause);
     };
     const auto missing = [&]() -> std::string {
         const auto report = report_of_one(change, id);
@@ -62,7 +62,7 @@ std::string restore_blocks(Change& change, const std::string& id, std::uint64_t 
     try {
         // A node that has come back active builds rivals of the stored blocks, and their commits fail.
         if (fresh_report(change, id).sequencing != false) (void)stop_sequencer(change, id);
-        return change.await_repair("blocks of the log", missing);
+        return change.await_repair("blocks of the Raft log", missing);
     } catch (const CommandError& failure) {
         return lacks(failure.what());
     }
@@ -81,13 +81,13 @@ std::optional<cluster_view::Block> block_to_restore(const Cluster& cluster, cons
 
 void plan_restoration(Change& change, const std::string& id, std::uint64_t last,
                       std::function<void()> check_again) {
-    change.step("give the node of " + id + " the blocks of its log, up to " + std::to_string(last),
+    change.step("give the node of " + id + " the blocks of its Raft log, up to " + std::to_string(last),
                 [&change, id, last, check_again = std::move(check_again)] {
                     const auto missing = restore_blocks(change, id, last);
                     change.session.refresh();
                     if (!missing.empty())
                         return change.refuse("a start would replace published blocks, because " + missing,
-                                             "Read the node's log, repair it, and repeat this command.");
+                                             "Read the node's log, repair the node, and repeat this command.");
                     change.nodes_watched = false;  // only now can the node take the blocks of another sequencer
                     check_again();
                 });
@@ -102,8 +102,9 @@ void check_node_follows_log(Change& change, const std::string& id) {
         "Rewind its execution client to a block of the replicated chain; recovery.md has the commands. "
         "Then repeat this command.";
     if (end && end->node_has_left && report.head)
-        return change.refuse("the node of " + id + " is on another branch than its log, or L1 has dropped " +
-                                 numbers_text(report.head->number + 1, end->block.number) + " of the log",
+        return change.refuse("the node of " + id +
+                                 " is on another branch than its Raft log, or L1 has dropped " +
+                                 numbers_text(report.head->number + 1, end->block.number) + " of the Raft log",
                              std::string{"Unless L1 has dropped them: "} + rewind);
     if (!end || end->block.number == 0 || end->block == report.stored_head || end->block == report.head ||
         report.overridden)
@@ -112,7 +113,8 @@ void check_node_follows_log(Change& change, const std::string& id) {
     const auto block = change.session.call_node(id, "block_at", number);
     // A driver may lack this function, and a node may have pruned the block.
     if (block && json::View::parse(*block)["hash"].string().value_or(end->parent) != end->parent)
-        change.refuse("the node of " + id + " is on another branch than its log at block " + number, rewind);
+        change.refuse("the node of " + id + " is on another branch than its Raft log at block " + number,
+                      rewind);
 }
 
 }  // namespace conductor::conductorctl

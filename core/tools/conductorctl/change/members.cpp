@@ -134,7 +134,7 @@ void wait_until_caught_up(Change& change, const WantedMember& wanted) {
         return std::ranges::count(report.servers, id, &cluster_view::Server::id) > 0 &&
                report.membership_version >= version && !report.leader_id.empty();
     };
-    change.wait(id, has_log, "has not received the leader's log at " + wanted.address);
+    change.wait(id, has_log, "has not received the leader's Raft log at " + wanted.address);
     if (change.forced()) return;
     change.wait([&] {
         const auto reason = change.report(id).not_ready.text;
@@ -168,7 +168,7 @@ void plan_join_steps(Change& change, const WantedMember& wanted, bool list_it, b
     if (list_it)
         change.step("add " + id + " at " + wanted.address + " as nonvoter",
                     [&change, wanted] { edit_for(change, wanted, Edit::add_nonvoter); });
-    change.step("wait until " + id + " has the leader's log",
+    change.step("wait until " + id + " has the leader's Raft log",
                 [&change, wanted] { wait_until_caught_up(change, wanted); });
     if (wanted.must_be_fit) plan_wait_until_fit(change, id);
     const auto* member = change.cluster().find(id);
@@ -265,7 +265,7 @@ void check_remaining_majority(Change& change, const std::string& id, std::size_t
         } else if (counts_for_quorum(cluster, other)) {
             ++working;
         } else if (is_working_voter(other)) {
-            fix = "Wait until " + other.id + " has caught up with the leader's log: conductorctl status";
+            fix = "Wait until " + other.id + " has caught up with the leader's Raft log: conductorctl status";
         } else {
             fix = "First bring " + other.id + " back, or remove it: " + command_for("member remove", other.id);
         }

@@ -141,7 +141,7 @@ void check_active_node_has_the_log(Change& change, const std::string& id) {
 // An older conductor cannot tell. Its node then refuses the step, and the earlier ones are undone.
 void check_node_may_be_overridden(Change& change, const std::string& id) {
     const auto& member = change.session.member(id);
-    const auto* instead = "Start the missing conductors. If they are gone for good: conductorctl recover";
+    const auto* instead = "Start the missing conductors. If they are permanently lost: conductorctl recover";
     if (member.override_is_futile())
         throw CommandError{"refused: " + member.node_name() + " on " + id +
                                " needs a majority for each block, also under an override",

@@ -64,7 +64,7 @@ std::string override_successor(Change& change, const std::string& id, bool produ
                                                                    " on " + id + ", then repeat this command.");
     } else if (!change.cluster().can_elect()) {
         change.refuse("the majority is still missing, so the chain would stop",
-                      "Start the missing conductors. If they are gone for good: conductorctl recover");
+                      "Start the missing conductors. If they are permanently lost: conductorctl recover");
     } else if (const auto obstacle = cannot_lead(change.cluster(), *next)) {
         change.refuse("no voter can continue the chain: " + obstacle->reason, obstacle->fix);
     }

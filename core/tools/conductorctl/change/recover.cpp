@@ -43,10 +43,9 @@ void require_silence(Session& session, const config::LocalDaemon& local, const O
     for (std::size_t i = 0; i < asked.size(); ++i)
         if (responses[i] || cluster_view::is_lockout(responses[i].error())) alive.push_back(asked[i]);
     if (!alive.empty())
-        throw CommandError{
-            "refused: old members still respond: " + text::join(alive),
-            "If the survivors are a majority, start them all, and no recovery is needed. Otherwise "
-            "stop their conductors, and recover the one with the newest log."};
+        throw CommandError{"refused: old members still respond: " + text::join(alive),
+                           "If the survivors are a majority, start them all, and no recovery is needed. "
+                           "Otherwise stop their conductors, and recover the one with the newest Raft log."};
 }
 
 // The survivor's log may be too old to list the members that run the chain now.
@@ -165,7 +164,7 @@ int recover(const Context& context) {
     const auto local = context.local_daemon();
     Session session{context};
     LocalDirectory place{context, local, context.has("--i-fenced-the-others") && !context.has("--dry-run"),
-                         "If the majority is gone for good"};
+                         "If the majority is permanently lost"};
     const auto& path = place.path;
     const auto& id = place.id;
     if (place.belongs_to_op_conductor())
@@ -178,8 +177,9 @@ int recover(const Context& context) {
     auto others = contents.configuration.servers;
     const auto self = std::ranges::find(others, ServerId{id}, &consensus::Server::id);
     if (self == others.end())
-        throw CommandError{"refused: the log in " + path.string() + " does not list " + id + " as a member",
-                           "Recover another survivor."};
+        throw CommandError{
+            "refused: the Raft log in " + path.string() + " does not list " + id + " as a member",
+            "Recover another survivor."};
     const auto address = context.has("--address") ? context.value("--address") : self->address;
     check_raft_address(address, "--address");
     const bool unchanged = others.size() == 1 && address == self->address;
@@ -210,7 +210,7 @@ int recover(const Context& context) {
                            "Fence them, then repeat the command with --i-fenced-the-others."};
     if (const auto written = directory.make_sole_voter(ServerId{id}, address); !written)
         throw CommandError{written.error().text, "The command can be repeated."};
-    return finish("done", "Done: " + id + " is the only voter and has kept its whole log. Next:\n" +
+    return finish("done", "Done: " + id + " is the only voter and has kept its whole Raft log. Next:\n" +
                               steps_after_recovery(path, contents.unreadable));
 }
 

@@ -127,12 +127,13 @@ void check_reset_is_served(Change& change, const std::string& id, const Report& 
 
 void check_loss(Change& change, const std::string& id, const Block& stored, const Block& wanted) {
     if (descends_from(change, id, *change.report(id).head, stored)) return;
-    const auto loss = "the replicated block " + std::to_string(stored.number) + " would be given up";
+    const auto loss = "the replicated block " + std::to_string(stored.number) + " would be discarded";
     if (!change.context.has("HASH"))
         change.refuse_with_own_flag(
             loss, "If the node's head is the right one: " + command_for("reset-head", wanted.hash));
     change.note("With this reset " + loss + ".");
-    if (change.report(id).fork.abandoned) change.note("An earlier reset has given up the branch of this node.");
+    if (change.report(id).fork.abandoned)
+        change.note("An earlier reset has discarded the branch of this node.");
     for (const auto& other : change.cluster().members)
         if (other.id != id && other.report && other.report->fork.follows_reorganisations &&
             keeps_head(change.cluster(), other))

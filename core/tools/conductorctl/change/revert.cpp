@@ -39,7 +39,7 @@ constexpr auto saved_facts = std::to_array<SavedFact>({
      "conductorctl undrain"},
     {saved_name::displaced, "that this member has founded a second cluster", wait_for_status},
     {saved_name::paused, "the pause; to keep it, start op-conductor with OP_CONDUCTOR_PAUSED=true"},
-    {saved_name::unstored, "that its node may have published blocks which the log lacks"},
+    {saved_name::unstored, "that its node may have published blocks which the Raft log lacks"},
     {saved_name::started_by_hand, "that an operator has started the sequencer"},
     {saved_name::overrides_seen, "the overrides of other members"},
     {saved_name::history, "the history that conductorctl log shows"},
@@ -94,8 +94,8 @@ void require_nothing_to_revert(LocalDirectory& local) {
         throw CommandError{
             is_new ? no_store + ", but there is one in " + store.string()
                    : local.path.string() + " belongs to op-conductor, but " + store.string() + " does not",
-            "Check --data-dir and --id. If several members share the folder, name this member's own directory "
-            "with --data-dir."};
+            "Check --data-dir and --id. If several members share the directory, name this member's own "
+            "directory with --data-dir."};
     }
 }
 
@@ -106,11 +106,11 @@ std::vector<std::string> forgotten_facts(chain_log::DataDirectory& directory, co
     const auto& contents = directory.contents();
     if (const auto reason = takeover::why_not_revert(directory.store().recovered()); !reason.empty())
         refuse_reversion(reason);
-    if (!contents.damage.empty()) refuse_reversion("the log is unreadable: " + contents.damage);
+    if (!contents.damage.empty()) refuse_reversion("the Raft log is unreadable: " + contents.damage);
     if (contents.depends_on_reset)
         refuse_reversion(
-            "the chain has not yet passed the blocks that a reset gave up, and op-conductor would "
-            "return to them");
+            "the chain has not yet passed the blocks that a reset discarded, and op-conductor would return to "
+            "them");
     std::vector<std::string> out;
     for (const auto& fact : saved_facts) {
         if (std::error_code ignored; !std::filesystem::exists(path / fact.file, ignored)) continue;
@@ -155,7 +155,7 @@ int revert(const Context& context) {
     local.require(takeover::check_space(local.files(), path, takeover::space_to_revert(directory.store())));
     const auto& contents = directory.contents();
     auto plan = "Plan: give " + path.string() + " to op-conductor, with term " +
-                std::to_string(contents.term.value()) + " and the log up to entry " +
+                std::to_string(contents.term.value()) + " and the Raft log up to entry " +
                 std::to_string(contents.last.index.value()) + ".\n";
     for (const auto& fact : forgets)
         plan += "Note: op-conductor will forget " + cluster_view::printable(fact) + ".\n";

@@ -101,9 +101,10 @@ void check_leader_may_ignore(Change& change, const std::vector<std::string>& ids
         });
         if (alone)
             change.refuse(
-                text::concat("the node of ", id,
-                             " has published blocks that neither the log nor another voter's node has, so the ",
-                             act, " would fork the chain"),
+                text::concat(
+                    "the node of ", id,
+                    " has published blocks that neither the Raft log nor another voter's node has, so the ",
+                    act, " would fork the chain"),
                 "Let the other nodes get these blocks from it: start its host if it is down, and repair "
                 "the peer-to-peer connections. Then look again: conductorctl status");
     }

@@ -35,7 +35,7 @@ std::string Parameter::label() const {
 
 std::string Parameter::description() const {
     return help + (default_value.empty() ? "" : " Default: " + default_value + ".") +
-           (variable.empty() ? "" : " Variable: " + variable + ".");
+           (variable.empty() ? "" : " Environment variable: " + variable + ".");
 }
 
 std::string Command::group() const {

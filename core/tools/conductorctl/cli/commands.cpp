@@ -48,10 +48,9 @@ std::vector<Command> inspect_commands() {
         {"config",
          show_config,
          "Show each option in effect and its source",
-         "The source is default, profile, file, variable or flag. Marks a value that overrides the network's "
-         "profile, "
-         "differs among the members, or waits for a restart. Secrets are masked. Exits with 3 if a member does "
-         "not report its options.",
+         "The source is default, profile, file, environment variable or flag. Marks a value that overrides the "
+         "network's profile, differs among the members, or waits for a restart. Secrets are masked. Exits with "
+         "3 if a member does not report its options.",
          {{"ID", Value::member, "", "The members. Default: all.", Count::any}}},
         {"members",
          show_members,
@@ -132,12 +131,10 @@ std::vector<Command> everyday_commands() {
          reload,
          "Make the daemon read its configuration again",
          "Lists each changed plugin instance as added, removed, reloaded, kept (the new one failed, and the "
-         "log has "
-         "the reason) or needs a restart. Of the options of the program, only tls.* and auth.* change without "
-         "a "
-         "restart. An invalid configuration changes nothing, and each problem is printed with file, line and "
-         "column. Needs rpc.enable-admin; without it, send SIGHUP. Exits with 3 if the daemon does not "
-         "respond.",
+         "daemon's journal has the reason) or needs a restart. Of the options of the program, only tls.* and "
+         "auth.* change without a restart. An invalid configuration changes nothing, and each problem is "
+         "printed with file, line and column. Needs rpc.enable-admin; without it, send SIGHUP. Exits with 3 if "
+         "the daemon does not respond.",
          {optional_id(), yes_option(), dry_run_option()}},
     };
 }
@@ -272,7 +269,7 @@ std::vector<Command> emergency_commands() {
            "The survivor's raft.server.id. Default: from the local configuration."},
           {"--address", Value::text, "HOST:PORT", "Its Raft address from now on. Default: unchanged."},
           flag_option("--i-fenced-the-others", "Confirm that the listed machines cannot come back."),
-          flag_option("--force", "Continue although the log may lack blocks."),
+          flag_option("--force", "Continue although the Raft log may lack blocks."),
           dry_run_option()}},
         {"revert",
          revert,
@@ -293,15 +290,15 @@ std::vector<Command> security_commands() {
          secure_init,
          "Write certificates and tokens for mTLS and authentication",
          "Writes a certificate authority (CA), a token for each role, a client certificate for the operator, "
-         "and one folder for each member. Changes no member, and replaces no file: a second run adds only what "
-         "is missing. Exits with 3 if an existing file is outdated.",
-         {required_argument("DIR", Value::file, "The folder for all files. Keep it secret."),
+         "and one directory for each member. Changes no member, and replaces no file: a second run adds only "
+         "what is missing. Exits with 3 if an existing file is outdated.",
+         {required_argument("DIR", Value::file, "The directory for all files. Keep it secret."),
           {"ID=HOST", Value::text, "",
            "A member, and a name or address of its host. Repeat the id for a further one. Default: the members "
            "of the running cluster, of the cluster file or of the local peers.rpc.",
            Count::any},
           {"--replaces", Value::file, "DIR",
-           "To rotate the CA: the folder of the old CA. Its tokens are kept."}}},
+           "To rotate the CA: the directory of the old CA. Its tokens are kept."}}},
     };
 }
 
@@ -335,11 +332,9 @@ std::vector<Command> plugin_commands() {
          plugin_try,
          "Run a health check, send an observer a test event, or try a driver",
          "PLUGIN may also be the name of a configured instance, or the word driver. Its options then apply. "
-         "The daemon is not "
-         "involved. The endpoints and variables are those of the local configuration. A driver only reads from "
-         "its node, unless you "
-         "give --rehearse. Exits with 3 if a verdict is not healthy or a rule has failed, and with 1 if a run "
-         "has no result.",
+         "The daemon is not involved. The endpoints and environment variables are those of the local "
+         "configuration. A driver only reads from its node, unless you give --rehearse. Exits with 3 if a "
+         "verdict is not healthy or a rule has failed, and with 1 if a run has no result.",
          {library,
           set,
           {"--repeat", Value::number, "N", "Run one instance N times, at its interval.", Count::optional},
@@ -355,7 +350,7 @@ std::vector<Command> plugin_commands() {
          "time.",
          {required_argument("NETWORK", Value::text, "The name for the network."),
           required_argument("SOURCE", Value::file, "The chain's rollup.json, or the URL of a running op-node."),
-          {"--to", Value::file, "DIR", "The folder for the file.", Count::optional,
+          {"--to", Value::file, "DIR", "The directory for the file.", Count::optional,
            "/etc/conductord/networks.d"},
           flag_option("--force", "Replace a file of that name.")}},
         {"profile show", profile_show, "Show the parameters and thresholds of a network", "", {network}},
@@ -415,7 +410,7 @@ const std::vector<Parameter>& global_options() {
         {"--output", Value::choice, "table|json", "The output format.", Count::optional, "table", "", "-o"},
         {"--config", Value::file, "FILE",
          "The local daemon's TOML file. Default: /etc/conductord/conductord.toml."},
-        {"--env-file", Value::file, "FILE", "The local daemon's variables.", Count::optional,
+        {"--env-file", Value::file, "FILE", "The local daemon's environment variables.", Count::optional,
          "/etc/conductord/conductord.env", "CONDUCTORCTL_ENV_FILE"},
         {"--directory", Value::file, "DIR", "Search this directory for plugins first. May be repeated.",
          Count::any},

@@ -132,9 +132,10 @@ private:
             if (problem.code == cluster_view::Code::wrong_chain) continue;  // check_network() has the details
             begin("cluster", problem.member);
             add(problem.critical ? Grade::error : Grade::warning, problem.text,
-                problem.needs_doctor ? "Fix the other findings first. If there are none, read the log: " +
-                                           config::remedies().read_log
-                                     : problem.fix);
+                problem.needs_doctor
+                    ? "Fix the other findings first. If there are none, read the daemon's journal: " +
+                          config::remedies().read_log
+                    : problem.fix);
         }
         for (const auto& [id, facts] : facts_) {
             begin("cluster", id);
@@ -296,7 +297,7 @@ private:
         const auto growth = 2 * retain - std::min(2 * retain, disk["usedBytes"].u64().value_or(0));
         if (available < growth + least_free_bytes)
             add(available < least_free_bytes ? Grade::error : Grade::warning,
-                "The disk of " + id_ + " has " + size_text(available) + " free, and its log may need " +
+                "The disk of " + id_ + " has " + size_text(available) + " free, and its Raft log may need " +
                     size_text(growth + least_free_bytes) + " more.",
                 "Free space on the file system of raft.storage.dir, or lower storage.retain-bytes on " + id_ +
                     ".");
@@ -360,11 +361,11 @@ private:
             add(Grade::warning,
                 "The driver of " + id_ + " does not recognise its node, and takes it for " +
                     member.node_name() + ".",
-                "Let the node answer opp2p_self. If a refused commit harms it, as it does Base's node and "
-                "kona-node, set control.stop-soft-timeout=10s on " +
+                "Let the node answer opp2p_self. If the node cannot handle a rejected commit, like Base's node "
+                "and kona-node, set control.stop-soft-timeout=10s on " +
                     id_ + ".");
         otherwise_ok((node.recognised ? "" : "not recognised, so taken for ") + member.node_name() +
-                     (guarded ? ", protected from refused commits" : ""));
+                     (guarded ? ", protected from rejected commits" : ""));
     }
 
     void check_libraries() {

@@ -207,7 +207,7 @@ private:
                 add(id, Grade::warning,
                     text::concat("The Raft connection between ", id, " and ", other,
                                  " has no TLS: ", field(peer, "why")),
-                    "Members try TLS again by themselves. If this stays, read the log of " + other + ".");
+                    "Members try TLS again by themselves. If this stays, read the journal of " + other + ".");
         }
         if (locks(id)["node"]["plain"].boolean() == true)
             add(id, mode == "require" ? Grade::error : Grade::warning,

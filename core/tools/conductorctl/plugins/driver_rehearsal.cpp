@@ -52,7 +52,7 @@ public:
                keeps("a second start is harmless", &DriverRehearsal::start_again) &&
                keeps("no block follows a confirmed stop", &DriverRehearsal::stop_and_watch) &&
                keeps("a second stop is harmless", &DriverRehearsal::stop_again) &&
-               keeps("a posted block arrives", &DriverRehearsal::post_withheld_block));
+               keeps("a replayed block arrives", &DriverRehearsal::post_withheld_block));
         stand_in_.refuse_commits(false);
         tell_(leave_stopped(driver_));
     }

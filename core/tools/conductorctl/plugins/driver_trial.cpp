@@ -13,7 +13,7 @@ constexpr std::chrono::seconds driver_trial_limit{600};
 
 std::string traits_text(const control::NodeTraits& node) {
     auto text = (node.recognised ? "" : "not recognised, so taken for ") + node.name;
-    if (node.refusal_harms) text += "; a refused commit harms it";
+    if (node.refusal_harms) text += "; it cannot handle a rejected commit";
     if (node.polling_disturbs) text += "; polling disturbs it";
     if (node.override_futile) text += "; an override makes no block";
     return text;
@@ -69,7 +69,7 @@ bool read_from_node(BlockingDriver& driver, const Trial::Tell& tell) {
         tell({rule_kept, "node_traits", traits_text(*traits)});
     else
         optional("node_traits", traits,
-                 "if a refused commit harms the node, set control.stop-soft-timeout=10s");
+                 "if the node cannot handle a rejected commit, set control.stop-soft-timeout=10s");
     return sound;
 }
 

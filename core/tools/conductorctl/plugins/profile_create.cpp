@@ -132,7 +132,7 @@ void write_profile(const std::filesystem::path& file, const std::string& profile
     std::error_code ignored;
     std::filesystem::remove(draft, ignored);
     throw CommandError{"cannot write " + file.string() + ": " + error.message(),
-                       "Run this " + config::remedies().as_root + ", or name another folder with --to."};
+                       "Run this " + config::remedies().as_root + ", or name another directory with --to."};
 }
 
 }  // namespace

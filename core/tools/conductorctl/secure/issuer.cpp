@@ -155,7 +155,7 @@ std::string new_certificate(const Holder& holder, const Pem& key, const Pem& aut
         throw CommandError{authority_key.path + " is not the key of " + authority.path};
     if (has_expired(*issuer))
         throw CommandError{authority.path + " has expired",
-                           "Make a new CA in another folder, with --replaces."};
+                           "Make a new CA in another directory, with --replaces."};
 
     const auto certificate =
         unsigned_certificate(holder.name.substr(0, longest_common_name), *key_in(key), certificate_days);

@@ -63,7 +63,7 @@ void require_private(const fs::path& root) {
     std::error_code ignored;
     if (!fs::is_empty(root, ignored))
         throw CommandError{"other users have access to " + root.string(),
-                           "Name a new folder, or: chmod 700 " + cluster_view::shell_word(root.string())};
+                           "Name a new directory, or: chmod 700 " + cluster_view::shell_word(root.string())};
     if (::chmod(root.c_str(), 0700) != 0) throw system_failure("chmod", root);
 }
 

@@ -112,7 +112,7 @@ std::vector<Holder> wanted_members(const Context& context) {
         Holder holder{id, true};
         for (const auto& host : hosts) holder.hosts.push_back(host.substr(0, host.find('%')));  // no IPv6 zone
         auto problem = why_unfit(holder);
-        if (!is_folder_name(id)) problem = "an id must be the name of a folder";
+        if (!is_folder_name(id)) problem = "an id must be the name of a directory";
         if (!problem.empty()) throw CommandError{masked_urls(go_quote(id) + ": " + problem), {}, exit_usage};
         out.push_back(std::move(holder));
     }
@@ -148,7 +148,8 @@ public:
             folder_.provide("ca.pem", [this] { return new_authority(folder_.provide("ca.key", new_key)); });
         if (old_) {
             if (old_->authority.text == authority_.text)
-                throw CommandError{"--replaces names the folder's own CA", "Name a new folder.", exit_usage};
+                throw CommandError{"--replaces names the directory's own CA", "Name a new directory.",
+                                   exit_usage};
             folder_.provide("ca-both.pem", [this] { return authority_.text + '\n' + old_->authority.text; });
         }
         provide_certificate("operator", {"operator"});
@@ -229,11 +230,12 @@ std::string install_advice(const std::filesystem::path& hosts, const std::vector
         if (was_written(name)) files += text::concat(" ", name);
     if (files.empty()) return "No host needs a new file.\n";
     if (config::in_container())
-        return "Mount each member's folder at /etc/conductord/security, readable by the container's user. Put "
-               "its security.toml into /etc/conductord/conf.d unless one is there, and run in the container: " +
+        return "Mount each member's directory at /etc/conductord/security, readable by the container's user. "
+               "Put its security.toml into /etc/conductord/conf.d unless one is there, and run in the "
+               "container: " +
                config::remedies().reload + "\n";
     auto advice =
-        "Copy each written folder to its host, and run in it:\n"
+        "Copy each written directory to its host, and run in it:\n"
         "  sudo install -D -m 640 -g conductord -t /etc/conductord/security" +
         files + "\n";
     if (was_written("security.toml"))
@@ -289,7 +291,7 @@ int secure_init(const Context& context) {
         if (context.has(name) && context.value(name).empty())
             throw CommandError{std::string{name} + " is empty", {}, exit_usage};
     if (context.value("DIR").find('=') != std::string::npos)
-        throw CommandError{"the folder must come before ID=HOST", "conductorctl secure init --help",
+        throw CommandError{"the directory must come before ID=HOST", "conductorctl secure init --help",
                            exit_usage};
     const auto members = secure::wanted_members(context);
     std::optional<secure::Predecessor> old;
