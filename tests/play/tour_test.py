@@ -101,10 +101,10 @@ class Playground(unittest.TestCase):
         self.assertCountEqual(named, [f"{kind}: {text}" for text in (CHANGED, FAILS, CHANGED) for kind in ("Warning", "This problem has ended")], posts)
         self.type("conductorctl log", "seq-… has a failing plugin")
         self.assertNotIn("not healthy: other", self.output())
-        steps = re.findall(r"\+(\d+) ms\s*(.*)", browser.execute_script("return document.querySelector('ol').innerText"))
-        self.assertRegex(steps[0][1], "lost as leader|became unhealthy|(stopped its sequencer|began to transfer leadership): .")
-        self.assertIn("stored its first block", steps[-1][1])
-        self.assertLess(int(steps[-1][0]), 10_000, steps)  # the tour's steps lie further apart
+        steps = re.findall(r"\+([\d.]+) (m?s)\s*(.*)", browser.execute_script("return document.querySelector('ol').innerText"))
+        self.assertRegex(steps[0][2], "lost as leader|became unhealthy|(stopped its sequencer|began to transfer leadership): .")
+        self.assertIn("stored its first block", steps[-1][2])
+        self.assertLess(float(steps[-1][0]), {"ms": 1000, "s": 10}[steps[-1][1]], steps)  # the tour's steps lie further apart
         self.assertLess(sum(file.stat().st_blocks * 512 for file in self.folder.rglob("*")), 200e6)
         self.interrupt()
         self.assertNotIn("Your edited files", self.output())

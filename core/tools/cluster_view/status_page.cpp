@@ -27,8 +27,8 @@ h1 { font-size: 1.5rem; margin: 0 } h2 { font-size: 1.1rem; margin-top: 2rem }
 th, td { text-align: left; padding: .5rem .6rem; border-bottom: 1px solid #8884; white-space: nowrap }
 ul, ol, menu { list-style: none; padding: 0 } li { overflow-wrap: anywhere } ul li { margin-bottom: 1rem }
 code { display: block; margin-top: .25rem; padding: .4rem .6rem; background: #8882; border-radius: 4px }
-ol li { border-left: 2px solid #8886; padding: .3rem 0 .3rem 1rem }
-ol span { display: inline-block; min-width: 7rem }
+ol li { display: flex; border-left: 2px solid #8886; padding: .3rem 0 .3rem 1rem }
+ol .dim { flex: 0 0 6rem }
 menu span:nth-child(2) { display: inline-block; min-width: 9rem }
 .stale h1 + p ~ * { opacity: .45; filter: grayscale(1) }
 @media (max-width: 64rem) {
@@ -101,6 +101,11 @@ std::string problems_html(const std::vector<Problem>& problems) {
     return out + "</ul>";
 }
 
+std::string offset_text(std::uint64_t ms) {
+    if (ms < 1000) return "+" + std::to_string(ms) + " ms";
+    return "+" + std::to_string(ms / 1000) + "." + std::to_string(ms / 100 % 10) + " s";
+}
+
 std::string timeline_html(const std::vector<Event>& events) {
     auto out = element("h2", is_planned(events) ? "Last planned transfer" : "Last failover");
     if (events.empty()) return out + element("p", "No responding member has seen an election.", "dim");
@@ -109,8 +114,8 @@ std::string timeline_html(const std::vector<Event>& events) {
            "<ol>";
     for (const auto& event : events) {
         const auto after = static_cast<std::uint64_t>(event.unix_ms) - static_cast<std::uint64_t>(began);
-        out += "<li>" + element("span", "+" + std::to_string(after) + " ms", "dim") +
-               element("span", describe(event)) + "</li>\n";
+        out +=
+            "<li>" + element("span", offset_text(after), "dim") + element("span", describe(event)) + "</li>\n";
     }
     return out + "</ol>";
 }

@@ -32,6 +32,10 @@ class StatusPage(HostsTest):
         hosts[1].crash()
         self.shows("failover", "The cluster is degraded", "seq-1 does not respond", "seq-1 was lost as leader",
                    "was elected", "started its sequencer")
+        time_ends, text_begins = self.browser.execute_script(
+            "const [time, text] = document.querySelector('ol li').children; text.textContent = 'long '.repeat(200);"
+            "return [time.getBoundingClientRect().right, text.getBoundingClientRect().left]")
+        self.assertLessEqual(time_ends, text_begins, "a wrapped step has a hanging indent")
         hosts[2].crash()
         self.shows("stale", "This conductor does not respond")
         self.assertTrue(self.browser.execute_script("return window.firstLoad"))

@@ -267,6 +267,17 @@ TEST_CASE("the status page escapes every text of a member", "[cluster_view]") {
                Catch::Contains("&#60;img src=x&#62;") && !Catch::Contains("<img"));
 }
 
+TEST_CASE("the timeline of the status page shows seconds from one second on", "[cluster_view]") {
+    auto cluster = healthy_cluster();
+    cluster.members[0].report->events = {{1000, 2, EventKind::elected, "a", ""},
+                                         {1999, 2, EventKind::unhealthy, "a", ""},
+                                         {2000, 2, EventKind::transfer, "a", ""},
+                                         {13'462, 2, EventKind::sequencer_started, "a", ""}};
+    const auto page = status_page(cluster, "a", 0);
+    for (const char* offset : {">+0 ms<", ">+999 ms<", ">+1.0 s<", ">+12.4 s<"})
+        CHECK_THAT(page, Catch::Contains(offset));
+}
+
 TEST_CASE("a cluster that one more loss would stop is not OK", "[cluster_view]") {
     auto cluster = healthy_cluster();
     auto& a = *cluster.members[0].report;
