@@ -70,14 +70,13 @@ constexpr Option conductord_table[]{
            "How long after startup an active sequencer keeps running while no leader is known. auto: 2 x "
            "raft.election-timeout + 1s. 0: no grace period.",
            {.go_default = "0s", .least = "0s"}),
-    Option(
-        "control.stop-soft-timeout", Type::duration, "1s",
-        "How long a leadership transfer waits for the sequencer to stop. 0: no wait. If not set, an "
-        "unresponsive node gets 100ms, and a node that a refused commit harms 10s. The driver recognises "
-        "Base's node and kona-node. For any other such node set more than 1s: it is then also stopped before "
-        "an operator's transfer, elections wait for raft.heartbeat-timeout, and an unresponsive node causes no "
-        "failover until a health check fails.",
-        {.go_default = "10s", .least = "0s"}),
+    Option("control.stop-soft-timeout", Type::duration, "1s",
+           "How long a leadership transfer waits for the sequencer to stop. 0: no wait. If not set, an "
+           "unresponsive node gets 100ms, and a node that cannot handle a rejected commit gets 10s. The driver "
+           "recognises Base's node and kona-node. For any other such node set more than 1s: it is then also "
+           "stopped before an operator's transfer, elections wait for raft.heartbeat-timeout, and an "
+           "unresponsive node causes no failover until a health check fails.",
+           {.go_default = "10s", .least = "0s"}),
     Option("control.warn-active-sequencer", Type::boolean, "true",
            "When this member has led for 3s, log a warning if another sequencer is still active. That "
            "sequencer is not stopped."),
@@ -149,13 +148,12 @@ constexpr Option conductord_table[]{
            {.go_default = "1s"}),
     Option("raft.empty-snapshots", Type::boolean, "false",
            "Take snapshots even if no payload has been committed."),
-    Option(
-        "raft.fast-failover", Type::boolean, "true",
-        "Start an election 50ms after the leader's lease has expired, instead of after "
-        "raft.heartbeat-timeout, if the leader's host refuses connections or if all voters are conductord "
-        "with the same raft.lease-timeout. Unless you set this yourself, it is off for a node that a refused "
-        "commit harms.",
-        {.go_default = "false"}),
+    Option("raft.fast-failover", Type::boolean, "true",
+           "Start an election 50ms after the leader's lease has expired, instead of after "
+           "raft.heartbeat-timeout, if the leader's host refuses connections or if all voters are conductord "
+           "with the same raft.lease-timeout. Unless you set this yourself, it is off for a node that cannot "
+           "handle a rejected commit.",
+           {.go_default = "false"}),
     Option("raft.implementation", Type::choice, "hashicorp",
            "Raft protocol of the cluster, as Base's op-conductor names it. conductord speaks only hashicorp, "
            "and refuses to start with etcd.",
@@ -204,13 +202,14 @@ constexpr Option conductord_table[]{
     Option("shutdown.transfer-leadership", Type::boolean, "true",
            "On shutdown, a leader stops its sequencer and transfers leadership.", {.go_default = "false"}),
     Option("storage.give-up-unreadable", Type::boolean, "false",
-           "Skip log entries that cannot be read, and allow this member to lead without them. Set it for one "
-           "start, and only if no other member has these entries."),
+           "Skip Raft log entries that cannot be read, and allow this member to lead without them. Set it for "
+           "one start, and only if no other member has these entries."),
     Option("storage.lock-wait", Type::duration, "30s",
            "How long to wait if another process uses the data directory. 0: fail at once.", {.least = "0s"}),
-    Option("storage.retain-bytes", Type::size, "1GiB",
-           "How many bytes of entries stay in the Raft log when a snapshot compacts it; raft.trailing-logs "
-           "limits them too. A snapshot is also taken whenever the log has grown by a quarter of this size."),
+    Option(
+        "storage.retain-bytes", Type::size, "1GiB",
+        "How many bytes of entries stay in the Raft log when a snapshot compacts it; raft.trailing-logs limits "
+        "them too. A snapshot is also taken whenever the Raft log has grown by a quarter of this size."),
     Option("storage.stall-timeout", Type::duration, "2s",
            "If a disk write or fsync takes longer than this, the leader steps down until the disk responds.",
            {.positive = true}),
