@@ -26,7 +26,9 @@ REMEDIES = {
 def section(link):
     """The text from that heading to the next one of any level, or None."""
     page, anchor = link.split("#")
-    parts = re.split(r"^#+ (.*)\n", (ROOT / page).read_text(), flags=re.M)
+    # A renamed heading keeps its old anchor in the line above.
+    content = re.sub(rf'^<a id="{anchor}"></a>\n(#+) .*', rf"\1 {anchor}", (ROOT / page).read_text(), flags=re.M)
+    parts = re.split(r"^#+ (.*)\n", content, flags=re.M)
     return next((text for heading, text in zip(parts[1::2], parts[2::2], strict=True)
                  if re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") == anchor), None)
 
