@@ -198,7 +198,7 @@ class Runbook(HostsTest):
         self.assert_prints(hosts[3].ctl("recover", 1), hosts[1].raft, hosts[2].raft, "--i-fenced-the-others")
         plan = self.assert_shape("recover", hosts[3].ctl("recover -n -o json"))
         self.assertEqual(plan["head"]["hash"], newest["hash"])
-        self.follow("A majority is gone for good")
+        self.follow("A majority is permanently lost")
         self.assert_one_growing_chain()
         self.follow("Grow the cluster again")
         hosts[3].crash()

@@ -1,5 +1,5 @@
 // `recover`: rewrites the Raft configuration in the data directory of a stopped survivor
-// (docs/recovery.md#a-majority-is-gone-for-good).
+// (docs/recovery.md#a-majority-is-permanently-lost).
 #include <algorithm>
 #include <filesystem>
 #include <ostream>
