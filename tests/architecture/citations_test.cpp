@@ -132,7 +132,7 @@ TEST_CASE("no comment or page cites a number that this tree does not explain", "
     for (const auto& file : all_texts()) {
         bool example = false;  // between ``` of a page
         for (std::size_t i = 0; i < file.lines.size(); ++i) {
-            if (file.lines[i].starts_with("```")) example = !example;
+            if (!matches(file.lines[i], "^ *```").empty()) example = !example;
             if (example) continue;
             for (const auto& citation : lost_citations(file, file.lines[i], listed))
                 lost.push_back(file.path + ":" + std::to_string(i + 1) + ": " + citation);
