@@ -70,8 +70,10 @@ public:
 
     /// For a follower whose node is stopped.
     [[nodiscard]] OrderKeeper::Dependencies deps(StateFiles& used) {
-        const auto facts = [] {
-            return control::OrderFacts{now(), std::chrono::floor<std::chrono::milliseconds>(wall_clock())};
+        const auto facts = [this] {
+            return control::OrderFacts{.now = now(),
+                                       .wall = std::chrono::floor<std::chrono::milliseconds>(wall_clock()),
+                                       .paused = paused};
         };
         return {clock,
                 loop,
@@ -86,6 +88,7 @@ public:
     metrics::Metrics counters{"test"};
     ControlLog log{false, counters};
     int waivers{0};
+    bool paused{false};
 
     /// Sends a request and returns its response time. Empty if there is no response within 2 s.
     template <class Request>
@@ -141,6 +144,7 @@ TEST_CASE("an override is on disk before it is acknowledged, and outlives the pr
 TEST_CASE("the end of an override is remembered across restarts until a resume succeeds",
           "[daemon][overrides]") {
     OverridesFixture fixture;
+    fixture.paused = true;  // a member that is not paused gets no resume, and asks its node at once
     const logging::Capture capture;
     {
         StateFiles files_of_overrides{fixture.files, fixture.directory()};
