@@ -77,7 +77,9 @@ std::string try_start(Change& change, const std::string& id, std::uint64_t least
     if (!started && started.error().code == invalid_params_code)
         started = change.session.call_node(id, "admin_startSequencer");
     if (!started && report::read_error(started.error().message).already_started) return {};
-    if (!started && ++failures > 1) change.fails_to_start = id;  // a single start may only have been slow
+    // A single start may only have been slow, and a node that shows a hash of zeros is still finding its head.
+    if (!started && hash->find_first_not_of("0x") != std::string::npos && ++failures > 1)
+        change.fails_to_start = id;
     return passing_error(change, id, started);
 }
 
