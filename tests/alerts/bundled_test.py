@@ -39,7 +39,8 @@ class Bundled(AlertsTest):
         self.assert_fires(leader, "warning", "unreachable")
         self.assertEqual(self.alerts("critical"), [])
         leader.kill()
-        self.assertIn("NoLeader", self.assert_fires(drained, "critical", "no_quorum"))
+        self.assert_fires(drained, "critical", "no_quorum")
+        eventually(lambda: "NoLeader" in self.alerts("critical"))  # it also waits for the end of the last complete diagnosis
 
 
 if __name__ == "__main__":
