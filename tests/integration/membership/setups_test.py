@@ -143,7 +143,8 @@ class RaftOnLoopback(HostsTest):
         hosts.leader()
         self.assertEqual(self.problem(first, "wrong_address")["fix"], f"conductorctl member add seq-1 {first.raft}")
         first.ctl(f"member add seq-1 {first.raft}")
-        first.ctl("bootstrap")
+        self.assert_prints(first.ctl("bootstrap"), "seq-2 is a nonvoter", "member promote seq-2")  # an operator has added it as one
+        first.ctl("member promote seq-2")
         eventually(lambda: first.ctl("status", None).returncode == 0)
         self.assert_one_growing_chain()
 
