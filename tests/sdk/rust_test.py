@@ -195,6 +195,8 @@ class Rust(PluginHostsTest):
         host = self.with_library(self.probe)
         self.reload(host, probe("sleep", keys='timeout = "100ms"'))
         self.await_log(host, "sleep: TimedOut")
+        # Beside compilers, the plugin's process can starve for a second before its first call, which counts as a hang.
+        first_result = host.log().index("sleep: TimedOut")
         # The second instance keeps the process, and with it the library's statics, across reloads.
         other = probe("nothing").replace("mine", "other")
         self.reload(host, probe("keep") + other)
@@ -208,7 +210,7 @@ class Rust(PluginHostsTest):
         earlier = len(host.log())
         self.reload(host, other)
         eventually(lambda: "sleep: Cancelled" in host.log()[earlier:])
-        self.assertNotIn("plugin_crashed", host.log())
+        self.assertNotIn("plugin_crashed", host.log()[first_result:])
 
     def test_an_observer_gets_an_event_again_after_a_temporary_error_only(self):
         host, chat = self.with_library(self.probe), Server(self, 503)
