@@ -193,10 +193,9 @@ class Rust(PluginHostsTest):
 
     def test_a_deadline_and_a_stop_end_a_wait_and_a_kept_host_is_harmless(self):
         host = self.with_library(self.probe)
-        self.reload(host, probe("sleep", keys='timeout = "100ms"'))
+        # Beside compilers, the plugin's process can starve for seconds, and a call that is a second late counts as a hang.
+        self.reload(host, probe("sleep", keys='timeout = "5s"'))
         self.await_log(host, "sleep: TimedOut")
-        # Beside compilers, the plugin's process can starve for a second before its first call, which counts as a hang.
-        first_result = host.log().index("sleep: TimedOut")
         # The second instance keeps the process, and with it the library's statics, across reloads.
         other = probe("nothing").replace("mine", "other")
         self.reload(host, probe("keep") + other)
@@ -210,7 +209,7 @@ class Rust(PluginHostsTest):
         earlier = len(host.log())
         self.reload(host, other)
         eventually(lambda: "sleep: Cancelled" in host.log()[earlier:])
-        self.assertNotIn("plugin_crashed", host.log()[first_result:])
+        self.assertNotIn("plugin_crashed", host.log())
 
     def test_an_observer_gets_an_event_again_after_a_temporary_error_only(self):
         host, chat = self.with_library(self.probe), Server(self, 503)
