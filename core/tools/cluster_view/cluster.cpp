@@ -272,6 +272,10 @@ std::string printable(std::string_view text) {
     return out;
 }
 
+bool names_a_block(std::string_view hash) {
+    return hash.find_first_not_of("0x") != std::string_view::npos;
+}
+
 std::string command_for(const std::string& words, const std::string& id) {
     return "conductorctl " + words + " " + shell_word(id);
 }

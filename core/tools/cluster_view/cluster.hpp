@@ -111,6 +111,9 @@ struct Cluster {
 /// For a member with `rpc_error`.
 [[nodiscard]] std::string closed_port_of(const Member& member);
 
+/// A node that has not found its head yet reports a hash of zeros, or none.
+[[nodiscard]] bool names_a_block(std::string_view hash);
+
 /// `2026-01-31 23:59:59.123`, in UTC.
 [[nodiscard]] std::string utc_text(std::int64_t unix_ms);
 

@@ -103,8 +103,7 @@ awaitable<void> query_node(Calls& calls, const http::Endpoint& node, Report& rep
     const auto head = json::View::parse(status)["unsafe_l2"];
     const auto number = head["number"].u64();
     const auto hash = head["hash"].string().value_or("");
-    // A node that does not know its head yet reports a hash of zeros.
-    if (number && hash.find_first_not_of("0x") != std::string::npos) report.head = Block{*number, hash};
+    if (number && names_a_block(hash)) report.head = Block{*number, hash};
 }
 
 awaitable<std::optional<Report>> query_op_conductor(Calls& calls, const Contact& contact) {

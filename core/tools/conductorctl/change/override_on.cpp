@@ -230,8 +230,7 @@ void note_first_parent(Change& change, const std::string& id,
         age_ms = report.stored_head_age_ms;
     } else if (const auto status = change.session.call_node(id, "optimism_syncStatus")) {
         const auto head = json::View::parse(*status)["unsafe_l2"];
-        if (head["hash"].string().value_or("").find_first_not_of("0x") != std::string::npos)
-            number = head["number"].u64();
+        if (cluster_view::names_a_block(head["hash"].string().value_or(""))) number = head["number"].u64();
         timestamp_s = head["timestamp"].u64();
     }
     if (!number) return change.note("The node of " + id + " does not tell on which block it would build.");

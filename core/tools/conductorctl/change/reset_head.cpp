@@ -58,8 +58,7 @@ std::optional<Block> own_head(Change& change, const std::string& id) {
     const auto head = json::View::parse(*status)["unsafe_l2"];
     const auto number = head["number"].u64();
     const auto hash = text::lower(head["hash"].string().value_or(""));
-    // A node that does not know its head yet reports a hash of zeros.
-    if (!number || hash.find_first_not_of("0x") == std::string::npos) return std::nullopt;
+    if (!number || !cluster_view::names_a_block(hash)) return std::nullopt;
     return Block{*number, hash};
 }
 

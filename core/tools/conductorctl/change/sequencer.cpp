@@ -77,9 +77,8 @@ std::string try_start(Change& change, const std::string& id, std::uint64_t least
     if (!started && started.error().code == invalid_params_code)
         started = change.session.call_node(id, "admin_startSequencer");
     if (!started && report::read_error(started.error().message).already_started) return {};
-    // A single start may only have been slow, and a node that shows a hash of zeros is still finding its head.
-    if (!started && hash->find_first_not_of("0x") != std::string::npos && ++failures > 1)
-        change.fails_to_start = id;
+    // A single start may only have been slow, and a node refuses every start until it has found its head.
+    if (!started && cluster_view::names_a_block(*hash) && ++failures > 1) change.fails_to_start = id;
     return passing_error(change, id, started);
 }
 
@@ -95,7 +94,7 @@ std::string missing_head(Change& change, const std::string& id, HeadWanted wante
     if (!status) return passing_error(change, id, status) + obstacle;
     // While it searches, a node shows a hash of zeros, or an older block than its engine has.
     const auto head = json::View::parse(*status)["unsafe_l2"];
-    const bool found = head["hash"].string().value_or("").find_first_not_of("0x") != std::string::npos;
+    const bool found = cluster_view::names_a_block(head["hash"].string().value_or(""));
     if (found && wanted == HeadWanted::any) return {};
     if (found && !report.head) return "the conductor of " + id + " cannot read the newest block of its node";
     if (found && head["number"].u64().value_or(UINT64_MAX) >= report.head->number) return {};
