@@ -41,7 +41,7 @@ struct Member {
     std::string found_id{};  ///< for NoReport::other_id
     /// For NoReport::other_cluster. It is kept apart, so that nothing takes it for a fact about this cluster.
     std::optional<Report> foreign{};
-    std::string unlock{};             ///< for NoReport::locked: the fix, if the one who asked knows it
+    std::string unlock{};             ///< for NoReport::locked: the fix, if the querying program knows it
     bool hangs{false};                ///< for NoReport::timed_out: its host has accepted the connection
     bool certificate_expired{false};  ///< as the handshake has shown
     /// Why its RPC port cannot be asked, if its report has come through another member. `cause` has the kind.

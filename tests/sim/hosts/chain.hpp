@@ -57,7 +57,7 @@ public:
     [[nodiscard]] Instant published_at() const { return published_at_; }
     [[nodiscard]] const Block* last_published() const { return last_published_; }
 
-    /// Someone who asked at that time was told that the chain has stopped. The next block decides if it was
+    /// A diagnosis from `asked_at` has said that the chain has stopped. The next block decides whether that was
     /// true.
     void called_stopped(Instant asked_at, const std::string& words);
     /// The last block has reached no log, so the members need not count it.

@@ -156,8 +156,8 @@ std::vector<Command> member_commands() {
          "Creates the cluster, starts the sequencer, adds the other members and resumes all. Without a file, "
          "the members are those of --rpc or of the local peers.rpc. You can run it at any time. It finishes "
          "an interrupted run. In a formed cluster it only adds new, empty members and applies the file. It "
-         "undoes "
-         "no pause, no stop of a sequencer and no other change of members, but names the command for each.",
+         "undoes no pause, no stop of a sequencer and no other change of members, but names the command for "
+         "each.",
          {file, flag_option("--standby", "Start no sequencer, and leave all members paused.")},
          is_change},
         {"member add",
