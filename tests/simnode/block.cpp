@@ -98,6 +98,13 @@ ByteVector padding(const Digest& entropy, std::uint64_t nonce, std::size_t bytes
     return typed(0x02, items);
 }
 
+// The bloom filter stands for everything that a fork changes in the result of a block.
+ByteVector bloom_of(const std::string& rules) {
+    ByteVector bloom(256, 0);
+    if (!rules.empty()) std::ranges::copy(digest("rules", byte_view(rules)), bloom.begin());
+    return bloom;
+}
+
 class Builder {
 public:
     void data(key::Index which, ByteSpan bytes) {
@@ -183,7 +190,7 @@ Envelope make(const BlockHash& parent, std::uint64_t number, const BlockRequest&
     builder.data(key::fee_recipient, address(0x42, 0x11));
     builder.data(key::state_root, digest("state", entropy, number));
     builder.data(key::receipts_root, digest("receipts", entropy, number));
-    builder.data(key::logs_bloom, ByteVector(256, 0));
+    builder.data(key::logs_bloom, bloom_of(request.rules));
     builder.data(key::prev_randao, digest("randao", entropy, number));
     builder.number(key::block_number, number);
     builder.number(key::gas_limit, gas_limit);
@@ -223,6 +230,11 @@ Result<void, ErrorText> check_hash(const Envelope& block) {
     const auto before = payload::block_hash(block);
     if (before && hash_after_fork(block, *before) == block.hash) return {};
     return checked;
+}
+
+bool follows_rules(const Envelope& block, const std::string& rules) {
+    const auto bloom = bloom_of(rules);
+    return std::ranges::equal(block.ssz.span().subspan(layout::logs_bloom, bloom.size()), bloom);
 }
 
 bool is_valid(const Envelope& block) {

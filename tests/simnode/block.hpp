@@ -27,6 +27,7 @@ struct BlockRequest {
     bool invalid{false};           ///< the block has a correct hash, but no engine accepts it
     std::uint64_t l1_branch{0};    ///< on which its origin lies
     HardFork hard_fork{HardFork::none};
+    std::string rules{};  ///< `ForkTimes::rules_at` of the builder
 };
 
 [[nodiscard]] Envelope make_genesis(std::uint64_t seed, std::uint64_t timestamp_s);
@@ -35,6 +36,9 @@ struct BlockRequest {
 [[nodiscard]] Result<void, ErrorText> check_hash(const Envelope& block);
 /// Whether an engine accepts the block. One that has transactions and has used no gas is invalid.
 [[nodiscard]] bool is_valid(const Envelope& block);
+
+/// Whether the block was built under these rules.
+[[nodiscard]] bool follows_rules(const Envelope& block, const std::string& rules);
 
 /// The hash of the block's L1 origin, which has the block's own number. So L1 can drop any block.
 [[nodiscard]] BlockHash origin_of(const Envelope& block, std::uint64_t seed);

@@ -76,7 +76,7 @@ asio::awaitable<Result<JsonText, ErrorText>> ConductorClient::post_ssz(std::stri
 }
 
 asio::awaitable<Result<bool, ErrorText>> ConductorClient::leader() {
-    if (overridden_) co_return true;
+    if (bypassed()) co_return true;
     auto calling = call("conductor_leader", {});
     const auto result = co_await std::move(calling);
     if (!result) co_return result.error();
@@ -88,7 +88,7 @@ asio::awaitable<Result<JsonText, ErrorText>> ConductorClient::override_conductor
 }
 
 asio::awaitable<Result<void, ErrorText>> ConductorClient::commit(Envelope block) {
-    if (overridden_) co_return Result<void, ErrorText>{};
+    if (bypassed()) co_return Result<void, ErrorText>{};
     auto committing = binary_
                           ? post_ssz(binary_form(block))
                           : call("conductor_commitUnsafePayload", "[" + payload::envelope_to_json(block) + "]");

@@ -22,6 +22,10 @@ public:
     /// op-node's admin_overrideLeader: both calls succeed without asking.
     void set_overridden(bool overridden) noexcept { overridden_ = overridden; }
     [[nodiscard]] bool overridden() const noexcept { return overridden_; }
+    /// `conductor.enabled`. Without it both calls succeed without asking, too.
+    void set_enabled(bool enabled) noexcept { enabled_ = enabled; }
+    [[nodiscard]] bool enabled() const noexcept { return enabled_; }
+    [[nodiscard]] bool bypassed() const noexcept { return overridden_ || !enabled_; }
 
     boost::asio::awaitable<Result<bool, ErrorText>> leader();
     boost::asio::awaitable<Result<void, ErrorText>> commit(Envelope block);
@@ -38,6 +42,7 @@ private:
     Duration budget_{default_budget};
     std::uint64_t calls_{0};
     bool overridden_{false};
+    bool enabled_{true};
     bool binary_{false};
 };
 

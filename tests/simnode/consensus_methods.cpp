@@ -110,9 +110,8 @@ std::string rollup_config(const Node& node) {
         out.text("l2_chain_id", "simchain");  // as kona-node writes a chain that it knows
     else
         out.number("l2_chain_id", 901);
-    for (const auto* fork :
-         {"regolith", "canyon", "delta", "ecotone", "fjord", "granite", "holocene", "isthmus", "jovian"})
-        out.number(std::string{fork} + "_time", 0);
+    for (const auto& fork : node.fork_times.all())
+        if (fork.unix_s) out.number(fork.name + "_time", *fork.unix_s);
     if (node.hard_fork.change != HardFork::none)  // as if no slot had been missed
         out.number("rehearsal_time", settings.genesis_time_s +
                                          node.hard_fork.first_block * std::max<std::uint64_t>(block_time_s, 1));
@@ -205,7 +204,8 @@ void add_consensus_methods(RpcPort& rpc_port, Node& node) {
     });
     table.add<>("admin_conductorEnabled", write, [&node]() -> Answer {
         node.first_reset.sequencer_called();
-        return std::string{node.misbehaviour.conductor_enabled.value_or(true) ? "true" : "false"};
+        return std::string{node.misbehaviour.conductor_enabled.value_or(node.conductor.enabled()) ? "true"
+                                                                                                  : "false"};
     });
     table.add<>("admin_overrideLeader", write, [&node] { return node.override_leader(); });
     if (node.settings().flavour == Flavour::op_node)

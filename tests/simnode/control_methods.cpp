@@ -54,6 +54,7 @@ std::string status(const ControlTargets& all) {
     out.flag("el_open", all.execution.is_open());
     out.number("peers", node.gossip.peer_count());
     out.number("sealed", node.counts.sealed);
+    out.number("unpublished", node.counts.unpublished);
     out.number("flashblocks", node.counts.flashblocks);
     out.number("commits_failed", node.counts.commits_failed);
     out.text("last_commit_error", node.counts.last_commit_error);
@@ -113,6 +114,18 @@ Answer set_peers(Node& node, const json::RawValue& list) {
     }
     node.gossip.set_peers(peers);
     return done();
+}
+
+Answer set_link(Node& node, const std::string& state, const std::optional<std::string>& url) {
+    if (state != "up" && state != "cut" && state != "silent") return bad("no state: " + state);
+    auto link = state == "up" ? Link::up : Link::cut;
+    if (state == "silent") link = Link::silent;
+    return node.gossip.set_link(link, url) ? done() : bad("no such peer");
+}
+
+Answer answer_keepalive(const Node& node) {
+    if (node.consensus_state() == ProgramState::dead) return rpc::application_error("op-node is dead");
+    return node.consensus_state() == ProgramState::frozen ? done() : json::quote(node.peer_id);
 }
 
 Answer set_conductor(Node& node, const std::string& url) {
@@ -206,6 +219,12 @@ void add_protocol_changes(rpc::MethodTable& table, Node& node, Access write) {
     table.add<std::uint64_t, std::optional<std::string>>(
         "sim_hardFork", write, [&node](std::uint64_t first_block, const std::optional<std::string>& kind) {
             return schedule_fork(node, first_block, kind.value_or("fields"));
+        });
+    table.add<std::string, std::optional<std::uint64_t>>(
+        "sim_forkTime", write, [&node](const std::string& name, std::optional<std::uint64_t> unix_s) -> Answer {
+            if (!ForkTimes::is_name(name)) return bad("not the name of a fork: " + name);
+            node.fork_times.set(name, unix_s);
+            return done();
         });
     table.add<json::RawValue>("sim_engineShows", write, [&node](const json::RawValue& which) -> Answer {
         const auto* const block = known_block(node, which);
@@ -318,6 +337,8 @@ void add_node_commands(rpc::MethodTable& table, Node& node, Access write) {
         });
     };
     add_flag("sim_followForks", node.follows_forks);
+    add_flag("sim_conductorFlags", node.has_conductor_flags);
+    add_flag("sim_signerFails", ill.signer_fails);
     add_flag("sim_lag", ill.lagging);
     add_flag("sim_engineAhead", ill.engine_ahead);
     add_flag("sim_hideL1", ill.hides_l1);
@@ -359,6 +380,7 @@ void add_node_commands(rpc::MethodTable& table, Node& node, Access write) {
     add_span("sim_buildTime", ill.build_time);
     add_span("sim_importTime", ill.import_time);
     add_span("sim_gossipDelay", ill.gossip_delay);
+    add_span("sim_publishLimit", ill.publish_limit);
     add_span("sim_resetTime", ill.reset_time);
     table.add<std::string>("sim_like", write, [&node](const std::string& name) {
         const auto flavour = flavour_named(name);
@@ -413,6 +435,12 @@ void add_control_methods(RpcPort& rpc_port, ControlTargets& all) {
     add_slowness(table, all, Access::write(auth::any_role));
     add_node_commands(table, node, Access::write(auth::any_role));
     add_protocol_changes(table, node, Access::write(auth::any_role));
+    table.add<std::string, std::optional<std::string>>(
+        "sim_link", Access::write(auth::any_role),
+        [&node](const std::string& state, const std::optional<std::string>& url) {
+            return set_link(node, state, url);
+        });
+    table.add<>("sim_peerId", Access::read(auth::any_role), [&node] { return answer_keepalive(node); });
     table.add<>("sim_status", Access::read(auth::any_role), [&all]() -> Answer { return status(all); });
     table.add<std::uint64_t>(
         "sim_produced", Access::read(auth::any_role),

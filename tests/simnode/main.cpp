@@ -33,6 +33,8 @@ struct Flags {
     std::vector<Endpoint> peers;
     bool binary_commit{false};
     Duration conductor_timeout{ConductorClient::default_budget};
+    Duration keepalive{Gossip::default_keepalive};
+    ForkTimes fork_times;
     NodeSettings node;
     FlashblockSettings flashblocks;
 };
@@ -42,6 +44,7 @@ constexpr const char* usage =
     "        [--block-time-ms N] [--genesis-seed N] [--genesis-time UNIX_S] [--payload-bytes N]\n"
     "        [--safe-distance BLOCKS] [--binary-commit true|false] [--like op-node|kona|kona-next|base]\n"
     "        [--address IP] [--journal FILE] [--name WORD] [--salt N] [--conductor-timeout-ms N]\n"
+    "        [--fork NAME=UNIX_S]… [--keepalive-ms N]\n"
     "        [--flashblocks-port N] [--flashblock-ms N] [--flashblock-bytes N]\n";
 
 [[noreturn]] void refuse(const std::string& why) {
@@ -70,6 +73,13 @@ Flavour flavour(const std::string& flag, const std::string& text) {
     const auto named = flavour_named(text);
     if (!named) refuse(flag + ": none of op-node, kona, kona-next and base: " + text);
     return *named;
+}
+
+void take_fork(ForkTimes& times, const std::string& flag, const std::string& text) {
+    const auto equals = text.find('=');
+    const auto name = text.substr(0, equals);
+    if (equals == std::string::npos || !ForkTimes::is_name(name)) refuse(flag + ": not NAME=UNIX_S: " + text);
+    times.set(name, number(flag, text.substr(equals + 1), 0, UINT64_MAX));
 }
 
 void take(Flags& flags, const std::string& flag, const std::string& value) {
@@ -105,6 +115,10 @@ void take(Flags& flags, const std::string& flag, const std::string& value) {
         flags.binary_commit = value == "true";
     } else if (flag == "--like") {
         flags.node.flavour = flavour(flag, value);
+    } else if (flag == "--fork") {
+        take_fork(flags.fork_times, flag, value);
+    } else if (flag == "--keepalive-ms") {
+        flags.keepalive = std::chrono::milliseconds{number(flag, value, 2000, 3'600'000)};
     } else if (flag == "--address") {
         flags.address = value;
     } else if (flag == "--journal") {
@@ -135,6 +149,12 @@ Flags read_flags(int argc, char** argv) {
         }
     }
     return flags;
+}
+
+// It stays the same when the process starts again on its ports.
+std::string peer_id_of(const Flags& flags, const RpcPort& control) {
+    if (flags.node.salt != 0) return "16Uiu2SimSelf" + std::to_string(flags.node.salt);
+    return "16Uiu2SimAt" + std::to_string(std::hash<std::string>{}(control.url()));
 }
 
 asio::awaitable<void> close_all(TaskGroup& tasks, std::vector<RpcPort*> surfaces,
@@ -174,6 +194,8 @@ int main(int argc, char** argv) {
     node.conductor.set_endpoint(flags.conductor);
     node.conductor.set_binary_commit(flags.binary_commit);
     node.conductor.set_budget(flags.conductor_timeout);
+    node.fork_times = flags.fork_times;
+    node.gossip.keepalive = flags.keepalive;
     node.run(tasks);
     node.gossip.set_peers(flags.peers);
     bool listens = true;
@@ -183,6 +205,7 @@ int main(int argc, char** argv) {
         std::fprintf(stderr, "simnode: %s\n", opened.error().text.c_str());
         listens = false;
     }
+    node.peer_id = peer_id_of(flags, control);
     std::optional<FlashblockStream> stream;
     std::string stream_url;
     if (flags.flashblocks.port) {

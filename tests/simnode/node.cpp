@@ -59,6 +59,7 @@ Envelope Node::next_block(std::uint64_t salt) const {
     request.invalid = misbehaviour.builds_invalid;
     request.l1_branch = l1_branch(head.number.value() + 1);
     request.hard_fork = hard_fork_after(head);
+    request.rules = fork_times.rules_at(request.timestamp_s);
     return make_block(head, request);
 }
 
@@ -175,14 +176,24 @@ asio::awaitable<bool> Node::produce() {
     if (!is_kona()) chain_.adopt(block);
     engine_shows.reset();
     ++fork_choices_;
-    const auto stored = committed && !conductor.overridden() ? Stored::yes : Stored::no;
+    const auto stored = committed && !conductor.bypassed() ? Stored::yes : Stored::no;
     if (stored == Stored::yes) batch_up_to(block.number.value());
     head_since_ = now();
     ++counts.sealed;
     produced_.add(block, took);
     journal.published(block, !committed);
-    gossip.publish(block, stored);
+    publish(block, stored);
     co_return true;
+}
+
+// op-node makes one attempt. A block that it has not published then is never published.
+void Node::publish(const Envelope& block, Stored stored) {
+    const auto limit_ms = static_cast<std::uint64_t>(misbehaviour.publish_limit.count());
+    const bool too_old = limit_ms > 0 && block.timestamp_s * 1000 + limit_ms < unix_ms();
+    if (misbehaviour.signer_fails || too_old)
+        ++counts.unpublished;
+    else
+        gossip.publish(block, stored);
 }
 
 rpc::RpcError Node::start_refusal(std::string text) const {
@@ -303,6 +314,7 @@ void Node::restarted(std::uint64_t lost_blocks) {
     last_sealed_ = {};
     sealed_.reset();
     conductor.set_overridden(false);
+    conductor.set_enabled(has_conductor_flags);
     first_reset = {};
     if (is_base()) first_reset.begin(misbehaviour.reset_time);
     stop_sequencing();
@@ -416,8 +428,8 @@ asio::awaitable<rpc::Answer> Node::derive(std::uint64_t parent, std::uint64_t co
     auto slot_ms = block.timestamp_s * 1000;
     for (std::uint64_t i = 0; i < count; ++i) {
         slot_ms += block_ms;
-        block = make_block(block,
-                           {settings_.seed, derived_salt, slot_ms / 1000, 0, false, 0, hard_fork_after(block)});
+        block = make_block(block, {settings_.seed, derived_salt, slot_ms / 1000, 0, false, 0,
+                                   hard_fork_after(block), fork_times.rules_at(slot_ms / 1000)});
         if (chain_.builds_on(block)) continue;
         chain_.adopt(block);
         set_back({block.number.value(), slot_ms});

@@ -14,6 +14,7 @@
 #include "tests/simnode/chain.hpp"
 #include "tests/simnode/conductor_client.hpp"
 #include "tests/simnode/first_reset.hpp"
+#include "tests/simnode/fork_times.hpp"
 #include "tests/simnode/gossip.hpp"
 #include "tests/simnode/head_log.hpp"
 #include "tests/simnode/journal.hpp"
@@ -88,20 +89,26 @@ public:
         std::chrono::milliseconds heavy_time{0};
         std::chrono::milliseconds import_time{0};  ///< of each block that another node has built
         std::chrono::milliseconds gossip_delay{0};
-        std::chrono::milliseconds reset_time{0};  ///< of Base's node, at its next restart
+        std::chrono::milliseconds reset_time{0};     ///< of Base's node, at its next restart
+        bool signer_fails{false};                    ///< blocks are committed and inserted, but not gossiped
+        std::chrono::milliseconds publish_limit{0};  ///< older blocks are not gossiped; 0: no limit
     } misbehaviour;
     struct Schedule {
         HardFork change{HardFork::none};
         std::uint64_t first_block{0};
         bool engine_shows_fields{true};
     } hard_fork;
+    ForkTimes fork_times;
+    std::string peer_id;
+    bool has_conductor_flags{true};  ///< takes effect at the next restart
     /// The engine shows this block as its head, with its ancestors, until the node gets a new head.
     std::optional<Envelope> engine_shows;
     FirstReset first_reset;
     std::optional<std::uint64_t> azul_time;  ///< of a fork that Base's node lists in an object of its own
     bool follows_forks{false};               ///< leaves its branch for a longer one of a peer
     struct Counts {
-        std::uint64_t sealed{0}, commits_failed{0}, imported{0}, refused{0}, ignored{0}, flashblocks{0};
+        std::uint64_t sealed{0}, commits_failed{0}, imported{0}, refused{0}, ignored{0}, flashblocks{0},
+            unpublished{0};
         std::string last_commit_error;
     } counts;
 
@@ -131,6 +138,7 @@ public:
     [[nodiscard]] const HeadLog& imported() const noexcept { return imported_; }
     /// The number of blocks that the node has left for a peer's branch.
     [[nodiscard]] std::size_t replaced() const noexcept { return replaced_.size(); }
+    [[nodiscard]] ProgramState consensus_state() const noexcept { return consensus_; }
     [[nodiscard]] bool programs_run() const {
         return consensus_ == ProgramState::running && engine_ == ProgramState::running;
     }
@@ -206,6 +214,7 @@ private:
         return parent.number.next().value() >= hard_fork.first_block ? hard_fork.change : HardFork::none;
     }
     [[nodiscard]] Envelope next_block(std::uint64_t salt) const;
+    void publish(const Envelope& block, Stored stored);
     Imported import(const Envelope& block);
     Imported import_gossip(const Envelope& block, Stored stored);
     [[nodiscard]] bool imports_at_once() const;

@@ -19,6 +19,10 @@ constexpr std::size_t max_inbox = 256;
 // As in op-node, the block's origin is not checked: a block that L1 has dropped is taken again.
 Imported Node::import(const Envelope& block) {
     ++fork_choices_;
+    if (!follows_rules(block, fork_times.rules_at(block.timestamp_s))) {
+        ++counts.refused;
+        return Imported::invalid;
+    }
     if (block.parent == own_head().hash && without_state_.contains(block.number.value())) above_engine_ = block;
     if (above_engine_) return Imported::old;
     // Base's node keeps no block above a gap. Its engine fetches them from its peers.

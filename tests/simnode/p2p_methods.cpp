@@ -20,7 +20,7 @@ std::string peer_stats(const Node& node) {
     return out.done();
 }
 
-// A libp2p peer in op-node's format. Only its existence is real; the details are invented.
+// A libp2p peer in op-node's format. Only its id is real; the details are invented.
 struct PeerIdentity {
     std::string id;
     bool itself{false};
@@ -52,22 +52,19 @@ std::string peer_info(const PeerIdentity& peer) {
     return out.done();
 }
 
-// op-node has no name for itself. Only nodes with different salts differ in their key.
+// op-node has no name for itself.
 std::string own_info(const Node& node) {
-    const auto salt = node.settings().salt;
-    return peer_info({"16Uiu2SimSelf" + (salt != 0 ? std::to_string(salt) : ""), true,
-                      node.is_base()   ? "base"
-                      : node.is_kona() ? "kona"
-                                       : ""});
+    return peer_info({node.peer_id, true, node.is_base() ? "base" : node.is_kona() ? "kona" : ""});
 }
 
 std::string peers_info(const Node& node) {
     JsonObject peers, out;
-    for (std::uint64_t i = 1; i <= node.peer_count(); ++i) {
-        const auto id = "16Uiu2SimPeer" + std::to_string(i);
-        peers.raw(id, peer_info({id, false}));
-    }
-    out.number("totalConnected", node.peer_count());
+    auto ids = node.gossip.connected();
+    const auto count = node.misbehaviour.peers.value_or(ids.size());
+    while (ids.size() < count) ids.push_back("16Uiu2SimPeer" + std::to_string(ids.size() + 1));
+    ids.resize(count);
+    for (const auto& id : ids) peers.raw(id, peer_info({id, false}));
+    out.number("totalConnected", count);
     out.raw("peers", peers.done());
     for (const auto* list : {"bannedPeers", "bannedIPS", "bannedSubnets"}) out.raw(list, "[]");
     return out.done();
