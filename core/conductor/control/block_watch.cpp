@@ -10,6 +10,8 @@ namespace {
 constexpr Duration distrust_span = std::chrono::minutes{5};
 // Heavy blocks recur, such as the first one of each epoch. Each would cost a round of short turns again.
 constexpr Duration slowness_lasts = std::chrono::minutes{10};
+// libp2p drops a connection whose packets vanish after 40 s: it pings after 30 s of silence, and waits 10 s.
+constexpr Duration link_is_proven_after = std::chrono::seconds{45};
 
 }  // namespace
 
@@ -62,6 +64,15 @@ void BlockWatch::give_up(Instant now, Term term) {
     begun_anew_ = false;
 }
 
+// If no leader's blocks arrive, as when all signers have failed, another round of turns would not help.
+void BlockWatch::gossip_stays_away(Instant now) {
+    if (now < distrusted_until_) distrusted_until_ = now + distrust_span;
+}
+
+Duration BlockWatch::gossip_limit() const {
+    return timeout_ == Duration::zero() ? link_is_proven_after : timeout_;
+}
+
 Duration BlockWatch::limit(Fitness fitness) const {
     // No gate watches the head's age. The turn is then as long as if one did: that gate would fail when the
     // head is `stall_limit_` old, and a leader that begins with such a head would never be healthy.
@@ -86,16 +97,21 @@ std::optional<Instant> BlockWatch::deadline(Fitness fitness) const {
     return worked_at_ + limit(fitness);
 }
 
-// op-node publishes no old block, so an unhealthy leader's gossip may be fine.
+// op-node publishes no old block, so an unhealthy leader's gossip may be fine. A link does not count while the
+// blocks are old, so the rule that needs links holds for such a leader too.
 Overdue BlockWatch::overdue(Instant now, Fitness fitness, const peer_status::View& peers) const {
     if (const auto due = deadline(fitness); due && now >= *due) return Overdue::commit;
-    return fitness == Fitness::healthy ? gossip_lost(now, peers) : Overdue::nothing;
+    return fitness == Fitness::healthy || timeout_ == Duration::zero() ? gossip_lost(now, peers)
+                                                                       : Overdue::nothing;
 }
 
 // One node may be deaf itself, so it takes two. And one of them must take the blocks from its log, because a
 // node that imports nothing looks like lost gossip too.
+//
+// Standbys that are cut off lack gossip as well, and a transfer to them would cut the users off. So without a
+// timeout only those count to which this leader's node has been connected throughout.
 Overdue BlockWatch::gossip_lost(Instant now, const peer_status::View& peers) const {
-    if (!expected_since_ || timeout_ == Duration::zero()) return Overdue::nothing;
+    if (!expected_since_) return Overdue::nothing;
     std::size_t fed = 0, behind = 0;
     bool worked = false;
     // A node can fetch from another what that one has from its log. It is then never ahead of that one.
@@ -111,14 +127,19 @@ Overdue BlockWatch::gossip_lost(Instant now, const peer_status::View& peers) con
     for (const auto& row : peers.rows) {
         const auto& status = row.status;
         const auto led_for = now - row.age.value_or(Duration::zero()) - *expected_since_;
-        worked = worked || (status.gossip_missing && *status.gossip_missing + timeout_ < led_for);
+        worked = worked || (status.gossip_missing && *status.gossip_missing + gossip_limit() < led_for);
+        const auto missing = std::min(status.gossip_missing.value_or(led_for), led_for);
+        const auto since = *expected_since_ + led_for - missing;
+        const auto& link = row.node_link;
+        const bool counts = timeout_ != Duration::zero() ||
+                            (link && link->until - std::max(link->from, since) >= link_is_proven_after);
         // A poll that comes a little early must not cost another interval.
-        if (status.gossip_missing && std::min(*status.gossip_missing, led_for) >= timeout_ * 9 / 10)
-            ++fed;
+        if (status.gossip_missing && missing >= gossip_limit() * 9 / 10)
+            fed += counts ? 1 : 0;
         else if (status.continuation == peer_status::Continuation::behind ||
                  (status.continuation == peer_status::Continuation::ready && status.head &&
                   second_hand(*status.head)))
-            ++behind;
+            behind += counts ? 1 : 0;
         else if (status.head && status.continuation != peer_status::Continuation::cannot)
             return Overdue::nothing;
     }

@@ -53,8 +53,12 @@ public:
     void block_stored(Instant now, BlockNumber number, std::uint64_t timestamp_s, bool own);
     /// Ends the turn. If this member goes on leading, its next one begins.
     void give_up(Instant now, Term term);
+    /// Another leader's block has been stored, and this member's node lacks gossip.
+    void gossip_stays_away(Instant now);
 
     [[nodiscard]] Overdue overdue(Instant now, Fitness fitness, const peer_status::View& peers) const;
+    /// For so long the other nodes must have lacked gossip.
+    [[nodiscard]] Duration gossip_limit() const;
     /// When a commit will be overdue. Without a timeout or a stall limit, that never happens to a healthy
     /// leader.
     [[nodiscard]] std::optional<Instant> deadline(Fitness fitness) const;

@@ -11,7 +11,7 @@ namespace {
 bool lacks_its_node(const LeaderInputs& in) {
     const auto& s = in.situation;
     const bool had_time = s.head && in.now >= s.grace_from + in.settings.settle_limit;
-    return !s.paused && s.sequencer.silent() && had_time;
+    return !s.paused && (s.lacks_conductor || (s.sequencer.silent() && had_time));
 }
 
 Successors successors_of(const LeaderInputs& in) {
@@ -32,7 +32,7 @@ bool IdleLeader::should_give_way(const LeaderInputs& in) const {
     // An operator may be running its sequencer by hand.
     const auto active = s.sequencer.active();
     const bool stopped = active == Active::no || (!s.ready && active != Active::yes);
-    return in.settings.yield_when_idle && idle_since_election_ && stopped;
+    return (s.lacks_conductor && !s.paused) || (in.settings.yield_when_idle && idle_since_election_ && stopped);
 }
 
 IdleLeader::Step IdleLeader::next(const LeaderInputs& in, bool may_transfer) {

@@ -138,6 +138,7 @@ void Policy::on(const HeadMoved& event) {
     if (goes_on || calls_.has<StartSequencer>()) term_->choice.block_produced(now_, event.timestamp_s);
     if (goes_on) s_.sequencer.own_block_stored(now_);
     feed_.block_stored(now_, event.head.number);
+    if (!term_ && feed_.gossip_missing(now_)) watch_.gossip_stays_away(now_);
 }
 
 void Policy::block_offered(Instant at, BlockNumber number) {
@@ -162,7 +163,9 @@ void Policy::on(const NodeDescribed& event) {
     if (term_) term_->start.name_op_node();
 }
 
-void Policy::on(const NodeReady&) {
+void Policy::on(const NodeReady& event) {
+    s_.lacks_conductor = !event.uses_conductor;
+    if (s_.lacks_conductor) return;
     s_.ready = true;
     s_.grace_from = now_;
     s_.sequencer.node_became_ready();
@@ -377,6 +380,8 @@ std::optional<Instant> Policy::next_deadline() const {
 
 void Policy::advance() {
     if (shutdown_.finished) return;
+    // Such a node must not be started. But if it has come back sequencing, only this loop can stop it.
+    if (s_.lacks_conductor && runs<NoAction>()) s_.ready = s_.sequencer.active() == Active::yes;
     watch_.expect(now_, term_ && expects_blocks(leader_inputs()));
     // During shutdown only a failed stop is retried.
     if (s_.stopping && runs<NoAction>() && !retries_.waits(now_)) begin_stop(LoopAction::stop);

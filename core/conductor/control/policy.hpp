@@ -49,7 +49,9 @@ struct HeadMoved {
     std::uint64_t timestamp_s{0};
 };  ///< the replicated head, as applied here
 /// op-node has confirmed that it uses a conductor, and the store is open. The policy may act from now on.
-struct NodeReady {};
+struct NodeReady {
+    bool uses_conductor{true};  ///< false: it has restarted without one
+};
 struct SiblingRefused {};  ///< this leader refused a conflicting payload at the head
 struct NodeJudged {
     Standing standing;
@@ -199,7 +201,7 @@ private:
     void on(const HealthReported& event);
     void on(const PeersSeen& event);
     void on(const HeadMoved& event);
-    void on(const NodeReady&);
+    void on(const NodeReady& event);
     void on(const SiblingRefused&);
     void on(const NodeJudged& event);
     void on(const NodeSeen& event);

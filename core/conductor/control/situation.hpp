@@ -27,8 +27,9 @@ struct Situation {
     peer_status::View peers;
 
     // The node.
-    bool ready{true};      ///< op-node uses a conductor, and the store is open
-    Instant grace_from{};  ///< start of the startup grace period
+    bool ready{true};             ///< op-node uses a conductor, and the store is open
+    bool lacks_conductor{false};  ///< it used one, and now says that it does not
+    Instant grace_from{};         ///< start of the startup grace period
     HealthStatus health;
     bool health_is_new{false};  ///< the present step has brought the result of a round of checks
     SequencerState sequencer{Active::unknown};

@@ -14,6 +14,8 @@ constexpr Duration override_look_period = std::chrono::milliseconds{250};
 constexpr Duration contact_lasts = std::chrono::seconds{2};  // several heartbeats, also on a slow link
 constexpr Duration traits_period = std::chrono::seconds{2};
 constexpr Duration shortest_poll_pause = std::chrono::milliseconds{250};
+// op-node publishes no block that is older than a minute.
+constexpr Duration surely_published_age = std::chrono::seconds{50};
 
 std::optional<std::string> marker(bool set) {
     return set ? std::optional{std::string{}} : std::nullopt;
@@ -194,6 +196,8 @@ void Member::leader_changed(const consensus::LeaderChanged& change) {
 
 void Member::head_moved(const payload::Envelope& block) {
     const control::Head head{block.number, block.hash};
+    const auto wall_s = std::chrono::floor<std::chrono::seconds>(ports_.clock.wall() - surely_published_age);
+    if (std::cmp_less(block.timestamp_s, wall_s.count())) node_links_.begin_anew();
     loop_.head_moved(head, block.timestamp_s);
     watch_.stored_moved(head);
 }
@@ -220,6 +224,12 @@ void Member::vote_requested(const consensus::Sender& candidate) {
 }
 
 // ---- the other members --------------------------------------------------------------------------------------
+
+peer_status::View Member::peers() const {
+    auto view = table_.view(now());
+    for (auto& row : view.rows) row.node_link = node_links_.to(row.status.peer_id);
+    return view;
+}
 
 void Member::peers_polled() {
     if (saved_overrides_ != table_.seen_overrides()) {
@@ -283,6 +293,20 @@ void Member::commit(payload::Envelope envelope, control::CommitDone done) {
         loop_.commit_offered();
         settings_.refuse_rivals ? judge_.commit(envelope, done) : ports_.raft.append(envelope, done);
     });
+}
+
+void Member::node_uses_conductor(bool uses) {
+    if (!open_ || uses != readiness_.node_lacks_conductor()) return;
+    readiness_.set_node_lacks_conductor(!uses);
+    loop_.node_ready(uses);
+    if (!uses)
+        write_log({control::Level::warn, "the node no longer uses its conductor", "conductor_not_enabled"});
+}
+
+void Member::gossip_peers_seen(Instant asked_at, std::string own_peer_id,
+                               const std::vector<std::string>& connected) {
+    peer_id_ = std::move(own_peer_id);
+    node_links_.seen(asked_at, connected);
 }
 
 // An operator may replace the node under a running conductor. A node that does not answer keeps its last

@@ -14,6 +14,7 @@
 #include "core/conductor/control/reminders.hpp"
 #include "core/conductor/member/commit_judge.hpp"
 #include "core/conductor/member/leadership_history.hpp"
+#include "core/conductor/member/node_links.hpp"
 #include "core/conductor/member/operator_moves.hpp"
 #include "core/conductor/member/order_keeper.hpp"
 #include "core/conductor/member/readiness.hpp"
@@ -91,6 +92,15 @@ public:
     /// A round of polls has put its results into table().
     void peers_polled();
 
+    // ---- what the owner finds out from time to time ----
+    /// The node's answer after node_confirmed(). It may have restarted with other flags.
+    void node_uses_conductor(bool uses);
+    /// Only from a node that drops a peer within 40 s if their packets vanish.
+    void gossip_peers_seen(Instant asked_at, std::string own_peer_id,
+                           const std::vector<std::string>& connected);
+    /// The ids of the members to whose Raft port this one cannot connect.
+    void cannot_dial(std::vector<std::string> ids) { cannot_dial_ = std::move(ids); }
+
     // ---- calls of the node; any thread ----
     /// Only after open().
     void commit(payload::Envelope envelope, control::CommitDone done) override;
@@ -113,7 +123,7 @@ public:
     /// This member leads, the chain stands, and no node is known to have the replicated head.
     [[nodiscard]] bool stranded() const;
     [[nodiscard]] control::OrderFacts order_facts() const;
-    [[nodiscard]] peer_status::View peers() const { return table_.view(now()); }
+    [[nodiscard]] peer_status::View peers() const;
     [[nodiscard]] const control::ControlLoop& loop() const { return loop_; }
     [[nodiscard]] const NodeStanding& node() const { return watch_.standing(); }
     [[nodiscard]] const std::optional<control::NodeTraits>& node_traits() const { return traits_; }
@@ -149,6 +159,7 @@ private:
 
     [[nodiscard]] report::Event event_stamp() const;
     [[nodiscard]] peer_status::Health checked_health() const;
+    [[nodiscard]] bool reaches_majority() const;
     void with_facts(std::function<void(const report::Facts&)> done);
     [[nodiscard]] report::Facts current_facts() const;
     [[nodiscard]] report::Report full_report(const report::Facts& facts) const;
@@ -196,6 +207,9 @@ private:
     OperatorMoves moves_{self_, settings_.policy.transfer_limit, move_dependencies()};
 
     std::optional<control::NodeTraits> traits_;
+    NodeLinks node_links_;
+    std::string peer_id_;  ///< of its node
+    std::vector<std::string> cannot_dial_;
     std::set<ServerId> fast_failover_peers_;
     std::set<ServerId> guarding_peers_;                       ///< they have reported `guards_commits`
     std::vector<peer_status::SeenOverride> saved_overrides_;  ///< of other members, as last saved

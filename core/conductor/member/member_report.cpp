@@ -14,6 +14,7 @@ namespace conductor::member {
 namespace {
 
 constexpr Duration stranded_after = std::chrono::seconds{3};
+constexpr std::int64_t tolerated_clock_skew_ms = 2000;
 
 report::CheckState state_of(const control::CheckReport& check, Instant now, std::int64_t now_unix_ms) {
     report::CheckState out{check.instance, check.role == control::CheckRole::gate,
@@ -110,6 +111,19 @@ peer_status::Health Member::checked_health() const {
     return control::own_health(loop_.policy().situation().health, head, needed);
 }
 
+// A member that is handed leadership and cannot ask for votes only deposes the leader, again and again.
+bool Member::reaches_majority() const {
+    std::size_t voters = 1, reached = 1;
+    for (const auto& row : peers().rows) {
+        if (!row.member.voter && !row.witness) continue;
+        ++voters;
+        // The leader's Raft port is not tried, so one closed port of a living member casts doubt on all.
+        if (row.known && std::ranges::count(cannot_dial_, row.member.id.text()) > 0) return false;
+        reached += row.known ? 1 : 0;
+    }
+    return 2 * reached > voters;
+}
+
 report::Facts Member::current_facts() const {
     const auto& policy = loop_.policy();
     const auto& situation = policy.situation();
@@ -121,7 +135,10 @@ report::Facts Member::current_facts() const {
     out.founding = rejoin_.founding();
     out.genesis = watch_.genesis();
     if (open_) out.cluster_id = ports_.raft.cluster_id();
-    out.ready = peer_status::tristate(ports_.raft.not_ready().empty() && !loop_.stopped());
+    out.ready = peer_status::tristate(ports_.raft.not_ready().empty() && !loop_.stopped() &&
+                                      !readiness_.node_lacks_conductor());
+    out.peer_id = peer_id_;
+    out.unix_ms = event_stamp().unix_ms;
 
     out.paused = peer_status::tristate(situation.paused);
     const auto& pause = orders_.orders().state().paused;
@@ -146,6 +163,7 @@ report::Facts Member::current_facts() const {
     out.relapse_wait = wait_after_relapses(history_.events(), event_stamp().unix_ms);
     if (!out.compat_go) out.node_seen = now() - watch_.seen_at();
     policy.fill(now(), out);
+    if (out.priority != 0 && !reaches_majority()) out.priority = 0;
     node().fill(now(), out);
     return out;
 }
@@ -154,7 +172,6 @@ report::Report Member::full_report(const report::Facts& facts) const {
     const auto& policy = loop_.policy();
     const auto& situation = policy.situation();
     auto out = report_of(facts);
-    out.unix_ms = event_stamp().unix_ms;
     out.events = history_.events();
     out.node = traits_;
     add_cluster(out);
@@ -211,6 +228,12 @@ void Member::add_cluster(report::Report& report) const {
     for (const auto& row : peers().rows) {
         if (!row.known && row.asked) report.peers.unknown.push_back(row.member.id.text());
         if (row.was_drained) drained.push_back(row.member.id.text());
+        if (row.node_link) report.peers.linked.push_back(row.member.id.text());
+        if (!row.status.unix_ms || !row.asked_at) continue;
+        // It has read its clock after it was asked, so no delay makes that clock seem to be behind.
+        const auto asked_ms = event_stamp().unix_ms - (now() - *row.asked_at) / std::chrono::milliseconds{1};
+        const auto behind_ms = asked_ms - std::max<std::int64_t>(*row.status.unix_ms, 0);
+        if (behind_ms > tolerated_clock_skew_ms) report.peers.clock_behind_ms[row.member.id.text()] = behind_ms;
     }
     if (!open_) return;
     report.refused_leader = cluster.refused_leader();

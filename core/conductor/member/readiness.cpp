@@ -1,5 +1,7 @@
 #include "core/conductor/member/readiness.hpp"
 
+#include "core/conductor/report/sentences.hpp"
+
 namespace conductor::member {
 
 void Readiness::advertise(std::string address, std::string resolved) {
@@ -56,6 +58,7 @@ bool Readiness::address_moved() const {
 
 std::string Readiness::not_ready() const {
     if (auto reason = cluster_.not_ready(); !reason.empty()) return reason;
+    if (node_lacks_conductor()) return report::conductor_not_enabled;
     if (auto reason = objection(); !reason.empty()) return reason;
     if (!listed())
         return "in no cluster: run conductorctl member add, or conductorctl bootstrap for a new cluster";

@@ -1,6 +1,6 @@
-// Adds three reasons to `/readyz`: this conductor is in no cluster, its cluster has gone on without it, or the
-// cluster lists it under an address at which it is not reached. Setters run on the core thread, queries on any
-// thread.
+// Adds four reasons to `/readyz`: this conductor is in no cluster, its cluster has gone on without it, the
+// cluster lists it under an address at which it is not reached, or its node no longer uses it. Setters run on
+// the core thread, queries on any thread.
 #pragma once
 
 #include <atomic>
@@ -23,6 +23,8 @@ public:
     /// Another member has contacted this one as leader. That proves that the listed address leads here, even if
     /// it is not the advertised one (a DNS name, NAT).
     void reached_by_leader() { reached_.store(true); }
+    void set_node_lacks_conductor(bool lacks) { node_lacks_conductor_.store(lacks); }
+    [[nodiscard]] bool node_lacks_conductor() const { return node_lacks_conductor_.load(); }
     /// Sets why this sole voter must not lead; empty if it may.
     void object(std::string reason);
     /// Sets what the member has yet to catch up with since its start; empty if nothing.
@@ -49,6 +51,7 @@ private:
     const control::RaftView& cluster_;
     const ServerId self_;
     std::atomic<bool> reached_{false};
+    std::atomic<bool> node_lacks_conductor_{false};
     mutable std::mutex mutex_;  // guards the members below
     std::string advertised_;
     std::string resolved_;

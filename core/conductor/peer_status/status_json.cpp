@@ -103,6 +103,8 @@ std::string status_json(const Status& status) {
     if (status.genesis) out.add("genesis", nullable(status.genesis));
     if (status.guards_commits) out.add("guardsCommits", true);
     if (status.drained) out.add("drained", true);
+    if (!status.peer_id.empty()) out.add("peerId", status.peer_id);
+    if (status.unix_ms) out.add("unixMs", status.unix_ms);
     if (status.founding) out.add("founding", true);
     if (status.override_since_ms != 0) out.add("overrideSinceMs", status.override_since_ms);
     if (!status.seen_overrides.empty()) out.raw("seenOverrides", seen_overrides_json(status.seen_overrides));
@@ -194,6 +196,8 @@ std::optional<Status> read_status(std::string_view text) {
     status.drops_head = flag("dropsHead") == Tristate::yes;
     status.guards_commits = flag("guardsCommits") == Tristate::yes;
     status.drained = flag("drained") == Tristate::yes;
+    status.peer_id = object["peerId"].string().value_or("");
+    status.unix_ms = object["unixMs"].i64();
     if (!valid || status.id.empty()) return std::nullopt;
     return status;
 }

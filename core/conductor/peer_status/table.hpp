@@ -113,6 +113,9 @@ struct Status {
     bool abandoned{false};          ///< its node is on a branch that a reset has given up
     bool guards_commits{false};     ///< as control::Protections; versions up to 0.6 do not tell
     bool drained{false};            ///< an operator may stop it; versions up to 0.6 do not tell
+    // Versions up to 0.11 do not tell these.
+    std::string peer_id{};                  ///< of its node, in the nodes' gossip network
+    std::optional<std::int64_t> unix_ms{};  ///< its wall clock
     friend bool operator==(const Status&, const Status&) = default;
 };
 
@@ -130,6 +133,12 @@ struct Member {
     friend bool operator==(const Member&, const Member&) = default;
 };
 
+/// A time in which this member's node has had a connection to another node at every look.
+struct NodeLink {
+    Instant from;
+    Instant until;
+};
+
 /// One other member at one moment. `status` is all unknown unless `known`, except for an override that is held,
 /// and the last head of a node with unstored blocks. A witness counts as no voter here, because every rule that
 /// reads this looks for members that could produce blocks.
@@ -145,8 +154,9 @@ struct PeerEntry {
     bool blind_to_reorganisations{false};
     Tristate in_raft{Tristate::unknown};  ///< it answers this leader in Raft; the control loop sets it
     bool log_lags{false};  ///< it lacks entries that were committed over a second ago; set with `in_raft`
-    std::optional<Instant> asked_at{};  ///< `status` is no older than this
-    bool was_drained{false};            ///< by its last response, however old
+    std::optional<Instant> asked_at{};    ///< `status` is no older than this
+    bool was_drained{false};              ///< by its last response, however old
+    std::optional<NodeLink> node_link{};  ///< to its node, at the last look; the member sets it
 };
 
 /// The table at one moment, without this node itself, in the order of the membership.

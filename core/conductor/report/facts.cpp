@@ -38,6 +38,7 @@ Report report_of(const Facts& facts) {
     out.id = facts.id.text();
     out.version = facts.version;
     out.cluster_id = facts.cluster_id;
+    out.unix_ms = facts.unix_ms;
     out.health = facts.health;
     out.paused = facts.paused == Tristate::yes;
     out.overridden = facts.overridden == Tristate::yes;

@@ -265,7 +265,17 @@ struct Peers {
     std::map<std::string, std::string> configured{};  ///< the URLs of `peers.rpc`, masked
     /// They were drained when it last heard from them. Versions up to 0.6 do not tell.
     std::optional<std::vector<std::string>> drained{};
+    std::vector<std::string> linked{};  ///< its node is known to have a connection to theirs
+    std::map<std::string, std::int64_t> clock_behind_ms{};  ///< at least, if that is more than 2 s
     friend bool operator==(const Peers&, const Peers&) = default;
+};
+
+/// The volume of the Raft log.
+struct Disk {
+    std::optional<std::uint64_t> free_bytes{};
+    std::optional<std::int64_t>
+        slow_flush_ms{};  ///< of the last slow one, while its flushes keep being too slow
+    friend bool operator==(const Disk&, const Disk&) = default;
 };
 
 struct TlsState {
@@ -317,6 +327,11 @@ struct Report {
     std::optional<LogEnd> log_end{};     ///< only while it knows no leader; versions up to 0.8 do not tell
     NodeBlocker node_blocker{};
     std::string wrong_chain{};  ///< the fact by which its node is on another chain than the configured one
+    /// What its node has last said of its chain, with the keys of a profile. A fork of the genesis has the time
+    /// 0.
+    std::map<std::string, std::string> chain{};
+    std::map<std::string, std::string> configured_chain{};  ///< the configured facts that differ from those
+    std::string peer_id{};                                  ///< of its node, in the nodes' gossip network
     ForkStatus fork{};
     /// Within the last 5 s, its stopped node has got a block that is neither stored nor derived.
     bool receives_blocks{false};
@@ -340,6 +355,7 @@ struct Report {
     /// The marks of the credentials that may read this report; nothing if everyone may.
     std::optional<std::vector<std::string>> readers{};
     TlsState tls{};
+    Disk disk{};
     std::string exhausted{};       ///< the limits of its process that are reached: tasks, descriptors, or both
     std::string reload_refused{};  ///< why its last reload or its changed files were refused
     std::vector<std::string> restart_pending{};  ///< changed options and plugin instances
@@ -377,6 +393,9 @@ struct Report {
         f("wrongHash", payloads.wrong_hash)("missingPlugins", plugins.missing)("wrongChain", wrong_chain);
         f("readers", readers)("node", node)("guardsCommits", guards_commits);
         f("changedPlugins", plugins.changed)("drainedPeers", peers.drained);
+        f("chain", chain)("configuredChain", configured_chain)("peerId", peer_id)("linkedPeers", peers.linked);
+        f("clocksBehindMs", peers.clock_behind_ms)("freeBytes", disk.free_bytes)("slowFlushMs",
+                                                                                 disk.slow_flush_ms);
     }
     friend bool operator==(const Report&, const Report&) = default;
 };

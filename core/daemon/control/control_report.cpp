@@ -79,7 +79,8 @@ void ControlRuntime::report(std::function<void(report::Report)> done) {
         member_.report([this, done](report::Report state) {
             state.settings = cluster_wide_options(settings_);
             add_plugins(state.settings, deps_.plugins);
-            state.wrong_chain = chain_.wrong_chain();
+            chain_.fill(state);
+            state.disk = disk_.state(now());
             state.peers.unreachable = links_.unreachable();
             state.peers.loopback = peers_.book().on_loopback(raft_.membership().servers);
             for (const auto& peer : peers_.book().listed())

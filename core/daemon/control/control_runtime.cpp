@@ -104,8 +104,12 @@ void ControlRuntime::listen_to(chain_log::Events& events) {
     events.vote_waits = [this](const consensus::Sender& candidate) { member_.vote_requested(candidate); };
     events.vote_hold_changed = [this](consensus::VoteHold hold) { member_.vote_hold_changed(hold); };
     events.applied = [this](Duration took) { deps_.metrics.apply_time.observe(took); };
-    events.stored = [this](Duration took) { deps_.metrics.log_store_time.observe(took); };
+    events.stored = [this](Duration took) {
+        deps_.metrics.log_store_time.observe(took);
+        disk_.flushed(now(), took);
+    };
     events.store_stats = [this](const storage::StoreStats& stats) {
+        disk_.set_free_bytes(stats.free_bytes);
         deps_.metrics.storage_free_bytes.set(stats.free_bytes);
         deps_.metrics.storage_log_bytes.set(stats.bytes_on_disk);
     };
@@ -130,6 +134,24 @@ void ControlRuntime::tick() {
     clock_.after(std::chrono::seconds{1}, [this] { tick(); });
     deps_.plugins.start_late_instances();
     if (raft_.runs()) check_links();
+    member_.cannot_dial(links_.unreachable());
+    probe_node_again();
+}
+
+// A quick restart of the node, or one behind a proxy, leaves no trace, so the question is simply repeated. A
+// sequencer that commits its blocks has answered it, and some nodes must not be disturbed while they build.
+void ControlRuntime::probe_node_again() {
+    const auto& situation = member_.loop().policy().situation();
+    const bool commits = situation.sequencing() && !member_.publishes_unstored() && !situation.lacks_conductor;
+    if (!probe_succeeded_ || commits || std::exchange(probes_again_, true)) return;
+    node_->probe_again(settings_.node.timeout, [this](const control::Answer& answer) {
+        probes_again_ = false;
+        if (stopping_) return;
+        if (const auto* enabled = std::get_if<control::ActiveIs>(&answer))
+            member_.node_uses_conductor(enabled->active);
+        else if (std::get<control::Failed>(answer).kind == control::FailureKind::unsupported)
+            member_.node_uses_conductor(true);
+    });
 }
 
 void ControlRuntime::check_links() {
@@ -154,7 +176,9 @@ void ControlRuntime::probe_node(std::function<void(std::string)> done) {
             probe_succeeded_ = true;
             member_.node_confirmed();
             logging::info("health monitor started");
-            chain_.begin();
+            chain_.begin([this](Instant asked_at, const opstack::ChainReport& chain) {
+                member_.gossip_peers_seen(asked_at, chain.peer_id, chain.connected_peers);
+            });
             done({});
         },
         [this] { return member_.loop().policy().protections().spares_polls; });

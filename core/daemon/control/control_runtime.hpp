@@ -14,6 +14,7 @@
 #include "core/conductor/member/member.hpp"
 #include "core/conductor/metrics/metrics.hpp"
 #include "core/daemon/cluster/cluster_admin.hpp"
+#include "core/daemon/cluster/disk_watch.hpp"
 #include "core/daemon/cluster/link_watch.hpp"
 #include "core/daemon/cluster/outage_watch.hpp"
 #include "core/daemon/cluster/peer_watch.hpp"
@@ -84,6 +85,7 @@ private:
     void read_stored(BlockNumber number, bool with_envelope,
                      const std::function<void(plugin::StoredBlocks::Found)>& done);
     void check_links();
+    void probe_node_again();
     void tick();
     void update_raft_gauges();
 
@@ -95,6 +97,7 @@ private:
     std::optional<LogIndex> elected_at_;  ///< the end of the log at the election, while this member leads
     bool stopping_{false};
     bool probe_succeeded_{false};
+    bool probes_again_{false};
     AsioLoop clock_{deps_.core};
     AsioLoop probe_loop_{deps_.core};
     ControlLog log_{settings_.log.compat, deps_.metrics};
@@ -114,6 +117,7 @@ private:
     std::optional<NodeProbe> probe_;
     ChainCheck chain_{node_calls_, settings_, deps_.chain};
     OutageWatch outage_;
+    DiskWatch disk_;
 };
 
 }  // namespace conductor::daemon

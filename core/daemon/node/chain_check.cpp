@@ -5,7 +5,10 @@
 #include <vector>
 
 #include "core/conductor/config/derived_limits.hpp"
+#include "core/conductor/config/rollup_config.hpp"
+#include "core/conductor/config/rollup_keys.hpp"
 #include "core/lib/base/text.hpp"
+#include "core/lib/runtime/clock.hpp"
 #include "core/lib/runtime/deadline.hpp"
 #include "core/lib/runtime/logging.hpp"
 
@@ -15,7 +18,17 @@ namespace asio = boost::asio;
 
 namespace {
 
-constexpr auto chain_interval = std::chrono::seconds{15};
+// A leader that publishes nothing stays for up to this long after its links have proved that.
+constexpr auto chain_interval = std::chrono::seconds{5};
+
+std::string engine_difference(const opstack::ChainReport& report) {
+    auto engine = report.execution.value_or(opstack::ChainPart{}).facts;
+    if (report.execution_genesis) engine["genesis_l2_hash"] = text::lower(*report.execution_genesis);
+    const auto found = opstack::mismatches(report.node.facts, engine);
+    if (found.empty()) return {};
+    return text::concat("the node has the ", found[0].fact, " ", found[0].configured, ", and the engine ",
+                        found[0].node);
+}
 
 }  // namespace
 
@@ -37,14 +50,20 @@ opstack::ChainFacts facts_for(const config::NetworkSettings& network, opstack::C
 ChainCheck::ChainCheck(opstack::NodeCalls& node, const config::Settings& settings, opstack::ChainFacts facts)
     : node_{node}, settings_{settings}, facts_{std::move(facts)} {}
 
-void ChainCheck::begin() {
-    if (!facts_.empty() || settings_.network.unknown) tasks_.spawn(node_.executor(), run());
+void ChainCheck::begin(Answered answered) {
+    tasks_.spawn(node_.executor(), run(std::move(answered)));
 }
 
 // Only a new answer is logged. The health checks report a node that stays unreachable.
-asio::awaitable<void> ChainCheck::run() {
+asio::awaitable<void> ChainCheck::run(Answered answered) {
     for (;;) {
+        const auto asked_at = now();
         const auto report = co_await node_.chain(settings_.node.timeout);
+        if (report.node.error.empty()) {
+            peer_id_ = report.peer_id;
+            engine_difference_ = engine_difference(report);
+            answered(asked_at, report);
+        }
         Responses changed;
         const auto take = [&](const std::string& name, const opstack::ChainPart& part) {
             if (part.unreachable) return;
@@ -56,7 +75,7 @@ asio::awaitable<void> ChainCheck::run() {
         take("node", report.node);
         if (report.execution && !facts_.empty()) take("execution", *report.execution);
         compare(changed);
-        if ((report.not_offered && latest_["node"].empty()) || (facts_.empty() && !latest_.empty())) break;
+        if (report.not_offered && latest_["node"].empty()) break;
         co_await pause_for(chain_interval);
     }
 }
@@ -74,12 +93,28 @@ std::string ChainCheck::wrong_chain() const {
                 if (found.fact == fact)
                     return text::concat(source(), " has the ", fact, " ", found.configured, ", and the ",
                                         part == "node" ? "node " : "engine ", found.node);
-    return {};
+    return engine_difference_;
+}
+
+void ChainCheck::fill(report::Report& report) const {
+    report.wrong_chain = wrong_chain();
+    report.peer_id = peer_id_;
+    const auto node = latest_.find("node");
+    if (node == latest_.end()) return;
+    const auto put = [](auto& facts, std::string fact, const std::string& value, const auto& chain) {
+        if (!fact.starts_with(config::fork_prefix)) return void(facts[fact] = value);
+        std::erase(fact, '_');
+        facts[fact] = config::effective_fork_time(value, chain);
+    };
+    for (const auto& [fact, value] : node->second) put(report.chain, fact, value, node->second);
+    for (const auto& found : opstack::mismatches(facts_, node->second))
+        put(report.configured_chain, found.fact, found.configured, facts_);
 }
 
 void ChainCheck::log_rejection(const std::string& part, const std::string& error) const {
     if (!facts_.empty())
         return logging::info("node does not report its chain", {{"part", part}, {"err", error}});
+    if (!settings_.network.unknown) return;
     logging::error("network is unknown and the node does not report its chain: check network and node.rpc",
                    {{"network", settings_.network.profile},
                     {"part", part},

@@ -1,12 +1,14 @@
-// Compares the chain id and rollup config of the nodes with the configured network. A difference is logged as a
-// warning and never stops the daemon. `status` shows it if it means another chain. Core thread.
+// Keeps asking the node for its chain and its peers, and compares that chain with the configured network. A
+// difference is logged and reported, and never stops the daemon. Core thread.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
+#include <functional>
 #include <map>
 #include <string>
 
 #include "core/conductor/config/settings.hpp"
+#include "core/conductor/report/report.hpp"
 #include "core/lib/runtime/task_group.hpp"
 #include "core/opstack/bindings/chain_facts.hpp"
 #include "core/opstack/bindings/node_calls.hpp"
@@ -21,21 +23,22 @@ public:
     /// `facts` comes from facts_for().
     ChainCheck(opstack::NodeCalls& node, const config::Settings& settings, opstack::ChainFacts facts);
 
-    /// Asks the driver again and again, because a node may restart with other settings. Does nothing if no
-    /// network
-    /// is configured.
-    void begin();
+    using Answered = std::function<void(Instant asked_at, const opstack::ChainReport&)>;
+    /// Asks the driver again and again, because a node may restart with other settings.
+    void begin(Answered answered);
     /// Must complete before this object is destroyed.
     boost::asio::awaitable<void> stop() { return tasks_.stop(); }
 
+    /// Sets `wrong_chain`, `chain`, `configured_chain` and `peer_id`.
+    void fill(report::Report& report) const;
+
+private:
     /// Such as `op-sepolia has the chain_id 11155420, and the node 901`; empty if the chain is right or
     /// unknown.
     [[nodiscard]] std::string wrong_chain() const;
-
-private:
     [[nodiscard]] const std::string& source() const;
     using Responses = std::map<std::string, opstack::ChainFacts>;  ///< by part: `node` or `execution`
-    boost::asio::awaitable<void> run();
+    boost::asio::awaitable<void> run(Answered answered);
     void log_rejection(const std::string& part, const std::string& error) const;
     void compare(const Responses& responses) const;
 
@@ -43,6 +46,8 @@ private:
     const config::Settings& settings_;
     opstack::ChainFacts facts_;
     Responses latest_;
+    std::string peer_id_;
+    std::string engine_difference_;  ///< how the engine's chain differs from the node's
     TaskGroup tasks_;
 };
 

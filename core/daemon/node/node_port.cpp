@@ -126,6 +126,13 @@ void NodePort::probe(Duration limit, Done done) {
     enqueue({Kind::probe, control::Call{}, begin, deps_.core.now() + limit, std::move(done), true});
 }
 
+void NodePort::probe_again(Duration limit, Done done) {
+    const auto begin = [this] { driver_.conductor_enabled(time_left(), end_with(&active_of)); };
+    waiting_.push_back(
+        {Kind::probe_again, control::Call{}, begin, deps_.core.now() + limit, std::move(done), true});
+    begin_next();
+}
+
 void NodePort::payload_of(const peer_status::Head& block, Duration limit, PayloadDone done) {
     const auto answered = [this, done = std::move(done)](const Answer& answer) {
         if (const auto* failed = std::get_if<control::Failed>(&answer)) return done(ErrorText{failed->text});
@@ -236,7 +243,8 @@ void NodePort::go_before(bool (*yields)(const QueuedCall&)) {
 }
 
 void NodePort::go_before_queries() {
-    go_before([](const QueuedCall& other) { return other.kind == Kind::query; });
+    go_before(
+        [](const QueuedCall& other) { return other.kind == Kind::query || other.kind == Kind::probe_again; });
 }
 
 // Their callers have given up. A start must not happen after its caller was told that it timed out.

@@ -48,6 +48,8 @@ public:
     /// Asks whether the node has its conductor enabled. `done` gets ActiveIs, or Failed, with the kind
     /// `unsupported` if the node lacks the method. Queued like other calls; at most one probe at a time.
     void probe(Duration limit, std::function<void(control::Answer)> done);
+    /// The same, but it delays no other call, and fails if one comes.
+    void probe_again(Duration limit, std::function<void(control::Answer)> done);
     /// Fetches and verifies the payload of a block. Queued like other calls; the caller limits their number.
     void payload_of(const peer_status::Head& block, Duration limit, PayloadDone done);
     /// An operator's control::PostPayload. It fails while another one is under way.
@@ -55,7 +57,7 @@ public:
 
 private:
     using Done = std::function<void(control::Answer)>;
-    enum class Kind : std::uint8_t { call, probe, newest, post, command, query };
+    enum class Kind : std::uint8_t { call, probe, probe_again, newest, post, command, query };
     struct QueuedCall {
         Kind kind{Kind::call};
         control::Call call;  ///< only for Kind::call

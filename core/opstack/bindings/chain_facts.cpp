@@ -68,6 +68,8 @@ ChainReport chain_in_lines(std::string_view lines) {
             out.execution_genesis = std::move(value);
         } else if (part == &out.node && key == "peer_id") {
             out.peer_id = std::move(value);
+        } else if (part == &out.node && key == "connected_peer") {
+            out.connected_peers.push_back(std::move(value));
         } else if (key.starts_with(fork_prefix)) {
             part->facts[normalized(plugin::sanitize_text(key))] = normalized(value);
         } else {

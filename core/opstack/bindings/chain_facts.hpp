@@ -29,6 +29,7 @@ struct ChainReport {
     std::optional<ChainPart> execution;            ///< empty if the node has no separate execution client
     std::optional<std::string> execution_genesis;  ///< hash of its block at the node's `genesis_l2_number`
     std::string peer_id;                           ///< tells one node from another; empty if unknown
+    std::vector<std::string> connected_peers;      ///< their peer ids, if the driver can vouch for the links
     bool not_offered{false};  ///< neither the driver nor the node can tell; `node.error` says so
 };
 /// From the result of a driver's `chain_facts` (docs/design/plugin-contract.md#drivers).
