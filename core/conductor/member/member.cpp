@@ -197,7 +197,7 @@ void Member::leader_changed(const consensus::LeaderChanged& change) {
 void Member::head_moved(const payload::Envelope& block) {
     const control::Head head{block.number, block.hash};
     const auto wall_s = std::chrono::floor<std::chrono::seconds>(ports_.clock.wall() - surely_published_age);
-    if (std::cmp_less(block.timestamp_s, wall_s.count())) node_links_.begin_anew();
+    if (std::cmp_less(block.timestamp_s, wall_s.count())) node_links_.clear();
     loop_.head_moved(head, block.timestamp_s);
     watch_.stored_moved(head);
 }
@@ -227,7 +227,8 @@ void Member::vote_requested(const consensus::Sender& candidate) {
 
 peer_status::View Member::peers() const {
     auto view = table_.view(now());
-    for (auto& row : view.rows) row.node_link = node_links_.to(row.status.peer_id);
+    for (auto& row : view.rows)
+        if (node_links_.contains(row.status.peer_id)) row.node_link = node_links_.at(row.status.peer_id);
     return view;
 }
 
@@ -306,7 +307,12 @@ void Member::node_uses_conductor(bool uses) {
 void Member::gossip_peers_seen(Instant asked_at, std::string own_peer_id,
                                const std::vector<std::string>& connected) {
     peer_id_ = std::move(own_peer_id);
-    node_links_.seen(asked_at, connected);
+    const auto before = std::exchange(node_links_, {});
+    for (const auto& id : connected) {
+        // In a long pause between two looks, a connection may have ended and begun again.
+        const bool lasts = before.contains(id) && asked_at - before.at(id).until < std::chrono::seconds{15};
+        node_links_[id] = {lasts ? before.at(id).from : asked_at, asked_at};
+    }
 }
 
 // An operator may replace the node under a running conductor. A node that does not answer keeps its last

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -14,7 +15,6 @@
 #include "core/conductor/control/reminders.hpp"
 #include "core/conductor/member/commit_judge.hpp"
 #include "core/conductor/member/leadership_history.hpp"
-#include "core/conductor/member/node_links.hpp"
 #include "core/conductor/member/operator_moves.hpp"
 #include "core/conductor/member/order_keeper.hpp"
 #include "core/conductor/member/readiness.hpp"
@@ -207,8 +207,8 @@ private:
     OperatorMoves moves_{self_, settings_.policy.transfer_limit, move_dependencies()};
 
     std::optional<control::NodeTraits> traits_;
-    NodeLinks node_links_;
-    std::string peer_id_;  ///< of its node
+    std::map<std::string, peer_status::NodeLink> node_links_;  ///< by peer id
+    std::string peer_id_;                                      ///< of its node
     std::vector<std::string> cannot_dial_;
     std::set<ServerId> fast_failover_peers_;
     std::set<ServerId> guarding_peers_;                       ///< they have reported `guards_commits`

@@ -1,5 +1,4 @@
-// What a member reports about the volume of its Raft log. It only watches the writes that Raft makes anyway.
-// Core thread.
+// Notices a slow disk by the writes that Raft makes anyway. Core thread.
 #pragma once
 
 #include <algorithm>

@@ -213,6 +213,26 @@ RaftContact Cluster::raft_contact(const Member& member) const {
     return follows ? RaftContact{member.id, member.report->contacts.front().age_ms} : RaftContact{};
 }
 
+std::string groups_text(const Groups& groups) {
+    std::vector<std::string> parts;
+    for (const auto& [value, ids] : groups)
+        parts.push_back((value.empty() ? "not set" : value) + " on " + text::join(ids));
+    return text::join(parts, "; ");
+}
+
+std::map<std::string, Groups> differences(const ValuesByMember& members) {
+    const auto is_fork = [](const auto& fact) { return fact.first.starts_with("forks."); };
+    std::map<std::string, Groups> out;
+    for (const auto& [id, values] : members)
+        for (const auto& [name, value] : values) out[name][value].push_back(id);
+    for (auto& [name, groups] : out)
+        for (const auto& [id, values] : members)
+            if (name.starts_with("forks.") && !values.contains(name) && std::ranges::any_of(values, is_fork))
+                groups[""].push_back(id);
+    std::erase_if(out, [](const auto& entry) { return entry.second.size() < 2; });
+    return out;
+}
+
 std::string_view role_of(const Member& member) {
     if (member.foreign) return "stranger";
     if (!member.report) return member.locked() ? "locked" : "unreachable";

@@ -102,6 +102,16 @@ struct Cluster {
     [[nodiscard]] RaftContact raft_contact(const Member& member) const;
 };
 
+/// The ids of the members, by the value that they have.
+using Groups = std::map<std::string, std::vector<std::string>>;
+/// Named values, by member id.
+using ValuesByMember = std::map<std::string, std::map<std::string, std::string>>;
+/// The names whose values differ. A member without a name is left out, unless it is that of a fork: a node that
+/// reports other forks has not scheduled that one, and has the empty value.
+[[nodiscard]] std::map<std::string, Groups> differences(const ValuesByMember& members);
+/// Such as `12s on seq-1, seq-2; not set on seq-3`.
+[[nodiscard]] std::string groups_text(const Groups& groups);
+
 /// leader, follower, nonvoter, starting, outside (not in the configuration), stranger (of another cluster),
 /// locked or unreachable.
 [[nodiscard]] std::string_view role_of(const Member& member);

@@ -114,9 +114,13 @@ std::vector<Problem> diagnose(const Cluster& cluster) {
     check_strangers(diagnosis);
     check_leadership(diagnosis);
     check_payloads(diagnosis);
+    check_missed_fork(diagnosis);
     check_chain(diagnosis);
+    check_publication(diagnosis);
     check_members(diagnosis);
+    check_chain_facts(diagnosis);
     check_reserve(diagnosis);
+    check_flapping(diagnosis);
     check_unknown_keys(diagnosis);
     check_plugins(diagnosis);
     check_changes(diagnosis);
@@ -126,6 +130,12 @@ std::vector<Problem> diagnose(const Cluster& cluster) {
 
 ChainState chain_state(const Cluster& cluster, const std::vector<Problem>& problems) {
     if (std::ranges::any_of(problems, &Problem::stopped)) return ChainState::stopped;
+    if (std::ranges::count(problems, Code::blocks_unpublished, &Problem::code) > 0)
+        return ChainState::unpublished;
+    // An active sequencer is no block. op-conductor does not watch its heads, so beside one that must do.
+    const auto watches = [](const Member& member) { return !member.report || member.report->watched_ms; };
+    if (!newest_block_age_ms(cluster) && std::ranges::all_of(cluster.members, watches))
+        return ChainState::unknown;
     const bool produces = std::ranges::any_of(cluster.members, [](const Member& member) {
         return member.report && member.report->sequencing == true &&
                (member.report->leader || member.report->overridden);

@@ -11,6 +11,12 @@
 
 namespace conductor::cluster_view {
 
+/// A volume with less is almost full.
+inline constexpr std::uint64_t least_free_bytes = std::uint64_t{128} << 20U;
+inline constexpr const char* shared_node_remedy =
+    "Point node.rpc and execution.rpc of each member at its own node, and restart the conductor. If the nodes "
+    "do differ, give each its own peer-to-peer key.";
+
 /// What tells problems with one code apart.
 struct Particulars {
     std::string subject{};  ///< the plugin instance that it is about, or the other end of a link
@@ -36,7 +42,12 @@ struct Problem {
 /// It neither forks the chain nor stops a running one. Empty: the chain runs, and every voter could take over.
 [[nodiscard]] std::vector<Problem> diagnose(const Cluster& cluster);
 
-enum class ChainState : std::uint8_t { running, stopped, unknown };
+enum class ChainState : std::uint8_t {
+    running,
+    unpublished,  ///< blocks are stored, but reach no standby's node
+    stopped,
+    unknown,
+};
 /// `problems` are those of diagnose().
 [[nodiscard]] ChainState chain_state(const Cluster& cluster, const std::vector<Problem>& problems);
 

@@ -201,6 +201,33 @@ void report_no_majority(Diagnosis& d) {
 
 }  // namespace
 
+// A fault of each host in turn stays below the count. The problem ends when three usual intervals have passed
+// without a change, so it neither outlasts a burst by minutes nor comes and goes between slow changes.
+void check_flapping(Diagnosis& d) {
+    std::set<std::uint64_t> given_up;
+    for (const auto* member : d.responding)
+        for (const auto& event : member->report->events)
+            if (event.kind == EventKind::transfer && !event.planned) given_up.insert(event.term);
+    std::vector<std::int64_t> ages;
+    for (const auto* member : d.responding)
+        for (const auto& event : member->report->events) {
+            const auto now_ms = member->report->unix_ms.value_or(0);
+            const bool lately =
+                event.unix_ms > 0 && event.unix_ms <= now_ms && now_ms - event.unix_ms < 600'000;
+            // The turns on a stopped chain bring no block, and do not count.
+            if (lately && event.first_block_ms != 0 && (!event.planned || given_up.contains(event.term - 1)))
+                ages.push_back(now_ms - event.unix_ms);
+        }
+    if (ages.size() < 6) return;
+    const auto [newest, oldest] = std::ranges::minmax(ages);
+    if (newest > std::max<std::int64_t>(3 * (oldest - newest) / (std::ssize(ages) - 1), 15'000)) return;
+    d.add(Severity::warning, Code::leader_flaps, nullptr,
+          "Leadership has moved " + std::to_string(ages.size()) + " times in " + span_text(oldest) +
+              " without a plan.",
+          {.remark = "Look for a check that fails only on the leader, and for a member that cannot dial out. "
+                     "Each move has its reason in: conductorctl log"});
+}
+
 void check_leadership(Diagnosis& d) {
     if (d.leader != nullptr) return;
     if (const auto leaders = d.cluster.leaders(); leaders.size() > 1) return report_two_leaders(d, leaders);

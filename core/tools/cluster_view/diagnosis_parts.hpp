@@ -61,6 +61,14 @@ void check_payloads(Diagnosis& diagnosis);
 void check_unknown_keys(Diagnosis& diagnosis);
 /// Whether exactly one sequencer produces blocks, and whether they are stored.
 void check_chain(Diagnosis& diagnosis);
+/// A halt after the last leader has missed a hard fork. It comes before that halt, whose advice would not help.
+void check_missed_fork(Diagnosis& d);
+/// Whether the stored blocks reach any other node.
+void check_publication(Diagnosis& d);
+/// Fork times and other facts in which the nodes or their configured networks differ.
+void check_chain_facts(Diagnosis& d);
+/// Repeated unplanned changes of leader.
+void check_flapping(Diagnosis& d);
 /// Nodes that follow a sequencer outside the cluster on another branch. It comes last, because it takes back
 /// every advice to rewind a node.
 void check_growing_branch(Diagnosis& diagnosis);

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/tools/cluster_view/diagnosis_parts.hpp"
+#include "core/tools/cluster_view/progress.hpp"
 
 namespace conductor::cluster_view {
 
@@ -132,9 +133,53 @@ void check_builder(Diagnosis& d) {
                 run_command({"transfer", "--to", other->id}));
 }
 
+void check_disk(Diagnosis& d, const Member& member) {
+    const auto& disk = member.report->disk;
+    if (disk.slow_flush_ms && member.voter)
+        d.add(Severity::warning, Code::disk_slow, &member,
+              "The disk of " + member.id + " keeps needing more than 400 ms for a flush, lately " +
+                  std::to_string(*disk.slow_flush_ms) + " ms. If another voter is lost, the chain may stop.",
+              configure_on(member.id,
+                           "find what keeps the volume of raft.storage.dir busy, or use a faster one."));
+    if (disk.free_bytes && *disk.free_bytes < least_free_bytes)
+        d.add(Severity::warning, Code::disk_full, &member,
+              "The volume of the Raft log of " + member.id + " has only " +
+                  std::to_string(*disk.free_bytes >> 20U) + " MiB free.",
+              configure_on(member.id, "free space on the volume of raft.storage.dir, or enlarge it."));
+}
+
+// A clock is wrong if it differs from most others. Of two members, both are named.
+void check_clock(Diagnosis& d, const Member& member) {
+    std::size_t differing = 0;
+    std::int64_t distance_ms = 0;
+    for (const auto* other : d.responding) {
+        auto own = member.report->peers.clock_behind_ms, theirs = other->report->peers.clock_behind_ms;
+        const auto ms = std::max(own[other->id], theirs[member.id]);
+        differing += ms > 0 ? 1 : 0;
+        distance_ms = std::max(distance_ms, ms);
+    }
+    if (2 * differing < d.responding.size()) return;
+    d.add(Severity::warning, Code::clock_skew, &member,
+          "The clock of " + member.id + " differs from the others by " + span_text(distance_ms) +
+              ". Its health check misjudges the age of blocks.",
+          configure_on(member.id, "run: timedatectl set-ntp true"));
+}
+
+// The conductor of a standby would stop the leader's sequencer as if it were its own.
+void check_shared_node(Diagnosis& d, const Member& member) {
+    const auto& id = member.report->peer_id;
+    const auto sharing = d.select([&](const Report& other) { return !id.empty() && other.peer_id == id; });
+    if (sharing.size() < 2 || sharing.front() != &member) return;
+    d.add(Severity::warning, Code::shared_node, nullptr,
+          names_of(sharing) + " lead to the same node, which has the peer id " + id + ".",
+          {Action::configure, ids_of(sharing), {}, shared_node_remedy});
+}
+
 }  // namespace
 
 void check_reserve(Diagnosis& d) {
+    for (const auto* member : d.responding)
+        for (const auto check : {check_disk, check_clock, check_shared_node}) check(d, *member);
     if (d.leader == nullptr) return;
     check_number_of_voters(d);
     for (const auto* member : d.responding) {

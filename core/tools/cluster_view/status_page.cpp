@@ -125,6 +125,7 @@ std::string headline(const Cluster& cluster, const std::vector<Problem>& problem
     if (!problems.front().critical) return "The cluster is degraded";
     const auto state = chain_state(cluster, problems);
     if (state == ChainState::stopped) return "The chain has stopped";
+    if (state == ChainState::unpublished) return "Users may get no blocks";
     return state == ChainState::running ? "The chain is at risk" : "The chain may have stopped";
 }
 

@@ -55,8 +55,11 @@ std::string production_text(const Cluster& cluster, ChainState state) {
     std::string text =
         "No responding member reports that it produces blocks, but the chain may still be running.";
     if (state == ChainState::running) text = "Blocks are being produced.";
+    if (state == ChainState::unpublished) text = "The leader's blocks reach no other member's node.";
     if (state == ChainState::stopped) text = "No blocks are being produced.";
     const auto age = newest_block_age_ms(cluster);
+    if (state == ChainState::unknown && !age && cluster.leader() != nullptr)
+        text = "No member has seen a block since its start, so it is unknown whether blocks are produced.";
     const auto* newest = state == ChainState::unknown ? " The newest known block came " : " The newest came ";
     return age ? text + newest + age_text(*age) + " ago." : text;
 }

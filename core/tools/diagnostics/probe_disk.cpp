@@ -69,6 +69,11 @@ std::uint64_t bytes_below(const std::string& directory) {
 std::string probe_disk(const config::Settings& settings) {
     const auto directory = settings.raft.data_directory();
     json::Object out;
+    std::vector<std::string> emergency;
+    if (settings.values.text("raft.join") == "new") emergency.emplace_back("raft.join");
+    for (const auto* option : {"raft.bootstrap", "storage.give-up-unreadable"})
+        if (settings.values.flag(option)) emergency.emplace_back(option);
+    out.add("emergency", emergency);
     std::error_code error;
     const auto space = std::filesystem::space(directory, error);
     if (error) return out.add("error", error.message()).text();

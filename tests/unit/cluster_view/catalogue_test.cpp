@@ -8,84 +8,11 @@
 #include "core/tools/cluster_view/alert.hpp"
 #include "core/tools/cluster_view/causes.hpp"
 #include "tests/support/checkout.hpp"
+#include "tests/unit/cluster_view/trio.hpp"
 
 using namespace conductor::cluster_view;
 
 namespace {
-
-/// A sound cluster, in which `a` leads.
-struct Trio {
-    Trio() {
-        for (const std::string id : {"a", "b", "c"}) {
-            const Report report{.id = id,
-                                .leader = id == "a",
-                                .leader_id = "a",
-                                .term = 2,
-                                .address = id + ":1",
-                                .health = Health::healthy,
-                                .sequencing = id == "a",
-                                .head = Block{100, "0x01"},
-                                .stored_head = Block{100, "0x01"}};
-            cluster.members.push_back({id, "http://" + id, id + ":1", true, true, true, report});
-        }
-    }
-    Member& member(char id) { return cluster.members.at(static_cast<std::size_t>(id - 'a')); }
-    Report& operator[](char id) { return member(id).report.value(); }
-
-    Trio& idle() {
-        (*this)['a'].sequencing = false;
-        return *this;
-    }
-    Trio& stalled() {
-        (*this)['a'].stored_head_age_ms = 60'000;
-        return *this;
-    }
-    Trio& leaderless() {
-        idle()['a'].leader = false;
-        for (const char id : {'a', 'b', 'c'}) (*this)[id].leader_id.clear();
-        return *this;
-    }
-    Trio& sole_voter() {
-        cluster.members.resize(1);
-        return *this;
-    }
-    Trio& silent(std::string_view ids, NoReport cause = NoReport::other) {
-        for (const char id : ids) {
-            member(id).report.reset();
-            member(id).cause = cause;
-        }
-        return *this;
-    }
-    Trio& paused(std::string_view ids) {
-        for (const char id : ids) (*this)[id].paused = true;
-        return *this;
-    }
-    Trio& fails(char id, const std::string& cause, const std::string& words = "no") {
-        (*this)[id].health = Health::unhealthy;
-        (*this)[id].health_reason = words;
-        (*this)[id].checks.push_back({.name = "gate", .verdict = Verdict::unhealthy, .cause = cause});
-        return *this;
-    }
-    Trio& fed_from_outside() {
-        idle()['b'].head = Block{103, "0x03"};
-        (*this)['b'].head_age_ms = 0;
-        return *this;
-    }
-    Trio& forked() {
-        for (const char id : {'a', 'b', 'c'}) {
-            (*this)[id].head = Block{100, "0x02"};
-            (*this)[id].fork.branch = Branch::forked;
-        }
-        return *this;
-    }
-    Trio& expired(const char* mode) {
-        (*this)['b'].tls.left_ms = -1;
-        (*this)['b'].tls.mode = ReportedTlsMode{mode};
-        return *this;
-    }
-
-    Cluster cluster;
-};
 
 /// By the name of the problem that they raise; `!` stands for a critical one.
 std::multimap<std::string, void (*)(Trio&)> faults_by_problem() {
@@ -111,6 +38,19 @@ std::multimap<std::string, void (*)(Trio&)> faults_by_problem() {
          [](Trio& t) { t.idle()['a'].start.blocker = StartBlocker{StartReason::other_sequencer}; }},
         {"!override_held", [](Trio& t) { t.idle().silent("b")['a'].peers.overridden = {"b"}; }},
         {"!unstored_blocks", [](Trio& t) { t['a'].publishes_unstored = true; }},
+        {"!blocks_unpublished", [](Trio& t) { t.without_gossip("bc", 20'000); }},
+        {"!forks_differ", [](Trio& t) { t.knows_fork("bc", 60); }},
+        {"forks_differ", [](Trio& t) { t.knows_fork("bc", 86'400); }},
+        {"leader_flaps", [](Trio& t) { t.elections(6, 10, 1); }},
+        {"chains_differ",
+         [](Trio& t) {
+             t['a'].chain["chain_id"] = "1";
+             t['b'].chain["chain_id"] = "2";
+         }},
+        {"shared_node", [](Trio& t) { t['a'].peer_id = t['b'].peer_id = "16U"; }},
+        {"disk_slow", [](Trio& t) { t['b'].disk.slow_flush_ms = 1500; }},
+        {"disk_full", [](Trio& t) { t['b'].disk.free_bytes = 0; }},
+        {"clock_skew", [](Trio& t) { t['b'].peers.clock_behind_ms = {{"a", 3000}, {"c", 3000}}; }},
         {"!leader_paused", [](Trio& t) { t.idle().paused("a"); }},
         {"leader_paused", [](Trio& t) { t.fed_from_outside().paused("a"); }},
         {"!all_paused", [](Trio& t) { t.idle().paused("abc"); }},

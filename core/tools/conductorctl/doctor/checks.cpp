@@ -1,6 +1,7 @@
 #include "core/tools/conductorctl/doctor/checks.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cstdlib>
 #include <set>
 
@@ -19,18 +20,13 @@ namespace conductor::conductorctl::doctor {
 
 namespace {
 
-using cluster_view::Member;
+using cluster_view::differences, cluster_view::Groups, cluster_view::groups_text, cluster_view::ValuesByMember;
+using cluster_view::least_free_bytes, cluster_view::Member;
 
 constexpr std::int64_t clock_warning_ms = 500;
 constexpr std::int64_t clock_error_ms = 2000;
 constexpr std::uint64_t flush_warning_ms = 100;
 constexpr std::uint64_t flush_error_ms = 500;
-constexpr std::uint64_t least_free_bytes = std::uint64_t{128} << 20U;
-
-/// The ids of the members, by the value that they have.
-using Groups = std::map<std::string, std::vector<std::string>>;
-/// Named values, by member id.
-using ValuesByMember = std::map<std::string, std::map<std::string, std::string>>;
 
 std::string string_of(const json::View& value) {
     return value.string().value_or("");
@@ -39,25 +35,6 @@ std::string string_of(const json::View& value) {
 std::string size_text(std::uint64_t bytes) {
     const auto mib = bytes >> 20U;
     return mib < 10240 ? std::to_string(mib) + " MiB" : std::to_string(mib >> 10U) + " GiB";
-}
-
-std::string groups_text(const Groups& groups) {
-    std::vector<std::string> parts;
-    for (const auto& [value, ids] : groups)
-        parts.push_back((value.empty() ? "not set" : value) + " on " + text::join(ids));
-    return text::join(parts, "; ");
-}
-
-/// The names whose values differ. If `absent_differs`, a member without the name has the empty value.
-std::map<std::string, Groups> differences(const ValuesByMember& members, bool absent_differs) {
-    std::map<std::string, Groups> out;
-    for (const auto& [id, values] : members)
-        for (const auto& [name, value] : values) out[name][value].push_back(id);
-    for (auto& [name, groups] : out)
-        for (const auto& [id, values] : members)
-            if (absent_differs && !values.contains(name)) groups[""].push_back(id);
-    std::erase_if(out, [](const auto& entry) { return entry.second.size() < 2; });
-    return out;
 }
 
 /// The transfer that has followed a failed start, unless the member has sequenced since. Otherwise null.
@@ -83,7 +60,7 @@ public:
         for_each_member("disk", "disk", &Examination::check_disk);
         check_versions();
         check_settings();
-        check_libraries();
+        check_next_start();
         check_block_timeout();
         for_each_member("certificates", "connections", &Examination::check_certificates);
         for (const auto& member : cluster_.members) {
@@ -129,7 +106,11 @@ private:
 
     void check_cluster() {
         for (const auto& problem : folded(cluster_view::diagnose(cluster_))) {
-            if (problem.code == cluster_view::Code::wrong_chain) continue;  // check_network() has the details
+            using enum cluster_view::Code;
+            // The other checks have these with fresh measurements.
+            const std::array measured{wrong_chain, chains_differ, forks_differ,
+                                      shared_node, disk_full,     clock_skew};
+            if (!problem.stopped && std::ranges::count(measured, problem.code) > 0) continue;
             begin("cluster", problem.member);
             add(problem.critical ? Grade::error : Grade::warning, problem.text,
                 problem.needs_doctor
@@ -341,7 +322,7 @@ private:
             }
         }
         begin("settings");
-        for (const auto& [name, groups] : differences(settings, false))
+        for (const auto& [name, groups] : differences(settings))
             add(Grade::warning,
                 (name == "checks" ? "the list of checks" : name) + " differs: " + groups_text(groups) + ".",
                 name == "checks" ? "Give all members the same health checks, and reload them."
@@ -368,7 +349,7 @@ private:
                      (guarded ? ", protected from rejected commits" : ""));
     }
 
-    void check_libraries() {
+    void check_next_start() {
         for (const auto& [id, facts] : facts_) {
             begin("settings", id);
             for (const auto& file : json::View::parse(facts.diagnostics)["libraries"]["missing"].elements())
@@ -376,6 +357,11 @@ private:
                     id + " runs a plugin whose file is missing, so its next start would fail: " +
                         string_of(file),
                     "On " + id + ", install the library again, or remove its instances and reload.");
+            if (!cluster_.find(id)->listed) continue;  // it may still need such an option
+            for (const auto& option : json::View::parse(facts.diagnostics)["disk"]["emergency"].elements())
+                add(Grade::warning,
+                    id + " still has " + string_of(option) + ", which can fork the chain after a loss of data.",
+                    "On " + id + ", remove that option, and restart the conductor while it is drained.");
         }
     }
 
@@ -491,22 +477,17 @@ private:
                                                                             : "unknown";
     }
 
-    // A fork that a node does not report is not scheduled, if it reports others. Any other fact is unknown.
     void compare_networks() {
         begin("network");
-        ValuesByMember forks;
-        for (const auto& [id, facts] : chains_)
-            for (const auto& [name, value] : facts)
-                if (name.starts_with("forks.")) forks[id][name] = value;
-        auto different = differences(forks, true);
-        different.merge(differences(chains_, false));
+        const auto different = differences(chains_);
         for (const auto& [fact, groups] : different)
             if (fact == "chain_id" || !different.contains("chain_id"))
                 add(Grade::error, "The nodes differ in " + fact + ": " + groups_text(groups) + ".",
                     "Give all nodes the same rollup configuration and version.");
         std::map<std::string, std::string> of_any_node;
-        for (const auto& [id, times] : forks) of_any_node.insert(times.begin(), times.end());
-        for (const auto& [fact, time] : of_any_node) check_fork(fact.substr(fact.find('.') + 1), time);
+        for (const auto& [id, facts] : chains_) of_any_node.insert(facts.begin(), facts.end());
+        for (const auto& [fact, time] : of_any_node)
+            if (fact.starts_with("forks.")) check_fork(fact.substr(fact.find('.') + 1), time);
     }
 
     // The conductor of a standby would stop the leader's sequencer as if it were its own.
@@ -520,8 +501,7 @@ private:
             if (!peer_id.empty() && ids.size() > 1)
                 add(Grade::error,
                     text::join(ids, " and ") + " lead to the same node, which has the peer id " + peer_id + ".",
-                    "Point node.rpc and execution.rpc of each member at its own node, and restart the "
-                    "conductor. If the nodes do differ, give each its own peer-to-peer key.");
+                    cluster_view::shared_node_remedy);
     }
 
     // If a fork has come and has broken something, `status` says so.

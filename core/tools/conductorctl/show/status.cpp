@@ -242,8 +242,10 @@ std::string status_json(const Session& session) {
     const auto found = problems_of(session);
     for (const auto& problem : found) problems.add(problem_json(problem, found));
     using cluster_view::ChainState;
-    const std::map<ChainState, std::string> chains{
-        {ChainState::running, "running"}, {ChainState::stopped, "stopped"}, {ChainState::unknown, "unknown"}};
+    const std::map<ChainState, std::string> chains{{ChainState::running, "running"},
+                                                   {ChainState::unpublished, "running"},
+                                                   {ChainState::stopped, "stopped"},
+                                                   {ChainState::unknown, "unknown"}};
     const std::map<int, std::string> states{
         {exit_ok, "ok"}, {exit_degraded, "degraded"}, {exit_no_leader, "no_leader"}};
     return json::Object{}

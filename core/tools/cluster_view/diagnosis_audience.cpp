@@ -1,0 +1,184 @@
+// The part of the diagnosis that asks whether the leader's blocks reach other nodes, now and after the next
+// hard fork. Users have only gossip, so a stored block is not yet a block that they get. The standbys' nodes
+// stand in for theirs (docs/design/conductorctl.md#blocks-that-reach-no-other-node).
+#include <algorithm>
+
+#include "core/lib/base/text.hpp"
+#include "core/tools/cluster_view/diagnosis_parts.hpp"
+#include "core/tools/cluster_view/progress.hpp"
+
+namespace conductor::cluster_view {
+
+namespace {
+
+constexpr std::int64_t unpublished_after_ms = 15'000;  // a restarted node needs seconds to join the gossip
+constexpr std::int64_t catching_up_ms = 50'000;        // most leaders have caught up with the clock by then
+constexpr std::int64_t fork_warning_s = 1'209'600;     // before that, a rolling upgrade is in good time
+constexpr std::int64_t fork_critical_s = 3600;
+constexpr std::int64_t fork_forgotten_s = 86'400;  // programs differ in the old forks that they report
+
+/// The configured network counts as one more party where it differs from its member's node.
+std::map<std::string, Groups> chain_differences(const Diagnosis& d) {
+    ValuesByMember chains;
+    for (const auto* member : d.responding) {
+        const auto& report = *member->report;
+        chains[member->id] = report.chain;
+        if (report.configured_chain.empty()) continue;
+        (chains["the profile of " + member->id] = report.configured_chain)
+            .insert(report.chain.begin(), report.chain.end());
+    }
+    return differences(chains);
+}
+
+std::string value_of(const Report& report, const std::string& fact) {
+    return report.chain.contains(fact) ? report.chain.at(fact) : "";
+}
+
+/// Whether the fact is a fork, and a party has a time for it that has lately come, or comes within `future_s`.
+bool is_due(const Diagnosis& d, const std::string& fact, const Groups& times, std::int64_t future_s) {
+    const auto now_s = d.responding.front()->report->unix_ms.value_or(0) / 1000;
+    return fact.starts_with("forks.") && std::ranges::any_of(times, [&](const auto& party) {
+               const auto at = text::to_integer<std::int64_t>(party.first).value_or(0);
+               return at > 0 && at >= now_s - fork_forgotten_s && at <= now_s + future_s;
+           });
+}
+
+/// The members whose node has another value than that of `own`.
+Members opponents(const Diagnosis& d, const Report& own, const std::string& fact) {
+    return d.select([&](const Report& other) {
+        return !own.chain.empty() && !other.chain.empty() && value_of(other, fact) != value_of(own, fact);
+    });
+}
+
+std::string difference_text(const std::string& fact, const Groups& values) {
+    return "The chain's " + fact + " differs: " + groups_text(values) + ".";
+}
+
+/// A fork that has come, and since which the nodes that differ from that of `member` lack the stored blocks.
+std::string missed_fork(const Diagnosis& d, const Member& member) {
+    const auto stored = d.leader->report->stored_head.value_or(Block{}).number;
+    const auto is_stuck = [&](const Member* other) {
+        const auto& head = other->report->head;
+        return head && !other->report->gossip_missing_ms && (head->number < stored || d.cluster.forked(*other));
+    };
+    for (const auto& [fact, times] : chain_differences(d)) {
+        const auto others = opponents(d, *member.report, fact);
+        if (is_due(d, fact, times, 0) && !others.empty() && std::ranges::all_of(others, is_stuck))
+            return " " + difference_text(fact, times);
+    }
+    return {};
+}
+
+// Each obvious remedy fails: leadership returns to the only node with the stored blocks, or no node has them.
+Advice way_back(const Member& member) {
+    const auto first = is_drained(member) ? "" : "run " + command_for("drain --force", member.id) + "; then ";
+    return {.action = Action::decide,
+            .remark = "If the other nodes have the right time, do not upgrade this one yet. First " + first +
+                      "stop " + member.node_name() + " on " + member.id +
+                      ", and run the reset-head that status then names. recovery.md says what is lost."};
+}
+
+/// The standbys whose nodes have got none of the leader's blocks by themselves for `least_ms`. Empty if another
+/// standby may be getting them.
+Members cut_off_standbys(const Diagnosis& d, std::int64_t least_ms) {
+    // A node of another kind may have no gossip at all, and get every block from the Raft log.
+    const auto& settings = d.leader->report->settings;
+    const bool has_gossip = !d.leader->report->peer_id.empty() || !settings.contains("checks") ||
+                            settings.at("checks").find("op-node-peers") != std::string::npos;
+    const auto block_ms = static_cast<double>(d.cluster.block_time_ms().value_or(0));
+    Members out;
+    for (const auto* member : d.responding) {
+        const auto& report = *member->report;
+        // Such a node would not show the blocks even if they came, and op-conductor tells no times.
+        if (member == d.leader || !member->listed || !report.head || node_is_silent(*member) ||
+            report.fork.left || !report.wrong_chain.empty() ||
+            (!member->conductord && is_behind(d.cluster, *member)))
+            continue;
+        const auto lag_ms = static_cast<double>(d.cluster.lag(*member).value_or(0)) * block_ms;
+        const bool stands = report.head_age_ms.value_or(report.watched_ms.value_or(0)) >= least_ms &&
+                            (lag_ms >= static_cast<double>(least_ms) || d.cluster.forked(*member));
+        if (!stands && (report.gossip_missing_ms < least_ms || !has_gossip)) return {};
+        out.push_back(member);
+    }
+    return out;
+}
+
+Advice advice_for_unpublished(const Diagnosis& d) {
+    const auto node = d.leader->node_name() + " on " + d.leader->id;
+    const auto signer = "check the signer of " + node + ", and whether L1 has its sequencer key.";
+    auto remark = d.leader->report->peers.linked.empty()
+                      ? "Check the peers of the standbys' nodes and of " + node + ". Then " + signer
+                      : "The nodes are peers, so " + signer;
+    if (d.select([](const Report& report) { return report.gossip_missing_ms.has_value(); }).empty())
+        remark = "Read the logs of the standbys' nodes, and compare their forks and peers with " + node + ".";
+    // If the standbys are cut off, the users may still have this leader's blocks, and would get no other's.
+    if (const auto* next = best_successor(d.cluster, d.leader->id);
+        next != nullptr && could_lead(d.cluster, *next))
+        remark += " Only if your RPC nodes get no blocks either: " + command_for("transfer --to", next->id);
+    return {Action::inspect, {d.leader->id}, {}, remark};
+}
+
+// One standby that was forgotten costs only the reserve. But a fork that any party knows, and the leader does
+// not, may well be the network's.
+bool leader_differs(const Diagnosis& d, const std::string& fact) {
+    if (d.leader == nullptr || d.leader->report->chain.empty()) return false;
+    const auto& own = *d.leader->report;
+    const auto nodes = d.select([](const Report& report) { return !report.chain.empty(); }).size();
+    return value_of(own, fact).empty() || own.configured_chain.contains(fact) ||
+           2 * opponents(d, own, fact).size() >= nodes;
+}
+
+}  // namespace
+
+void check_missed_fork(Diagnosis& d) {
+    if (d.leader == nullptr || !stands_still(d.cluster, *d.leader->report)) return;
+    for (const auto* member : d.responding)
+        if (const auto fork = missed_fork(d, *member);
+            !fork.empty() && !(is_drained(*member) && node_is_silent(*member)))
+            return d.add(Severity::stopped, Code::forks_differ, nullptr,
+                         "The other nodes refuse the stored blocks of " + member->id + "." + fork,
+                         way_back(*member));
+}
+
+void check_publication(Diagnosis& d) {
+    if (d.leader == nullptr) return;
+    const auto& report = *d.leader->report;
+    const auto is_old = [](const CheckState& one) { return one.fails() && one.cause == CheckState::old_head; };
+    const bool catches_up = !report.old_safe_head && std::ranges::any_of(report.checks, is_old);
+    const auto standbys = cut_off_standbys(d, catches_up ? catching_up_ms : unpublished_after_ms);
+    if (standbys.empty() || report.sequencing == false || !stores_blocks(d.cluster, report)) return;
+    const auto fork = missed_fork(d, *d.leader);
+    auto advice = fork.empty() ? advice_for_unpublished(d) : way_back(*d.leader);
+    if (catches_up && fork.empty())
+        advice = {Action::wait, {}, {}, "The leader is behind the clock, and its node publishes no old block."};
+    d.add(Severity::critical, Code::blocks_unpublished, d.leader,
+          "The leader " + d.leader->id + " stores blocks, but no standby's node receives or accepts them (" +
+              names_of(standbys) + "). Your RPC nodes probably get none either." + fork,
+          advice);
+}
+
+// No leader is moved for this, because the reports do not show which side is right.
+void check_chain_facts(Diagnosis& d) {
+    if (d.has(Code::forks_differ, "") || std::ranges::count(d.problems, Code::wrong_chain, &Problem::code) > 0)
+        return;
+    const Advice advice{
+        .action = Action::configure,
+        .remark =
+            "Look up the network's value. Drain each member whose node has another one, correct that "
+            "node and its engine, and undrain the member. If the nodes are right, correct the profile "
+            "or rollup.config, and restart the conductors one at a time."};
+    std::string forks;
+    bool critical = false;
+    for (const auto& [fact, values] : chain_differences(d)) {
+        if (!fact.starts_with("forks.") && !d.has(Code::chains_differ, ""))
+            d.add(Severity::warning, Code::chains_differ, nullptr, difference_text(fact, values), advice);
+        if (is_due(d, fact, values, fork_warning_s)) forks += difference_text(fact, values) + " ";
+        critical = critical || (is_due(d, fact, values, fork_critical_s) && leader_differs(d, fact));
+    }
+    if (forks.empty()) return;
+    d.add(critical && !d.has(Code::blocks_unpublished, d.leader->id) ? Severity::critical : Severity::warning,
+          Code::forks_differ, nullptr, forks + "From the fork on, each side refuses the other's blocks.",
+          advice);
+}
+
+}  // namespace conductor::cluster_view
