@@ -35,14 +35,11 @@ func runBase(s settings) bool {
 		report("skipped: %s has no executable %s", s.programs, baseNode)
 		return true
 	}
-	return runIsolatedCopy()
+	return runIsolatedCopy(baseNode)
 }
 
-// compareOnBase is all that the isolated copy of this program does.
+// compareOnBase runs in the isolated copy of this program.
 func compareOnBase(s settings) bool {
-	if failed := catch(func() { demandIsolation(); raiseLoopback() }); failed != "" {
-		quit(exitUsage, "%s", failed)
-	}
 	s.engine = opGeth // the only engine with which this node was tried
 	setup := packagedSetup
 	setup.blockTime, setup.column, setup.otherNode, setup.beacon = comparedBlockTime, columnDropIn, baseNode, startBeacon()

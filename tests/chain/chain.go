@@ -78,6 +78,9 @@ func (c *Cluster) addMembers() {
 		if i > 0 {
 			h.nodeFlags = testbed.standbyFlags
 		}
+		if testbed.remoteSigners {
+			h.signer = testbed.startSigner()
+		}
 		h.mixed = slices.Contains(testbed.members, opConductor) || slices.Contains(testbed.become, opConductor)
 		peers = append(peers, h.id+"="+h.plainConductorURL())
 		c.hosts = append(c.hosts, h)

@@ -49,6 +49,20 @@ func (w *CommitProxy) listen(h *Host) *Link {
 	})
 }
 
+// discard forgets the host's commits above that height, which the operator has given up. It returns how many were acknowledged.
+func (w *CommitProxy) discard(h *Host, height uint64) (acknowledged int) {
+	w.mutex.Lock()
+	defer w.mutex.Unlock()
+	w.commits = slices.DeleteFunc(w.commits, func(commit Commit) bool {
+		discarded := commit.host == h && commit.number > height
+		if discarded && commit.acknowledged {
+			acknowledged++
+		}
+		return discarded
+	})
+	return acknowledged
+}
+
 // since returns the commits that were answered after that time, in the order of their answers.
 func (w *CommitProxy) since(begin time.Time) (acknowledged, refused []Commit) {
 	w.mutex.Lock()

@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"time"
 )
@@ -27,6 +28,8 @@ type Host struct {
 	toConductor    *Link    // of its op-node; nil unless it is a member
 	toEngineRPC    *Link    // of its conductor; nil unless the setup has engineRPCLinks
 	toNodeRPC      *Link    // of its conductor; nil unless the setup has nodeRPCLinks
+
+	signer *RemoteSigner // of its op-node; nil if that has the key itself
 
 	engine, node, conductor                            *Process
 	engineRPC, engineAuth, engineP2P, nodeRPC, nodeP2P int
@@ -77,8 +80,8 @@ func (h *Host) opNodeArguments(own string) []string {
 		"--l2.enginekind=" + strings.TrimPrefix(h.testbed.engine, "op-"),
 		"--rpc.addr=127.0.0.1", fmt.Sprintf("--rpc.port=%d", h.nodeRPC), "--rpc.enable-admin",
 		"--p2p.listen.ip=127.0.0.1", fmt.Sprintf("--p2p.listen.tcp=%d", h.nodeP2P), "--p2p.no-discovery",
-		"--p2p.bootnodes=" + unusedBootNode, "--p2p.ban.peers=false", "--p2p.priv.path=" + own + "/p2p-key",
-		"--p2p.discovery.path=" + own + "/discovery", "--p2p.peerstore.path=" + own + "/peers", "--p2p.sequencer.key=" + signerKey,
+		"--p2p.bootnodes=" + unusedBootNode, fmt.Sprint("--p2p.ban.peers=", h.testbed.banning), "--p2p.priv.path=" + own + "/p2p-key",
+		"--p2p.discovery.path=" + own + "/discovery", "--p2p.peerstore.path=" + own + "/peers",
 		"--syncmode.req-resp=false", // newer versions have no other way than the engine to fill a gap
 		"--metrics.enabled=false", "--log.format=logfmt"}
 	if h.alone {
@@ -91,7 +94,7 @@ func (h *Host) opNodeArguments(own string) []string {
 		arguments = append(arguments, "--sequencer.enabled", "--sequencer.stopped", "--sequencer.l1-confs=0",
 			"--conductor.enabled", "--conductor.rpc="+h.proxyURL, "--conductor.rpc-timeout="+timeout.String())
 	}
-	return append(arguments, h.nodeFlags...)
+	return slices.Concat(arguments, h.signerArguments(), h.nodeFlags)
 }
 
 func (h *Host) sequences() bool { return returnsTrue(h.nodeURL(), "admin_sequencerActive") }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"net"
 	"os"
 	"os/exec"
@@ -9,17 +10,19 @@ import (
 )
 
 // base-consensus runs discovery whatever its flags say. So it runs only in a network namespace that has nothing but loopback.
+// The case silent-split needs such a namespace for its firewall rules.
 
 const isolatedVariable = "CHAIN_ISOLATED_COPY"
 
-// runIsolatedCopy starts this program again, with the same arguments, in a new network namespace. It returns whether that succeeds.
-func runIsolatedCopy() bool {
+// runIsolatedCopy starts this program again, with the same arguments, in a new network namespace. The copy runs only
+// that task. It returns whether the copy succeeds.
+func runIsolatedCopy(task string) bool {
 	self, err := os.Executable()
 	if err != nil {
 		quit(exitUsage, "%v", err)
 	}
 	command := exec.Command(self, os.Args[1:]...)
-	command.Env = append(os.Environ(), isolatedVariable+"=1")
+	command.Env = append(os.Environ(), isolatedVariable+"="+task)
 	command.Stdout, command.Stderr = os.Stdout, os.Stderr
 	attributes := &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET, Pdeathsig: syscall.SIGKILL}
 	if os.Geteuid() != 0 { // other users may make one only inside a user namespace of their own
@@ -29,12 +32,23 @@ func runIsolatedCopy() bool {
 	}
 	command.SysProcAttr = attributes
 	if err := command.Start(); err != nil {
-		quit(exitUsage, "%s needs a network namespace of its own, which this user cannot make: %v", baseNode, err)
+		quit(exitUsage, "%s needs a network namespace of its own, which this user cannot make: %v", task, err)
 	}
 	return command.Wait() == nil
 }
 
-func isIsolatedCopy() bool { return os.Getenv(isolatedVariable) != "" }
+func isolatedTask() string { return os.Getenv(isolatedVariable) }
+
+// runIsolatedTask is all that the isolated copy of this program does.
+func runIsolatedTask(s settings) bool {
+	if failed := catch(func() { demandIsolation(); raiseLoopback() }); failed != "" {
+		quit(exitUsage, "%s", failed)
+	}
+	if isolatedTask() == silentSplit {
+		return playAudienceCase(s, silentSplit)
+	}
+	return compareOnBase(s)
+}
 
 // demandIsolation asks the kernel, because anybody can set the variable.
 func demandIsolation() {
@@ -45,7 +59,7 @@ func demandIsolation() {
 	for _, found := range interfaces {
 		// Some kernels put unused tunnel devices into every namespace. They are down, and so have no route.
 		if found.Flags&net.FlagLoopback == 0 && found.Flags&net.FlagUp != 0 {
-			fail("%s must not run beside the network interface %s", baseNode, found.Name)
+			fail("%s must not run beside the network interface %s", cmp.Or(isolatedTask(), baseNode), found.Name)
 		}
 	}
 }

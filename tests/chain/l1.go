@@ -32,15 +32,16 @@ func (l L1) rewindTo(number uint64) {
 }
 
 // originOf reads the L1 origin from a block's first transaction, in hexadecimal. That transaction ends with the data of
-// setL1BlockValuesIsthmus, which has fields of fixed sizes.
+// setL1BlockValuesIsthmus or setL1BlockValuesJovian, which have fields of fixed sizes.
 func originOf(deposit string) BlockID {
-	const selector, size, numberAt, hashAt = "098999be", 176, 28, 100 // in bytes
-	data := deposit[max(0, len(deposit)-2*size):]
-	if !strings.HasPrefix(data, selector) {
-		panic("a block does not begin with the L1 attributes of Isthmus: " + deposit)
+	const numberAt, hashAt = 28, 100 // in bytes, as the sizes below
+	for selector, size := range map[string]int{"098999be": 176, "3db6be2b": 178} {
+		if data := deposit[max(0, len(deposit)-2*size):]; strings.HasPrefix(data, selector) {
+			number, _ := strconv.ParseUint(data[2*numberAt:][:16], 16, 64)
+			return BlockID{Hash: "0x" + data[2*hashAt:][:64], Number: number}
+		}
 	}
-	number, _ := strconv.ParseUint(data[2*numberAt:][:16], 16, 64)
-	return BlockID{Hash: "0x" + data[2*hashAt:][:64], Number: number}
+	panic("a block does not begin with the L1 attributes of Isthmus or Jovian: " + deposit)
 }
 
 // replaceL1Blocks removes the newest blocks of L1, which then builds others at its usual pace. The nodes notice that only

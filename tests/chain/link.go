@@ -45,19 +45,25 @@ const (
 )
 
 func (s *Testbed) link(target string, inspect func(Exchange)) *Link {
+	link := &Link{target: target, inspect: inspect}
+	link.url = s.serve(link)
+	return link
+}
+
+// serve returns the URL of a server that runs until the testbed is closed.
+func (s *Testbed) serve(handler http.Handler) string {
 	port := s.port()
 	listener, err := net.Listen("tcp", address(port))
 	if err != nil {
 		fail("%v", err)
 	}
-	link := &Link{url: url(port), target: target, inspect: inspect}
-	server := &http.Server{Handler: link}
+	server := &http.Server{Handler: handler}
 	go func() { _ = server.Serve(listener) }()
 	go func() {
 		<-s.closed
 		_ = server.Close()
 	}()
-	return link
+	return url(port)
 }
 
 func (l *Link) slow(delay time.Duration, words ...string) {

@@ -45,8 +45,8 @@ func (c *Cluster) disturb() {
 
 func main() {
 	s := parse()
-	if isIsolatedCopy() {
-		if !compareOnBase(s) {
+	if isolatedTask() != "" {
+		if !runIsolatedTask(s) {
 			os.Exit(1)
 		}
 		return
@@ -85,6 +85,9 @@ func main() {
 		os.Exit(1)
 	}
 	if (s.only == "" || s.only == partSlowCommits) && !runSlowCommits(s) {
+		os.Exit(1)
+	}
+	if (s.only == "" || s.only == partAudience) && !runAudience(s) {
 		os.Exit(1)
 	}
 	if (s.only == "" || s.only == partBase) && !runBase(s) {

@@ -24,6 +24,7 @@ func parse() settings {
 	programs := flag.String("programs", "", "the folder with op-node, op-geth, op-batcher and op-conductor; default $"+programsVariable)
 	flag.IntVar(&s.restarts, "restarts", 10, "restarts of the leader's conductor, before and again after the replacement")
 	only := flag.String("only", "", "run one part: restarts, overrides, outages, survivor, kona, adoption, takeover, transactions, catch-up, slow-commits, base, base:CONDUCTOR, "+
+		"audience, audience:CASE with one of "+strings.Join(audienceCases, ", ")+", "+
 		"reorganisations, or reorganisations:NAME with one of "+strings.Join(reorganisationNames(), ", "))
 	onlyRestarts := flag.Bool("only-restarts", false, "the same as --only restarts")
 	onlyOverrides := flag.Bool("only-overrides", false, "the same as --only overrides")
@@ -76,18 +77,20 @@ const (
 	partTransactions    = "transactions"
 	partCatchUp         = "catch-up"
 	partSlowCommits     = "slow-commits"
+	partAudience        = "audience"
 	partBase            = "base"
 	partReorganisations = "reorganisations"
 )
 
 func (s *settings) selectPart(only string) {
 	part, name, named := strings.Cut(only, ":")
-	parts := []string{partRestarts, partOverrides, partOutages, partSurvivor, partKona, partAdoption, partTakeover, partTransactions, partCatchUp, partSlowCommits, partBase, partReorganisations}
+	parts := []string{partRestarts, partOverrides, partOutages, partSurvivor, partKona, partAdoption, partTakeover, partTransactions, partCatchUp, partSlowCommits, partAudience, partBase, partReorganisations}
 	cases := map[string][]string{partBase: comparedOnBase, partReorganisations: reorganisationNames(), partTransactions: {withoutGossip, withFewSlots},
-		partSurvivor: {withForce}, partCatchUp: {beyondTheLog, inLightMode}}
+		partSurvivor: {withForce}, partCatchUp: {beyondTheLog, inLightMode}, partAudience: audienceCases}
 	if part != "" && !slices.Contains(parts, part) || named && !slices.Contains(cases[part], name) {
-		quit(exitUsage, "--only wants %s, %s:CONDUCTOR with %s, or %s:NAME with one of %s", strings.Join(parts, ", "),
-			partBase, strings.Join(cases[partBase], " or "), partReorganisations, strings.Join(cases[partReorganisations], ", "))
+		quit(exitUsage, "--only wants %s, %s:CONDUCTOR with %s, %s:CASE with one of %s, or %s:NAME with one of %s", strings.Join(parts, ", "),
+			partBase, strings.Join(cases[partBase], " or "), partAudience, strings.Join(audienceCases, ", "),
+			partReorganisations, strings.Join(cases[partReorganisations], ", "))
 	}
 	s.only, s.onlyCase = part, name
 	switch part {
@@ -96,8 +99,8 @@ func (s *settings) selectPart(only string) {
 		s.members = s.become
 	case partAdoption, partTakeover, partTransactions, partCatchUp, partSlowCommits, partBase:
 		exclude("--only "+part, "members", "become", "restarts", "locked")
-	case partReorganisations:
-		exclude("--only reorganisations", "restarts")
+	case partReorganisations, partAudience:
+		exclude("--only "+part, "restarts")
 		if !given("become") && given("members") { // no conductor is replaced, so either option names the cluster
 			s.become = s.members
 		}

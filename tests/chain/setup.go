@@ -26,6 +26,8 @@ type Setup struct {
 	outsider       bool             // a fourth node without a conductor stands for the users
 	loneSequencer  bool             // one node sequences without a conductor, and the steps begin without a cluster, a batcher or load
 	boosted        bool             // rollup-boost stands between each op-node and its engine
+	remoteSigners  bool             // each member's op-node has its blocks signed by a server
+	banning        bool             // op-node bans peers with a low score, as it does by default
 	otherNode      string           // the program in place of op-node, or empty
 	beacon         *httptest.Server // of L1; only op-node runs without one
 

@@ -38,14 +38,17 @@ func (c *Cluster) startUser(target *Host) *User {
 	return u
 }
 
-func (h *Host) passesLeaderCheck() bool {
+func (h *Host) passesLeaderCheck() bool { return h.httpStatus("/leaderz") == http.StatusOK }
+
+// httpStatus returns the status code of that page of the conductor, or 0 without a response.
+func (h *Host) httpStatus(path string) int {
 	client := http.Client{Timeout: time.Second, Transport: transport}
-	response, err := client.Get(h.plainConductorURL() + "/leaderz")
+	response, err := client.Get(h.plainConductorURL() + path)
 	if err != nil {
-		return false
+		return 0
 	}
 	response.Body.Close()
-	return response.StatusCode == http.StatusOK
+	return response.StatusCode
 }
 
 // visit sends one transaction, and collects the new receipts. The nonce is the engine's, so what waits in another pool is sent again.
