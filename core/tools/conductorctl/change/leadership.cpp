@@ -195,13 +195,7 @@ void plan_draining(Change& change) {
     if (report.overridden) change.refuse(id + " is overridden", command_for("override off", id));
     if (const auto obstacle = needed_for_quorum(change.cluster(), id))
         change.refuse(obstacle->reason, obstacle->fix);
-    // A successor that cannot start would return leadership at once, unless this member is paused by then.
-    const auto* next = best_successor(change.cluster(), id);
-    const bool pauses_first = change.forced() && id == leader && !report.paused && report.sequencing == true &&
-                              next != nullptr && is_behind(change.cluster(), *next);
-    if (pauses_first) plan_pause(change, id);
     if (id == leader) plan_transfer(change, change.context.value("--to"));
-    if (pauses_first) plan_stop_sequencer(change, id);
     const bool recorded = report.paused && (!report.pause || report.pause->drained);
     if (!recorded || id == leader)
         change.step("pause " + id + ", and check that the others are still a majority", [&change, id, reason] {
