@@ -70,12 +70,30 @@ std::string missed_fork(const Diagnosis& d, const Member& member) {
 }
 
 // Each obvious remedy fails: leadership returns to the only node with the stored blocks, or no node has them.
-Advice way_back(const Member& member) {
-    const auto first = is_drained(member) ? "" : "run " + command_for("drain --force", member.id) + "; then ";
+Advice way_back(const Diagnosis& d, const Member& member) {
+    std::string step = "Stop " + member.node_name() + " and its engine on " + member.id + ", and look again.";
+    if (!member.report->head && node_is_silent(member))
+        step = "Run: " + command_for("drain --force", member.id);
+    if (!member.report->head && is_drained(member) && &member != d.leader && d.leader->report->head)
+        step = "Discard its blocks: " + command_for("reset-head", d.leader->report->head->hash);
     return {.action = Action::decide,
-            .remark = "If the other nodes have the right time, do not upgrade this one yet. First " + first +
-                      "stop " + member.node_name() + " on " + member.id +
-                      ", and run the reset-head that status then names. recovery.md says what is lost."};
+            .remark = "If the other nodes have the right time, follow recovery.md, and do not upgrade " +
+                      member.id + " yet. " + step};
+}
+
+/// The standby shows no lack of gossip for long enough, but may just have had no chance to.
+bool proves_nothing(const Diagnosis& d, const Member& member, std::int64_t least_ms) {
+    const auto& own = *member.report;
+    const auto lag = d.cluster.lag(member).value_or(0);
+    for (const auto& event : own.events)  // it has just led
+        if (event.kind == EventKind::stepped_down && event.unix_ms > 0 && own.unix_ms >= event.unix_ms)
+            if (const auto ago = *own.unix_ms - event.unix_ms; ago < 2 * least_ms)
+                if (own.gossip_missing_ms || lag > 0 || own.head_age_ms >= ago) return true;
+    // A node can fetch from another what that one has from its log. It is then never ahead of that one.
+    return lag > 1 && !d.select([&](const Report& fed) {
+                            return &fed != &own && fed.gossip_missing_ms >= least_ms && fed.head &&
+                                   fed.head->number >= own.head->number;
+                        }).empty();
 }
 
 /// The standbys whose nodes have got none of the leader's blocks by themselves for `least_ms`. Empty if another
@@ -97,8 +115,10 @@ Members cut_off_standbys(const Diagnosis& d, std::int64_t least_ms) {
         const auto lag_ms = static_cast<double>(d.cluster.lag(*member).value_or(0)) * block_ms;
         const bool stands = report.head_age_ms.value_or(report.watched_ms.value_or(0)) >= least_ms &&
                             (lag_ms >= static_cast<double>(least_ms) || d.cluster.forked(*member));
-        if (!stands && (report.gossip_missing_ms < least_ms || !has_gossip)) return {};
-        out.push_back(member);
+        if (stands || (has_gossip && report.gossip_missing_ms >= least_ms))
+            out.push_back(member);
+        else if (!proves_nothing(d, *member, least_ms))
+            return {};
     }
     return out;
 }
@@ -133,11 +153,10 @@ bool leader_differs(const Diagnosis& d, const std::string& fact) {
 void check_missed_fork(Diagnosis& d) {
     if (d.leader == nullptr || !stands_still(d.cluster, *d.leader->report)) return;
     for (const auto* member : d.responding)
-        if (const auto fork = missed_fork(d, *member);
-            !fork.empty() && !(is_drained(*member) && node_is_silent(*member)))
+        if (const auto fork = missed_fork(d, *member); !fork.empty())
             return d.add(Severity::stopped, Code::forks_differ, nullptr,
                          "The other nodes refuse the stored blocks of " + member->id + "." + fork,
-                         way_back(*member));
+                         way_back(d, *member));
 }
 
 void check_publication(Diagnosis& d) {
@@ -148,7 +167,7 @@ void check_publication(Diagnosis& d) {
     const auto standbys = cut_off_standbys(d, catches_up ? catching_up_ms : unpublished_after_ms);
     if (standbys.empty() || report.sequencing == false || !stores_blocks(d.cluster, report)) return;
     const auto fork = missed_fork(d, *d.leader);
-    auto advice = fork.empty() ? advice_for_unpublished(d) : way_back(*d.leader);
+    auto advice = fork.empty() ? advice_for_unpublished(d) : way_back(d, *d.leader);
     if (catches_up && fork.empty())
         advice = {Action::wait, {}, {}, "The leader is behind the clock, and its node publishes no old block."};
     d.add(Severity::critical, Code::blocks_unpublished, d.leader,

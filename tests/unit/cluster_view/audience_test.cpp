@@ -54,6 +54,20 @@ TEST_CASE("blocks that reach no standby are one critical problem of the leader",
     CHECK(verdict_on(with_refused_blocks()) == "!blocks_unpublished");
 }
 
+TEST_CASE("a standby that has had no chance to miss gossip does not end the problem",
+          "[cluster_view][audience]") {
+    Trio trio;
+    trio.without_gossip("b", 60'000);
+    SECTION("it has just led") {
+        trio.without_gossip("c", 6000)['c'].unix_ms = Trio::now_ms;
+        trio['c'].events.push_back({.unix_ms = Trio::now_ms - 8000, .kind = EventKind::stepped_down});
+    }
+    SECTION("it fetches its blocks from the other standby") {
+        trio['b'].head = trio['c'].head = Block{97, "0x09"};
+    }
+    CHECK(verdict_on(trio) == "!blocks_unpublished");
+}
+
 TEST_CASE("an old safe head does not hide unpublished blocks", "[cluster_view][audience]") {
     Trio trio;
     trio.without_gossip("bc", 15'000).fails('a', CheckState::old_head)['a'].old_safe_head = true;
@@ -110,16 +124,17 @@ TEST_CASE("after a missed fork each step of the way back is the first advice", "
     auto trio = with_refused_blocks();
     trio.knows_fork("bc", -20);
     CHECK(verdict_on(trio) == "!blocks_unpublished, forks_differ");
-    CHECK_THAT(diagnose(trio.cluster).at(0).fix, Contains("conductorctl drain --force a;"));
+    CHECK_THAT(diagnose(trio.cluster).at(0).fix, Contains("and its engine on a"));
 
-    trio.idle().paused("a")['a'].pause = Pause{.drained = true};
+    trio.stalled()['a'].sequencing.reset();
+    trio['a'].head.reset();
+    CHECK_THAT(diagnose(trio.cluster).at(0).fix, Catch::EndsWith("conductorctl drain --force a"));
+
+    trio.paused("a")['a'].pause = Pause{.drained = true};
     trio['a'].leader = false;
     trio['b'].leader = true;
     trio['b'].stored_head_age_ms = 60'000;
-    CHECK_THAT(diagnose(trio.cluster).at(0).fix, Contains("First stop ") && !Contains("undrain"));
-
-    trio['a'].sequencing.reset();
-    CHECK(diagnose(trio.cluster).at(0).code != Code::forks_differ);
+    CHECK_THAT(diagnose(trio.cluster).at(0).fix, Catch::EndsWith("conductorctl reset-head 0x09"));
 }
 
 TEST_CASE("an active sequencer is no block", "[cluster_view][audience]") {

@@ -114,7 +114,7 @@ struct DrivenNodes {
     /// Lets `check` make its first attempt. Two later reports in a row usually end after it, but may overtake
     /// it. So a test that expects a log line passes its `capture`.
     void attempt(ChainCheck& check, const logging::Capture* capture = nullptr) {
-        check.begin();
+        check.begin([](auto&&...) {});
         if (capture != nullptr) run_until([&] { return !capture->lines().empty(); });
         (void)finish(calls.chain(30s));
         (void)finish(calls.chain(30s));
