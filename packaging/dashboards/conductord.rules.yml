@@ -268,6 +268,16 @@ groups:
         annotations:
           summary: 'The node of {{ $labels.member }} publishes blocks without storing them; restart the node'
           manual: 'docs/troubleshooting.md#blocks-are-not-stored'
+      - alert: BlocksNotPublished
+        # It fires before the cluster replaces such a leader, because that member's signer still needs a repair.
+        expr: >-
+          cluster:op_conductor_problem:max{code="blocks_unpublished"}
+          * on (job) group_left (namespace, cluster, env, environment, team, network, chain) cluster:op_conductor_labels:group
+        for: 20s
+        labels: {severity: critical}
+        annotations:
+          summary: 'The blocks of {{ $labels.member }} reach no other node of {{ $labels.job }}; run conductorctl status'
+          manual: 'docs/troubleshooting.md#blocks-reach-no-other-node'
       - alert: ReplicatedHeadLost
         expr: >-
           (op_conductor_stranded == 1)
@@ -383,7 +393,7 @@ groups:
       - alert: CriticalProblem
         # It waits longer than the alerts that it yields to, and only those that fire count.
         expr: >-
-          (cluster:op_conductor_problem:max{severity="critical", code!~"no_leader|no_sequencer|chain_stalled"}
+          (cluster:op_conductor_problem:max{severity="critical", code!~"no_leader|no_sequencer|chain_stalled|blocks_unpublished"}
           unless (cluster:op_conductor_problem:max{code=~"no_response|no_cluster|no_quorum|locked_out|vote_held|founder_displaced|sole_voter_waits|majority_moved"} and on (job) ALERTS{alertstate="firing", alertname="NoLeader"})
           unless (cluster:op_conductor_problem:max{code=~"leader_paused|all_paused|other_sequencer|override_held|node_stuck|head_lost"} and on (job) ALERTS{alertstate="firing", alertname=~"NoActiveSequencer|UnsafeHeadOld|ReplicatedHeadLost"})
           unless (cluster:op_conductor_problem:max{code="two_sequencers"} and on (job) ALERTS{alertstate="firing", alertname="TwoActiveSequencers"})
@@ -417,6 +427,8 @@ groups:
           unless (cluster:op_conductor_problem:max{code="reload_refused"} and on (job, member) member:op_conductor_alerts:max{alertname="ReloadRefused"})
           unless (cluster:op_conductor_problem:max{code="restart_pending"} and on (job, member) member:op_conductor_alerts:max{alertname="RestartPending"})
           unless (cluster:op_conductor_problem:max{code="relay_without_builder"} and on (job, member) member:op_conductor_alerts:max{alertname="LeaderForwardsNothing"})
+          unless (cluster:op_conductor_problem:max{code="disk_full"} and on (job, member) member:op_conductor_alerts:max{alertname="StorageAlmostFull"})
+          unless (cluster:op_conductor_problem:max{code="leader_flaps"} and on (job) ALERTS{alertname="LeadershipCircles"})
           unless (cluster:op_conductor_problem:max{code="all_paused"} and on (job) ALERTS{alertname="NoStandby"})
           unless (cluster:op_conductor_problem:max{code=~"certificate_expired|certificate_expiring"} and on (job) ALERTS{alertname="CertificateExpiresSoon"}))
           * on (job) group_left (namespace, cluster, env, environment, team, network, chain) cluster:op_conductor_labels:group

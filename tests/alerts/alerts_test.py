@@ -160,6 +160,9 @@ class Alerts(RulesTest):
     def test_blocks_that_are_not_stored(self):
         self.expect({"a": {"unstored_publishing": 1}}, ["BlocksNotStored@a"])
 
+    def test_unpublished_blocks_page_once_and_at_once(self):
+        self.expect({}, ["BlocksNotPublished"], (5.5, 30), [*diagnosis({}), problem("blocks_unpublished", "critical", "seq-a")])
+
     def test_only_a_payload_that_cannot_work_raises_an_alert(self):
         for result, alerts in (("unknown_layout", ["PayloadLayoutUnknown@a"]), ("wrong_hash", ["BlockHashWrong@a"]), ("not_checked", [])):
             self.expect({}, alerts, minutes=[6], extra=[series("op_conductor_payload_checks_total", "a", 0, 1, f',result="{result}"')])

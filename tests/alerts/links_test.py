@@ -11,6 +11,7 @@ SHIPPED = (ROOT / "tests/alerts/shipped_links.txt").read_text().split()
 # A phrase of each alert's remedy.
 REMEDIES = {
     "AdviceCheckFails": "conductorctl health", "BlockHashWrong": "commit.check-hash=off", "BlocksNotStored": "publishes blocks without",
+    "BlocksNotPublished": "only by gossip",
     "CertificateExpiresSoon": "secure init", "CertificateStopsMember": "Install renewed certificates", "ChainReorganised": "Compare its L1 endpoint",
     "ClusterWarning": "Meaning and remedy", "CommitsSlow": "raise `raft.heartbeat-timeout`", "ConductorDown": "metrics port",
     "ConductorNotReady": "Wait, or start op-node", "ConductorPausedForLong": "conductorctl resume", "CriticalProblem": "Meaning and remedy",
