@@ -133,10 +133,10 @@ class Host(Machine):
         self.set(WITNESS="true")
         self.hosts.connect_nodes()
 
-    def preload(self, library, variable):
+    def preload(self, library, variable, folder=""):
         """Loads a library of tests/support into the daemon. Returns the file that controls it."""
         control = self.folder / library
-        copy = install(BIN.parent / f"tests/integration/lib{library}.so", self.folder)  # LD_PRELOAD cannot name a path with a space
+        copy = install(BIN.parent / "tests/integration" / folder / f"lib{library}.so", self.folder)  # LD_PRELOAD cannot name a path with a space
         self.environment |= {"LD_PRELOAD": str(copy), variable: str(control),
                              "ASAN_OPTIONS": SANITIZERS.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"}
         return control

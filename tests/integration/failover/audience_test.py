@@ -1,0 +1,79 @@
+"""The leader stores blocks that no other node gets: a failed signer, a silent split, and a missed hard fork."""
+# ctest: COST 150
+import json
+import re
+import time
+import unittest
+
+from rig.harness import rpc, until
+from rig.hosts import HostsTest, eventually
+
+
+def head_of(host):
+    return rpc(host.node_url, "optimism_syncStatus")["unsafe_l2"]
+
+
+class Audience(HostsTest):
+    def problems(self):
+        return json.loads(self.hosts.laptop.ctl("status -o json", None).stdout)["problems"]
+
+    def only_critical(self, code):
+        critical = until(lambda: [one for one in self.problems() if one["severity"] == "critical" and one["code"] == code], 45)
+        self.assertEqual([one["code"] for one in self.problems() if one["severity"] == "critical"], [code])
+        return critical[0]
+
+    def test_a_leader_whose_signer_fails_is_reported_and_then_replaced(self):
+        leader, *standbys = self.make_hosts().bootstrap().roles()
+        leader.sim("signerFails", True)
+        problem = self.only_critical("blocks_unpublished")
+        self.assertEqual(problem["member"], leader.id)
+        self.assertIn("so check the signer", problem["fix"])
+        self.assertTrue(leader.ctl("status", None).stdout.startswith("The leader's blocks reach no other"))
+        until(lambda: "gossip_lost" in leader.log(), 60)
+        self.await_block_from(*standbys)
+        eventually(lambda: not self.problems())
+        self.assert_one_growing_chain()
+
+    def test_a_sound_leader_stays_beside_standbys_whose_packets_vanish(self):
+        leader = self.make_hosts().bootstrap().leader()
+        eventually(lambda: len(leader.call("conductor_status")["linkedPeers"]) == 2)
+        leader.sim("link", "silent")
+        self.assert_stays(lambda: "gossip_lost" not in leader.log(), 55)
+        problem = self.only_critical("blocks_unpublished")
+        self.assertTrue(problem["fix"].startswith("Check the peers"), problem["fix"])
+        leader.ctl(problem["fix"].rpartition("conductorctl ")[2])
+        self.assert_one_growing_chain()
+
+    def test_a_rolling_upgrade_adds_a_fork(self):
+        hosts = self.make_hosts().bootstrap()
+        leader, *standbys = hosts.roles()
+        at = int(time.time()) + 1800
+        for host in (*standbys, leader):
+            if host is leader:
+                self.assertIn(f"not set on {leader.id}", self.only_critical("forks_differ")["text"])
+            host.ctl("drain")
+            host.sim("forkTime", "karst", at)
+            host.restart_node_between_blocks()
+            host.ctl("undrain")
+        eventually(lambda: not self.problems())
+
+    def test_the_advice_leads_back_from_a_missed_fork(self):
+        hosts = self.make_hosts().bootstrap()
+        leader, *standbys = hosts.roles()
+        at = int(time.time()) + 3
+        for host in standbys:
+            host.sim("forkTime", "karst", at)
+        problem = self.only_critical("blocks_unpublished")
+        self.assertIn("forks.karst", problem["text"])
+        self.assertEqual(hosts.active(), [leader])
+        self.assertIn(f"Stop op-node and its engine on {leader.id}", problem["fix"])
+        for program in ("cl", "el"):
+            leader.sim("program", program, "dead")
+        before = head_of(standbys[0])["number"]
+        for command in ("drain", "reset-head"):
+            leader.ctl(eventually(lambda command=command: re.search(f"conductorctl ({command} .*)", self.problems()[0]["fix"]))[1])
+        eventually(lambda: all(head_of(host)["number"] > before for host in standbys))
+
+
+if __name__ == "__main__":
+    unittest.main()
