@@ -45,7 +45,7 @@ constexpr Option conductord_table[]{
     Option("control.block-timeout", Type::duration, "0s",
            "The leader transfers leadership if it gets no block for this long, or if no other node receives "
            "one. That ends a stalled sequencer or a gossip outage within seconds, but also discards a block "
-           "that is merely slow. At least 200ms, or 0: only the health checks decide, as in op-conductor.",
+           "that is merely slow. At least 200ms, or 0 for the slower built-in rules.",
            {.least = "0s"}),
     Option("control.catchup-timeout", Type::duration_or_auto, "auto",
            "How long a leader lets its lagging node catch up before it transfers leadership even to a member "
