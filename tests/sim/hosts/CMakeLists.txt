@@ -9,10 +9,10 @@ target_include_directories(sim_hosts_planted PRIVATE $<TARGET_PROPERTY:conductor
 
 set(world actors.cpp chain.cpp conductor.cpp conductor_rpc.cpp driver.cpp liveness_judge.cpp node.cpp peer_calls.cpp raft_loop.cpp
   world.cpp ../cluster/block.cpp)
-set(stories advice_proof.cpp alarm_stories.cpp background_stories.cpp chat.cpp founder_stories.cpp main.cpp override_stories.cpp passing_states.cpp progress_stories.cpp reorganisation_stories.cpp scene.cpp slow_stories.cpp stories.cpp
+set(stories advice_proof.cpp alarm_stories.cpp audience_stories.cpp background_stories.cpp chat.cpp founder_stories.cpp main.cpp override_stories.cpp passing_states.cpp progress_stories.cpp reorganisation_stories.cpp scene.cpp slow_stories.cpp stories.cpp
   succession_stories.cpp)
 set(twins twin_differences.cpp twin_script.cpp twin_run.cpp twins.cpp)
-set(with_asio operator.cpp settings.cpp)
+set(with_asio operator.cpp settings.cpp verifier.cpp)
 add_executable(sim_hosts ${world} ${stories} ${twins} ${with_asio})
 conductor_unity(sim_hosts 0)
 set_target_properties(sim_hosts PROPERTIES UNITY_BUILD_MODE GROUP)
@@ -68,6 +68,11 @@ add_test(NAME sim_hosts_unheard_end COMMAND sim_hosts --story override --seed 74
 set_tests_properties(sim_hosts_undrain sim_hosts_replaced_log_end sim_hosts_unheard_end PROPERTIES TIMEOUT 900 LABELS sim)
 add_test(NAME sim_hosts_alarms COMMAND sim_hosts --story unhealthy_on_time --seeds 300)
 set_tests_properties(sim_hosts_alarms PROPERTIES TIMEOUT 900 LABELS sim)
+foreach(story IN ITEMS signer_fails signer_fails_without_evidence all_signers_fail preferred_signer_fails standbys_split_off
+    standbys_import_slowly old_blocks fork_missed conductor_flags_lost preferred_cannot_dial gossip_storm)
+  add_test(NAME sim_hosts_${story} COMMAND sim_hosts --story ${story} --seeds 12)
+  set_tests_properties(sim_hosts_${story} PROPERTIES TIMEOUT 900 LABELS sim)
+endforeach()
 foreach(text IN ITEMS report status_text status_json status_page notification)
   add_test(NAME sim_hosts_hashes_${text} COMMAND sim_hosts --planted --fault changed_${text} --seeds 3)
   set_tests_properties(sim_hosts_hashes_${text} PROPERTIES TIMEOUT 900 LABELS sim)

@@ -64,7 +64,7 @@ constexpr std::array<Ailment, 27> ailments{{
     {"node down", "unhealthy", [](Host& host) { host.node.kill(); }},
     {"node stalled", "-", [](Host& host) { host.node.stalled = true; }},
     {"node unhealthy", "unhealthy", [](Host& host) { host.node.unhealthy = true; }},
-    {"no gossip", "gossip_missing", [](Host& host) { host.node.gossips = false; }},
+    {"no gossip", "gossip_missing blocks_unpublished", [](Host& host) { host.node.gossips = false; }},
     {"short branch", "forked -", [](Host& host) { fork_node(host, 2); }},
     {"long branch", "forked -", [](Host& host) { fork_node(host, 100); }},
     {"node back active and short", "-",
@@ -188,9 +188,9 @@ void check_cause(const Blow& blow, const Host& struck, const Sight& sight) {
     if (sight.problems.empty())
         return require(std::ranges::count(causes, "-") > 0, "cause: no problem is shown");
     const auto& first = sight.problems.front();
-    // If the leader's gossip is lost, only the other nodes show it.
-    const bool of_host = !blow.ailment->of_all && !first.member.empty() &&
-                         !(first.code == cluster_view::Code::gossip_missing && blow.host == 0);
+    const bool of_host = !blow.ailment->of_all && !first.member.empty();
+    require(first.code != cluster_view::Code::blocks_unpublished || blow.host == 0,
+            "cause: one standby without gossip leads to " + describe(first));
     require(std::ranges::count(causes, name_of(first.code)) > 0 && (!of_host || first.member == struck.id),
             "cause: the first problem is " + describe(first));
     // A dead node is a cause of its own, also if the same blow has stopped the chain.

@@ -12,7 +12,8 @@ Chain::Chain(const Schedule& schedule, std::uint64_t chain_id)
     : schedule_{schedule}, salt_{chain_id << 32U}, genesis_{&add(BlockNumber{}, BlockHash{}, schedule.now())} {}
 
 Block& Chain::add(BlockNumber number, const BlockHash& parent, Instant slot) {
-    const auto timestamp_s = static_cast<std::uint64_t>(slot.time_since_epoch() / std::chrono::seconds{1});
+    const auto timestamp_s =
+        static_cast<std::uint64_t>((first_unix_time + slot.time_since_epoch()) / std::chrono::seconds{1});
     const Block block{*payload::envelope_from_ssz(make_block(number, parent, ++salt_, timestamp_s)), slot};
     return blocks_.emplace(block.hash, block).first->second;
 }
@@ -74,7 +75,8 @@ void Chain::called_stopped(Instant asked_at, const std::string& words) {
 }
 
 void Chain::reaches_users(const Block& block) {
-    const auto now = schedule_.now();
+    if (!fits(block, false)) return;
+    const auto now = gossip_arrived_at = schedule_.now();
     if (block.number <= audience.highest) {
         ++audience.replaced;
         return;

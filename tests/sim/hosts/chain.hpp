@@ -17,12 +17,17 @@ namespace conductor::sim::hosts {
 /// Of every story that does not set Chain::slot_time.
 constexpr Duration block_time = std::chrono::seconds{1};
 
+/// The wall clock of all hosts when a run begins.
+constexpr std::chrono::seconds first_unix_time{1'800'000'000};
+
 struct Block : payload::Envelope {
     Instant built{};
     bool published{false};
-    bool orphaned{false};   ///< L1 has dropped it, or an ancestor
-    bool unnoticed{false};  ///< it is orphaned, but a node learns that only by deriving the replacement
-    bool invalid{false};    ///< every engine refuses it
+    bool orphaned{false};      ///< L1 has dropped it, or an ancestor
+    bool unnoticed{false};     ///< it is orphaned, but a node learns that only by deriving the replacement
+    bool invalid{false};       ///< every engine refuses it
+    bool gossiped{false};      ///< its builder has signed and sent it
+    bool without_fork{false};  ///< its builder lacks the fork of Chain::fork_at
     [[nodiscard]] peer_status::Head head() const { return {number, hash}; }
 };
 
@@ -40,7 +45,14 @@ public:
     /// Null for a block of another chain.
     [[nodiscard]] const Block* find(const BlockHash& hash) const;
     [[nodiscard]] const Block* find(const std::string& hex) const;
+    void built_without_fork(const Block& block) { blocks_.at(block.hash).without_fork = true; }
+    /// Whether the block is valid for a node that has the fork, or for one that lacks it.
+    [[nodiscard]] bool fits(const Block& block, bool lacks_fork) const {
+        return !fork_at || block.built < *fork_at || block.without_fork == lacks_fork;
+    }
+    /// The node has made it its head, and serves it.
     void publish(const std::string& node, const Block& block);
+    void gossip(const Block& block) { blocks_.at(block.hash).gossiped = true; }
     /// Gossip has carried a published block to the nodes outside the cluster.
     void reaches_users(const Block& block);
     /// What the users of the chain have seen.
@@ -52,6 +64,8 @@ public:
         unsigned replaced{0};  ///< blocks that did not come above all earlier ones
     };
     Audience audience;
+    /// When gossip last brought a valid block to the users or to a standby.
+    Instant gossip_arrived_at{};
     /// Whether a block was published in the last two block times.
     [[nodiscard]] bool runs() const { return schedule_.now() - published_at_ <= 2 * block_time; }
     [[nodiscard]] Instant published_at() const { return published_at_; }
@@ -77,6 +91,7 @@ public:
     /// If set, this is the block time, and every block has its slot. Nodes then build missed slots at full
     /// speed.
     std::optional<Duration> slot_time;
+    std::optional<Instant> fork_at;               ///< of a hard fork; the users' nodes have it
     std::map<BlockNumber, Duration> slow_blocks;  ///< these need so long on any node
     bool spoils_next_block{false};                ///< the next block that is built is invalid
 

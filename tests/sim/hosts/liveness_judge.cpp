@@ -62,7 +62,9 @@ bool takes_part(const Host& host, const Host& newest) {
 bool log_brings_to_head(const Node& node, const Stored& log, const Chain& chain) {
     const auto* block = log.head;
     for (; block != nullptr && block->number > node.head().number; block = chain.find(block->parent))
-        if (!log.blocks.contains(block) || block->invalid || node.imports_nothing) return false;
+        if (!log.blocks.contains(block) || block->invalid || node.imports_nothing ||
+            !chain.fits(*block, node.lacks_fork))
+            return false;
     return block == &node.head();
 }
 
@@ -193,9 +195,15 @@ bool LivenessJudge::deserves_to_lead(const Host& leader) const {
     if (!leader.node.builds() || leader.node.build_time > block_time || world_.has_cuts() ||
         world_.schedule.now() < world_.disturbed_at + aftermath)
         return false;
+    if (leader.node.signer_fails) return false;
+    // With a block timeout, a leader hands over without asking which side is cut off.
+    const auto parted = [&](const Node& node) {
+        return world_.block_timeout > Duration::zero() && node.is_split_off() != leader.node.is_split_off();
+    };
     return std::ranges::none_of(hosts(), [&](const Host* other) {
         const auto& node = other->node;
-        return node.up() && (!node.gossips || (!node.imports_nothing && merits(*other) > merits(leader)));
+        return node.up() &&
+               (!node.gossips || parted(node) || (!node.imports_nothing && merits(*other) > merits(leader)));
     });
 }
 

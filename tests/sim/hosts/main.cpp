@@ -99,6 +99,8 @@ Run run_seed(const Options& options, std::uint64_t seed) {
     } catch (const std::exception& violation) {
         run.violation = violation.what();
     }
+    for (const auto& verifier : world.verifiers)
+        if (!verifier.violation().empty()) run.violation = verifier.violation();
     for (const auto& judge : world.judges)
         if (!judge.violation().empty()) run.violation = judge.violation();
     for (const auto& chain : world.chains)

@@ -9,6 +9,14 @@ namespace conductor::sim::hosts {
 
 using namespace std::chrono_literals;
 
+namespace {
+
+// libp2p sends a keepalive after 30 s of silence, and waits 10 s for the answer.
+constexpr Duration keepalive_time = 40s;
+constexpr Duration oldest_gossip = 60s;
+
+}  // namespace
+
 Node::Node(Host& host, NodeKind node_kind)
     : kind{node_kind},
       import_time{host.world.random.between(0ms, 15ms)},
@@ -47,6 +55,13 @@ void Node::restart_engine(std::size_t lost) {
     host_.world.disturb();
     blocks_.resize(blocks_.size() - std::min(lost, blocks_.size() - 1));
     above_engine = true;
+}
+
+void Node::split_off(GossipCut cut) {
+    if (split_at_) return;
+    host_.say(cut == GossipCut::silent ? "its gossip vanishes" : "its gossip links are closed");
+    split_at_ = host_.world.schedule.now();
+    listed_after_split_ = cut == GossipCut::silent ? keepalive_time : Duration{};
 }
 
 bool Node::allows(const Block& block) const {
@@ -149,7 +164,8 @@ control::Answer Node::start(const BlockHash& on) {
     using control::FailureKind;
     if (active_) return control::Done{true, {}};
     const auto& beside = host_.conductor;
-    if (kind != NodeKind::kona && !overridden_ && !(host_.awake() && beside->claims_leadership()))
+    if (kind != NodeKind::kona && !overridden_ && uses_conductor &&
+        !(host_.awake() && beside->claims_leadership()))
         return control::Failed{FailureKind::remote_error, "sequencer is not the leader, aborting"};
     if (on != head().hash) return control::Failed{FailureKind::remote_error, "block hash does not match"};
     active_ = true;
@@ -224,7 +240,7 @@ bool Node::is_busy_with(const Block& block) {
 
 void Node::insert(const Block& block) {
     if (block.parent != head().hash || block.invalid || above_engine || (imports_nothing && !active_)) return;
-    if (is_busy_with(block)) return;
+    if (!host_.chain.fits(block, lacks_fork) || is_busy_with(block)) return;
     // op-node does not check the origin, so it also takes a block that it has dropped.
     if (at(block.number) != &block) {
         blocks_.resize(block.number.value());
@@ -280,19 +296,22 @@ void Node::seal() {
     // After a failed commit op-node seals again, which may give another block.
     if (sealed_ == nullptr || sealed_->parent != head().hash || (!seals_alike && host_.world.one_in(4)))
         sealed_ = rebuilds_ ? &host_.chain.rebuild_on(head()) : &host_.chain.build_on(head());
-    if (overridden_) return committed(true);
+    if (overridden_ || !uses_conductor) return committed(true);
     commit();
 }
 
 void Node::commit() {
     committing_ = true;
+    if (lacks_fork) host_.chain.built_without_fork(*sealed_);
     host_.world.call<bool>(
         host_, &host_, 1s,
         [block = sealed_](Conductor& conductor, const Respond<bool>& respond) {
             conductor.commit(*block, respond);
         },
         [this, run = run_](const Result<bool, Loss>& stored) {
-            if (run == run_) committed(stored && *stored);
+            if (run != run_) return;
+            if (stored && *stored) committed_at_ = host_.world.schedule.now();
+            committed(stored && *stored);
         });
 }
 
@@ -318,11 +337,22 @@ void Node::repeat_commit() {
 void Node::publish(const Block& block) {
     host_.say("publishes block " + std::to_string(block.number.value()) + " " +
               to_hex(block.hash).substr(0, 8));
+    if (lacks_fork) host_.chain.built_without_fork(block);
     host_.chain.publish(host_.id, block);
-    if (gossips && !withholds_) host_.chain.reaches_users(block);
     building_since_ = host_.world.schedule.now();
     stop_waits_ = block.invalid || block.parent != head().hash;
     insert(block);
+    const bool too_old = !publishes_old_blocks && block.built + oldest_gossip < host_.world.schedule.now();
+    if (!signer_fails && !too_old) gossip(block);
+}
+
+void Node::gossip(const Block& block) {
+    auto& chain = host_.chain;
+    chain.gossip(block);
+    if (gossips && !withholds_ && !split_at_) chain.reaches_users(block);
+    for (const auto& other : host_.world.hosts)
+        if (other.node.hears(host_) && chain.fits(block, other.node.lacks_fork))
+            chain.gossip_arrived_at = host_.world.schedule.now();
     // A sequencer is building its own block of that number already.
     host_.world.schedule.after(host_.world.random.between(1ms, 50ms) + import_time, [this, &block] {
         for (auto& other : host_.world.hosts)
@@ -334,7 +364,16 @@ void Node::publish(const Block& block) {
 
 bool Node::hears(const Host& other) const {
     return &other != &host_ && &other.chain == &host_.chain && up_ && gossips && other.node.up_ &&
-           other.node.gossips && !other.node.withholds_;
+           other.node.gossips && !other.node.withholds_ && is_split_off() == other.node.is_split_off();
+}
+
+bool Node::lists(const Host& other) const {
+    const auto& peer = other.node;
+    if (&peer == this || &other.chain != &host_.chain || !up_ || !gossips || !peer.up_ || !peer.gossips)
+        return false;
+    if (is_split_off() == peer.is_split_off()) return true;
+    const auto& apart = split_at_ ? *this : peer;
+    return host_.world.schedule.now() < apart.split_at_.value_or(Instant{}) + apart.listed_after_split_;
 }
 
 // A node fetches what it has missed, but never leaves its own branch.
@@ -342,7 +381,7 @@ void Node::catch_up(const Node& other) {
     if (imports_nothing || above_engine || other.at(head().number) != &head()) return;
     const auto last =
         std::ranges::find_if(other.blocks_.rbegin(), other.blocks_.rend(), [&](const Block* block) {
-            return block->published && block->number <= other.head().number &&
+            return block->gossiped && block->number <= other.head().number &&
                    block->built + gossip_delay <= host_.world.schedule.now();
         });
     if (last == other.blocks_.rend() || ((rewound_to_ != nullptr || engine_rewinds) && !allows(**last))) return;

@@ -19,6 +19,12 @@ enum class NodeKind : std::uint8_t {
     base,     ///< repeats a failed commit for ever, even when stopped; an override changes nothing in it
 };
 
+/// How a node loses its gossip links.
+enum class GossipCut : std::uint8_t {
+    closed,  ///< the connections end
+    silent,  ///< their packets vanish, so both ends list them until a keepalive fails
+};
+
 /// How op-node or the engine answers its conductor.
 struct Program {
     Duration delay{};        ///< of each call
@@ -42,6 +48,12 @@ public:
     /// Makes it a sequencer that has no conductor.
     void run_alone() { active_ = overridden_ = true; }
 
+    /// It loses the users and all nodes that are not split off too.
+    void split_off(GossipCut cut);
+    void rejoin() { split_at_.reset(); }
+    /// Its next blocks get the times of the slots after its head, as after every standstill of op-node.
+    void build_missed_slots() { rebuilds_ = true; }
+
     /// op-node resets: it goes back to the last block that its L1 allows. A sequencer does so by itself.
     void notice_l1();
     /// It derives these blocks from L1, in place of those that it has of their numbers.
@@ -57,6 +69,8 @@ public:
     [[nodiscard]] control::Answer override_conductor();
     /// Ignores a block that does not follow the head.
     void insert(const Block& block);
+    /// Whether it lists the other node among its connected peers.
+    [[nodiscard]] bool lists(const Host& other) const;
 
     /// The block on which op-node builds.
     [[nodiscard]] const Block& head() const { return rewound_to_ != nullptr ? *rewound_to_ : newest(); }
@@ -75,11 +89,19 @@ public:
     [[nodiscard]] bool builds() const;
     /// It keeps offering a block whose number another node has published.
     [[nodiscard]] bool offers_rival() const;
+    [[nodiscard]] bool is_split_off() const { return split_at_.has_value(); }
+    /// When its conductor last acknowledged a block.
+    [[nodiscard]] Instant committed_at() const { return committed_at_; }
     /// Calls that change it wait meanwhile.
     [[nodiscard]] bool committing() const { return committing_; }
 
     const NodeKind kind;
-    bool gossips{true};  ///< it sends and receives blocks
+    bool gossips{true};               ///< it sends and receives blocks
+    bool signer_fails{false};         ///< it commits and inserts its blocks, and gossips none
+    bool publishes_old_blocks{true};  ///< unlike op-node, it gossips blocks that are older than a minute
+    bool lacks_fork{false};           ///< see Chain::fork_at
+    bool lists_peers{true};           ///< its driver can ask for the connected peers
+    bool uses_conductor{true};        ///< otherwise it publishes without a commit
     /// Once: its last block under an override reaches no other node, until it sequences again or restarts.
     bool loses_last_gossip{false};
     bool engine_rewinds{false};        ///< its engine goes back with op-node, so only the log keeps the blocks
@@ -117,6 +139,7 @@ private:
     [[nodiscard]] Duration next_build_time() const;
     [[nodiscard]] bool is_busy_with(const Block& block);
     void commit();
+    void gossip(const Block& block);
     void committed(bool stored);
     void repeat_commit();
     void publish(const Block& block);
@@ -132,6 +155,9 @@ private:
     const Block* importing_{nullptr};
     Instant imported_at_{};
     std::uint64_t safe_{0};
+    std::optional<Instant> split_at_;
+    Duration listed_after_split_{};
+    Instant committed_at_{};
     Instant overridden_at_{};
     Instant building_since_{};
     Instant retry_at_{};      ///< after a failed commit

@@ -166,7 +166,7 @@ void RaftLoop::send(consensus::OutgoingMessage outgoing) {
     auto from = self();
     const auto* vote = std::get_if<consensus::VoteRequest>(&outgoing.message);
     if (vote != nullptr && vote->ballot == consensus::Ballot::pre_vote) from.cluster.reset();  // as on the wire
-    auto* to = process_.world.at(addresses_[outgoing.to]);
+    auto* to = process_.host.firewall == Firewall::none ? process_.world.at(addresses_[outgoing.to]) : nullptr;
     const auto transfer_time = occupy_link(to, outgoing.message);
     process_.call<Reply>(
         to, raft_call_limit + transfer_time,

@@ -206,7 +206,9 @@ void require_first_block(World& world, Duration limit, const std::string& when) 
 }
 
 void let_the_judges_decide(World& world) {
-    while (std::ranges::any_of(world.judges, &LivenessJudge::waits_for_block)) world.actors.sleep(500ms);
+    while (std::ranges::any_of(world.judges, &LivenessJudge::waits_for_block) ||
+           std::ranges::any_of(world.verifiers, &Verifier::waits))
+        world.actors.sleep(500ms);
 }
 
 void mend(const Hosts& hosts) {
@@ -218,6 +220,9 @@ void mend(const Hosts& hosts) {
         if (!host->conductor) empty_directory(*host);
         if (!host->node.up() || host->node.stalled || host->node.unhealthy) host->node.restart();
         host->node.gossips = true;
+        host->node.rejoin();
+        host->node.signer_fails = host->node.lacks_fork = false;
+        host->chain.fork_at.reset();  // as if each node took the blocks of both sides
         host->node.failing_stops = 0;
         host->node.builder_down = host->node.imports_nothing = false;
         host->saves_fail = host->mute = false;

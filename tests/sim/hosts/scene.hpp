@@ -43,6 +43,7 @@ void require_first_block(World& world, Duration limit, const std::string& when);
 /// Within `limit` two blocks must be published in a row.
 void require_blocks(const Hosts& hosts, Duration limit, const std::string& when);
 /// If the chain stands although a member could produce, waits for a block or for the end of the limit.
+/// If blocks reach no other node, waits until the verifier has judged `status`.
 void let_the_judges_decide(World& world);
 /// Ends all faults of hosts and network, and follows the advice of `status`. The chain must then run, unless a
 /// person has to accept a risk first.

@@ -4,6 +4,7 @@
 #include <array>
 
 #include "alarm_stories.hpp"
+#include "audience_stories.hpp"
 #include "background_stories.hpp"
 #include "conductor.hpp"
 #include "core/lib/base/json_write.hpp"
@@ -117,6 +118,33 @@ void storm(World& world, Twists& twists) {
     auto events = accidents(world, hosts);
     events.insert(events.end(), 4, [&] { random_command(hosts); });
     twists.draw(2, 7, events);
+    mend(hosts);
+}
+
+// The same on top of faults that keep the leader's blocks from other nodes. They need a minute to show.
+void gossip_storm(World& world, Twists& twists) {
+    const auto hosts = found_cluster(world, NodeKind::op_node);
+    const auto victim = [&]() -> Node& { return (world.one_in(3) ? any_of(hosts) : sequencer_of(hosts)).node; };
+    const auto any_cut = [&] { return world.one_in(2) ? GossipCut::closed : GossipCut::silent; };
+    const std::vector<std::function<void()>> unheard{
+        [&] { victim().signer_fails = true; }, [&] { victim().split_off(any_cut()); },
+        [&] {
+            const auto cut = any_cut();
+            for (auto* host : hosts)
+                if (!host->node.active()) host->node.split_off(cut);
+        },
+        [&] {
+            if (hosts[0]->chain.fork_at) return;
+            hosts[0]->chain.fork_at = std::chrono::ceil<std::chrono::seconds>(world.schedule.now() + 2s);
+            victim().lacks_fork = true;
+        }};
+    twists.draw(1, 2, unheard);
+    auto events = accidents(world, hosts);
+    events.insert(events.end(), unheard.begin(), unheard.end());
+    events.insert(events.end(), 4, [&] { random_command(hosts); });
+    events.insert(events.end(), 6, [&] { world.actors.sleep(world.random.between(10s, 70s)); });
+    twists.draw(0, 4, events);
+    world.actors.sleep(6s);
     mend(hosts);
 }
 
@@ -477,7 +505,7 @@ void two_operators(World& world, Twists& /*twists*/) {
     mend(hosts);
 }
 
-constexpr std::array<Story, 56> all_stories{
+constexpr std::array<Story, 67> all_stories{
     {{"storm", 5, storm, Setup::no_reports},
      {"override", 6, overridden, Setup::drop_in},
      {"override_ended", 2, override_ended, Setup::drop_in},
@@ -532,6 +560,17 @@ constexpr std::array<Story, 56> all_stories{
      {"override_meets_majority", 1, override_meets_majority, Setup::drop_in},
      {"rolling_restart", 1, rolling_restart, Setup::drop_in},
      {"passing_states", 8, command_in_passing_state, Setup::readme},
+     {"gossip_storm", 3, gossip_storm, Setup::drop_in},
+     {"signer_fails", 1, signer_fails, Setup::readme},
+     {"signer_fails_without_evidence", 1, signer_fails_without_evidence, Setup::readme},
+     {"all_signers_fail", 1, all_signers_fail, Setup::readme},
+     {"preferred_signer_fails", 1, preferred_signer_fails, Setup::readme},
+     {"standbys_split_off", 1, standbys_split_off, Setup::readme},
+     {"standbys_import_slowly", 1, standbys_import_slowly, Setup::readme},
+     {"old_blocks", 1, leader_builds_old_blocks, Setup::readme},
+     {"fork_missed", 1, fork_missed, Setup::readme},
+     {"conductor_flags_lost", 1, conductor_flags_lost, Setup::readme},
+     {"preferred_cannot_dial", 1, preferred_cannot_dial, Setup::readme},
      {"unhealthy_on_time", 0, unhealthy_on_time, Setup::packaged},
      {"pairs", 12, fault_on_a_background, Setup::drop_in}}};
 

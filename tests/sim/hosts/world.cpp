@@ -73,6 +73,7 @@ std::vector<Host*> World::add_cluster(const std::vector<std::string>& ids, NodeK
     auto& chain = chains.emplace_back(schedule, chains.size() + 1);
     chain.slot_time = slot_time;
     judges.emplace_back(*this, chain);
+    verifiers.emplace_back(*this, chain);
     std::vector<Host*> cluster;
     for (const auto& id : ids) {
         auto& host = hosts.emplace_back(*this, chain, id, "10.0.0." + std::to_string(hosts.size() + 1), kind);
@@ -130,8 +131,7 @@ LivenessJudge& World::judge_of(const Host& host) {
 }
 
 std::int64_t World::unix_ms() const {
-    constexpr std::int64_t first_ms = 1'800'000'000'000;
-    return first_ms + schedule.now().time_since_epoch() / 1ms;
+    return (first_unix_time + schedule.now().time_since_epoch()) / 1ms;
 }
 
 void World::hash_text(const std::string& text) {

@@ -17,11 +17,15 @@
 #include "node.hpp"
 #include "setup.hpp"
 #include "tests/sim/cluster/trace.hpp"
+#include "verifier.hpp"
 
 namespace conductor::sim::hosts {
 
 class Conductor;
 class World;
+
+/// The outgoing connections that a host drops. It accepts incoming ones.
+enum class Firewall : std::uint8_t { none, raft, all };
 
 struct Host {
     Host(World& its_world, Chain& its_chain, std::string member, std::string address, NodeKind kind);
@@ -53,7 +57,8 @@ struct Host {
     bool founds{false};         ///< `raft.bootstrap`
     bool starts_paused{false};  ///< `paused`
     bool powered{true};
-    bool mute{false};        ///< it neither gives nor gets reports, as an older version behind a firewall
+    bool mute{false};  ///< it neither gives nor gets reports, as an older version behind a firewall
+    Firewall firewall{Firewall::none};
     bool saves_fail{false};  ///< of its saved state; the log is not affected
     Instant frozen_until{};  ///< of conductord
     Instant log_opens_at{};  ///< a conductor that starts earlier answers RPC, and has no Raft until then
@@ -119,6 +124,7 @@ public:
     Trace trace;
     std::deque<Chain> chains;
     std::deque<LivenessJudge> judges;  ///< one for each chain
+    std::deque<Verifier> verifiers;    ///< one for each chain
     std::deque<Host> hosts;
     Instant disturbed_at{};
     unsigned elections{0};
@@ -155,7 +161,7 @@ void World::call(const Host& from, Host* to, Duration limit,
     if (rejects(from, to))
         return schedule.after(latency_, [end] { end(Outcome{boost::system::in_place_error, Loss::refused}); });
     schedule.after(limit, [end] { end(Outcome{boost::system::in_place_error, Loss::timed_out}); });
-    if (!reaches(from, to)) return;
+    if (!reaches(from, to) || (from.firewall == Firewall::all && to != &from)) return;
     schedule.after(latency, [this, &from, to, end, latency, serve = std::move(serve)]() mutable {
         if (!to->powered) return;
         if (!to->conductor) return end(Outcome{boost::system::in_place_error, Loss::refused});
