@@ -138,19 +138,21 @@ void ControlRuntime::tick() {
     probe_node_again();
 }
 
-// A quick restart of the node, or one behind a proxy, leaves no trace, so the question is simply repeated. A
-// sequencer that commits its blocks has answered it, and some nodes must not be disturbed while they build.
+// A quick restart, or one behind a proxy, leaves no trace, so the question is repeated. But a sequencer that
+// commits has answered it, and a node that polling disturbs is asked only once it is back from an absence.
 void ControlRuntime::probe_node_again() {
-    const auto& situation = member_.loop().policy().situation();
-    const bool commits = situation.sequencing() && !member_.publishes_unstored() && !situation.lacks_conductor;
-    if (!probe_succeeded_ || commits || std::exchange(probes_again_, true)) return;
+    const auto& s = member_.loop().policy().situation();
+    const bool away = s.node.headless || !member_.node().node_head();
+    was_away_ = was_away_ || away;
+    const bool commits = s.sequencing() && !member_.publishes_unstored() && !s.lacks_conductor;
+    const bool spared = s.protections.spares_polls && (away || !(was_away_ || s.lacks_conductor));
+    if (!probe_succeeded_ || commits || spared || std::exchange(probes_again_, true)) return;
     node_->probe_again(settings_.node.timeout, [this](const control::Answer& answer) {
         probes_again_ = false;
-        if (stopping_) return;
-        if (const auto* enabled = std::get_if<control::ActiveIs>(&answer))
-            member_.node_uses_conductor(enabled->active);
-        else if (std::get<control::Failed>(answer).kind == control::FailureKind::unsupported)
-            member_.node_uses_conductor(true);
+        const auto* failed = std::get_if<control::Failed>(&answer);
+        if (stopping_ || (failed != nullptr && failed->kind != control::FailureKind::unsupported)) return;
+        was_away_ = false;
+        member_.node_uses_conductor(failed != nullptr || std::get<control::ActiveIs>(answer).active);
     });
 }
 

@@ -98,6 +98,7 @@ private:
     bool stopping_{false};
     bool probe_succeeded_{false};
     bool probes_again_{false};
+    bool was_away_{false};  ///< the node, since it last answered a probe
     AsioLoop clock_{deps_.core};
     AsioLoop probe_loop_{deps_.core};
     ControlLog log_{settings_.log.compat, deps_.metrics};

@@ -33,8 +33,7 @@ public:
     void fill(report::Report& report) const;
 
 private:
-    /// Such as `op-sepolia has the chain_id 11155420, and the node 901`; empty if the chain is right or
-    /// unknown.
+    /// Such as `op-sepolia has the chain_id 11155420, and the node 901`; empty if no difference is known.
     [[nodiscard]] std::string wrong_chain() const;
     [[nodiscard]] const std::string& source() const;
     using Responses = std::map<std::string, opstack::ChainFacts>;  ///< by part: `node` or `execution`

@@ -28,6 +28,12 @@ class Reserve(HostsTest):
         self.await_block_from(standbys[0])
         self.assert_one_growing_chain()
 
+    def test_a_node_that_polling_disturbs_is_asked_after_its_absence(self):
+        leader, standby, _ = self.make_hosts(node="base").bootstrap().roles()
+        standby.sim("conductorFlags", False)
+        standby.sim("restart", 2500)
+        self.assertEqual(self.problem(leader, "not_ready")["member"], standby.id)
+
     def test_such_a_node_is_still_stopped_if_it_comes_back_sequencing(self):
         hosts = self.make_hosts().bootstrap()
         leader, standby, _ = hosts.roles()
