@@ -19,11 +19,13 @@ VARYING = {"version", "unixMs", "term", "address", "servers", "membershipVersion
            "headAgeMs", "storedHeadAgeMs"}
 ADDED = {"relapseWaitMs", "loopbackPeers", "configuredPeers", "pluginFaults", "observers", "nodeObstacle", "nodeSeenMs", "exhausted", "genesis", "displaced",
          "abandoned", "unknownKeys", "keepsUnknownKeys", "unknownLayout", "wrongHash", "missingPlugins", "wrongChain", "readers", "node",
-         "guardsCommits", "changedPlugins", "drainedPeers", "drained", "logEnd", "certificateExpiresSoon", "overrideHead"}
+         "guardsCommits", "changedPlugins", "drainedPeers", "drained", "logEnd", "certificateExpiresSoon", "overrideHead",
+         "chain", "configuredChain", "peerId", "linkedPeers", "clocksBehindMs", "freeBytes", "slowFlushMs"}
 
 
 def answers(host):
-    return {method: {key: type(value).__name__ if key in VARYING else value for key, value in host.call(method).items() if key not in ADDED}
+    return {method: {key: type(value).__name__ if key in VARYING else value for key, value in host.call(method).items()
+                     if key not in ADDED and (method, key) != ("conductor_peerStatus", "unixMs")}
             for method in ("conductor_peerStatus", "conductor_status")}
 
 
