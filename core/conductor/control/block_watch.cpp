@@ -131,8 +131,9 @@ Overdue BlockWatch::gossip_lost(Instant now, const peer_status::View& peers) con
         const auto missing = std::min(status.gossip_missing.value_or(led_for), led_for);
         const auto since = *expected_since_ + led_for - missing;
         const auto& link = row.node_link;
-        const bool counts = timeout_ != Duration::zero() ||
-                            (link && link->until - std::max(link->from, since) >= link_is_proven_after);
+        const bool counts =
+            timeout_ != Duration::zero() ||
+            (link && status.head && link->until - std::max(link->from, since) >= link_is_proven_after);
         // A poll that comes a little early must not cost another interval.
         if (status.gossip_missing && missing >= gossip_limit() * 9 / 10)
             fed += counts ? 1 : 0;

@@ -109,13 +109,12 @@ struct Status {
     std::optional<Duration> relapse_wait{};
     std::string
         rpc_address{};  ///< `host:port` at which its RPC server listens; only in a report by the Raft port
-    std::optional<Head> genesis{};  ///< block 0 of its node; versions up to 0.5 do not tell
-    bool abandoned{false};          ///< its node is on a branch that a reset has given up
-    bool guards_commits{false};     ///< as control::Protections; versions up to 0.6 do not tell
-    bool drained{false};            ///< an operator may stop it; versions up to 0.6 do not tell
-    // Versions up to 0.11 do not tell these.
+    std::optional<Head> genesis{};          ///< block 0 of its node; versions up to 0.5 do not tell
+    bool abandoned{false};                  ///< its node is on a branch that a reset has given up
+    bool guards_commits{false};             ///< as control::Protections; versions up to 0.6 do not tell
+    bool drained{false};                    ///< an operator may stop it; versions up to 0.6 do not tell
     std::string peer_id{};                  ///< of its node, in the nodes' gossip network
-    std::optional<std::int64_t> unix_ms{};  ///< its wall clock
+    std::optional<std::int64_t> unix_ms{};  ///< its wall clock; versions up to 0.11 do not tell
     friend bool operator==(const Status&, const Status&) = default;
 };
 

@@ -332,6 +332,7 @@ struct Report {
     std::map<std::string, std::string> chain{};
     std::map<std::string, std::string> configured_chain{};  ///< the configured facts that differ from those
     std::string peer_id{};                                  ///< of its node, in the nodes' gossip network
+    bool lacks_gossip{false};  ///< its node is of a kind that may get every block from the Raft log
     ForkStatus fork{};
     /// Within the last 5 s, its stopped node has got a block that is neither stored nor derived.
     bool receives_blocks{false};

@@ -102,10 +102,8 @@ struct Cluster {
     [[nodiscard]] RaftContact raft_contact(const Member& member) const;
 };
 
-/// The ids of the members, by the value that they have.
-using Groups = std::map<std::string, std::vector<std::string>>;
-/// Named values, by member id.
-using ValuesByMember = std::map<std::string, std::map<std::string, std::string>>;
+using Groups = std::map<std::string, std::vector<std::string>>;  ///< the members' ids, by their value
+using ValuesByMember = std::map<std::string, std::map<std::string, std::string>>;  ///< by id and name
 /// The names whose values differ. A member without a name is left out, unless it is that of a fork: a node that
 /// reports other forks has not scheduled that one, and has the empty value.
 [[nodiscard]] std::map<std::string, Groups> differences(const ValuesByMember& members);

@@ -77,8 +77,9 @@ bool Diagnosis::has(Code code, std::string_view member) const {
 
 void Diagnosis::add(Severity severity, Code code, const Member* member, const std::string& text, Advice advice,
                     Particulars particulars) {
-    // Every handover passes through these states, and may end before the next block is due.
-    const bool may_pass = code == Code::no_leader || code == Code::no_sequencer;
+    // Every handover or reorganisation passes through these states, and may end before the next block is due.
+    const bool may_pass = code == Code::no_leader || code == Code::no_sequencer ||
+                          (code == Code::head_lost && advice.action == Action::wait);
     const bool stopped = severity == Severity::stopped && !(may_pass && blocks_are_on_time(cluster));
     if (advice.action == Action::restart_node && advice.members.size() == 1)
         if (const auto* owner = cluster.find(advice.members.front()))

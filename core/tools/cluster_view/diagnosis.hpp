@@ -42,12 +42,8 @@ struct Problem {
 /// It neither forks the chain nor stops a running one. Empty: the chain runs, and every voter could take over.
 [[nodiscard]] std::vector<Problem> diagnose(const Cluster& cluster);
 
-enum class ChainState : std::uint8_t {
-    running,
-    unpublished,  ///< blocks are stored, but reach no standby's node
-    stopped,
-    unknown,
-};
+/// `unpublished`: blocks are stored, but reach no standby's node.
+enum class ChainState : std::uint8_t { running, unpublished, stopped, unknown };
 /// `problems` are those of diagnose().
 [[nodiscard]] ChainState chain_state(const Cluster& cluster, const std::vector<Problem>& problems);
 

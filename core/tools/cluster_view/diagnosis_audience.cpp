@@ -84,6 +84,7 @@ Advice way_back(const Diagnosis& d, const Member& member) {
 /// The standby shows no lack of gossip for long enough, but may just have had no chance to.
 bool proves_nothing(const Diagnosis& d, const Member& member, std::int64_t least_ms) {
     const auto& own = *member.report;
+    if (d.cluster.forked(member)) return true;
     const auto lag = d.cluster.lag(member).value_or(0);
     for (const auto& event : own.events)  // it has just led
         if (event.kind == EventKind::stepped_down && event.unix_ms > 0 && own.unix_ms >= event.unix_ms)
@@ -99,10 +100,6 @@ bool proves_nothing(const Diagnosis& d, const Member& member, std::int64_t least
 /// The standbys whose nodes have got none of the leader's blocks by themselves for `least_ms`. Empty if another
 /// standby may be getting them.
 Members cut_off_standbys(const Diagnosis& d, std::int64_t least_ms) {
-    // A node of another kind may have no gossip at all, and get every block from the Raft log.
-    const auto& settings = d.leader->report->settings;
-    const bool has_gossip = !d.leader->report->peer_id.empty() || !settings.contains("checks") ||
-                            settings.at("checks").find("op-node-peers") != std::string::npos;
     const auto block_ms = static_cast<double>(d.cluster.block_time_ms().value_or(0));
     Members out;
     for (const auto* member : d.responding) {
@@ -115,7 +112,7 @@ Members cut_off_standbys(const Diagnosis& d, std::int64_t least_ms) {
         const auto lag_ms = static_cast<double>(d.cluster.lag(*member).value_or(0)) * block_ms;
         const bool stands = report.head_age_ms.value_or(report.watched_ms.value_or(0)) >= least_ms &&
                             (lag_ms >= static_cast<double>(least_ms) || d.cluster.forked(*member));
-        if (stands || (has_gossip && report.gossip_missing_ms >= least_ms))
+        if (stands || (!d.leader->report->lacks_gossip && report.gossip_missing_ms >= least_ms))
             out.push_back(member);
         else if (!proves_nothing(d, *member, least_ms))
             return {};

@@ -61,7 +61,7 @@ void check_payloads(Diagnosis& diagnosis);
 void check_unknown_keys(Diagnosis& diagnosis);
 /// Whether exactly one sequencer produces blocks, and whether they are stored.
 void check_chain(Diagnosis& diagnosis);
-/// A halt after the last leader has missed a hard fork. It comes before that halt, whose advice would not help.
+/// It comes before the halt that a missed hard fork causes, whose advice would not help.
 void check_missed_fork(Diagnosis& d);
 /// Whether the stored blocks reach any other node.
 void check_publication(Diagnosis& d);

@@ -31,13 +31,13 @@ add_test(NAME sim_hosts COMMAND sim_hosts --seeds 400)
 add_test(NAME sim_hosts_twins COMMAND sim_hosts --twins --seeds 300)
 add_test(NAME sim_hosts_chat COMMAND sim_hosts --chat --seeds 100)
 set_tests_properties(sim_hosts_twins sim_hosts_chat PROPERTIES TIMEOUT 900 LABELS sim)
-foreach(seed IN ITEMS 104 319 573 628)  # the end of a problem, posted by the last member in turn
+foreach(seed IN ITEMS 104 319 573 628 322)  # the end of a problem, posted by the last member in turn; the last is a reorganisation
   add_test(NAME sim_hosts_chat_${seed} COMMAND sim_hosts --chat --seed ${seed})
   set_tests_properties(sim_hosts_chat_${seed} PROPERTIES TIMEOUT 900 LABELS sim)
 endforeach()
 # Ports that fail host by host, a heavy block after a handover, and successors whose engines fail or are slow.
 # The last four have nodes that need more than 5 s for an answer.
-foreach(seed IN ITEMS 425 603 795 2592 3441 4813 6009 38 178 1254 11924)
+foreach(seed IN ITEMS 425 603 795 830 2592 3441 4813 6009 38 178 1254 11924)
   add_test(NAME sim_hosts_twins_${seed} COMMAND sim_hosts --twins --seed ${seed})
   set_tests_properties(sim_hosts_twins_${seed} PROPERTIES TIMEOUT 900 LABELS sim)
 endforeach()

@@ -87,6 +87,7 @@ TEST_CASE("what only looks like unpublished blocks is not critical", "[cluster_v
     }
     SECTION("the nodes are of a kind without gossip") {
         trio.without_gossip("bc", 600'000)['a'].settings["checks"] = "org.example.rest";
+        read_sentences(trio['a']);
     }
     SECTION("the standbys import slowly") {
         trio = with_refused_blocks();
