@@ -97,7 +97,8 @@ std::string problems_html(const std::vector<Problem>& problems) {
     std::string out{"<h2>Problems</h2><ul>"};
     for (const auto& problem : folded(problems))
         out += "<li>" + element("b", severity_of(problem), severity_of(problem)) + " " +
-               element("span", problem.text) + element("code", problem.fix) + "</li>\n";
+               element("span", problem.text) + element("code", problem.fix) +
+               element("small", "Code: " + std::string{name_of(problem.code)}, "dim") + "</li>\n";
     return out + "</ul>";
 }
 

@@ -231,6 +231,7 @@ std::string problem_list(const Context& context, const std::vector<Problem>& pro
         out += "  " + wrapped(problem.text, indent, context.line_width()) + '\n';
         out += std::string(indent, ' ') + "-> " +
                context.paint(context.ready_to_paste(problem.fix), Color::cyan) + '\n';
+        out += std::string(indent, ' ') + "Code: " + std::string{name_of(problem.code)} + '\n';
     }
     return out;
 }
