@@ -151,7 +151,7 @@ TEST_CASE("an old head does not hide the silence of L1", "[plugins][health-op-no
     CHECK(finding.reason == "unsafe.old");
     CHECK_THAT(finding.detail, Catch::Contains("no L1 block"));
     conductor::report::Report read{
-        .checks = {{.reason = finding.detail, .cause = conductor::report::CheckState::old_head}}};
+        .checks = {{.verdict = conductor::report::Verdict::unhealthy, .reason = finding.detail}}};
     read_sentences(read);
     CHECK(read.lacks_l1);
 }

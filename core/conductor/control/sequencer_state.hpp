@@ -30,13 +30,13 @@ public:
 
     void started(Instant now) {
         active_ = Active::yes;
-        silent_ = false;
+        silent_ = stop_failed_ = false;
         poll_.state_known(now, true);
     }
     /// `spares_polls`, here and below, is Situation::spares_polls().
     void stopped(Instant now, bool leads, bool spares_polls) {
         active_ = Active::no;
-        silent_ = false;
+        silent_ = stop_failed_ = false;
         poll_.state_known(now, false);
         query_due_ = !spares_polls && (query_due_ || !leads);  // a follower verifies the stop
     }
@@ -44,7 +44,7 @@ public:
     void stop_failed(FailureKind kind) {
         active_ = Active::yes;
         if (kind == FailureKind::unreachable || kind == FailureKind::timed_out) silent_ = true;
-        query_due_ = true;
+        query_due_ = stop_failed_ = true;
     }
     /// A start or a stop has got no response.
     void outcome_unknown() { active_ = Active::unknown; }
@@ -78,6 +78,7 @@ public:
         silent_ = refuses_ = false;
         const auto before = std::exchange(active_, peer_status::tristate(active));
         poll_.state_known(now, active);
+        stop_failed_ = stop_failed_ && active;
         if (active && before != Active::yes) active_since_ = now;
         const bool ignores_stop = active && before == Active::no && !leads;
         const bool again = ignores_stop && ignored_stop_;
@@ -93,6 +94,8 @@ public:
     [[nodiscard]] bool silent() const { return silent_; }
     /// It is silent with an error, and not only slow.
     [[nodiscard]] bool refuses() const { return silent_ && refuses_; }
+    /// A stop has failed or had no effect, and the sequencer has not been seen stopped since.
+    [[nodiscard]] bool resists_stop() const { return stop_failed_ || ignored_stop_; }
     [[nodiscard]] bool query_is_due() const { return query_due_; }
     /// See Policy::fingerprint().
     [[nodiscard]] std::string fingerprint() const;
@@ -104,6 +107,7 @@ private:
     bool silent_{false};
     bool refuses_{false};  ///< as of the last query or look
     bool query_due_{true};
+    bool stop_failed_{false};
     bool ignored_stop_{false};  ///< the node confirmed a stop but kept sequencing
     SparingPoll poll_;
 };

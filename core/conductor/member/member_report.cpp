@@ -188,6 +188,7 @@ report::Report Member::full_report(const report::Facts& facts) const {
         out.start.error = start_error_text(*failure);
     }
     node().add_details(now(), out);
+    out.stop_failed = situation.sequencer.resists_stop();
     out.publishes_unstored = publishes_unstored();
     out.stranded = stranded();
     return out;

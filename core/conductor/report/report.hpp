@@ -187,6 +187,7 @@ struct Unready {
     bool starting{false};              ///< it has not opened its log, or its node has not responded yet
     bool awaits_node{false};           ///< only the latter
     bool node_lacks_conductor{false};  ///< its node says that it uses no conductor
+    bool disk_hangs{false};
     friend bool operator==(const Unready&, const Unready&) = default;
 };
 
@@ -309,7 +310,7 @@ struct Report {
     ReportedHealth health{};      ///< by its checks alone
     std::string health_reason{};  ///< the failing checks, each with its reason
     bool old_safe_head{false};    ///< is among these reasons
-    bool lacks_l1{false};         ///< its node's head is old, and it has had no block of L1 for minutes
+    bool lacks_l1{false};         ///< its node has had no block of L1 for minutes
     std::vector<CheckState> checks{};
     Plugins plugins{};
     std::vector<ObserverState> observers{};
@@ -321,8 +322,9 @@ struct Report {
     bool guards_commits{false};                     ///< as control::Protections
     std::optional<bool> sequencing{};
     FailedStart start{};
-    bool publishes_unstored{false};      ///< this leader's node makes blocks and does not commit them
-    std::optional<Block> head{};         ///< newest block of its node
+    bool stop_failed{false};         ///< its conductor has tried in vain to stop the sequencer that still runs
+    bool publishes_unstored{false};  ///< this leader's node makes blocks and does not commit them
+    std::optional<Block> head{};     ///< newest block of its node
     std::optional<Block> stored_head{};  ///< the replicated head, as far as it has applied the log
     std::optional<LogEnd> log_end{};     ///< only while it knows no leader; versions up to 0.8 do not tell
     NodeBlocker node_blocker{};
@@ -394,6 +396,7 @@ struct Report {
         f("wrongHash", payloads.wrong_hash)("missingPlugins", plugins.missing)("wrongChain", wrong_chain);
         f("readers", readers)("node", node)("guardsCommits", guards_commits);
         f("changedPlugins", plugins.changed)("drainedPeers", peers.drained);
+        f("stopFailed", stop_failed);
         f("chain", chain)("configuredChain", configured_chain)("peerId", peer_id)("linkedPeers", peers.linked);
         f("clocksBehindMs", peers.clock_behind_ms)("freeBytes", disk.free_bytes)("slowFlushMs",
                                                                                  disk.slow_flush_ms);

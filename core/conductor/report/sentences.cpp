@@ -21,9 +21,10 @@ void read_sentences(Report& report) {
     unready.starting = unready.text.starts_with("starting");
     unready.awaits_node = unready.text.starts_with("starting: ");
     unready.node_lacks_conductor = unready.text == conductor_not_enabled;
+    unready.disk_hangs = unready.text == "store is mute";
     report.old_safe_head = has(report.health_reason, ": safe head ");
     report.lacks_l1 = std::ranges::any_of(report.checks, [](const CheckState& check) {
-        return check.cause == CheckState::old_head && has(check.reason, "no L1 block");
+        return check.fails() && has(check.reason, "no L1 block");
     });
     const auto checks = report.settings.find("checks");
     report.lacks_gossip =

@@ -1,6 +1,7 @@
 #include "core/tools/cluster_view/diagnosis.hpp"
 
 #include <algorithm>
+#include <array>
 
 #include "core/lib/base/text.hpp"
 #include "core/tools/cluster_view/causes.hpp"
@@ -75,6 +76,26 @@ bool Diagnosis::has(Code code, std::string_view member) const {
         problems, [&](const Problem& problem) { return problem.code == code && problem.member == member; });
 }
 
+// The reports of one survey can be seconds apart. A member that knows itself to be displaced needs no other.
+bool Diagnosis::may_be_outdated(const std::vector<std::string>& ids) const {
+    constexpr std::int64_t longest_survey_ms = 10'000;
+    const auto is_displaced = [&](const std::string& id) {
+        const auto* member = cluster.find(id);
+        return member->foreign.value_or(member->report.value_or(Report{})).displaced;
+    };
+    const auto has_changed = [&](const Report& report) {
+        return std::ranges::count(ids, report.id) == 0 &&
+               std::ranges::any_of(report.events, [&](const Event& event) {
+                   using enum EventKind;
+                   const std::array changes{elected, voter_added, nonvoter_added, demoted, removed};
+                   return std::ranges::count(changes, event.kind.value()) > 0 && event.unix_ms > 0 &&
+                          report.unix_ms >= event.unix_ms &&
+                          *report.unix_ms - event.unix_ms < longest_survey_ms;
+               });
+    };
+    return !std::ranges::all_of(ids, is_displaced) && !select(has_changed).empty();
+}
+
 void Diagnosis::add(Severity severity, Code code, const Member* member, const std::string& text, Advice advice,
                     Particulars particulars) {
     // Every handover or reorganisation passes through these states, and may end before the next block is due.
@@ -84,6 +105,8 @@ void Diagnosis::add(Severity severity, Code code, const Member* member, const st
     if (advice.action == Action::restart_node && advice.members.size() == 1)
         if (const auto* owner = cluster.find(advice.members.front()))
             advice = advice_for_known_cause(*owner).value_or(advice);
+    if (advice.action == Action::empty_member && may_be_outdated(advice.members))
+        advice = {Action::wait, advice.members, {}, "The leader or the members have just changed."};
     advice.node = cluster.node_name(advice.members);
     Problem problem{.critical = severity != Severity::warning,
                     .code = code,

@@ -209,7 +209,10 @@ void check_sequencers(Diagnosis& d) {
     for (const auto* member : d.sequencing) {
         const auto& report = *member->report;
         if (report.leader) continue;
-        const auto stop = run_command({"sequencer", "stop", member->id});
+        const auto stop =
+            report.stop_failed
+                ? Advice{Action::restart_node, {member->id}, {}, "Its conductor has failed to stop it."}
+                : run_command({"sequencer", "stop", member->id});
         if (member != keeper) {
             d.add(Severity::critical, Code::two_sequencers, member,
                   "Several sequencers are active (" + names_of(d.sequencing) + "), and " + member->id +

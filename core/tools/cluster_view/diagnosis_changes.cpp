@@ -107,11 +107,7 @@ void check_plugins(Diagnosis& d) {
             d.add(Severity::warning, Code::limit_exhausted, member,
                   "The conductor of " + member->id + " has reached its limit of " + limit +
                       ". It keeps running, but refuses reloads, and checks may have no result.",
-                  configure_on(
-                      member->id,
-                      "find what uses them up, or raise the limit: TasksMax or LimitNOFILE under systemd, "
-                      "pids or nofile in a container."),
-                  {.causes = {limit}});
+                  advice_for_exhaustion(*member), {.causes = {limit}});
         for (const auto& plugin : member->report->plugins.missing) report_missing(d, *member, plugin);
         for (const auto& instance : member->report->plugins.changed) report_changed(d, *member, instance);
         for (const auto& fault : member->report->plugins.faults)

@@ -15,6 +15,16 @@ void report_two_leaders(Diagnosis& d, const Members& leaders) {
     for (const auto* member : leaders)
         if (member->listed && member->report->servers.size() == 1 && d.cluster.voters() > 1)
             alone.push_back(member);
+    // Each has reported in its own term, so one report is from before a transfer, and one from after it.
+    const auto& first = *leaders.front()->report;
+    const auto& second = *leaders.back()->report;
+    const auto lists = [](const Report& one, const Report& other) {
+        return std::ranges::count(one.servers, other.id, &Server::id) > 0;
+    };
+    if (leaders.size() == 2 && first.term != second.term && lists(first, second) && lists(second, first))
+        return d.add(Severity::critical, Code::two_leaders, nullptr,
+                     "Leadership has moved between the reports of " + names_of(leaders) + ".",
+                     {Action::wait, {}, {}, "If this lasts, compare: conductorctl members"});
     const bool one_remains = alone.size() + 1 == leaders.size();
     d.add(Severity::critical, Code::two_leaders, nullptr,
           "Several members report that they lead: " + names_of(leaders) +
@@ -264,6 +274,11 @@ void check_leadership(Diagnosis& d) {
                       "Restore the old addresses. Or stop all conductors, keep the one with the newest Raft "
                       "log, and add the others again: conductorctl recover --address NEW_ADDRESS"});
     if (d.cluster.electors() < d.cluster.quorum()) return report_no_majority(d);
+    if (const auto hung = d.select([](const Report& report) { return report.not_ready.disk_hangs; });
+        !hung.empty())
+        return d.add(severity, Code::no_leader, nullptr,
+                     "The cluster has no leader, and the disks of these members hang: " + names_of(hung) + ".",
+                     {Action::configure, ids_of(hung), {}, "Check their volumes of raft.storage.dir: dmesg."});
     d.add(severity, Code::no_leader, nullptr,
           "The cluster has no leader, although a majority of its voters responds.",
           {Action::inspect,

@@ -118,20 +118,27 @@ void check_membership(Diagnosis& d, const Member& member, const Report& report) 
               "correct "
               "the Raft address that leads it here."});
     if (loopback_fault(d.cluster, member)) return;  // check_addresses() has the remedy
-    if (report.not_ready.node_lacks_conductor) {
-        warn(Code::not_ready, id + " is not ready: " + report.not_ready.text, {Action::restart_node, {id}});
+    if (report.not_ready.node_lacks_conductor || report.not_ready.disk_hangs) {
+        warn(Code::not_ready, id + " is not ready: " + report.not_ready.text, advice_for_health(member));
     } else if (!member.listed) {
         // An operator may have removed it on purpose.
         if (d.cluster.voters() > 0 && !report.leader)
             warn(Code::not_a_member, id + " is not a member of the cluster.",
                  {Action::decide, {id}, {}, "Stop it, or add it: " + add_it});
     } else if (disagrees(d, member)) {
+        // A newer configuration may come from a change after the leader's report.
+        const bool may_be_later = report.membership_version > d.cluster.version &&
+                                  report.term >= d.leader->report->term &&
+                                  (report.leader_id.empty() || d.cluster.find(report.leader_id) != nullptr);
         warn(Code::other_configuration,
              id + " lists other members or addresses than the leader " + d.leader->id + ".",
-             {Action::empty_member, {id}, {}, "Do this only if it lasts: a change of members takes a moment."});
+             may_be_later ? Advice{Action::wait, {id}, {}, "If this lasts, compare: conductorctl members"}
+                          : Advice{Action::empty_member, {id}, {}, "Do this only if it lasts."});
     } else if (!report.not_ready.text.empty() && report.servers.size() == 1 &&
-               report.servers.front().id == id && d.cluster.voters() > 1) {
-        // It runs on a copy of its data from the time when it was the only voter.
+               report.servers.front().id == id && d.cluster.voters() > 1 &&
+               (report.leader_id.empty() || report.leader_id == id)) {
+        // It runs on a copy of its data from the time when it was the only voter. A founder that follows a
+        // leader is only catching up from the first entry.
         warn(Code::not_ready, id + " is not ready: " + report.not_ready.text, {Action::empty_member, {id}});
     } else if (report.vote_held) {
         if (!d.has(Code::vote_held, ""))
@@ -168,7 +175,7 @@ Particulars failing_gates(const Member& member) {
 
 void check_node(Diagnosis& d, const Member& member, const Report& report) {
     const auto& id = member.id;
-    if (check_node_blocker(d, member, Severity::warning)) return;
+    if (report.not_ready.disk_hangs || check_node_blocker(d, member, Severity::warning)) return;
     if (d.has(Code::forked, id) || d.has(Code::offers_rival, id)) return;
     // The nodes are not at fault, and each of them looks forked, behind or unhealthy.
     if (d.leader != nullptr && d.has(Code::head_lost, d.leader->id) && !node_is_silent(member)) return;

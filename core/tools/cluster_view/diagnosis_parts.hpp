@@ -34,6 +34,9 @@ public:
     [[nodiscard]] bool all_paused() const;
     [[nodiscard]] bool has(Code code, std::string_view member) const;
 
+    /// The reports of these members may be from the other side of a change than those of the others.
+    [[nodiscard]] bool may_be_outdated(const std::vector<std::string>& ids) const;
+
     /// Keeps the order of the calls, except that critical problems come before warnings.
     void add(Severity severity, Code code, const Member* member, const std::string& text, Advice advice,
              Particulars particulars = {});

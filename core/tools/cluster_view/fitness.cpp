@@ -335,6 +335,10 @@ std::optional<Advice> advice_for_known_cause(const Member& member) {
             member.id,
             "restart the node with its conductor enabled, as with OP_NODE_CONDUCTOR_ENABLED=true and "
             "OP_NODE_CONDUCTOR_RPC. If it sequences, follow adoption.md.");
+    // In these three states the driver waits for its conductor, so the node only seems to be silent.
+    if (report.not_ready.disk_hangs)
+        return configure_on(member.id, "check the volume of raft.storage.dir, which hangs: dmesg.");
+    if (!report.exhausted.empty() && node_hangs(member)) return advice_for_exhaustion(member);
     const auto driver = report.settings.find("driver");
     for (const auto& fault : report.plugins.faults)
         if (fault.hangs && driver != report.settings.end() && fault.plugin == driver->second)
@@ -350,9 +354,16 @@ std::optional<Advice> advice_for_known_cause(const Member& member) {
     return std::nullopt;
 }
 
+Advice advice_for_exhaustion(const Member& member) {
+    return configure_on(member.id,
+                        "find what uses up the threads or descriptors of the conductor, or raise the limit: "
+                        "TasksMax or LimitNOFILE under systemd, "
+                        "pids or nofile in a container.");
+}
+
 Advice advice_for_health(const Member& member) {
-    if (node_is_silent(member)) return {Action::restart_node, {member.id}};
     if (auto advice = advice_for_known_cause(member)) return *std::move(advice);
+    if (node_is_silent(member)) return {Action::restart_node, {member.id}};
     const std::string hint = member.report && member.report->old_safe_head
                                  ? "If the safe head is old on all members, check op-batcher. Otherwise: "
                                  : "";

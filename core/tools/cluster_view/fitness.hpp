@@ -56,6 +56,8 @@ struct Hindrance {
 [[nodiscard]] std::string remedy_of_failed_start(const Member& member);
 /// For a member without a report.
 [[nodiscard]] Advice advice_for_silence(const Member& member);
+/// For a member with `Report::exhausted`.
+[[nodiscard]] Advice advice_for_exhaustion(const Member& member);
 /// For a member whose health check fails.
 [[nodiscard]] Advice advice_for_health(const Member& member);
 /// For a member whose node is off the replicated chain, while another node is on it.

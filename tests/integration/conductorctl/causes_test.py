@@ -3,7 +3,7 @@
 import json
 import unittest
 
-from rig.harness import local
+from rig.harness import fetch, local
 from rig.hosts import eventually
 from rig.locked import LockedTest
 
@@ -31,6 +31,27 @@ class Causes(LockedTest):
             broken.ctl(f"transfer --to {broken.id}")
             self.assertNotIn("OP_NODE_CONDUCTOR_RPC", words(broken.ctl("doctor", None)))
             broken.ctl("transfer")
+
+    def test_hanging_disks_are_named_with_the_code_of_each_problem(self):
+        hosts = self.make_hosts(STORAGE_STALL_TIMEOUT="2s")
+        disks = [host.preload("disk_faults", "CONDUCTOR_DISK_FAULTS") for host in hosts.all]
+        hosts.bootstrap()
+        for disk in disks:
+            disk.write_text("hold")
+            self.addCleanup(disk.unlink)
+        eventually(lambda: "Check their volumes" in words(hosts[1].ctl("status", None)))
+        shown = hosts[1].ctl("status", None).stdout
+        self.assertRegex(shown, r"\n +-> Check their volumes.*\n +Code: no_leader\n")
+        self.assertIn("Code: no_leader", fetch(hosts[1].url, "/status"))
+        self.assert_stays(lambda: "Restart op-node" not in hosts[1].ctl("status", None).stdout, 6)
+
+    def test_a_stop_that_has_failed_is_not_advised_again(self):
+        leader, standby, _ = self.make_hosts().bootstrap().roles()
+        leader.fail_stop(0)
+        leader.call("conductor_transferLeaderToServer", standby.id, standby.raft)
+        eventually(lambda: f"-> Restart op-node on {leader.id}. Its conductor has failed" in standby.ctl("status", None).stdout)
+        leader.sim("clearFaults")
+        eventually(lambda: not leader.call("conductor_status")["stopFailed"])
 
     def test_a_dead_engine_is_named(self):
         leader, standby, _ = self.make_hosts().bootstrap().roles()
