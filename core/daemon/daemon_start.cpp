@@ -174,7 +174,13 @@ Daemon::Started Daemon::start_metrics() {
     options.tls = locks_.tls();
     metrics_server_.emplace([this] { return net_.next(); }, *metrics_route_, rpc_log_, std::move(options));
     const auto port = metrics_server_->listen();
-    if (!port) return ErrorText{"failed to start: failed to start metrics server: " + port.error().text};
+    if (!port) {
+        const auto* hint = port.error().text.ends_with("address already in use")
+                               ? "; op-node may have the port, because its metrics use 7300 by default: choose "
+                                 "a free port in OP_NODE_METRICS_PORT or OP_CONDUCTOR_METRICS_PORT"
+                               : "";
+        return ErrorText{"failed to start: failed to start metrics server: " + port.error().text + hint};
+    }
     logging::info("started metrics server",
                   {{"endpoint", "http://" + settings_.metrics.addr + ":" + std::to_string(*port)}});
     return {};

@@ -1,4 +1,4 @@
-// Starts with a listen address that the host does not have, or with a Raft port that is occupied.
+// Starts with a listen address that the host does not have, or with a port that is occupied.
 #include <netinet/in.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -83,4 +83,20 @@ TEST_CASE("the start waits for a Raft port only if an outgoing connection occupi
     connection.reset();
     CHECK(daemon.leads());
     CHECK(daemon.stop() == 0);
+}
+
+TEST_CASE("an occupied metrics port names the clash with op-node", "[listen]") {
+    const TempDir work{"metrics-port"};
+    const HeldPort absent_node;
+    const auto node = "http://127.0.0.1:" + std::to_string(absent_node.number());
+    const OutgoingConnection other;
+    ConductorDaemon daemon{
+        {CONDUCTORD, work.path(), "seq-1", {}, {"--node.rpc", node, "--execution.rpc", node}}};
+    daemon.set("OP_CONDUCTOR_METRICS_ENABLED", "true");
+    daemon.set("OP_CONDUCTOR_METRICS_ADDR", "127.0.0.1");
+    daemon.set("OP_CONDUCTOR_METRICS_PORT", other.server_port);
+    daemon.start();
+    CHECK(daemon.process().wait(time_limit) == 1);
+    CHECK_THAT(daemon.process().output(),
+               Contains("bind: address already in use") && Contains("OP_NODE_METRICS_PORT"));
 }
