@@ -120,14 +120,15 @@ Daemon::Started Daemon::load_plugins() {
         return ErrorText{"failed to load plugins: " + plugins.error().front()};
     }
     plugins_ = std::move(*plugins);
-    reloader_.emplace(DaemonReloader::Dependencies{
-        core_, *plugins_, context_.read, context_.effective, [this] { service_manager_.reloading(); },
-        [this](const control::ReloadReport& report, bool only_files) {
-            reload_state_.reloaded(report, only_files);
-            service_manager_.reloaded();
-        },
-        [this](LockFiles files) { return apply_locks(std::move(files)); },
-        [this] { return shortages_.look(); }});
+    reloader_.emplace(
+        DaemonReloader::Dependencies{core_, *plugins_, context_.read, context_.effective, settings_.network,
+                                     [this] { service_manager_.reloading(); },
+                                     [this](const control::ReloadReport& report, bool only_files) {
+                                         reload_state_.reloaded(report, only_files);
+                                         service_manager_.reloaded();
+                                     },
+                                     [this](LockFiles files) { return apply_locks(std::move(files)); },
+                                     [this] { return shortages_.look(); }});
     shortages_.watch();
     return {};
 }

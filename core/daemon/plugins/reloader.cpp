@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <boost/asio/post.hpp>
 #include <ctime>
+#include <iterator>
 #include <mutex>
 #include <optional>
 #include <utility>
 
+#include "core/daemon/node/chain_check.hpp"
 #include "core/daemon/plugins/table_values.hpp"
 #include "core/lib/base/json_view.hpp"
 #include "core/lib/base/json_write.hpp"
@@ -36,6 +38,21 @@ bool is_live_option(std::string_view name) {
     const bool finds_libraries =
         name == "plugins.directories" || name == "plugins.allow" || name == "plugins.trust";
     return finds_libraries || opstack::is_live_plugin_flag(name) || is_lock_option(name);
+}
+
+/// Named as by `profile show`. Another network, file or override is a changed option already.
+std::vector<std::string> changed_facts(const config::NetworkSettings& running,
+                                       config::NetworkSettings updated) {
+    if (running.profile != updated.profile || running.rollup_config_path != updated.rollup_config_path)
+        return {};
+    updated.overrides = running.overrides;
+    std::vector<std::pair<std::string, std::string>> differing;
+    std::ranges::set_symmetric_difference(facts_for(running, running.facts), facts_for(updated, updated.facts),
+                                          std::back_inserter(differing));
+    std::vector<std::string> out;
+    for (const auto& [fact, value] : differing)
+        if (out.empty() || out.back() != "facts." + fact) out.push_back("facts." + fact);
+    return out;
 }
 
 }  // namespace
@@ -128,10 +145,12 @@ void DaemonReloader::start_reading() {
     read_->core = &deps_.core;
 
     thread_ = plugin::start_thread([read = read_, read_again = deps_.read, previous = deps_.effective,
-                                    running = deps_.plugins.plan(), self = this] {
+                                    network = deps_.network, running = deps_.plugins.plan(), self = this] {
         auto reloaded = read_again();
         if (reloaded) {
             read->options = changed_options(previous, reloaded->effective);
+            for (auto& fact : changed_facts(network, reloaded->settings.network))
+                read->options.push_back(std::move(fact));
             read->effective = reloaded->effective;
             const auto crashes =
                 plugin::CrashMarks::read(crash_marks_file(reloaded->settings), std::time(nullptr));

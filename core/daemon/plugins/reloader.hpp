@@ -31,8 +31,9 @@ public:
         boost::asio::io_context& core;
         PluginManager& plugins;
         ConfigReader read;
-        std::string effective;        ///< of the configuration at the start
-        std::function<void()> began;  ///< notifies the service manager
+        std::string effective;            ///< of the configuration at the start
+        config::NetworkSettings network;  ///< at the start
+        std::function<void()> began;      ///< notifies the service manager
         /// As ReloadState::reloaded().
         std::function<void(const control::ReloadReport&, bool only_files)> ended;
         /// Returns the options that have changed.

@@ -9,6 +9,7 @@ from pathlib import Path
 
 from rig.harness import ROOT, rpc
 from rig.hosts import ENVIRONMENT, run_tool
+from rig.namespaces import require
 from rig.plugin_hosts import PluginHostsTest
 from rig.rpc_proxy import RpcProxy
 
@@ -64,6 +65,26 @@ class OwnChain(PluginHostsTest):
         options = host.call("conductor_config")["options"]
         self.assertEqual(options[UNSAFE], {"value": "12", "from": "profile", "derivedFrom": "the block time 2s of rollup.config"})
         self.assertEqual(options["healthcheck.interval"], {"value": "3", "from": "variable"})
+
+    def assert_corrected_facts_wait_for_a_restart(self, host, write):
+        write(5)
+        host.start()
+        for chain_id, pending in ((901, ["facts.chain_id"]), (5, [])):
+            write(chain_id)
+            self.reload(host, "")
+            self.assertEqual(host.call("conductor_status").get("restartPending", []), pending)
+
+    def test_corrected_facts_of_a_profile_wait_for_a_restart(self):
+        host = self.prepare(1, PEERS_RPC="", NETWORK="our-chain")[1]
+        profile = self.folder / "conductord/networks.d/our-chain.toml"
+        profile.parent.mkdir(parents=True)
+        host.wrapper = [*require("--mount"), "sh", "-c", 'mount --bind "$0" /usr/share && exec "$1"', self.folder]
+        self.assert_corrected_facts_wait_for_a_restart(host, lambda chain_id: profile.write_text(f"[facts]\nchain_id = {chain_id}\n"))
+
+    def test_corrected_facts_of_rollup_config_wait_for_a_restart(self):
+        file = self.folder / "rollup.json"
+        host = self.prepare(1, PEERS_RPC="", ROLLUP_CONFIG=str(file))[1]
+        self.assert_corrected_facts_wait_for_a_restart(host, lambda chain_id: file.write_text(json.dumps(ROLLUP | {"l2_chain_id": chain_id})))
 
     def test_a_file_gives_its_facts_and_unknown_keys_do_no_harm(self):
         self.addCleanup(os.umask, os.umask(0o077))
