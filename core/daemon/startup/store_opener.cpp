@@ -4,6 +4,7 @@
 #include <boost/asio/post.hpp>
 
 #include "core/conductor/config/remedies.hpp"
+#include "core/daemon/startup/storage_remedy.hpp"
 #include "core/lib/raft/storage/directory.hpp"
 #include "core/lib/raft/storage/identity_file.hpp"
 #include "core/lib/raft/storage/volume.hpp"
@@ -23,7 +24,8 @@ namespace {
 StoreOpener::Opened with_remedy(StoreOpener::Opened store, const std::filesystem::path& directory) {
     if (store || store.error().code != storage::StoreErrc::not_permitted) return store;
     auto error = store.error();
-    error.text += "; " + config::storage_advice(directory.parent_path().string());
+    error.text += "; " + read_only_volume_advice(directory).value_or(
+                             config::storage_advice(directory.parent_path().string()));
     return error;
 }
 

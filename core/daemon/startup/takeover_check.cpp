@@ -9,6 +9,7 @@
 #include <filesystem>
 
 #include "core/conductor/config/remedies.hpp"
+#include "core/daemon/startup/storage_remedy.hpp"
 #include "core/lib/raft/storage/directory.hpp"
 #include "core/lib/raft/storage/posix_files.hpp"
 #include "core/lib/raft/storage/volume.hpp"
@@ -58,8 +59,9 @@ std::string takeover_permission_problem(const std::string& directory) {
         const std::string cause = std::strerror(errno);
         return path.string() + ": " + cause + ", so " + plugin::own_account().shown() +
                " cannot take over op-conductor's files, and nothing was changed; " +
-               config::storage_advice(top.parent_path().string()) +
-               (config::in_container() ? "" : ". Use chown -R, so that it covers these files");
+               read_only_volume_advice(top).value_or(
+                   config::storage_advice(top.parent_path().string()) +
+                   (config::in_container() ? "" : ". Use chown -R, so that it covers these files"));
     }
     return {};
 }

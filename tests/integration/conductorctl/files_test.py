@@ -53,6 +53,14 @@ class Files(HostsTest):
             self.assertRegex(host.start(refused=True), f"Read-only file system; .*ReadWritePaths={host.data.parent} ")
             host.wipe()
 
+    def test_a_read_only_volume_must_be_mounted_again(self):
+        host = self.make_hosts(1, PEERS_RPC="")[1]
+        host.data.parent.mkdir(parents=True, exist_ok=True)
+        host.wrapper = [*require("--mount"), "sh", "-c", 'mount -t tmpfs -o ro volume "$0" && exec "$1"', host.data.parent]
+        refusal = host.start(refused=True)
+        self.assertRegex(refusal, "Read-only file system; .*dmesg.*mount the volume again")
+        self.assertNotRegex(refusal, "ReadWritePaths|must own")
+
     def test_a_named_file_must_exist(self):
         for option in "--env-file", "--config":
             self.assert_prints(run_tool(f"pause {option} {self.folder}/typo", 2), f"{option} {self.folder}/typo: no such file")
