@@ -88,10 +88,12 @@ public:
 
     [[nodiscard]] Stage stage() const { return stage_; }
 
-    /// The time since the last packet from the peer.
-    [[nodiscard]] Duration silence() {
+    /// Still waits, and has got no packet from the peer for `least_silence`.
+    [[nodiscard]] bool stalled() {
+        if (stage_ != Stage::waiting) return false;
         const auto info = state_of(stream_.socket());
-        return std::chrono::milliseconds{std::min(info.tcpi_last_ack_recv, info.tcpi_last_data_recv)};
+        return std::chrono::milliseconds{std::min(info.tcpi_last_ack_recv, info.tcpi_last_data_recv)} >=
+               least_silence;
     }
 
 private:
@@ -170,12 +172,18 @@ asio::awaitable<bool> loses_large_packets(RaftPath path, Instant until) {
     trials.spawn(executor, repeated.run(0));
     trials.spawn(executor, small.run(small_segment));
     const auto end = std::min(now() + comparison_time, until);
-    co_await wait_for_trials(trials,
-                             end - least_silence / 2);  // the full ones get more time than the small one
+    bool full_has_stalled = false;
+    // The full ones get more time than the small one.
+    while (trials.size() > 0 && now() < end - least_silence / 2) {
+        full_has_stalled = full_has_stalled || full.stalled();
+        co_await pause_for(20ms);
+    }
     const bool small_passes = small.stage() == Trial::Stage::answered;
     co_await wait_for_trials(trials, end);
-    const bool lost = small_passes && full.stage() == Trial::Stage::waiting &&
-                      repeated.stage() == Trial::Stage::waiting && full.silence() >= least_silence;
+    // With tcp_mtu_probing=1 the kernel shrinks the segments after 3 s of retransmissions. That rescues the
+    // first trial before the verdict, but not the second.
+    const bool lost = small_passes && repeated.stage() == Trial::Stage::waiting &&
+                      (full.stalled() || (full_has_stalled && repeated.stalled()));
     co_await trials.stop();
     co_return lost;
 }

@@ -6,6 +6,7 @@ import shutil
 import subprocess
 import time
 import unittest
+from pathlib import Path
 
 from rig.go_stores import BLOCK, MODULE
 from rig.harness import fetch
@@ -52,6 +53,17 @@ class Doctor(BlackHoleCase):
         self.set_mtu(1499, one, other)
         self.await_raft_link(one, other, "ok")
         self.await_raft_link(other, one, "ok")
+
+    def test_a_kernel_that_shrinks_its_segments_hides_nothing(self):
+        hosts = self.make_hosts(network=True)
+        for host in hosts.all:
+            with host.inside():
+                Path("/proc/sys/net/ipv4/tcp_mtu_probing").write_text("1")
+        _, one, other = hosts.bootstrap().roles()
+        self.await_raft_link(one, other, "ok")
+        self.lose_above(1400, one, other)
+        self.await_raft_link(one, other, HOLE)
+        self.await_raft_link(other, one, HOLE)
 
     def test_jumbo_frames_are_lost_until_icmp_passes(self):
         hosts = self.make_hosts(network=True)
