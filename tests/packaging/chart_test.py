@@ -43,6 +43,11 @@ def render(values):
     return {(item["kind"], item["metadata"]["name"]): item for item in yaml.safe_load_all(text) if item}
 
 
+def job_pod(values, component):
+    [job] = (item for (kind, name), item in render(values).items() if kind == "Job" and component in name)
+    return job["spec"]["template"]["spec"]
+
+
 class Rendering(unittest.TestCase):
     def test_every_part_renders(self):
         run("helm", "lint", "--strict", CHART)
@@ -93,6 +98,10 @@ class Rendering(unittest.TestCase):
     def test_an_upgrade_runs_no_bootstrap_with_an_image_that_would_undo_a_pause(self):
         for tag, runs in (("0.9.0", False), ("v0.10.0", False), ("0.11.0", True), ("1.10.0", True)):
             self.assertEqual("component: bootstrap" in run("helm", "template", "seq", CHART, "--is-upgrade", f"--set=image=ours:{tag}"), runs)
+
+    def test_the_hook_needs_no_secret(self):
+        """Argo CD also runs it before the first installation."""
+        self.assertNotIn("locks", json.dumps(job_pod({"locks": {"secret": "locks"}}, "upgrade-check")))
 
     def test_the_condition_of_a_parent_chart_is_accepted(self):
         self.assertEqual(render({"enabled": True}).keys(), render({}).keys())

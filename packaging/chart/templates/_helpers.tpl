@@ -40,7 +40,7 @@ podAntiAffinity:
     - {weight: 50, podAffinityTerm: {topologyKey: topology.kubernetes.io/zone, labelSelector: {matchLabels: {{ . }}}}}
 {{- end }}
 
-{{/* Takes (list ROOT COMPONENT WORDS): a pod that runs a command once. */}}
+{{/* Takes (list ROOT COMPONENT WORDS): a pod that runs a command once. The hook gets no Secret, which may not exist yet. */}}
 {{- define "conductord.commandPod" -}}
 {{- $root := first . -}}
 metadata:
@@ -55,7 +55,7 @@ spec:
       {{- include "conductord.confined" $root | nindent 6 }}
       command: {{ toJson (last .) }}
       terminationMessagePolicy: FallbackToLogsOnError
-      {{- if $root.Values.locks.secret }}
+      {{- if and $root.Values.locks.secret (eq (index . 1) "bootstrap") }}
       volumeMounts: [{name: locks, mountPath: /run/locks, readOnly: true}]
   volumes: [{{ include "conductord.locksVolume" $root }}]
       {{- end }}
