@@ -164,14 +164,34 @@ std::vector<std::string> with_empty_values(const Context& context, const std::ve
     return out;
 }
 
+// `--reason --dry-run` would take the flag for the reason, and make the change. Other values may begin with a
+// dash.
+void check_no_flag_is_a_value(const Context& context, const Command& command,
+                              const std::vector<std::string>& words) {
+    auto options = command.all_parameters();
+    std::ranges::copy(global_options(), std::back_inserter(options));
+    const auto option_named = [&](const std::string& word) {
+        return std::ranges::find_if(options, [&](const Parameter& option) {
+            return option.is_option() && !word.empty() && (word == option.name || word == option.alias);
+        });
+    };
+    for (std::size_t i = 0; i + 1 < words.size() && words[i] != "--"; ++i) {
+        const auto option = option_named(words[i]);
+        if (option == options.end() || option->value == Value::none) continue;
+        if (const auto& value = words[++i]; option_named(value) != options.end())
+            throw usage_error(context,
+                              option->name + " needs a value, but the option " + value + " follows it");
+    }
+}
+
 int run_command_line(Context& context, std::vector<std::string> words) {
     if (!words.empty() && words.front() == "help") words.front() = "--help";
     words = with_empty_values(context, words);
     CLI::App root;
     declare_commands(root);
     try {
-        std::ranges::reverse(words);
-        root.parse(words);
+        std::vector<std::string> reversed{words.rbegin(), words.rend()};
+        root.parse(reversed);
     } catch (const CLI::ParseError& error) {
         throw usage_error(context, with_masked_url(error.what()));
     }
@@ -197,6 +217,7 @@ int run_command_line(Context& context, std::vector<std::string> words) {
         context.err << help_text(context.command);
         return exit_usage;
     }
+    check_no_flag_is_a_value(context, *command, words);
     read_values(*chosen, command->all_parameters(), context);
     return command->run(context);
 }

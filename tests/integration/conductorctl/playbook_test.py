@@ -148,7 +148,8 @@ class Unattended(PlaybookTest):
         hosts = self.make_hosts().bootstrap()
         for line in ("drain --to= seq-3", "drain --force= seq-3", "drain --wait= seq-3"):
             self.assert_changes_nothing(line, line.split()[1].removesuffix("="), code=2)
-        for option, reason in (("--reason=", ""), ("--reason=a=", "a="), ("--reason b=", "b="), ("--reason --to=", "--to=")):
+        for option, reason in (("--reason=", ""), ("--reason=a=", "a="), ("--reason b=", "b="), ("--reason --to=", "--to="),
+                               ("--reason=--force", "--force"), ("--reason --all", "--all")):
             hosts[1].ctl(f"drain {option} seq-3")
             paused = self.state()["paused"]
             self.assertEqual((paused["seq-1"], paused["seq-3"]["reason"] or ""), (False, reason))

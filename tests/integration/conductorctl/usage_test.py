@@ -35,6 +35,7 @@ class Usage(HostsTest):
                            "transfer --to a --to b": "--to", "member add seq-4": "RAFT_ADDRESS is missing",
                            "override on --for soon": '--for: "soon"', "override on --for 60": "needs a unit",
                            "status --timeout 0": "--timeout", "pause --force=false": "force",
+                           "drain --reason --dry-run": "--reason needs a value", "drain --reason -o": "--reason needs a value",
                            "log --last x": "--last", "rollup-boost-mode a off": "enabled, disabled, dry_run",
                            "status -c /nonexistent": "/nonexistent", "status --network x": "needs a cluster file"}.items():
             with self.subTest(line):
