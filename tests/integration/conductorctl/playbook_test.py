@@ -156,6 +156,15 @@ class Unattended(PlaybookTest):
             hosts[1].ctl("undrain seq-3")
 
 
+class Priority(HostsTest):
+    def test_a_transfer_that_will_be_undone_names_drain(self):
+        hosts = self.make_hosts()
+        hosts[1].set(PRIORITY="1")
+        hosts.bootstrap()
+        self.assert_prints(hosts[1].ctl("transfer"), "higher priority", "conductorctl drain seq-1")
+        self.assertNotIn("drain", hosts[1].ctl("transfer --to seq-1").text)
+
+
 class FailedStart(HostsTest):
     HINT = "OP_NODE_CONDUCTOR_RPC"
 

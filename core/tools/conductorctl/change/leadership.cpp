@@ -205,6 +205,22 @@ void plan_draining(Change& change) {
     change.goal(id + " is drained and can be stopped. Afterwards: " + command_for("undrain", id));
 }
 
+void note_higher_priority(Change& change, const std::string& target) {
+    const Member* preferred = nullptr;
+    auto highest = change.report(target).rank.priority;
+    for (const auto& member : change.cluster().members) {
+        if (!member.voter || !member.report || member.report->paused || member.is_witness() ||
+            member.report->rank.priority <= highest)
+            continue;
+        preferred = &member;
+        highest = member.report->rank.priority;
+    }
+    if (preferred != nullptr)
+        change.note(preferred->id +
+                    " has a higher priority, and gets leadership once it has been ready for 30 s. " +
+                    "To prevent that: " + change.context.ready_to_paste(command_for("drain", preferred->id)));
+}
+
 }  // namespace
 
 // op-conductor and version 0.1 keep no record. There the pause alone shows the drain to other operators.
@@ -342,8 +358,11 @@ std::string plan_transfer(Change& change, std::string target) {
 }
 
 int transfer(const Context& context) {
-    return Change{context}.run(
-        [](Change& change) { change.goal(plan_transfer(change, change.context.value("--to")) + " leads."); });
+    return Change{context}.run([](Change& change) {
+        const auto target = plan_transfer(change, change.context.value("--to"));
+        if (change.session.member(target).takes_calls()) note_higher_priority(change, target);
+        change.goal(target + " leads.");
+    });
 }
 
 int pause_members(const Context& context) {
