@@ -72,7 +72,7 @@ std::string why_not_taken_over(Change& change, const std::string& id, const std:
         return head && head->hash == last;
     };
     const auto& own = change.session.member(id).report;
-    if (own && own->fork.branch == cluster_view::Branch::forked && !change.forced())
+    if (own && own->fork.branch == cluster_view::Branch::forked)
         for (const auto& member : cluster.members)  // see why_override_must_last()
             if (member.voter && !member.is_witness() && member.id != id && !has_it(member))
                 return "the node of " + member.id + " lacks block " + last;
@@ -109,17 +109,26 @@ void hand_chain_over(Change& change, const std::string& id, const std::string& n
             return reason.empty();
         });
         if (reason.empty()) return;
-        if (change.forced()) return change.refuse(reason, {});
+        // A retry undoes nothing, so `--force` acts only after the last one.
+        if (change.forced() && attempt >= handover_attempts) return change.refuse(reason, {});
         const auto stopped_at = reported_head(change.session.member(id));
         // A node fetches the blocks that it has missed when a newer one arrives.
-        produce_again(change, id, reason);
-        if (attempt == handover_attempts || !stopped_at) break;
+        try {
+            produce_again(change, id, reason);
+        } catch (const CommandError&) {
+            if (!change.forced()) throw;
+            attempt = handover_attempts;  // the start may yet have taken effect, so the stop is repeated
+            continue;
+        }
+        if (attempt == handover_attempts || (!stopped_at && !change.forced())) break;
         bool follows = false;
         change.settle([&] {
-            follows = !voter_that_follows(change, id, next, *stopped_at, true).empty();
+            follows = stopped_at && !voter_that_follows(change, id, next, *stopped_at, true).empty();
             return follows;
         });
-        if (!follows) break;
+        if (follows) continue;
+        if (!change.forced()) break;
+        attempt = handover_attempts;
     }
     throw CommandError{
         reason + ", so the sequencer of " + id + " was started again, and the override continues",

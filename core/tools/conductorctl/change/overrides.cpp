@@ -48,7 +48,7 @@ std::string override_successor(Change& change, const std::string& id, bool produ
     // The other members may have started a moment ago. Their election can take longer than that wait, and the
     // refusal would offer --force, which ends the override without a successor.
     change.settle(decided);
-    if (!decided() && producing && !change.forced() && change.await_election()) change.settle(decided);
+    if (!decided() && producing && change.await_election()) change.settle(decided);
     if (const auto hindrance = why_override_must_last(change.cluster(), change.session.member(id));
         hindrance && producing && change.cluster().can_elect())
         change.refuse("the chain would stop: " + hindrance->reason,
