@@ -141,6 +141,16 @@ TEST_CASE_METHOD(Scripted, "reset-head does not wait for a leader that produces 
     CHECK(surveys < 10);
 }
 
+TEST_CASE_METHOD(Scripted, "reset-head offers no reset while a new leader's node catches up", "[reset_head]") {
+    std::uint64_t number = 100;
+    on_survey = [&] {
+        a.head = a.stored_head;
+        a.stored_head = Block{++number, "0xaa"};
+        a.sequencing = number > 105;
+    };
+    CHECK_THAT(be_refused("reset-head"), !Contains("conductorctl reset-head"));
+}
+
 TEST_CASE_METHOD(Scripted, "reset-head asks op-node before it says that there is nothing to do",
                  "[reset_head]") {
     a.fork.follows_reorganisations = false;

@@ -183,8 +183,9 @@ bool state_lasts(const Report& leader, const Report& earlier, const std::string&
     // After a restart of the node or an election, the leader needs a round of checks to know its state.
     if (!leader.sequencing || (leader.stored_head && leader.fork.branch == cluster_view::Branch::unknown))
         return false;
-    return serves_reset(leader) || leader.stored_head != earlier.stored_head ||
-           (leader.paused && leader.head == leader.stored_head);
+    // Until a new leader starts its node, that node may lack the block that the old leader has just stored.
+    const bool stored = leader.stored_head != earlier.stored_head && leader.sequencing == true;
+    return serves_reset(leader) || stored || (leader.paused && leader.head == leader.stored_head);
 }
 
 /// Returns the leader. The plan must rest on this function's last survey, because the next may differ again.
