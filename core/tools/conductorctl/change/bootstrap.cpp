@@ -108,14 +108,27 @@ void plan_configuration(Change& change, const std::vector<WantedMember>& members
     for (const auto& id : demoted) plan_leave(change, id, Change::Edit::demote, promoted);
 }
 
-void check_single_founder(const Cluster& cluster) {
+/// The members that lead, one for each cluster.
+std::vector<std::string> founders_of(const Cluster& cluster) {
     std::vector<std::string> founders;
+    std::vector<const Report*> reports;
     for (const auto& member : cluster.members) {
-        // A founder that does not lead yet lists only itself.
         const auto& report = member.report ? member.report : member.foreign;
-        const bool alone = report && report->servers.size() == 1 && report->servers.front().id == member.id;
-        if (report && (report->leader || alone)) founders.push_back(member.id);
+        if (!report) continue;
+        // A founder that does not lead yet lists only itself.
+        const bool alone = report->servers.size() == 1 && report->servers.front().id == member.id;
+        const auto is_kin = [&](const Report* other) { return same_cluster(*report, *other); };
+        if ((!report->leader && !alone) || std::ranges::any_of(reports, is_kin)) continue;
+        founders.push_back(member.id);
+        reports.push_back(&*report);
     }
+    return founders;
+}
+
+// The reports of one round come from different moments, so only a finding that lasts counts.
+void check_single_founder(Change& change) {
+    change.settle([&] { return founders_of(change.cluster()).size() <= 1; }, std::chrono::seconds{1});
+    const auto founders = founders_of(change.cluster());
     if (founders.size() > 1)
         throw CommandError{"refused: " + text::join(founders, " and ") + " each lead a cluster of their own",
                            "Keep one. Stop the others, empty their data directories, and start them with "
@@ -155,7 +168,7 @@ std::string plan_founding(Change& change, const std::vector<WantedMember>& membe
         // A founder is paused. Each command founds first and looks afterwards, so of two founders at least one
         // is found before its sequencer starts.
         change.wait([&]() -> std::string {
-            check_single_founder(change.cluster());
+            check_single_founder(change);
             for (const auto& member : change.cluster().members)
                 if (!member.report) return member.id + " does not respond: " + member.error;
             return change.report(founder.id).leader ? "" : founder.id + " does not lead yet";
@@ -203,7 +216,7 @@ void plan_end_of_standby(Change& change, const std::string& founder) {
 
 void plan_rest_of_bootstrap(Change& change) {
     check_nodes_use_conductors(change);
-    check_single_founder(change.cluster());
+    check_single_founder(change);
     const bool standby = change.context.has("--standby");
     // A resume starts a sequencer too. And the founder is chosen by its head, so the last blocks must be there.
     if (!standby) check_no_outside_sequencer(change);
@@ -286,7 +299,7 @@ void note_decisions(Change& change, const std::vector<WantedMember>& wanted) {
 
 // Only a cluster file or a new member asks for a change here.
 void plan_growth(Change& change) {
-    check_single_founder(change.cluster());
+    check_single_founder(change);
     check_file_is_current(change);
     auto members = wanted_members(change, true);
     const auto is_listed = [&](const WantedMember& wanted) { return change.session.member(wanted.id).listed; };

@@ -17,6 +17,7 @@ constexpr std::chrono::milliseconds poll_interval{100};
 constexpr std::chrono::milliseconds busy_interval{10};
 constexpr std::chrono::seconds first_progress_line{3};
 constexpr std::chrono::seconds progress_interval{10};
+constexpr int planning_attempts = 4;
 constexpr Duration forced_patience = std::chrono::seconds{10};
 
 CommandError concurrent_change(const std::string& detail) {
@@ -127,10 +128,21 @@ std::string Change::plan(const std::function<void(Change&)>& planner) {
 // Only the planner knows whether it needs a leader. A command that needs none, such as a stop, must not wait.
 std::string Change::plan_after_election(const std::function<void(Change&)>& planner) {
     settle([this] { return std::ranges::none_of(cluster().members, awaits_first_health_result); });
-    try {
-        return plan(planner);
-    } catch (const CommandError& error) {
-        if (error.code != exit_no_leader || !await_election()) throw;
+    // During a transfer the reports can show no leader or two, and a planner that asks again may meet the next.
+    const auto one_at_most = [this] { return cluster().leaders().size() <= 1; };
+    for (int attempt = 1;; ++attempt) {
+        try {
+            return plan(planner);
+        } catch (const CommandError& error) {
+            if (attempt == planning_attempts) throw;
+            if (one_at_most()) {
+                if (error.code != exit_no_leader || !await_election()) throw;
+                if (cluster().leaders().empty()) break;
+            } else {
+                settle(one_at_most, std::chrono::seconds{1});
+                if (!one_at_most()) throw;
+            }
+        }
     }
     return plan(planner);
 }

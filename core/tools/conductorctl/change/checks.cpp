@@ -1,5 +1,7 @@
 #include "core/tools/conductorctl/change/checks.hpp"
 
+#include <algorithm>
+
 #include "core/tools/cluster_view/progress.hpp"
 
 namespace conductor::conductorctl {
@@ -19,6 +21,19 @@ std::optional<Obstacle> unfit(const Cluster& cluster, const Member& member) {
 
 std::optional<Obstacle> cannot_lead(const Cluster& cluster, const Member& member) {
     return obstacle_of(member, why_not_leader(cluster, member));
+}
+
+bool same_cluster(const Report& one, const Report& other) {
+    const auto lists = [](const Report& report, const std::string& id) {
+        return std::ranges::count(report.servers, id, &cluster_view::Server::id) > 0;
+    };
+    const bool have_ids = !one.cluster_id.empty() && !other.cluster_id.empty();
+    if (have_ids && one.cluster_id != other.cluster_id) return false;
+    // A member that catches up passes through old configurations, which may list nobody else.
+    const auto follows = [&](const Report& member, const Report& leader) {
+        return !member.leader && lists(leader, member.id) && (have_ids || member.leader_id == leader.id);
+    };
+    return (lists(one, other.id) && lists(other, one.id)) || follows(one, other) || follows(other, one);
 }
 
 std::vector<std::string> active_sequencers(const Cluster& cluster) {

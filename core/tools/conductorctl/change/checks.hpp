@@ -30,4 +30,8 @@ using cluster_view::missing_log;
 /// replicated log has.
 [[nodiscard]] std::optional<Obstacle> stale_head(const Cluster& cluster, const Member& member);
 
+/// The two reports are known to come from one cluster. Both may say that they lead, because a transfer can lie
+/// between them.
+[[nodiscard]] bool same_cluster(const Report& one, const Report& other);
+
 }  // namespace conductor::conductorctl

@@ -17,8 +17,10 @@ using Edit = Change::Edit;
 
 constexpr auto member_rpc_fix = "Start its conductor, or give its address with --member-rpc URL.";
 
-void check_not_in_another_cluster(const Change& change, const Member& joining) {
-    if (!joining.report || joining.report->servers.empty() || joining.id == change.leader()) return;
+bool is_in_another_cluster(const Change& change, const Member& joining) {
+    if (!joining.report || joining.report->servers.empty() || joining.id == change.leader() ||
+        same_cluster(*joining.report, change.report(change.leader())))
+        return false;
     const auto& own_id = change.cluster().cluster_id;
     const bool other_id =
         !own_id.empty() && !joining.report->cluster_id.empty() && joining.report->cluster_id != own_id;
@@ -26,7 +28,13 @@ void check_not_in_another_cluster(const Change& change, const Member& joining) {
         const auto* member = change.cluster().find(server.id);
         return server.id != joining.id && member != nullptr && member->listed;
     });
-    if (shares_a_member && !joining.report->leader && !other_id) return;
+    return !shares_a_member || joining.report->leader || other_id;
+}
+
+void check_not_in_another_cluster(Change& change, const Member& joining) {
+    if (!is_in_another_cluster(change, joining)) return;
+    change.session.refresh();  // the other reports are older than that of `joining`
+    if (!is_in_another_cluster(change, joining)) return;
     throw CommandError{
         "refused: " + joining.id + " belongs to another cluster",
         "Stop it, empty its data directory, and start it with OP_CONDUCTOR_RAFT_BOOTSTRAP=false."};
