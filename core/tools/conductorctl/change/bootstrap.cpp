@@ -13,17 +13,6 @@ namespace {
 /// With this reason `--standby` replaces the founder's pause, and so marks the end of the bootstrap.
 constexpr const char* standby_pause{"bootstrap --standby"};
 
-bool has_founders_pause(const Member& member) {
-    return member.listed && member.report && member.report->pause &&
-           member.report->pause->reason == cluster_view::founding_pause;
-}
-
-/// op-conductor keeps no record of a pause, and neither does a member that has started with the option
-/// `paused`.
-bool has_operators_pause(const Member& member) {
-    return member.report && member.report->pause && !has_founders_pause(member);
-}
-
 /// A member that was removed still has its log.
 bool is_new(const Member& member) {
     return !member.listed && member.report && member.report->servers.empty();
@@ -39,7 +28,8 @@ bool bootstrap_is_unfinished(const Change& change) {
         founder != cluster.members.end())  // another leader may have run the chain, and been paused since
         return leader == nullptr || leader == &*founder || !has_operators_pause(*leader) ||
                !leader->report->stored_head;
-    if (leader == nullptr || !leader->report->paused || has_operators_pause(*leader)) return false;
+    if (leader == nullptr || !leader->report->paused || has_operators_pause(*leader) || is_joining(*leader))
+        return false;
     // The pause gives no reason, so the steps tell: the sequencer starts first, and then the members join.
     const auto has_yet_to_join = [](const Member& member) {
         return member.listed ? !member.voter : is_new(member) || !member.report;
@@ -59,7 +49,8 @@ std::vector<WantedMember> wanted_members(const Change& change, bool formed) {
     for (const auto& member : change.cluster().members) {
         const auto* entry = file.find(member.id);
         if (entry == nullptr && (!file.path.empty() || (formed && !member.listed && !is_new(member)))) continue;
-        WantedMember wanted{member.id, member.address, member.voter || !formed || !member.listed};
+        WantedMember wanted{member.id, member.address,
+                            member.voter || !formed || !member.listed || is_joining(member)};
         if (entry != nullptr && entry->raft_address_error) throw CommandError{*entry->raft_address_error};
         if (entry != nullptr) wanted.voter = entry->voter;
         if (entry != nullptr && !entry->raft_address.empty()) wanted.address = entry->raft_address;
@@ -287,7 +278,7 @@ void note_decisions(Change& change, const std::vector<WantedMember>& wanted) {
                   command_for("member add", id) + " " + address);
         else if (!found->voter && change.session.file().path.empty())
             stays(id + " is a nonvoter", command_for("member promote", id));
-        if (!member.listed || !member.report) continue;
+        if (!member.listed || !member.report || bootstrap_would_resume(member)) continue;
         if (member.report->overridden)
             stays(id + " is overridden", command_for("override off", id));
         else if (standby && member.report->sequencing == true)
@@ -297,18 +288,43 @@ void note_decisions(Change& change, const std::vector<WantedMember>& wanted) {
     }
 }
 
-// Only a cluster file or a new member asks for a change here.
+// Only the member itself can tell that an earlier run was adding it. An operator's nonvoter may be down for
+// long, so this fails only if the number of voters suggests that one is missing.
+void check_no_joining_member_is_silent(Change& change, const std::vector<WantedMember>& wanted) {
+    const auto voters = std::ranges::count_if(wanted, &WantedMember::voter);
+    if (!change.session.file().path.empty() || (voters >= 3 && voters % 2 == 1)) return;
+    const auto& members = change.cluster().members;
+    const bool continues = std::ranges::any_of(members, is_joining);
+    for (const auto& member : members)
+        if (!member.voter && !member.foreign && (member.listed || continues) &&
+            (!member.report || member.starting()))
+            change.refuse(member.id + " does not respond, and an earlier run may have begun to add it",
+                          "Start its conductor, and repeat the command.");
+}
+
+// Only a cluster file, a new member or an unfinished addition asks for a change here.
 void plan_growth(Change& change) {
     check_single_founder(change);
     check_file_is_current(change);
     auto members = wanted_members(change, true);
     const auto is_listed = [&](const WantedMember& wanted) { return change.session.member(wanted.id).listed; };
     if (!std::ranges::all_of(members, is_listed)) check_nodes_use_conductors(change);
-    // With fewer voters, the founder may be the member that does not respond.
-    if (change.cluster().voters() < 3) (void)change.leader();
+    // With fewer voters, the founder may be the member that does not respond. And only a leader's configuration
+    // is sure to list a member that is joining.
+    if (change.cluster().voters() < 3 || std::ranges::any_of(change.cluster().members, is_joining))
+        (void)change.leader();
+    check_no_joining_member_is_silent(change, members);
+    std::vector<std::string> joining;
     for (auto& wanted : members) {
         const auto& member = change.session.member(wanted.id);
         wanted.shared = true;
+        if (is_joining(member) || (member.conductord && !member.listed && wanted.voter)) {
+            if (wanted.voter && !member.voter && !(is_joining(member) && member.report->pause))
+                plan_start_of_joining(change, wanted.id);
+            joining.push_back(wanted.id);
+            wanted.resume = false;
+            continue;
+        }
         if (member.listed && (member.voter || !wanted.voter)) {
             wanted.resume = false;
             continue;
@@ -319,6 +335,7 @@ void plan_growth(Change& change) {
         wanted.resume = !leader_paused && !has_operators_pause(member);
     }
     plan_configuration(change, members);
+    for (const auto& id : joining) plan_end_of_joining(change, id);
     note_decisions(change, members);
     const auto* leader = change.cluster().leader();
     const bool produces = leader != nullptr && leader->report->sequencing == true &&

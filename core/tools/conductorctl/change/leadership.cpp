@@ -11,17 +11,10 @@ namespace conductor::conductorctl {
 namespace {
 
 constexpr std::int64_t unknown_argument_code = -32602;
-constexpr std::size_t longest_reason = 200;
 
 void pause_member(Change& change, const std::string& id) {
     change.session.command(id, "conductor_pause");
     change.wait(id, [](const Report& report) { return report.paused; }, "is not paused");
-}
-
-void resume_member(Change& change, const std::string& id) {
-    if (!change.session.member(id).report && change.forced()) return change.note(id + " may still be paused.");
-    change.session.command(id, "conductor_resume");
-    change.wait(id, [](const Report& report) { return !report.paused; }, "is still paused");
 }
 
 struct Selection {
@@ -69,7 +62,14 @@ void check_end_of_standby(Change& change) {
     check_no_outside_sequencer(change);
 }
 
+// After a resume, `bootstrap` would take such a member for an operator's nonvoter.
+bool awaits_promotion(const Member& member) {
+    return member.listed && !member.voter && is_joining(member);
+}
+
 void check_resume(Change& change, const Member& member) {
+    if (awaits_promotion(member))
+        change.refuse("bootstrap has not finished adding " + member.id, "conductorctl bootstrap");
     if (change.cluster().leaders().size() > 1)
         change.refuse("several members report that they lead, and each would start its sequencer",
                       "conductorctl status");
@@ -85,16 +85,33 @@ void plan_pausing(Change& change) {
     std::ranges::reverse(selection.responding);
     for (const auto& id : selection.responding) {
         const auto report = change.report(id);
-        if (report.paused) continue;
-        change.independent_step("pause " + id, [&change, id] { pause_member(change, id); });
+        const bool takes_over = bootstrap_would_resume(change.session.member(id));
+        if (report.paused && !takes_over) continue;
+        change.independent_step("pause " + id, [&change, id, takes_over] {
+            if (takes_over) take_pause_over(change, id);
+            pause_member(change, id);
+        });
         if (report.leader)
             change.note("While the leader is paused, a failure of its sequencer causes no failover.");
     }
     plan_failure_of_silent(change, selection);
 }
 
+// Such a member must not hold up the resume of the others.
+void leave_to_bootstrap(Change& change, Selection& selection) {
+    for (const auto& member : change.cluster().members) {
+        if (!awaits_promotion(member) || std::erase(selection.responding, member.id) == 0) continue;
+        change.note(member.id + " is resumed when it has joined: " +
+                    change.context.ready_to_paste("conductorctl bootstrap"));
+        if (!bootstrap_would_resume(member))
+            change.independent_step("let bootstrap resume " + member.id,
+                                    [&change, id = member.id] { mark_as_joining(change, id, false); });
+    }
+}
+
 void plan_resuming(Change& change) {
-    const auto selection = select_members(change);
+    auto selection = select_members(change);
+    if (change.context.has("--all")) leave_to_bootstrap(change, selection);
     bool leader_resumed = false;
     for (const auto& id : selection.responding) {
         // Only a resume ends the record of an override, also on a member that was never paused.
@@ -189,9 +206,10 @@ void plan_draining(Change& change) {
     if (change.context.value("--to") == id)
         throw CommandError{"--to names the member to be drained", {}, exit_usage};
     const auto reason = change.context.has("--reason") ? change.context.value("--reason") : "maintenance";
-    if (reason.size() > longest_reason || reason != cluster_view::printable(reason))
-        throw CommandError{
-            "--reason is one line of at most " + std::to_string(longest_reason) + " bytes", {}, exit_usage};
+    if (reason.size() > longest_pause_reason || reason != cluster_view::printable(reason))
+        throw CommandError{"--reason is one line of at most " + std::to_string(longest_pause_reason) + " bytes",
+                           {},
+                           exit_usage};
     if (report.overridden) change.refuse(id + " is overridden", command_for("override off", id));
     if (const auto obstacle = needed_for_quorum(change.cluster(), id))
         change.refuse(obstacle->reason, obstacle->fix);
@@ -231,6 +249,12 @@ void send_pause(Change& change, const std::string& id, const std::string& reason
     if (response.error().code != unknown_argument_code)
         throw CommandError{id + ": " + response.error().message, "conductorctl status"};
     change.session.command(id, "conductor_pause");
+}
+
+void resume_member(Change& change, const std::string& id) {
+    if (!change.session.member(id).report && change.forced()) return change.note(id + " may still be paused.");
+    change.session.command(id, "conductor_resume");
+    change.wait(id, [](const Report& report) { return !report.paused; }, "is still paused");
 }
 
 void plan_pause(Change& change, const std::string& id) {

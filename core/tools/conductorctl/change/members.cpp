@@ -293,6 +293,7 @@ int leave(const Context& context, Edit edit, const std::string& goal) {
             return change.goal(id + goal);
         const auto member = change.session.member(id);
         change.goal(member.id + goal);
+        if (edit == Edit::demote && !member.voter && is_joining(member)) plan_end_of_joining(change, member.id);
         if (edit == Edit::remove ? !member.listed : !member.voter) return;
         plan_leave(change, member.id, edit);
         if (member.voter && change.cluster().voters() <= 3)
@@ -333,6 +334,7 @@ void plan_leave(Change& change, const std::string& id, Edit edit, std::size_t ad
     check_leader_may_ignore(change, {id}, edit == Edit::remove ? "removal" : "demotion");
     const auto leader = change.leader();
     check_remaining_majority(change, id, added_voters);
+    if (edit == Edit::demote && is_joining(change.session.member(id))) plan_end_of_joining(change, id);
     if (id == leader && (added_voters == 0 || change.report(id).paused)) {
         plan_transfer(change);
     } else if (id == leader) {
@@ -362,6 +364,9 @@ int member_add(const Context& context) {
             member != nullptr && member->voter && !wanted.voter)
             throw CommandError{wanted.id + " is a voter", command_for("member demote", wanted.id)};
         plan_join(change, wanted);
+        if (const auto* row = change.cluster().find(wanted.id);
+            !wanted.voter && row != nullptr && is_joining(*row))
+            plan_end_of_joining(change, wanted.id);
         // The resume is the last step for a nonvoter, so an interrupted command may have left only that.
         if (!wanted.voter && wanted.resume && !change.has_steps()) {
             const auto& member = change.session.member(wanted.id);

@@ -184,6 +184,8 @@ void plan_stopping(Change& change) {
     if (report.leader && change.cluster().leader() != nullptr) check_all_paused(change);
     if (active_sequencers(change.cluster()).size() == 1 && (report.leader || report.overridden))
         change.note("The chain has no new blocks until a sequencer is started.");
+    if (has_founders_pause(change.session.member(id)) && report.stored_head)
+        change.step("record that " + id + " stays paused", [&change, id] { take_pause_over(change, id); });
     plan_stop_sequencer(change, id);
 }
 

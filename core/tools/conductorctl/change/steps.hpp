@@ -14,8 +14,26 @@ inline std::string numbers_text(std::uint64_t first, std::uint64_t last) {
     return (first < last ? "the blocks " + std::to_string(first) + " to " : "block ") + std::to_string(last);
 }
 
+// joining.cpp
+
+[[nodiscard]] bool has_founders_pause(const Member& member);
+/// `bootstrap` has begun to add the member to a formed cluster, and has not finished.
+[[nodiscard]] bool is_joining(const Member& member);
+/// op-conductor keeps no record of a pause, and neither does a member that has started with the option
+/// `paused`.
+[[nodiscard]] bool has_operators_pause(const Member& member);
+[[nodiscard]] bool bootstrap_would_resume(const Member& member);
+void mark_as_joining(Change& change, const std::string& id, bool stays_paused);
+void plan_start_of_joining(Change& change, const std::string& id);
+void plan_end_of_joining(Change& change, const std::string& id);
+/// Makes a pause of `bootstrap` the operator's, so that no repetition ends it. Replaces the reports.
+void take_pause_over(Change& change, const std::string& id);
+
 // leadership.cpp
 
+inline constexpr std::size_t longest_pause_reason = 200;
+
+void resume_member(Change& change, const std::string& id);
 void send_pause(Change& change, const std::string& id, const std::string& reason, bool drain);
 void plan_pause(Change& change, const std::string& id);
 void plan_resume(Change& change, const std::string& id);
