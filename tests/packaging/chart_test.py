@@ -99,6 +99,18 @@ class Rendering(unittest.TestCase):
         for tag, runs in (("0.9.0", False), ("v0.10.0", False), ("0.11.0", True), ("1.10.0", True)):
             self.assertEqual("component: bootstrap" in run("helm", "template", "seq", CHART, "--is-upgrade", f"--set=image=ours:{tag}"), runs)
 
+    def test_without_helm_an_old_image_forms_only_a_new_cluster(self):
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (folder / "conductorctl").write_text('#!/bin/sh\nif [ "$1" = status ]; then echo "$STATUS"; else echo "ran $*"; fi\n')
+        (folder / "conductorctl").chmod(0o755)
+        for tag in ("0.9.0", "v0.10.0", "0.10"):
+            command = job_pod({"image": f"ours:{tag}", "locks": {"secret": "locks"}}, "bootstrap")["containers"][0]["command"]
+            self.assertEqual(command[0], "/bin/bash")
+            for roles, wanted in ((["outside"] * 3, "^ran bootstrap --wait=10m --rpc=http://seq-0.* --token-file="),
+                                  (["leader", "follower", "outside"], "^The cluster has been formed before")):
+                status = json.dumps([{"role": role} for role in roles], separators=(",", ":"))
+                self.assertRegex(run(*command, env={"PATH": f"{folder}:{PATH}", "STATUS": status}), wanted)
+
     def test_the_hook_needs_no_secret(self):
         """Argo CD also runs it before the first installation."""
         self.assertNotIn("locks", json.dumps(job_pod({"locks": {"secret": "locks"}}, "upgrade-check")))
