@@ -23,6 +23,7 @@ UNITS = {"s": 1, "m": 60, "h": 3600}
 SCRAPE_S = seconds("scrape_interval", CONFIG, 60)
 SCRAPE_TIMEOUT_S = seconds("scrape_timeout", CONFIG, 10)
 EVALUATION_S = seconds("interval", RULES.read_text(), seconds("evaluation_interval", CONFIG, 60))
+AGENT = "--enable-feature=agent"
 # These two look back for minutes, so no repair ends them within a test.
 OF_THE_PAST = ("LeadershipCircles", "CommitsSlow")
 
@@ -35,18 +36,26 @@ class AlertsTest(PluginHostsTest):
     def scrape(self, jobs: dict[str, list[dict[str, Any]]], faster: int, **settings: Any) -> None:
         def short(time_s: int) -> str:
             return f"{1000 * time_s // faster}ms"
-        (self.work / "rules.yml").write_text(re.sub(r"(for:|interval:|offset) (\d+)([smh])",
-                                                    lambda wait: f"{wait[1]} {short(int(wait[2]) * UNITS[wait[3]])}", RULES.read_text()))
+        (self.work / "rules.yml").write_text(re.sub(r"(for: |interval: |offset |\[(?=\d+s))(\d+)([smh])",
+                                                    lambda wait: f"{wait[1]}{short(int(wait[2]) * UNITS[wait[3]])}", RULES.read_text()))
         self.run_prometheus(json.dumps({
             "global": {"scrape_interval": short(SCRAPE_S), "scrape_timeout": short(SCRAPE_TIMEOUT_S), "evaluation_interval": short(EVALUATION_S)},
             "rule_files": ["rules.yml"], "scrape_configs": [{"job_name": job, "static_configs": groups} for job, groups in jobs.items()], **settings}),
             sum(len(group["targets"]) for groups in jobs.values() for group in groups))
 
+    def launch(self, name: str, port: int, config: str, *flags: str) -> Program:
+        """A Prometheus, which finds the data of an earlier one with that name."""
+        (self.work / f"{name}.yml").write_text(config)
+        storage = "agent" if AGENT in flags else "tsdb"
+        return Program(self, name, shutil.which("prometheus"), f"--config.file={self.work}/{name}.yml",
+                       f"--storage.{storage}.path={self.work}/{name}-series", f"--web.listen-address=127.0.0.1:{port}", *flags)
+
     def run_prometheus(self, config: str, targets: int) -> None:
-        (self.work / "prometheus.yml").write_text(config)
         self.prometheus_port = self.port()
-        Program(self, "prometheus", shutil.which("prometheus"), f"--config.file={self.work}/prometheus.yml",
-                f"--storage.tsdb.path={self.work}/series", f"--web.listen-address=127.0.0.1:{self.prometheus_port}")
+        self.launch("prometheus", self.prometheus_port, config)
+        self.await_targets(targets)
+
+    def await_targets(self, targets: int) -> None:
         until(lambda: len(self.query("op_conductor_up")) == targets, 90, (OSError, ValueError))
         self.await_quiet()
 
