@@ -104,6 +104,10 @@ class StaleMarkers(RulesTest):
         self.assertEqual([name for kind, name, text in rules if kind == "record" and f"or 0 * ({name} == 1)" not in text],
                          ["instance:op_conductor_target:group", "cluster:op_conductor_raft_term:max"])
 
+    def test_a_tile_without_data_stays_legible(self):
+        """Grafana shrinks the text until it fits into one line."""
+        self.assertEqual([title for title, panel in PANELS.items() if panel["type"] == "stat" and len(panel["fieldConfig"]["defaults"]["noValue"]) > 20], [])
+
 
 if __name__ == "__main__":
     unittest.main()
