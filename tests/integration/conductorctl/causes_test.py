@@ -50,6 +50,8 @@ class Causes(LockedTest):
         leader.fail_stop(0)
         leader.call("conductor_transferLeaderToServer", standby.id, standby.raft)
         eventually(lambda: f"-> Restart op-node on {leader.id}. Its conductor has failed" in standby.ctl("status", None).stdout)
+        refusal = json.loads(standby.ctl(f"sequencer stop {leader.id} --wait 2s -o json", 1).stdout)
+        self.assertIn(f"Restart op-node on {leader.id}", refusal["fix"])
         leader.sim("clearFaults")
         eventually(lambda: not leader.call("conductor_status")["stopFailed"])
 

@@ -20,11 +20,21 @@ void check_node_response(const Change& change, const std::string& id, const Resp
                            : command_for("health", id)};
 }
 
+/// Why the node may still be starting; empty after a success. Throws if no wait can help.
+std::string passing_error(const Change& change, const std::string& id, const Response& response) {
+    if (response) return {};
+    if (is_unknown_method(response) || response.error().data == json::quote("declined") ||
+        cluster_view::is_lockout(response.error()))
+        check_node_response(change, id, response);
+    return change.cluster().node_name({id}) + " of " + id + ": " + response.error().message;
+}
+
 Response send_stop(Change& change, const std::string& id) {
     auto stopped = change.session.call_node(id, "admin_stopSequencer");
-    if (!stopped && !report::read_error(stopped.error().message).already_stopped)
-        check_node_response(change, id, stopped);
-    return stopped;
+    if (stopped || report::read_error(stopped.error().message).already_stopped) return stopped;
+    // A node that cannot stop, as behind a signer that hangs, passes its health checks.
+    throw CommandError{passing_error(change, id, stopped), "Restart " + change.cluster().node_name({id}) +
+                                                               " on " + id + " with its sequencer stopped."};
 }
 
 // A report can be a second old, so the node itself is asked.
@@ -34,15 +44,6 @@ std::string head_hash(Change& change, const std::string& id) {
     const auto hash = json::View::parse(*status)["unsafe_l2"]["hash"].string();
     if (!hash) throw CommandError{"the node of " + id + " reports no unsafe head", command_for("health", id)};
     return *hash;
-}
-
-/// Why the node may still be starting; empty after a success. Throws if no wait can help.
-std::string passing_error(const Change& change, const std::string& id, const Response& response) {
-    if (response) return {};
-    if (is_unknown_method(response) || response.error().data == json::quote("declined") ||
-        cluster_view::is_lockout(response.error()))
-        check_node_response(change, id, response);
-    return change.cluster().node_name({id}) + " of " + id + ": " + response.error().message;
 }
 
 // The plan's checks are as old as the waits since then, and a start that they no longer allow forks the chain.
