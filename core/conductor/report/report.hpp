@@ -18,6 +18,8 @@ namespace conductor::report {
 
 /// The reason of the pause with which a member founds a cluster. Released tools and charts read it too.
 inline constexpr const char* founding_pause = "it has founded the cluster";
+/// The reason of the pause of a member that `bootstrap` has begun to add starts with this.
+inline constexpr std::string_view joining_pause{"bootstrap is adding it"};
 
 /// One server of the Raft configuration.
 struct Server {

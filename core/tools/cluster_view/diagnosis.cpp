@@ -76,12 +76,13 @@ bool Diagnosis::has(Code code, std::string_view member) const {
         problems, [&](const Problem& problem) { return problem.code == code && problem.member == member; });
 }
 
-// The reports of one survey can be seconds apart. A member that knows itself to be displaced needs no other.
+// The reports of one survey can be seconds apart. That cannot make a member displaced, or one of another
+// cluster.
 bool Diagnosis::may_be_outdated(const std::vector<std::string>& ids) const {
     constexpr std::int64_t longest_survey_ms = 10'000;
-    const auto is_displaced = [&](const std::string& id) {
+    const auto is_outside = [&](const std::string& id) {
         const auto* member = cluster.find(id);
-        return member->foreign.value_or(member->report.value_or(Report{})).displaced;
+        return member->foreign || member->report->displaced;
     };
     const auto has_changed = [&](const Report& report) {
         return std::ranges::count(ids, report.id) == 0 &&
@@ -93,7 +94,7 @@ bool Diagnosis::may_be_outdated(const std::vector<std::string>& ids) const {
                           *report.unix_ms - event.unix_ms < longest_survey_ms;
                });
     };
-    return !std::ranges::all_of(ids, is_displaced) && !select(has_changed).empty();
+    return !std::ranges::all_of(ids, is_outside) && !select(has_changed).empty();
 }
 
 void Diagnosis::add(Severity severity, Code code, const Member* member, const std::string& text, Advice advice,

@@ -386,6 +386,9 @@ Advice advice_for_pause(const Member& member) {
     const auto& id = member.id;
     if (member.report && member.report->own_override.ended)
         return {Action::restart_node, {id}, {"undrain", id}, unless_restarted};
+    if (member.listed && !member.voter && member.report &&
+        member.report->pause.value_or(Pause{}).reason.starts_with(joining_pause))
+        return run_command({"bootstrap"});
     if (is_drained(member)) return {Action::finish_maintenance, {id}, {"undrain", id}};
     if (node_is_silent(member)) return {Action::restart_node, {id}, {"undrain", id}};
     return run_command({"resume", id});

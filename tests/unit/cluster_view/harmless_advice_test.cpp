@@ -74,6 +74,14 @@ TEST_CASE("a node is not blamed for a wait inside its conductor", "[cluster_view
     CHECK_THAT(all_fixes(trio), !Contains("Restart "));
 }
 
+TEST_CASE("a member that bootstrap is adding is not resumed, because that is refused",
+          "[cluster_view][advice]") {
+    Trio trio;
+    trio.paused("c")['c'].pause = Pause{.reason = std::string{joining_pause}};
+    trio.member('c').voter = false;
+    CHECK(advice_for_pause(trio.member('c')) == run_command({"bootstrap"}));
+}
+
 TEST_CASE("the loss of L1 gets its advice while blocks still come", "[cluster_view][advice]") {
     Trio trio;
     trio['a'].health = Health::degraded;

@@ -7,7 +7,8 @@
 namespace conductor::conductorctl {
 namespace {
 
-constexpr std::string_view joining_pause{"bootstrap is adding it"};
+using report::joining_pause;
+
 /// The member is to stay paused. The reason of that pause follows.
 constexpr std::string_view held_pause{"bootstrap is adding it, and leaves it paused: "};
 
