@@ -23,3 +23,13 @@ grep plain-cmake calls
 if grep 'dev test all' calls; then exit 1; fi
 .ci/run
 [ "$(grep -c 'dev lint' calls)" -eq 3 ]
+
+# The jobs of a pull request make the same calls as one whole run.
+rm calls
+.ci/run
+sort -u calls > whole
+rm calls
+"$1/.ci/jobs" pull_request | grep -o '[.]ci/run[^"]*' > commands
+[ "$(wc -l < commands)" -gt 1 ]
+bash -e commands
+sort -u calls | diff whole -
