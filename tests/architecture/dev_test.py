@@ -58,6 +58,18 @@ class Dev(Case):
         self.assertIn(f"prefix={self.work}\n", calls)
         self.assertNotRegex(calls, "apt-get|-19")
 
+    def test_a_case_runs_in_the_build_that_was_tested_last(self):
+        (self.work / "tests").mkdir()
+        (self.work / "a_test.py").touch()
+        run = {"tests/run": 'echo "$CONDUCTOR_BIN" >> calls'}
+        for second, preset in enumerate(("quick", "release", "quick")):
+            log = self.work / f"build/{preset}/Testing/Temporary/LastTest.log"
+            log.parent.mkdir(parents=True, exist_ok=True)
+            log.touch()
+            os.utime(log, (second, second))
+            _, calls = self.dev(f"case {self.work}/a_test.py", tools=run)
+            self.assertRegex(calls, f"(?s)--build --preset {preset} .*build/{preset}/bin")
+
     def test_the_manual_needs_no_newer_curl_than_rhel_9_has(self):
         for page in (ROOT / "README.md", *(page for folder in ("docs", "plugins", "sdk") for page in (ROOT / folder).rglob("*.md"))):
             self.assertNotRegex(page.read_text(), r"curl .*--(json|url-query|variable)\b", page)
