@@ -31,12 +31,14 @@ function(conductor_used_libraries out target)
   set(${out} ${used} PARENT_SCOPE)
 endfunction()
 
-# clang refuses a header that was compiled for another language standard or optimisation, so such a target gets none.
+# clang refuses a header that was compiled for another language standard, optimisation or kind of addressing, so such a
+# target gets none.
 function(conductor_reuse_header target)
-  foreach(property IN ITEMS SOURCES COMPILE_OPTIONS CXX_STANDARD)
+  foreach(property IN ITEMS SOURCES COMPILE_OPTIONS CXX_STANDARD POSITION_INDEPENDENT_CODE)
     get_property(${property} TARGET ${target} PROPERTY ${property})
   endforeach()
-  if(NOT SOURCES MATCHES "\\.cpp" OR SOURCES MATCHES "\\.c(;|$)" OR "-O1" IN_LIST COMPILE_OPTIONS OR NOT CXX_STANDARD EQUAL 20)
+  if(NOT SOURCES MATCHES "\\.cpp" OR SOURCES MATCHES "\\.c(;|$)" OR "-O1" IN_LIST COMPILE_OPTIONS OR NOT CXX_STANDARD EQUAL 20
+     OR NOT POSITION_INDEPENDENT_CODE)
     return()
   endif()
   conductor_used_libraries(used ${target})
