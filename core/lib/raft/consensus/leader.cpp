@@ -204,9 +204,10 @@ std::uint64_t Raft::State::bytes_due() const {
 }
 
 // Detects that heartbeats arrive but appends do not (docs/design/raft.md#leader-that-cannot-commit). Progress
-// of a majority counts like a commit, because a needed member may have a long way to catch up.
+// of a majority counts like a commit, because a needed member may have a long way to catch up. A leader that
+// is cut off is not at fault, so office_end() deposes it, without a hold-off.
 void Raft::State::watch_progress() {
-    if (durable <= commit) {
+    if (durable <= commit || is_cut_off()) {
         leader_state->stuck_index = {};
         leader_state->stuck_until = Instant::max();
         return;

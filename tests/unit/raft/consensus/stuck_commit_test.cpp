@@ -125,3 +125,31 @@ TEST_CASE("a leader stays as long as a needed member is catching up", "[consensu
     }
     CHECK(batches > 5);
 }
+
+TEST_CASE("with fast blocks, a leader that is cut off does not blame its entries",
+          "[consensus][leader][C-93]") {
+    Node node{'a', stored("abc")};
+    settle(node, win(node), "bc");
+    node.raft.set_proposal_interval(200ms);
+    node.step(command(1));
+    node.persist();
+    Output out;
+    for (int wakes = 0; wakes < 100 && !out.stepped_down; ++wakes) out = node.wake();
+    REQUIRE(out.stepped_down);
+    CHECK_FALSE(sent<VoteRequest>(node.wake()).empty());  // no hold-off
+}
+
+TEST_CASE("a link that returns without large packets still deposes the leader", "[consensus][leader][C-93]") {
+    Node node{'a', stored("abc")};
+    settle(node, win(node), "bc");
+    node.raft.set_proposal_interval(200ms);
+    node.step(command(1));
+    node.persist();
+    const auto delayed = node.after(400ms);
+    node.after(450ms);
+    answer_heartbeats(node, delayed, "b");
+    const auto returned = node.now;
+    while (node.raft.role() == Role::leader && node.now - returned < 5s)
+        answer_heartbeats(node, node.wake(), "b");
+    CHECK(node.now - returned == 800ms);  // two new grace periods
+}
