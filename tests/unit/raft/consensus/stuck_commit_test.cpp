@@ -153,3 +153,15 @@ TEST_CASE("a link that returns without large packets still deposes the leader", 
         answer_heartbeats(node, node.wake(), "b");
     CHECK(node.now - returned == 800ms);  // two new grace periods
 }
+
+TEST_CASE("a leader whose lease has lapsed and returned stays in office", "[consensus][leader]") {
+    Node node{'a', stored("abc")};
+    settle(node, win(node), "bc");
+    const auto delayed = node.after(400ms);
+    node.after(200ms);
+    REQUIRE(node.raft.leading_until() <= node.now);
+    settle(node, delayed, "bc");
+    const auto returned = node.now;
+    while (node.raft.role() == Role::leader && node.now - returned < 3s) settle(node, node.wake(), "bc");
+    CHECK(node.raft.role() == Role::leader);
+}

@@ -88,6 +88,37 @@ TEST_CASE("a write that removes entries, and later writes, wait for earlier read
     CHECK(blocked.disk.entries() == 2);
 }
 
+TEST_CASE("no kind of removal overtakes a read", "[raft_node][disk]") {
+    storage::StoreWrite removal;
+    SECTION("truncation") {
+        removal.truncate = LogIndex{1};
+    }
+    SECTION("compaction") {
+        removal.snapshot.emplace().first_kept = LogIndex{2};
+    }
+    SECTION("a discarded log") {
+        removal.discard_log = true;
+    }
+    BlockedWorker blocked;
+    blocked.write(entry_at(1));
+    blocked.enqueue_job();
+    blocked.write(std::move(removal));
+    blocked.release();
+    blocked.drain();
+    CHECK(blocked.seen == std::vector<std::size_t>{1});
+}
+
+TEST_CASE("nothing is written after a failed write", "[raft_node][disk]") {
+    BlockedWorker blocked;
+    blocked.disk.fail_next(storage::StoreErrc::io);
+    blocked.worker.write(entry_at(1), [](const auto& result) { CHECK_FALSE(result.has_value()); });
+    blocked.worker.run_in_order([](auto&) { return DiskWorker::Completion{}; });
+    blocked.write(entry_at(2));
+    blocked.release();
+    blocked.drain();
+    CHECK(blocked.disk.entries() == 0);
+}
+
 TEST_CASE("an abandoned disk thread posts no result", "[raft_node][disk]") {
     BlockedWorker blocked;
     blocked.release();

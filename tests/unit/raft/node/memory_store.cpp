@@ -12,6 +12,7 @@ public:
         const std::lock_guard lock{disk_.mutex_};
         ++disk_.open_stores_;
         state_.hard_state = disk_.hard_;
+        if (disk_.reports_corruption_) state_.corrupt.assign(disk_.corrupt_.begin(), disk_.corrupt_.end());
         state_.snapshot = disk_.snapshot_;
         state_.snapshot_has_payload = !disk_.snapshot_payload_.empty();
         for (const auto& [index, entry] : disk_.entries_)
@@ -155,6 +156,10 @@ std::size_t MemoryDisk::entries() const {
 void MemoryDisk::corrupt(LogIndex index) {
     const std::lock_guard lock{mutex_};
     corrupt_.insert(index);
+}
+void MemoryDisk::report_corruption_at_start() {
+    const std::lock_guard lock{mutex_};
+    reports_corruption_ = true;
 }
 void MemoryDisk::corrupt_snapshot() {
     const std::lock_guard lock{mutex_};

@@ -33,6 +33,8 @@ public:
 
     /// Corrupts an entry until it is written again. Its prefix stays readable.
     void corrupt(LogIndex index);
+    /// Stores that are opened from now on list the corrupt entries in recovered().
+    void report_corruption_at_start();
     /// Corrupts the state of the current snapshot.
     void corrupt_snapshot();
     /// The next `count` reads fail with a transient error.
@@ -58,6 +60,7 @@ private:
     Bytes snapshot_payload_;
     std::map<LogIndex, consensus::Entry> entries_;
     std::set<LogIndex> corrupt_;
+    bool reports_corruption_{false};
     bool snapshot_corrupt_{false};
     int transient_failures_{0};
 };

@@ -15,8 +15,9 @@ struct RecordingLinks final : Links {
     }
     void close_connection(consensus::Exchange exchange) override { closed.push_back(exchange); }
     void reopen_bulk(const ServerId& member) override { reopened.push_back(member); }
-    bool delivers_to(const ServerId& /*member*/) override { return false; }
+    bool delivers_to(const ServerId& /*member*/) override { return delivering; }
 
+    bool delivering{false};
     consensus::Configuration configuration;
     std::vector<consensus::OutgoingMessage> posted;
     std::vector<RequestBody> bodies;  ///< parallel to `posted`

@@ -69,6 +69,9 @@ struct ScriptedCluster {
     boost::asio::io_context core;
     RecordingLinks links;
     std::set<ServerId> lagging;
+    std::set<ServerId> empty;  ///< these have no log, and reject every append
+    bool sent_snapshot{false};
+    std::map<consensus::Exchange, consensus::Message> replies;  ///< of the real member
     std::vector<std::string> role_changes;
     std::function<void()> on_applied = [] {};
     std::optional<ChainLog> raft_node;
@@ -86,12 +89,16 @@ private:
             const auto* append = std::get_if<consensus::AppendRequest>(&message);
             if (append != nullptr && !append->heartbeat && lagging.contains(to)) {
                 postponed_.push_back({to, exchange, message});
+            } else if (append != nullptr && !append->heartbeat && empty.contains(to)) {
+                reply(consensus::AppendReply{append->term, {}, false, true});
             } else if (append != nullptr) {
                 auto& last = last_[to];
                 reply(consensus::AppendReply{append->term, last, true, false});
                 if (append->count > 0) last = LogIndex{append->first.value() + append->count - 1};
             }
             if (std::holds_alternative<consensus::TimeoutNowRequest>(message)) handed_over_ = true;
+            if (std::holds_alternative<consensus::SnapshotRequest>(message)) sent_snapshot = true;
+            if (!expects_reply(message)) replies.insert_or_assign(exchange, message);
         }
         links.bodies.clear();
     }
