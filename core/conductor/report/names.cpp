@@ -4,44 +4,112 @@ namespace conductor::report {
 
 namespace {
 
-// clang-format off
-constexpr std::string_view start_codes[]{
-    "unknown", "unconfirmed", "no_first_poll", "peer_overridden", "peer_active", "peer_ahead",
-    "no_unsafe_head", "head_unreadable", "behind", "not_inserted", "post_failed", "post_too_large",
-    "payload_corrupt", "fork", "rival_of_override", "payload_unavailable", "commit_failed", "start_failed",
-    "left", "other_sequencer", "peer_silent"};
-static_assert(std::size(start_codes) == static_cast<std::size_t>(StartReason::peer_silent) + 1);
-
-constexpr std::string_view event_kinds[]{
-    "", "unhealthy", "transfer", "sequencer_stopped", "stepped_down", "leader_lost", "elected", "new_leader",
-    "sequencer_started", "last_block", "first_block", "paused", "drained", "resumed", "override_on",
-    "override_off", "founded", "voter_added", "nonvoter_added", "demoted", "removed", "head_reset",
-    "reorganisation", "plugin_crashed", "waived", "stopped"};
-static_assert(std::size(event_kinds) == static_cast<std::size_t>(EventKind::stopped) + 1);
-// clang-format on
+// `unknown` is the first value, and to_text() has no name for a number after the last.
+template <class E>
+E value_named(std::string_view text) {
+    for (int i = 1; !to_text(static_cast<E>(i)).empty(); ++i)
+        if (to_text(static_cast<E>(i)) == text) return static_cast<E>(i);
+    return E::unknown;
+}
 
 }  // namespace
 
+// No switch has a default, so the compiler demands a name for each new value.
+// clang-format off
 std::string_view to_text(Verdict verdict) {
-    constexpr std::string_view names[]{"", "healthy", "degraded", "unhealthy"};
-    return names[static_cast<std::size_t>(verdict)];
+    switch (verdict) {
+        case Verdict::unknown: return "";
+        case Verdict::healthy: return "healthy";
+        case Verdict::degraded: return "degraded";
+        case Verdict::unhealthy: return "unhealthy";
+    }
+    return {};
 }
 
 std::string_view to_text(TlsMode mode) {
-    constexpr std::string_view names[]{"", "off", "prefer", "require"};
-    return names[static_cast<std::size_t>(mode)];
+    switch (mode) {
+        case TlsMode::unknown: return "";
+        case TlsMode::off: return "off";
+        case TlsMode::prefer: return "prefer";
+        case TlsMode::require: return "require";
+    }
+    return {};
 }
 
 std::string_view to_text(EventKind kind) {
-    return event_kinds[static_cast<std::size_t>(kind)];
+    switch (kind) {
+        case EventKind::unknown: return "";
+        case EventKind::unhealthy: return "unhealthy";
+        case EventKind::transfer: return "transfer";
+        case EventKind::sequencer_stopped: return "sequencer_stopped";
+        case EventKind::stepped_down: return "stepped_down";
+        case EventKind::leader_lost: return "leader_lost";
+        case EventKind::elected: return "elected";
+        case EventKind::new_leader: return "new_leader";
+        case EventKind::sequencer_started: return "sequencer_started";
+        case EventKind::last_block: return "last_block";
+        case EventKind::first_block: return "first_block";
+        case EventKind::paused: return "paused";
+        case EventKind::drained: return "drained";
+        case EventKind::resumed: return "resumed";
+        case EventKind::override_on: return "override_on";
+        case EventKind::override_off: return "override_off";
+        case EventKind::founded: return "founded";
+        case EventKind::voter_added: return "voter_added";
+        case EventKind::nonvoter_added: return "nonvoter_added";
+        case EventKind::demoted: return "demoted";
+        case EventKind::removed: return "removed";
+        case EventKind::head_reset: return "head_reset";
+        case EventKind::reorganisation: return "reorganisation";
+        case EventKind::plugin_crashed: return "plugin_crashed";
+        case EventKind::waived: return "waived";
+        case EventKind::stopped: return "stopped";
+    }
+    return {};
 }
 
 std::string_view to_text(StartReason reason) {
-    return start_codes[static_cast<std::size_t>(reason)];
+    switch (reason) {
+        case StartReason::unknown: return "unknown";
+        case StartReason::unconfirmed: return "unconfirmed";
+        case StartReason::no_first_poll: return "no_first_poll";
+        case StartReason::peer_overridden: return "peer_overridden";
+        case StartReason::peer_active: return "peer_active";
+        case StartReason::peer_ahead: return "peer_ahead";
+        case StartReason::no_unsafe_head: return "no_unsafe_head";
+        case StartReason::head_unreadable: return "head_unreadable";
+        case StartReason::behind: return "behind";
+        case StartReason::not_inserted: return "not_inserted";
+        case StartReason::post_failed: return "post_failed";
+        case StartReason::post_too_large: return "post_too_large";
+        case StartReason::payload_corrupt: return "payload_corrupt";
+        case StartReason::fork: return "fork";
+        case StartReason::rival_of_override: return "rival_of_override";
+        case StartReason::payload_unavailable: return "payload_unavailable";
+        case StartReason::commit_failed: return "commit_failed";
+        case StartReason::start_failed: return "start_failed";
+        case StartReason::left: return "left";
+        case StartReason::other_sequencer: return "other_sequencer";
+        case StartReason::peer_silent: return "peer_silent";
+    }
+    return {};
+}
+// clang-format on
+
+Verdict read_verdict(std::string_view text) {
+    return value_named<Verdict>(text);
+}
+
+TlsMode read_tls_mode(std::string_view text) {
+    return value_named<TlsMode>(text);
+}
+
+EventKind read_event_kind(std::string_view text) {
+    return value_named<EventKind>(text);
 }
 
 StartReason read_start_reason(std::string_view code) {
-    return OpenEnum<StartReason, StartReason::peer_silent>{code}.value();
+    return value_named<StartReason>(code);
 }
 
 }  // namespace conductor::report

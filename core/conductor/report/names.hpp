@@ -31,16 +31,18 @@ enum class EventKind : std::uint8_t {
 [[nodiscard]] std::string_view to_text(TlsMode mode);
 [[nodiscard]] std::string_view to_text(EventKind kind);
 
+// These return `unknown` for any other text.
+[[nodiscard]] Verdict read_verdict(std::string_view text);
+[[nodiscard]] TlsMode read_tls_mode(std::string_view text);
+[[nodiscard]] EventKind read_event_kind(std::string_view text);
+
 /// A name from a later version has the value `unknown`, and keeps its text, so that it can be shown and passed
-/// on. `to_text(E)` must name each value up to `last`.
-template <class E, E last>
+/// on. `read` is the inverse of `to_text(E)`.
+template <class E, E (*read)(std::string_view)>
 class OpenEnum {
 public:
     OpenEnum(E value = E::unknown) : value_{value}, text_{to_text(value)} {}
-    explicit OpenEnum(std::string_view text) : text_{text} {
-        for (int i = 0; i <= static_cast<int>(last); ++i)
-            if (to_text(static_cast<E>(i)) == text) value_ = static_cast<E>(i);
-    }
+    explicit OpenEnum(std::string_view text) : value_{read(text)}, text_{text} {}
 
     [[nodiscard]] E value() const { return value_; }
     [[nodiscard]] const std::string& text() const { return text_; }
@@ -50,15 +52,15 @@ public:
     friend bool operator==(const OpenEnum& open, E value) { return open.value_ == value; }
 
 private:
-    E value_{E::unknown};
+    E value_;
     std::string text_;
 };
 
-using ReportedHealth = OpenEnum<Health, Health::unhealthy>;
-using ReportedContinuation = OpenEnum<Continuation, Continuation::ready>;
-using ReportedVerdict = OpenEnum<Verdict, Verdict::unhealthy>;
-using ReportedTlsMode = OpenEnum<TlsMode, TlsMode::require>;
-using ReportedKind = OpenEnum<EventKind, EventKind::stopped>;
+using ReportedHealth = OpenEnum<Health, peer_status::health_of>;
+using ReportedContinuation = OpenEnum<Continuation, peer_status::continuation_of>;
+using ReportedVerdict = OpenEnum<Verdict, read_verdict>;
+using ReportedTlsMode = OpenEnum<TlsMode, read_tls_mode>;
+using ReportedKind = OpenEnum<EventKind, read_event_kind>;
 
 /// Why a leader does not start its sequencer. `control::StartRefusal` explains the values.
 enum class StartReason : std::uint8_t {

@@ -86,6 +86,40 @@ std::vector<Event>::iterator first_step(std::vector<Event>& events, std::vector<
     return first;
 }
 
+std::string verb_of(const Event& event) {
+    // clang-format off
+    switch (event.kind.value()) {
+        case EventKind::unknown: break;
+        case EventKind::unhealthy: return "became unhealthy";
+        case EventKind::transfer: return "began to transfer leadership";
+        case EventKind::sequencer_stopped: return "stopped its sequencer";
+        case EventKind::stepped_down: return "stepped down";
+        case EventKind::leader_lost: return "was lost as leader";
+        case EventKind::elected: return "was elected";
+        case EventKind::new_leader: return "became leader";
+        case EventKind::sequencer_started: return "started its sequencer";
+        case EventKind::last_block: return "got the last block of the old leader";
+        case EventKind::first_block: return "stored its first block";
+        case EventKind::paused: return "was paused";
+        case EventKind::drained: return "was drained";
+        case EventKind::resumed: return "was resumed";
+        case EventKind::override_on: return "was overridden";
+        case EventKind::override_off: return "is no longer overridden";
+        case EventKind::founded: return "bootstrapped the cluster";
+        case EventKind::voter_added: return "became a voter";
+        case EventKind::nonvoter_added: return "was listed as a nonvoter";
+        case EventKind::demoted: return "lost its vote";
+        case EventKind::removed: return "was removed";
+        case EventKind::head_reset: return "reset the replicated head";
+        case EventKind::reorganisation: return "followed a reorganisation";
+        case EventKind::plugin_crashed: return "has a failing plugin";
+        case EventKind::waived: return "waived the check of the peers";
+        case EventKind::stopped: return "was asked to exit";
+    }
+    // clang-format on
+    return event.kind.text();
+}
+
 }  // namespace
 
 bool needs_other_members(const Event& event) {
@@ -207,34 +241,7 @@ std::string recent_reorganisation(const Cluster& cluster) {
 }
 
 std::string describe(const Event& event) {
-    static const std::map<EventKind, std::string_view> verbs{
-        {EventKind::unhealthy, "became unhealthy"},
-        {EventKind::transfer, "began to transfer leadership"},
-        {EventKind::sequencer_stopped, "stopped its sequencer"},
-        {EventKind::stepped_down, "stepped down"},
-        {EventKind::leader_lost, "was lost as leader"},
-        {EventKind::elected, "was elected"},
-        {EventKind::new_leader, "became leader"},
-        {EventKind::sequencer_started, "started its sequencer"},
-        {EventKind::last_block, "got the last block of the old leader"},
-        {EventKind::first_block, "stored its first block"},
-        {EventKind::paused, "was paused"},
-        {EventKind::drained, "was drained"},
-        {EventKind::resumed, "was resumed"},
-        {EventKind::override_on, "was overridden"},
-        {EventKind::override_off, "is no longer overridden"},
-        {EventKind::founded, "bootstrapped the cluster"},
-        {EventKind::voter_added, "became a voter"},
-        {EventKind::nonvoter_added, "was listed as a nonvoter"},
-        {EventKind::demoted, "lost its vote"},
-        {EventKind::removed, "was removed"},
-        {EventKind::head_reset, "reset the replicated head"},
-        {EventKind::reorganisation, "followed a reorganisation"},
-        {EventKind::plugin_crashed, "has a failing plugin"},
-        {EventKind::waived, "waived the check of the peers"},
-        {EventKind::stopped, "was asked to exit"}};
-    const auto verb = verbs.find(event.kind.value());
-    auto text = event.member + " " + (verb == verbs.end() ? event.kind.text() : std::string{verb->second});
+    auto text = event.member + " " + verb_of(event);
     if (!event.reason.empty()) text += ": " + event.reason;
     if (!event.by.empty()) text += " (by " + event.by + ")";
     if (!event.choice.empty())
