@@ -31,7 +31,8 @@ Housekeeper::Housekeeper(FileSystem& files, StoreOptions settings, std::unique_p
       index_{std::move(index)},
       spares_{spares.begin(), spares.end()},
       bytes_on_disk_{bytes_on_disk},
-      next_ordinal_{next_ordinal} {
+      next_ordinal_{next_ordinal},
+      spare_failures_{index_ ? 0U : 1U} {
     if (settings_.background_spares) thread_ = start_needed_thread([this] { run(); });
 }
 

@@ -65,7 +65,9 @@ Result<std::unique_ptr<LeveldbIndex>, StoreError> LeveldbIndex::open(FileSystem&
     std::unique_ptr<LeveldbIndex> index{new LeveldbIndex{files, std::move(directory)}};
     if (const auto created = files.make_directory(index->directory_); !created)
         return store_error(created.error());
-    if (index->open_database().ok()) return index;
+    const auto status = index->open_database();
+    if (status.ok()) return index;
+    if (auto error = index->error_of(status); error.code == StoreErrc::no_space) return error;  // not damaged
     if (const auto begun = index->reset(); !begun) return begun.error();
     return index;
 }

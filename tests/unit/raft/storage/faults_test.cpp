@@ -222,7 +222,7 @@ TEST_CASE("each operation that fails while opening is an error with the file's n
         FaultCase{"open", "lock", EACCES, StoreErrc::not_permitted},
         FaultCase{"lock", "lock", EWOULDBLOCK, StoreErrc::locked},
         FaultCase{"lock", "lock", ENOLCK, StoreErrc::io}, FaultCase{"truncate", "lock", EIO, StoreErrc::io},
-        FaultCase{"write", "lock", ENOSPC, StoreErrc::no_space},
+        FaultCase{"write", "lock", EIO, StoreErrc::io},
         FaultCase{"open", "vote", EACCES, StoreErrc::not_permitted},
         FaultCase{"list", "segments", EIO, StoreErrc::io}, FaultCase{"read", ".segment", ENOMEM, StoreErrc::io},
         FaultCase{"stat", ".segment", EIO, StoreErrc::io}, FaultCase{"open", ".segment", EMFILE, StoreErrc::io},
@@ -317,9 +317,39 @@ TEST_CASE("a start fails if the vote file cannot be created, and the next start 
 TEST_CASE("an index whose files cannot be opened fails the start with their name", "[storage][fault]") {
     CrashFiles disk;
     FaultyFiles files{disk};
-    files.plan({"open", "/index/", ENOSPC, 0, false});
+    files.plan({"open", "/index/", EIO, 0, false});
     const auto store = LogStore::open(files, store_options());
     REQUIRE_FALSE(store.has_value());
-    CHECK(store.error().code == StoreErrc::no_space);
+    CHECK(store.error().code == StoreErrc::io);
     CHECK(store.error().text.find("/index/") != std::string::npos);
+}
+
+TEST_CASE("the store opens if the disk becomes full at any write of the start", "[storage][fault]") {
+    const bool has_index = GENERATE(true, false);
+    for (std::size_t after = 0;; ++after) {
+        INFO(has_index << " " << after);
+        CrashFiles disk;
+        FaultyFiles files{disk};
+        must_append(*must_open(files), 1, 1, 30, 3000);
+        if (!has_index)
+            for (const auto& path : disk.disk().paths("/index/")) disk.disk().remove(path);
+        files.plan({"write", "lock", ENOSPC, 0, false});
+        files.plan({"write", "/index/", ENOSPC, after, false});
+        auto store = must_open(files);
+        if (files.injected() == 1) break;
+        CHECK(store->stats().spare_failures == 1);
+        must_append(*store, 1, 31, 40, 3000);
+        store.reset();
+        files.clear();
+        CHECK(must_open(files)->recovered().entries.size() == 40);
+    }
+}
+
+TEST_CASE("on a full disk the index still reveals a lost segment", "[storage][fault]") {
+    CrashFiles disk;
+    FaultyFiles files{disk};
+    must_append(*must_open(files), 1, 1, 30, 3000);
+    disk.disk().remove(disk.disk().paths(".segment").back());
+    files.plan({"write", "/index/", ENOSPC, 0, false});
+    CHECK(LogStore::open(files, store_options()).error().code == StoreErrc::log_lost);
 }
