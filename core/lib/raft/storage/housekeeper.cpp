@@ -171,13 +171,15 @@ void Housekeeper::recycle(const Retired& segment) {
         bytes_on_disk_ -= segment.bytes;
 }
 
+// Until the next snapshot the log grows by a quarter of the retained size, and by its padding. A spare that is
+// needed by then stays: deleting it would not lower the peak, and its replacement must be filled with zeros.
 void Housekeeper::remove_surplus() {
-    const auto bound = settings_.retain_bytes + settings_.retain_bytes / 20 + 4 * settings_.segment_bytes;
+    const auto needed = ready_spares + settings_.retain_bytes / 4 / settings_.segment_bytes + 1;
     for (;;) {
         SegmentId surplus;
         {
             const std::lock_guard lock{mutex_};
-            if (spares_.size() <= ready_spares || bytes_on_disk_ <= bound) return;
+            if (spares_.size() <= needed) return;
             surplus = spares_.back();
             spares_.pop_back();
         }

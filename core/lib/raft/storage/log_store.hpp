@@ -26,7 +26,7 @@ class FileSystem;
 struct StoreOptions {
     std::string directory;  ///< `<raft.storage.dir>/<server id>`; created if missing
     std::uint64_t segment_bytes{64ULL << 20U};
-    std::uint64_t retain_bytes{1ULL << 30U};  ///< spares are deleted while the files clearly exceed this
+    std::uint64_t retain_bytes{1ULL << 30U};  ///< limits the number of spares
     bool background_spares{true};             ///< false in tests and the simulator: no thread
     /// False if no commit waits, because a spare is filled with zeros, which doubles the writes.
     bool makes_spares{true};

@@ -196,6 +196,31 @@ TEST_CASE("obsolete segments are recycled, so the files do not grow", "[storage]
     CHECK(store->stats().spares >= 2);
 }
 
+TEST_CASE("in the steady state no new spare is filled with zeros", "[storage][space]") {
+    CrashFiles files;
+    auto options = store_options();
+    options.retain_bytes = 16 * options.segment_bytes;  // the ratio of the defaults
+    // A segment holds six entries, so 100 of them stand for a log whose padding exceeds the limit.
+    const std::uint64_t retained = GENERATE(88U, 100U);
+    auto store = must_open(files, options);
+    std::size_t steady_from = 0;
+    for (std::uint64_t index = 1; index <= 10 * retained; ++index) {
+        must_append(*store, 1, index, index, 3000);
+        if (index > retained && index % (retained / 4) == 0)
+            must_write(*store, snapshot_at(1, index, index - retained, filled(30, index)));
+        if (index == 5 * retained) steady_from = files.history().size();
+    }
+    const auto is_new_spare = [](const Operation& operation) {
+        const auto* const linked = std::get_if<Linked>(&operation);
+        return linked != nullptr && linked->path.find("/segments/") != std::string::npos;
+    };
+    CHECK(std::ranges::count_if(std::span{files.history()}.subspan(steady_from), is_new_spare) == 0);
+
+    must_write(*store, snapshot_at(1, 10 * retained, 10 * retained, filled(30, 1)));
+    REQUIRE(store->idle().has_value());
+    CHECK(store->stats().spares == 7);  // a log that has shrunk gives its space back
+}
+
 TEST_CASE("the segment of the newest snapshot stays although none of its entries is kept", "[storage][space]") {
     CrashFiles files;
     auto store = must_open(files);
