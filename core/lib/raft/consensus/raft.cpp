@@ -45,6 +45,12 @@ EntryFacts facts_of(const Entry& entry) {
     return {entry.position, entry.type, entry.bytes(), entry.configuration};
 }
 
+// The store writes a term before the entries of the same batch. If a founder campaigned before entry 1 is on
+// disk, a crash could leave term 2 beside an empty log, and the next bootstrap would be refused.
+bool awaits_first_entry(const Raft::State& state) {
+    return state.durable == LogIndex{} && state.is_sole_voter();
+}
+
 template <class... F>
 struct Overloaded : F... {
     using F::operator()...;
@@ -231,7 +237,7 @@ void Raft::State::handle(const Input& input) {
 }
 
 void Raft::State::tick() {
-    if (!leader_state && now >= election_at) election_timeout();
+    if (!leader_state && now >= election_at && !awaits_first_entry(*this)) election_timeout();
 }
 
 void Raft::State::run_leader_work() {
@@ -251,7 +257,7 @@ void Raft::State::run_leader_work() {
 Instant Raft::State::deadline() const {
     if (leader_state) return leader_deadline();
     const bool timing = may_campaign() || !leader.id.empty() || !leader.address.empty();
-    return timing ? election_at : Instant::max();
+    return timing && !awaits_first_entry(*this) ? election_at : Instant::max();
 }
 
 void Raft::State::received(const Received& message) {

@@ -33,6 +33,7 @@ TEST_CASE("bootstrap writes the configuration as entry 1 of term 1, and the firs
     REQUIRE(made.write->entries.size() == 1);
     CHECK(made.write->entries[0].type == EntryType::configuration);
     CHECK(made.write->entries[0].appended_at == Stamp{});
+    node.persist();
     CHECK(node.raft.next_deadline() <= node.now);
 
     const auto campaign = node.wake();
@@ -76,6 +77,19 @@ TEST_CASE("a bootstrap that a crash interrupted can be repeated", "[consensus][b
     half.hard_state.term = Term{1};
     Node node{'a', half};
     CHECK(node.step(Bootstrap{RequestId{1}, members("a")}).accepted.size() == 1);
+}
+
+TEST_CASE("term 2 waits until entry 1 is on disk, so that a crash cannot leave it beside an empty log",
+          "[consensus][bootstrap]") {
+    Node node{'a'};
+    node.step(Bootstrap{RequestId{1}, members("a")});
+    node.step(StoreChanged{StoreCondition::stalled});
+    node.step(StoreChanged{StoreCondition::working});
+    node.now += std::chrono::minutes{1};
+    CHECK_FALSE(node.step(Tick{}).write);
+    CHECK(node.raft.next_deadline() > node.now);
+    node.persist();
+    CHECK(node.step(Tick{}).write.value().hard_state.value().term == Term{2});
 }
 
 TEST_CASE("a sole voter that restarts leads at once and commits its whole log again", "[consensus][start]") {
