@@ -11,6 +11,7 @@ import sys
 import time
 from pathlib import Path
 
+import cold_start
 import common_faults
 import pair_faults
 import plugin_faults
@@ -191,9 +192,12 @@ def soak(options):
 def main():
     if "--pairs" in sys.argv:
         return pair_faults.main([word for word in sys.argv[1:] if word != "--pairs"])
+    if "--reboot" in sys.argv:
+        return cold_start.main([word for word in sys.argv[1:] if word != "--reboot"])
     parser = argparse.ArgumentParser(prog="./dev bench faults", description=__doc__)
     parser.add_argument("--programs", default=os.environ.get("CONDUCTOR_PROGRAMS"), help="the folder with op-conductor")
     parser.add_argument("--pairs", action="store_true", help="plays every fault on every background instead; see --pairs --help")
+    parser.add_argument("--reboot", action="store_true", help="measures the start with an empty page cache instead; see --reboot --help")
     parser.add_argument("--only", default="", help="only the faults with this text in their name")
     parser.add_argument("--minutes", type=float, default=30, help="of the run without a fault; 0: none")
     parser.add_argument("--block-bytes", type=int, default=500_000, help="in that run")
