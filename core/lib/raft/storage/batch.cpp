@@ -44,7 +44,7 @@ Draft draft_entry(const wire::EncodedEntry& entry) {
     header.type = entry.facts.type;
     header.data_at = checked_u16(entry.head.size());
     header.data_bytes = static_cast<std::uint32_t>(entry.data.size());
-    return {header, {entry.head.span(), entry.data.span(), entry.tail.span()}};
+    return {header, {entry.head.span(), entry.data.span(), entry.tail.span()}, std::nullopt, entry.data.span()};
 }
 
 Draft draft_snapshot(const consensus::SnapshotMark& mark, bool discard_log, ByteSpan head, ByteSpan payload) {
@@ -91,6 +91,9 @@ LocatedRecord Batch::add(const Draft& draft, const LogView& log) {
     header.body_crc = sums.body;
 
     LocatedRecord record{header, start_ + bytes_, true, draft.snapshot};
+    // A copy, because a slice would keep the whole payload in memory.
+    if (const auto bytes = data_prefix_bytes(record); bytes > 0)
+        record.data_prefix = Bytes::copy_of(draft.data.first(bytes));
     pieces_.emplace_back(headers_.emplace_back(encode(header)));
     for (const auto piece : draft.body)
         if (!piece.empty()) pieces_.push_back(piece);

@@ -15,6 +15,7 @@ struct Draft {
     RecordHeader header;  ///< Batch::add() sets the location, the sequence and the checksums
     std::vector<ByteSpan> body;
     std::optional<SnapshotBody> snapshot{};
+    ByteSpan data{};  ///< of an entry; one of the pieces of `body`
 };
 
 [[nodiscard]] Draft draft_entry(const wire::EncodedEntry& entry);

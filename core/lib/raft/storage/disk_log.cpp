@@ -34,6 +34,7 @@ DiskLog::DiskLog(FileSystem& files, StoreOptions options, std::unique_ptr<File> 
       segments_{std::move(log.segments)},
       tail_{std::move(tail)},
       tail_table_{std::move(log.tail_table)},
+      data_prefixes_{std::move(log.data_prefixes)},
       reader_{files, segment_directory()},
       housekeeper_{std::move(housekeeper)} {}
 
@@ -88,6 +89,7 @@ StoreError DiskLog::fail(StoreError error) {
 
 Result<void, StoreError> DiskLog::write(std::span<const StoreWrite> batch) {
     if (const auto error = fatal_error()) return *error;
+    data_prefixes_.clear();
 
     // Only the last hard state is written, before all entries. A crash can then leave a newer term or vote
     // without the entries of earlier writes, which Raft allows.
@@ -151,7 +153,7 @@ Result<void, StoreError> DiskLog::flush(Batch& batch, SegmentFile& segment) {
     return {};
 }
 
-// The header and the prefix of each record stay cached, because the next start reads all of them.
+// The header and the prefix of each record stay cached, because a start with an old index reads all of them.
 void DiskLog::trim_page_cache() {
     for (; tail_ && trimmed_ < tail_table_.size(); ++trimmed_) {
         const auto& record = tail_table_[trimmed_];
@@ -317,6 +319,10 @@ Result<Bytes, StoreError> DiskLog::read_data_prefix(LogIndex index, std::size_t 
     const auto& slot = view_.slot(index);
     if (!slot.readable) return unreadable(segment_directory(), index);
     const auto wanted = std::min<std::size_t>(bytes, slot.data_bytes);
+    // The copy was verified when it was made. Later damage of the record is found by read().
+    if (const auto known = data_prefixes_.find({slot.segment, slot.offset});
+        known != data_prefixes_.end() && wanted <= known->second.size())
+        return known->second.slice(0, wanted);
     const auto in_front = slot.data_at + wanted <= prefix_bytes;
     const auto record = in_front ? reader_.read_prefix(place_of(slot)) : reader_.read(place_of(slot));
     if (!record) return record.error();

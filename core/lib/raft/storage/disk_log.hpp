@@ -61,7 +61,8 @@ private:
     std::vector<SegmentState> segments_;
     std::optional<SegmentFile> tail_;
     SegmentTable tail_table_;
-    std::size_t trimmed_{0};  // records of tail_table_ that trim_page_cache() has handled
+    std::size_t trimmed_{0};      // records of tail_table_ that trim_page_cache() has handled
+    DataPrefixes data_prefixes_;  // from recovery; released by the first write
     RecordReader reader_;
     consensus::StoredState recovered_;
     StoreStats stats_;

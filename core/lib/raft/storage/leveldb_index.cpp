@@ -3,6 +3,7 @@
 #include <leveldb/write_batch.h>
 
 #include <algorithm>
+#include <array>
 #include <boost/endian/conversion.hpp>
 
 #include "core/lib/raft/storage/crc32c.hpp"
@@ -24,15 +25,55 @@ std::string key_of(SegmentId segment) {
     return key;
 }
 
+// Follows the table's key, so that new keys are always the highest and LevelDB rarely rewrites older ones.
+// Versions before 0.12 ignore it.
+std::string prefixes_key_of(SegmentId segment) {
+    return key_of(segment) + 'p';
+}
+
+// Accepts both kinds of key.
 std::optional<SegmentId> segment_of(const leveldb::Slice& key) {
-    if (key.size() != 9 || key[0] != table_key) return std::nullopt;
+    if (key.size() < 9 || key[0] != table_key) return std::nullopt;
     return SegmentId{boost::endian::load_big_u64(reinterpret_cast<const std::uint8_t*>(key.data()) + 1)};
 }
 
 leveldb::ReadOptions verified_read() {
     leveldb::ReadOptions options;
     options.verify_checksums = true;
+    options.fill_cache = false;  // values are read only at the start
     return options;
+}
+
+// Includes the checksums of the bodies, because an older version may have replaced the table but not its
+// prefixes. Whole headers would not do: a CRC over bytes that end with their own CRC is a constant.
+std::uint32_t checksum_of_prefixes(ByteSpan prefixes, const SegmentTable& table) {
+    auto sum = crc32c(prefixes);
+    for (const auto& record : table) {
+        std::array<std::uint8_t, 4> body_crc{};
+        put(body_crc.data(), record.header.body_crc);
+        sum = crc32c(body_crc, sum);
+    }
+    return sum;
+}
+
+std::string encode_prefixes(const SegmentTable& table) {
+    std::string out(4, '\0');
+    for (const auto& record : table) out += as_text(record.data_prefix.span());
+    put(reinterpret_cast<std::uint8_t*>(out.data()), checksum_of_prefixes(byte_view(out).subspan(4), table));
+    return out;
+}
+
+// Leaves the table unchanged if the value is damaged or belongs to another table.
+void decode_prefixes(const Bytes& value, SegmentTable& table) {
+    std::size_t expected = 4;
+    for (const auto& record : table) expected += data_prefix_bytes(record);
+    if (value.size() != expected) return;
+    if (get<std::uint32_t>(value.data()) != checksum_of_prefixes(value.span().subspan(4), table)) return;
+    std::size_t at = 4;
+    for (auto& record : table) {
+        record.data_prefix = value.slice(at, data_prefix_bytes(record));
+        at += record.data_prefix.size();
+    }
 }
 
 }  // namespace
@@ -86,10 +127,14 @@ Result<void, StoreError> LeveldbIndex::reset() {
 
 std::optional<SegmentTable> LeveldbIndex::find(SegmentId segment) {
     std::string bytes;
-    const auto status = db_->Get(verified_read(), key_of(segment), &bytes);
+    std::optional<SegmentTable> table;
+    if (db_->Get(verified_read(), key_of(segment), &bytes).ok())
+        table = decode_table(byte_view(bytes), segment);
+    const auto prefixes = std::make_shared<std::string>();
+    if (table && db_->Get(verified_read(), prefixes_key_of(segment), prefixes.get()).ok())
+        decode_prefixes(Bytes{prefixes, byte_view(*prefixes)}, *table);
     env_.run_background();
-    if (!status.ok()) return std::nullopt;
-    return decode_table(byte_view(bytes), segment);
+    return table;
 }
 
 std::optional<SegmentId> LeveldbIndex::newest() const {
@@ -97,7 +142,8 @@ std::optional<SegmentId> LeveldbIndex::newest() const {
     for (at->SeekToLast(); at->Valid(); at->Prev()) {
         const auto segment = segment_of(at->key());
         const auto bytes = at->value();
-        if (segment && decode_table(byte_view(std::string_view{bytes.data(), bytes.size()}), *segment))
+        if (segment && at->key() == key_of(*segment) &&
+            decode_table(byte_view(std::string_view{bytes.data(), bytes.size()}), *segment))
             return segment;
     }
     return std::nullopt;
@@ -106,7 +152,10 @@ std::optional<SegmentId> LeveldbIndex::newest() const {
 Result<void, StoreError> LeveldbIndex::put(SegmentId segment, const SegmentTable& table) {
     leveldb::WriteOptions options;
     options.sync = true;
-    return outcome(db_->Put(options, key_of(segment), encode_table(table)));
+    leveldb::WriteBatch batch;
+    batch.Put(key_of(segment), encode_table(table));
+    batch.Put(prefixes_key_of(segment), encode_prefixes(table));
+    return outcome(db_->Write(options, &batch));
 }
 
 // After corruption LevelDB rejects all writes, even after a restart. The index is then recreated, because the
@@ -121,7 +170,10 @@ Result<void, StoreError> LeveldbIndex::outcome(const leveldb::Status& status) {
 Result<void, StoreError> LeveldbIndex::forget(const std::vector<SegmentId>& segments) {
     if (segments.empty()) return {};
     leveldb::WriteBatch batch;
-    for (const auto segment : segments) batch.Delete(key_of(segment));
+    for (const auto segment : segments) {
+        batch.Delete(key_of(segment));
+        batch.Delete(prefixes_key_of(segment));
+    }
     return outcome(db_->Write({}, &batch));
 }
 

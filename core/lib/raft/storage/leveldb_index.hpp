@@ -1,6 +1,7 @@
-// The record table of each complete segment, so that a start need not scan the whole log
-// (docs/formats/index.md). The index is only a cache: if a table is missing or damaged, the segment is scanned.
-// Tables never change and segment ids are never reused, so a readable table is never stale. Not thread-safe.
+// The record table of each complete segment and the first bytes of its entries, so that a start need not read
+// the log (docs/formats/index.md). The index is only a cache: what is missing or damaged is read from the
+// segment. Tables never change and segment ids are never reused, so a readable table is never stale. Not
+// thread-safe.
 #pragma once
 
 #include <leveldb/db.h>
@@ -28,6 +29,7 @@ public:
     LeveldbIndex(const LeveldbIndex&) = delete;
     LeveldbIndex& operator=(const LeveldbIndex&) = delete;
 
+    /// The records lack their data prefixes if those are damaged, or if a version before 0.12 wrote the table.
     [[nodiscard]] std::optional<SegmentTable> find(SegmentId segment);
     [[nodiscard]] Result<void, StoreError> put(SegmentId segment, const SegmentTable& table);
     /// The newest segment that has a readable table.

@@ -114,6 +114,11 @@ private:
             const auto& name = segments[i].name;
             if (source == Source::index) {
                 if (auto table = index_.find(name.id); table && table_matches(*table, name)) {
+                    // A full disk is no error here: the next start reads the prefixes again.
+                    if (add_missing_prefixes(*table, name))
+                        if (const auto kept = index_.put(name.id, *table);
+                            !kept && kept.error().code != StoreErrc::no_space)
+                            return kept.error();
                     tables.push_back(std::move(*table));
                     ++from_index_;
                     continue;
@@ -138,6 +143,24 @@ private:
         const auto found =
             reader_.fetch({name, table.back().offset, last.kind, last.position, last.body_bytes}, 0);
         return found && found->header == last;
+    }
+
+    // Returns whether that has completed the table. If a record is unreadable, the reader of its prefix gets
+    // the error later. A scan would be simpler, but would read the whole log at the first start after an
+    // upgrade.
+    [[nodiscard]] bool add_missing_prefixes(SegmentTable& table, const SegmentName& name) {
+        bool added = false;
+        for (auto& record : table) {
+            const auto bytes = data_prefix_bytes(record);
+            if (record.data_prefix.size() == bytes) continue;
+            const auto& header = record.header;
+            const RecordPlace place{name, record.offset, header.kind, header.position, header.body_bytes};
+            const auto stored = reader_.read_prefix(place);
+            if (!stored || stored->body.size() < header.data_at + bytes) return false;
+            record.data_prefix = Bytes::copy_of(stored->body.span().subspan(header.data_at, bytes));
+            added = true;
+        }
+        return added;
     }
 
     [[nodiscard]] static bool is_contiguous(const Tables& tables) {
@@ -180,6 +203,9 @@ private:
                     if (const auto loaded = load_snapshot_head(record, segment); !loaded) return loaded.error();
                 if (record.header.kind == RecordKind::entry)
                     segment.max_index = std::max(segment.max_index, record.header.position.index);
+                if (!record.data_prefix.empty())
+                    recovered_.data_prefixes.emplace(std::pair{segment.name.id, record.offset},
+                                                     record.data_prefix);
                 const bool replaces_log = view.apply(record);
                 retain_for_lost(i);
                 if (replaces_log)

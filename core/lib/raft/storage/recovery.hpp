@@ -3,9 +3,11 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/lib/raft/consensus/types.hpp"
@@ -32,10 +34,14 @@ struct Inventory {
     std::uint64_t next_ordinal{1};
 };
 
+/// The first bytes of the entries' data, by segment and offset of the record.
+using DataPrefixes = std::map<std::pair<SegmentId, std::uint64_t>, Bytes>;
+
 struct Recovered {
     LogView view;
     std::vector<SegmentState> segments;
     SegmentTable tail_table;
+    DataPrefixes data_prefixes;
     std::optional<SegmentFile::Place> tail;  ///< of the last segment, if there is one
 };
 

@@ -69,6 +69,8 @@ private:
     void take(std::uint64_t offset, const RecordHeader& header, ByteSpan body, bool good) {
         LocatedRecord record{header, offset, good, std::nullopt};
         if (header.kind == RecordKind::snapshot) record.snapshot = snapshot_of(header, body);
+        if (const auto bytes = data_prefix_bytes(record); bytes > 0)
+            record.data_prefix = Bytes::copy_of(body.subspan(header.data_at, bytes));
         scan_.records.push_back(std::move(record));
         at_ = offset + record_bytes(header.body_bytes);
     }
@@ -135,6 +137,11 @@ private:
 };
 
 }  // namespace
+
+std::size_t data_prefix_bytes(const LocatedRecord& record) {
+    if (record.header.kind != RecordKind::entry || !record.body_good) return 0;
+    return std::min<std::size_t>(record.header.data_bytes, indexed_data_bytes);
+}
 
 SegmentScan scan_segment(ByteSpan bytes, const SegmentName& name, SegmentRole role) {
     return Scanner{bytes, name, role}.run();

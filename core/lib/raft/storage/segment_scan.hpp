@@ -12,12 +12,20 @@
 
 namespace conductor::storage {
 
+/// The index keeps this much of each entry's data, which is what the state machine needs at a start. The number
+/// is part of the index's format: after a change, the next start reads the prefixes from the segments once.
+inline constexpr std::size_t indexed_data_bytes = 552;
+
 struct LocatedRecord {
     RecordHeader header;
     std::uint64_t offset{0};
     bool body_good{true};
     std::optional<SnapshotBody> snapshot{};  ///< of a snapshot record whose head could be read
+    Bytes data_prefix{};                     ///< data_prefix_bytes() of verified data, or empty if unknown
 };
+
+/// 0 unless the record is an intact entry.
+[[nodiscard]] std::size_t data_prefix_bytes(const LocatedRecord& record);
 
 /// A sealed segment has a successor, so all of it was durable.
 enum class SegmentRole : std::uint8_t { sealed, tail };
