@@ -17,6 +17,7 @@ constexpr std::size_t record_bytes_in_table = record_header_bytes + 9;  // offse
 constexpr std::size_t frame_bytes = 8;                                  // count, checksum
 constexpr std::uint8_t good_body = 1;
 constexpr char table_key = 't';
+constexpr std::string_view prefixes_stem = "prefixes-";  // LevelDB ignores names that are not its own
 
 // Big-endian, so that the order of keys is the order of segments.
 std::string key_of(SegmentId segment) {
@@ -25,22 +26,14 @@ std::string key_of(SegmentId segment) {
     return key;
 }
 
-// Follows the table's key, so that new keys are always the highest and LevelDB rarely rewrites older ones.
-// Versions before 0.12 ignore it.
-std::string prefixes_key_of(SegmentId segment) {
-    return key_of(segment) + 'p';
-}
-
-// Accepts both kinds of key.
 std::optional<SegmentId> segment_of(const leveldb::Slice& key) {
-    if (key.size() < 9 || key[0] != table_key) return std::nullopt;
+    if (key.size() != 9 || key[0] != table_key) return std::nullopt;
     return SegmentId{boost::endian::load_big_u64(reinterpret_cast<const std::uint8_t*>(key.data()) + 1)};
 }
 
 leveldb::ReadOptions verified_read() {
     leveldb::ReadOptions options;
     options.verify_checksums = true;
-    options.fill_cache = false;  // values are read only at the start
     return options;
 }
 
@@ -63,17 +56,34 @@ std::string encode_prefixes(const SegmentTable& table) {
     return out;
 }
 
-// Leaves the table unchanged if the value is damaged or belongs to another table.
-void decode_prefixes(const Bytes& value, SegmentTable& table) {
+// Leaves the table unchanged if the file is missing or damaged, or belongs to another table.
+void read_prefixes(FileSystem& files, const std::string& path, SegmentTable& table) {
+    const auto file = files.open(path, OpenMode::read);
+    if (!file) return;
     std::size_t expected = 4;
     for (const auto& record : table) expected += data_prefix_bytes(record);
-    if (value.size() != expected) return;
-    if (get<std::uint32_t>(value.data()) != checksum_of_prefixes(value.span().subspan(4), table)) return;
+    std::vector<std::uint8_t> buffer(expected);
+    if (const auto got = read_all(**file, 0, buffer); !got || *got != expected) return;
+    const auto bytes = Bytes::adopt(std::move(buffer));
+    if (get<std::uint32_t>(bytes.data()) != checksum_of_prefixes(bytes.span().subspan(4), table)) return;
     std::size_t at = 4;
     for (auto& record : table) {
-        record.data_prefix = value.slice(at, data_prefix_bytes(record));
+        record.data_prefix = bytes.slice(at, data_prefix_bytes(record));
         at += record.data_prefix.size();
     }
+}
+
+// The directory is not flushed: if a crash loses the name, one start reads the prefixes from the segment.
+FileResult<void> write_prefixes(FileSystem& files, const std::string& path, const SegmentTable& table) {
+    const auto file = files.open(path, OpenMode::create_new);
+    if (!file) return file.error();
+    const auto bytes = encode_prefixes(table);
+    if (const auto written = write_all(**file, 0, byte_view(bytes)); !written) return written.error();
+    return (*file)->sync();
+}
+
+std::string prefixes_name(SegmentId segment) {
+    return std::string{prefixes_stem} + std::to_string(segment.value());
 }
 
 }  // namespace
@@ -127,13 +137,11 @@ Result<void, StoreError> LeveldbIndex::reset() {
 
 std::optional<SegmentTable> LeveldbIndex::find(SegmentId segment) {
     std::string bytes;
-    std::optional<SegmentTable> table;
-    if (db_->Get(verified_read(), key_of(segment), &bytes).ok())
-        table = decode_table(byte_view(bytes), segment);
-    const auto prefixes = std::make_shared<std::string>();
-    if (table && db_->Get(verified_read(), prefixes_key_of(segment), prefixes.get()).ok())
-        decode_prefixes(Bytes{prefixes, byte_view(*prefixes)}, *table);
+    const auto status = db_->Get(verified_read(), key_of(segment), &bytes);
     env_.run_background();
+    if (!status.ok()) return std::nullopt;
+    auto table = decode_table(byte_view(bytes), segment);
+    if (table) read_prefixes(files_, directory_ + "/" + prefixes_name(segment), *table);
     return table;
 }
 
@@ -142,20 +150,18 @@ std::optional<SegmentId> LeveldbIndex::newest() const {
     for (at->SeekToLast(); at->Valid(); at->Prev()) {
         const auto segment = segment_of(at->key());
         const auto bytes = at->value();
-        if (segment && at->key() == key_of(*segment) &&
-            decode_table(byte_view(std::string_view{bytes.data(), bytes.size()}), *segment))
+        if (segment && decode_table(byte_view(std::string_view{bytes.data(), bytes.size()}), *segment))
             return segment;
     }
     return std::nullopt;
 }
 
 Result<void, StoreError> LeveldbIndex::put(SegmentId segment, const SegmentTable& table) {
+    if (const auto written = write_prefixes(files_, directory_ + "/" + prefixes_name(segment), table); !written)
+        return store_error(written.error());
     leveldb::WriteOptions options;
     options.sync = true;
-    leveldb::WriteBatch batch;
-    batch.Put(key_of(segment), encode_table(table));
-    batch.Put(prefixes_key_of(segment), encode_prefixes(table));
-    return outcome(db_->Write(options, &batch));
+    return outcome(db_->Put(options, key_of(segment), encode_table(table)));
 }
 
 // After corruption LevelDB rejects all writes, even after a restart. The index is then recreated, because the
@@ -172,12 +178,18 @@ Result<void, StoreError> LeveldbIndex::forget(const std::vector<SegmentId>& segm
     leveldb::WriteBatch batch;
     for (const auto segment : segments) {
         batch.Delete(key_of(segment));
-        batch.Delete(prefixes_key_of(segment));
+        // The file may not exist. If it stays, keep_only() removes it at the next start.
+        (void)files_.unlink(directory_ + "/" + prefixes_name(segment));
     }
     return outcome(db_->Write({}, &batch));
 }
 
 Result<void, StoreError> LeveldbIndex::keep_only(const std::vector<SegmentId>& present) {
+    if (const auto names = files_.list(directory_))
+        for (const auto& name : *names)
+            if (name.starts_with(prefixes_stem) && std::ranges::count(present, name, prefixes_name) == 0)
+                (void)files_.unlink(directory_ + "/" + name);
+
     std::vector<SegmentId> gone;
     leveldb::Status read;
     {

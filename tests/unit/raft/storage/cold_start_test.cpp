@@ -1,9 +1,6 @@
 // A start takes the first bytes of each entry from the index, because a read for each entry is slow after a
 // reboot.
-#include <leveldb/db.h>
-
 #include "core/conductor/chain_log/head_state.hpp"
-#include "core/lib/raft/storage/leveldb_env.hpp"
 #include "tests/support/faulty_files.hpp"
 #include "tests/unit/raft/storage/store_fixture.hpp"
 
@@ -42,27 +39,12 @@ std::size_t reads_of_start(CrashFiles& disk, std::size_t bytes = entry_bytes) {
     return files.counted();
 }
 
-// Changes the value of each key that 0.11 does not know. An empty value removes the key.
-template <class Change>
-std::size_t change_prefixes(CrashFiles& files, Change change) {
-    storage::LeveldbEnv env{files};
-    leveldb::Options settings;
-    settings.env = &env;
-    leveldb::DB* opened = nullptr;
-    REQUIRE(leveldb::DB::Open(settings, "/data/a/index", &opened).ok());
-    const std::unique_ptr<leveldb::DB> db{opened};
-    const std::unique_ptr<leveldb::Iterator> at{db->NewIterator({})};
-    std::size_t keys = 0;
-    for (at->SeekToFirst(); at->Valid(); at->Next()) {
-        if (at->key().size() == 9) continue;
-        auto value = at->value().ToString();
-        change(value);
-        CHECK((value.empty() ? db->Delete({}, at->key()) : db->Put({}, at->key(), value)).ok());
-        env.run_background();
-        ++keys;
-    }
-    env.run_background();
-    return keys;
+std::vector<std::string> prefix_files(CrashFiles& files) {
+    return files.disk().paths("/index/prefixes-");
+}
+
+void make_index_old(CrashFiles& files) {
+    for (const auto& path : prefix_files(files)) files.disk().remove(path);
 }
 
 }  // namespace
@@ -71,21 +53,31 @@ TEST_CASE("the reads of a start do not grow with each entry", "[storage][index]"
     const auto [entries, bytes] = GENERATE(table<std::uint64_t, std::size_t>({{200, 20'000}, {12'288, 200}}));
     auto files = log_of(entries, bytes);
     REQUIRE(files.disk().paths(".segment").size() >= 4);
-    CHECK(reads_of_start(files, bytes) < 200);  // LevelDB reads its log in pieces of 32 KiB
+    CHECK(reads_of_start(files, bytes) < 100);  // LevelDB reads its log in pieces of 32 KiB
     CHECK(reads_of_start(files, bytes) < 60);
 }
 
 TEST_CASE("missing or wrong prefixes in the index slow down only one start", "[storage][index]") {
     auto files = log_of(2100);
+    const auto paths = prefix_files(files);
+    REQUIRE(paths.size() == 3);
+    std::vector<std::vector<std::uint8_t>*> contents;
+    for (const auto& path : paths) contents.push_back(files.disk().find(path));
+    std::ranges::sort(contents, {}, [](const auto* bytes) { return bytes->size(); });
+    auto& one = *contents[0];
+    REQUIRE(one.size() == contents[1]->size());
+
     SECTION("the index is that of 0.11") {
-        CHECK(change_prefixes(files, [](std::string& value) { value.clear(); }) == 3);
+        make_index_old(files);
     }
     SECTION("a bit is flipped") {
-        CHECK(change_prefixes(files, [](std::string& value) { value.back() ^= 1; }) == 3);
+        one.back() ^= 1;
+    }
+    SECTION("a file is cut") {
+        one.resize(one.size() / 2);
     }
     SECTION("they belong to another table") {
-        std::string earlier;  // the second and the third table have the same length
-        CHECK(change_prefixes(files, [&](std::string& value) { value.swap(earlier); }) == 3);
+        one = *contents[1];
     }
     SECTION("the index is gone") {
         for (const auto& path : files.disk().paths("/index/")) files.disk().remove(path);
@@ -101,7 +93,7 @@ TEST_CASE("an entry whose prefix is in the index is still checked when it is rea
     reads_of_start(files);
     CHECK(must_open(files, options())->read(LogIndex{2}).error().code == storage::StoreErrc::corrupt_record);
 
-    change_prefixes(files, [](std::string& value) { value.clear(); });
+    make_index_old(files);
     for (int start = 0; start < 2; ++start)  // damaged bytes never enter the index
         CHECK_FALSE(must_open(files, options())->read_data_prefix(LogIndex{2}, needed).has_value());
 }
@@ -113,5 +105,10 @@ TEST_CASE("the prefixes of a segment are removed with it", "[storage][index]") {
         must_write(*store, snapshot_at(1, 1500, 1000, filled(30, 1)));
         REQUIRE(store->idle().has_value());
     }
-    CHECK(change_prefixes(files, [](std::string&) {}) == 1);
+    CHECK(prefix_files(files).size() == 1);
+
+    REQUIRE(
+        files.open("/data/a/index/prefixes-7", storage::OpenMode::create).has_value());  // as 0.11 leaves it
+    must_open(files, options()).reset();
+    CHECK(prefix_files(files).size() == 1);
 }
