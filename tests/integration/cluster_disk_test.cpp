@@ -149,6 +149,7 @@ TEST_CASE("a corrupt entry in a closed segment is refetched or covered by a snap
         REQUIRE(cluster.sites.stop(follower) == 0);
         REQUIRE(segments_in(broken.store()) >= 2);
         REQUIRE(corrupt(broken.store(), large_block(first + 2), 40));
+        std::filesystem::remove_all(broken.store() / "index");  // with it, the start does not read the entry
         REQUIRE(cluster.sites.start(follower));
         cluster.commit(2);
         REQUIRE(cluster.sites.all_reach(cluster.number));
