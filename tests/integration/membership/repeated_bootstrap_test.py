@@ -111,7 +111,8 @@ class RepeatedBootstrap(HostsTest):
         def tool(respond):
             return f"-c {hosts.cluster_file(urls={hosts.all.index(second) + 1: serve(self, respond)})}"
         own_row = [row for row in second.call("conductor_status")["servers"] if row["id"] == second.id]
-        for facts in ({"leader": True}, {"servers": own_row, "membershipVersion": 1}):  # a transfer; a catch-up
+        transfer = {"leader": True, "term": second.call("conductor_status")["term"] + 1}
+        for facts in (transfer, {"servers": own_row, "membershipVersion": 1}):  # the latter is a catch-up
             with self.subTest(facts=list(facts)):
                 self.assert_prints(leader.ctl(f"{tool(reporting(second, **facts))} bootstrap"), "Nothing to do")
 

@@ -124,6 +124,11 @@ void check_single_founder(Change& change) {
         throw CommandError{"refused: " + text::join(founders, " and ") + " each lead a cluster of their own",
                            "Keep one. Stop the others, empty their data directories, and start them with "
                            "OP_CONDUCTOR_RAFT_BOOTSTRAP=false."};
+    // A transfer raises the term, so it cannot explain this.
+    const auto leaders = change.cluster().leaders();
+    if (leaders.size() > 1 && leaders[0]->report->term && leaders[0]->report->term == leaders[1]->report->term)
+        throw CommandError{"refused: " + leaders[0]->id + " and " + leaders[1]->id + " lead in the same term",
+                           "conductorctl status"};
 }
 
 /// The voter that sequences already, or else the one with the newest block and the smallest id. Every host must
