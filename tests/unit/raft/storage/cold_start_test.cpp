@@ -62,6 +62,7 @@ TEST_CASE("missing or wrong prefixes in the index slow down only one start", "[s
     const auto paths = prefix_files(files);
     REQUIRE(paths.size() == 3);
     std::vector<std::vector<std::uint8_t>*> contents;
+    contents.reserve(paths.size());
     for (const auto& path : paths) contents.push_back(files.disk().find(path));
     std::ranges::sort(contents, {}, [](const auto* bytes) { return bytes->size(); });
     auto& one = *contents[0];
