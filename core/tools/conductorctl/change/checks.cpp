@@ -29,7 +29,7 @@ bool same_cluster(const Report& one, const Report& other) {
     };
     const bool have_ids = !one.cluster_id.empty() && !other.cluster_id.empty();
     if (have_ids && one.cluster_id != other.cluster_id) return false;
-    // A member that catches up passes through old configurations, which may list nobody else.
+    // A member that catches up passes through old configurations, which may list only itself.
     const auto follows = [&](const Report& member, const Report& leader) {
         return !member.leader && lists(leader, member.id) && (have_ids || member.leader_id == leader.id);
     };
