@@ -224,6 +224,26 @@ TEST_CASE("a start that takes effect but returns an error is not repeated", "[se
     CHECK(host.daemon().process().running());
 }
 
+TEST_CASE("a bootstrap can be repeated after a power cut between its term and its entry", "[sequencing]") {
+    const bool by_option = GENERATE(true, false);
+    SequencingHost host{"cut-bootstrap", {{"OP_CONDUCTOR_RAFT_BOOTSTRAP", by_option ? "true" : "false"}}};
+    {
+        storage::PosixFiles files;
+        storage::StoreOptions options;
+        options.directory = host.daemon().store().string();
+        std::filesystem::create_directories(host.daemon().store());
+        const auto store = storage::LogStore::open(files, options);
+        REQUIRE(store.has_value());
+        std::array<storage::StoreWrite, 1> first_term;
+        first_term[0].hard_state.emplace().term = Term{1};
+        REQUIRE((*store)->write(first_term).has_value());
+    }
+    REQUIRE(host.start_daemon());
+    REQUIRE(host.logs("OpConductor started"));
+    if (!by_option) CHECK(host.ask("conductor_bootstrap") == "null");
+    CHECK(host.returns("conductor_leader", "true"));
+}
+
 TEST_CASE("SIGTERM ends a daemon with code 0 in every phase of its start", "[sequencing]") {
     SequencingHost host{"sigterm"};
     SECTION("while its node is absent") {

@@ -23,6 +23,12 @@ constexpr unsigned times_for_an_election = 3;
 
 const char* const not_new = "bootstrap only works on new clusters";
 
+// The first election makes term 2. Term 1 beside an empty log is therefore this member's own bootstrap, which a
+// crash has interrupted before any other member could learn of it.
+bool is_before_first_election(Term term) {
+    return term <= Term{1};
+}
+
 unsigned listening_steps(const MembershipSettings& settings) {
     return static_cast<unsigned>(settings.listening_time() / listening_step);
 }
@@ -77,7 +83,8 @@ bool are_founding(const PeerAnswer& response) {
 // ---- the start ----
 
 bool Rejoin::asks_before_listening(const consensus::StoredState& stored) {
-    const bool has_state = stored.hard_state.term != Term{} || !stored.entries.empty() || stored.snapshot;
+    const bool has_state =
+        !is_before_first_election(stored.hard_state.term) || !stored.entries.empty() || stored.snapshot;
     if (has_state || settings_.join_new || !settings_.has_peers) return false;
     wants_to_found_ = settings_.bootstrap;
     return true;
@@ -120,7 +127,7 @@ bool Rejoin::asking() const {
 
 bool Rejoin::is_blank() const {
     const auto& raft = ports_.raft();
-    return raft.term() == Term{} && raft.last() == consensus::Position{} && !raft.snapshot();
+    return is_before_first_election(raft.term()) && raft.last() == consensus::Position{} && !raft.snapshot();
 }
 
 bool Rejoin::is_new() const {

@@ -83,6 +83,21 @@ TEST_CASE("of two founders the higher id gives up, and the lower one waits for t
     CHECK(refusal == (rival == 'a' && !at_start ? "another bootstrap is in progress: a" : ""));
 }
 
+TEST_CASE("an interrupted bootstrap is repeated, unless another cluster has been founded since", "[identity]") {
+    const bool at_start = GENERATE(true, false);
+    const bool founded_since = GENERATE(true, false);
+    StoredState interrupted;
+    interrupted.hard_state.term = Term{1};
+    ScriptedPeers peers{interrupted};
+    peers.answers = {blank_peer('a', false)};
+    if (founded_since) peers.answers.front().membership = MembershipAnswer::not_listed;
+    member::Rejoin rejoin{{id_of('b'), at_start, false, true}, peers};
+    bool allowed = false;
+    rejoin.begin({}, {}, [&] { allowed = true; });
+    if (!at_start) rejoin.allow_bootstrap([&](const std::string& refusal) { allowed = refusal.empty(); });
+    CHECK(allowed == !founded_since);
+}
+
 TEST_CASE("a server that answers under another id releases no vote", "[identity]") {
     ScriptedPeers peers;
     peers.answers = {{.id = id_of('a'), .membership = MembershipAnswer::not_listed, .answers_as = id_of('z')}};
