@@ -153,6 +153,17 @@ const Member* override_candidate(const Diagnosis& d) {
     return best;
 }
 
+// An empty member votes for any candidate. With no more such votes than are missing, the winner needs the vote
+// of every member with data, and so has the newest Raft log that is left.
+Members votes_to_release(const Diagnosis& d) {
+    Members released;
+    for (const auto* member : d.responding)
+        if (member->voter && member->report->vote_held &&
+            d.cluster.electors() + released.size() < d.cluster.quorum())
+            released.push_back(member);
+    return released;
+}
+
 // From one side, a partition looks like the death of the others. So the advice is to find out, and the ways out
 // that can fork the chain come with their condition, and only while nothing shows that the others live.
 void report_no_majority(Diagnosis& d) {
@@ -201,7 +212,8 @@ void report_no_majority(Diagnosis& d) {
             remark += "If";
         remark += by_hold
                       ? " no other member can return, and the loss of the newest blocks is acceptable, start " +
-                            names_of(held) + " once with raft.join=new."
+                            names_of(votes_to_release(d)) +
+                            " once with OP_CONDUCTOR_RAFT_JOIN=new, and remove that variable again."
                       : " the others are permanently lost: conductorctl recover";
     }
     d.add(may_run || !producing.empty() ? Severity::critical : Severity::stopped,

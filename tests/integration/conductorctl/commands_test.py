@@ -79,7 +79,7 @@ class Advice(HostsTest):
         hosts[3].wipe()
         hosts[3].start()
         fix = first_problem(hosts[2], "vote_held")["fix"]
-        self.assertIn("start seq-3 once with raft.join=new", fix)
+        self.assertIn("start seq-3 once with OP_CONDUCTOR_RAFT_JOIN=new", fix)
         self.assertIn("override on seq-2", fix)
         hosts[2].ctl("override on seq-2")
         self.assert_one_growing_chain()

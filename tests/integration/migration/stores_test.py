@@ -183,7 +183,7 @@ class Stores(HostsTest):
         host.stop()
         damage_segment(host)
         self.assert_prints(host.ctl("recover --i-fenced-the-others", 1), "--force", "another member")
-        self.assert_prints(host.ctl("recover --i-fenced-the-others --force"), "storage.give-up-unreadable=true")
+        self.assert_prints(host.ctl("recover --i-fenced-the-others --force"), "OP_CONDUCTOR_STORAGE_GIVE_UP_UNREADABLE=true")
         host.set(STORAGE_GIVE_UP_UNREADABLE="true")
         host.start()
         self.hosts.leader()

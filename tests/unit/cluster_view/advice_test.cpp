@@ -81,8 +81,17 @@ TEST_CASE_METHOD(Three, "a held vote does not count towards an election", "[clus
     CHECK(first().code == Code::vote_held);
     CHECK(first().stopped);
     CHECK(first().advice.members == Words{"a"});
-    CHECK_THAT(first().fix,
-               Catch::Contains("override on b") && Catch::Contains("start c once with raft.join=new"));
+    CHECK_THAT(first().fix, Catch::Contains("override on b") &&
+                                Catch::Contains("start c once with OP_CONDUCTOR_RAFT_JOIN=new"));
+}
+
+TEST_CASE_METHOD(Three, "no more held votes are released than an election needs", "[cluster_view]") {
+    a.leader = false;
+    a.sequencing = false;
+    a.leader_id = b.leader_id = c.leader_id = "";
+    b.vote_held = c.vote_held = true;
+    CHECK(first().code == Code::vote_held);
+    CHECK_THAT(first().fix, Catch::Contains("start b once with"));
 }
 
 TEST_CASE_METHOD(Three, "a sequencer that builds nothing is a stopped chain, one that catches up is not",

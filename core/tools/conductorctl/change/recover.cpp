@@ -146,7 +146,8 @@ std::string steps_after_recovery(const std::filesystem::path& directory, bool un
     const std::string restart = "  (restart the node)\n";
     const auto tool = "  " + config::remedies().sudo + "conductorctl ";
     auto out = "  " + config::remedies().start + "\n";
-    if (unreadable) out.insert(0, "  (set storage.give-up-unreadable=true for this one start)\n");
+    if (unreadable)
+        out.insert(0, "  (set OP_CONDUCTOR_STORAGE_GIVE_UP_UNREADABLE=true, and remove it after the start)\n");
     std::error_code ignored;
     if (std::filesystem::exists(directory / "override", ignored)) {
         out += restart + tool + "override off\n" + tool + "undrain\n";
