@@ -1,6 +1,7 @@
 """Executes the commands of the manual as they are written, each on the host of its prompt.
 
-A line without a prompt must appear in the output of the command above it. Each of three hosts runs a block of `sh`. The test plays systemd.
+A line without a prompt must appear in the output of the command above it. Each of three hosts runs a block of `sh`, and a line with the
+prompt `member$`. The test plays systemd.
 """
 # ctest: COST 200
 import json
@@ -8,13 +9,15 @@ import re
 import shlex
 import signal
 import subprocess
+import textwrap
 import unittest
 from pathlib import Path
 
 from rig.harness import ROOT
-from rig.hosts import ENVIRONMENT, HostsTest, eventually, run_tool
+from rig.hosts import ENVIRONMENT, HostsTest, assignments, eventually, run_tool
 
 PAGES = ("install.md", "cluster.md", "everyday.md", "recovery.md")
+RECOVERY = (ROOT / "docs/recovery.md").read_text()
 NOT_EXECUTED = ("text", "systemd", "output")
 
 
@@ -40,8 +43,11 @@ class Runbook(HostsTest):
                     for line in text.splitlines():
                         self.execute(host, line)
             elif language not in NOT_EXECUTED:
-                for line in text.splitlines():
-                    if prompt := re.fullmatch(r"(?:seq-(\d)|laptop)\$ (.*?)(?: +# exits with (\d))?", line):
+                for line in textwrap.dedent(text).strip().splitlines():
+                    if line.startswith("member$ "):
+                        for host in self.hosts.all[:3]:
+                            self.execute(host, line.removeprefix("member$ ").replace("seq-1", host.id))
+                    elif prompt := re.fullmatch(r"(?:seq-(\d)|laptop)\$ (.*?)(?: +# exits with (\d))?", line):
                         self.last = self.execute(prompt[1] and self.hosts[int(prompt[1])], prompt[2], int(prompt[3] or 0))
                         commands += 1
                     else:
@@ -57,7 +63,8 @@ class Runbook(HostsTest):
             case ["sudo", "systemctl", "start" | "enable", *_, "conductord"]:
                 host.start()
             case ["sudo", "systemctl", "stop" | "disable", *_, "conductord"]:
-                host.stop()
+                if host.runs():
+                    host.stop()
             case ["sudo", "systemctl", "restart", "conductord"]:
                 host.stop()
                 host.start()
@@ -71,8 +78,11 @@ class Runbook(HostsTest):
             case ["sudo", "systemd-run", *options, "conductord", flag]:
                 self.assertIn(f"EnvironmentFile={host.env_file}", options)
                 subprocess.run([host.program, flag], env={**ENVIRONMENT, **host.variables}, check=True, capture_output=True)
-            case ["sudo", "rm", "-r", path] if Path(path).is_relative_to(host.folder):
-                subprocess.run(["rm", "-r", path], check=True)
+            case ["sudo", "rm" | "mv" as program, *words] if Path(words[-1]).is_relative_to(host.folder):
+                subprocess.run([program, *words], check=True)
+            case ["sudo", "sed", "-i", script, path] if Path(path) == host.env_file:
+                subprocess.run(["sed", "-i", script, path], check=True)
+                host.variables = assignments(host.env_file.read_text())
             case _:
                 self.fail(f"the test cannot execute: {line}")
         return None
@@ -91,6 +101,16 @@ class Runbook(HostsTest):
         written = {title for page in PAGES for title, blocks in sections(page).items()
                    if any(language not in NOT_EXECUTED for language, _ in blocks)}
         self.assertEqual(written, set(re.findall(r'self\.follow\("([^"]+)"\)', Path(__file__).read_text())))
+
+    def test_the_table_of_emergencies_leads_to_sections_that_put_their_conditions_first(self):
+        table, *parts = re.split(r"^## (.*)\n", RECOVERY.split("\n## What to back up")[0], flags=re.M)
+        order = r"\s*\*\*Use this if.*\*\*Do not use it if.*\n\*\*You (can )?lose.*\n1\. .*\n\*\*It has worked when"
+        for title, body in zip(parts[::2], parts[1::2], strict=True):
+            self.assertIn(f"(#{title.lower().replace(' ', '-')})", table)
+            self.assertTrue(re.match(order, body.split("\n### ")[0], re.S), title)
+        problems = (ROOT / "docs/troubleshooting.md").read_text().split("\n## Problems")[1].split("\n## ")[0]
+        for code in re.findall(r"`([a-z_]+)`", table):
+            self.assertIn(f"`{code}`", problems)
 
     def test_three_empty_hosts_become_a_cluster_that_survives_the_death_of_each(self):
         hosts = self.make_hosts()
@@ -114,7 +134,10 @@ class Runbook(HostsTest):
         self.follow("Add a member")
         self.assertFalse(hosts[4].call("conductor_paused"))
         self.follow("Demote, promote and remove a member")
+        remove, add = re.findall(r"`(sudo conductorctl member \w+ seq-2.*?)`", RECOVERY)
+        self.execute(hosts[1], remove)
         self.follow("A member has lost its data")
+        self.execute(hosts[1], add)
         self.follow("Replace a member")
         self.assertEqual(sorted(hosts[5].ctl("members --ids").stdout.split()), ["seq-2", "seq-3", "seq-5"])
         self.assert_one_growing_chain()
@@ -203,6 +226,40 @@ class Runbook(HostsTest):
         self.follow("Grow the cluster again")
         hosts[3].crash()
         self.assert_one_growing_chain()
+
+    def assert_ok(self):
+        eventually(lambda: self.hosts[1].ctl("status", None).returncode == 0)
+        self.assert_one_growing_chain()
+
+    def test_a_member_and_then_a_majority_lose_their_data(self):
+        hosts = self.make_hosts().bootstrap()
+        hosts[2].set(RAFT_BOOTSTRAP="true")
+        self.follow("A member has lost its data")
+        self.assertNotIn("BOOTSTRAP", hosts[2].env_file.read_text())
+        self.assert_ok()
+        for host in hosts.all[:2]:
+            host.crash()
+        for host in hosts.all[:2]:
+            host.wipe()
+            host.start()
+        self.problem(hosts[3], "vote_held")
+        self.follow("A majority has lost its data")
+        self.assertNotIn("JOIN", hosts[1].env_file.read_text())
+        self.assert_ok()
+        hosts[3].crash()
+        self.assert_one_growing_chain()
+
+    def test_the_last_copy_of_the_log_is_damaged(self):
+        hosts = self.lose_the_majority(3)
+        for host in hosts.all[:2]:
+            host.wipe()
+            host.start()
+        hosts[3].stop()
+        (hosts[3].data / "vote").write_bytes(b"?" * 8192)
+        hosts[3].start(refused=True)
+        hosts[3].ctl("recover --i-fenced-the-others --force", 1)
+        self.follow("Every member has lost its data")
+        self.assert_ok()
 
     def fork_in_a_partition(self):
         hosts = self.make_hosts(network=True).bootstrap()
