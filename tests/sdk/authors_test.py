@@ -99,6 +99,17 @@ class Authors(PluginHostsTest):
                                 env=ENVIRONMENT, capture_output=True, text=True, timeout=60, check=True).stdout
         self.assertRegex(listed, f"org.example.wallet .* {folder} ")
 
+    def test_a_library_that_another_with_its_id_hides_is_named(self):
+        host = self.alone()
+        first, second = (shutil.copy(self.built / "wallet.so", self.libraries / name) for name in ("first.so", "second.so"))
+        self.reload(host, TUTORIALS["wallet"][1].replace("http://l1.example.org:8545", Server(self, balance(25)).url))
+        self.assertRegex(host.log(), f"{second}.*event=plugin_hidden")
+        self.assertEqual(host.ctl("plugin list").stdout.count(f"hidden by {first}"), 1)
+        self.assertIn(f"{second} is hidden by {first}", host.ctl("plugin try wallet").text)
+        second.unlink()
+        second.symlink_to(first)
+        self.assertNotIn("hidden", host.ctl("plugin list").text + host.ctl("plugin try wallet").text)
+
     def test_the_packaged_chat_example_posts_only_problems(self):
         host, chat = self.alone(), Server(self)
         example = (ROOT / "packaging/etc/conductord.toml").read_text().split("when it ends.\n")[1]

@@ -107,6 +107,10 @@ private:
         }
         const auto found = registry_.find(lookup_of(request));
         if (!found) return not_found(request, found.error().text);
+        for (const auto& file : registry_.hidden_by(*found))
+            logging::warn(
+                "a library is not loaded, because an earlier one has the same plugin",
+                {{"path", file.string()}, {"loaded", found->file.string()}, {"event", "plugin_hidden"}});
         const bool ours = is_ours(found->bundled, id);
         if (ours && !starts_programs(id)) return add_to_daemon(request, *found);
         const bool banned = has_crashed_daemon(*found);

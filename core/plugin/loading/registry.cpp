@@ -94,6 +94,15 @@ bool Registry::has(std::string_view id) const {
     return std::ranges::any_of(installed(), [id](const Installed& found) { return found.note.id == id; });
 }
 
+std::vector<fs::path> Registry::hidden_by(const Installed& first) const {
+    std::vector<fs::path> hidden;
+    std::error_code ignored;
+    for (const auto& found : installed())
+        if (found.note.id == first.note.id && !fs::equivalent(found.file, first.file, ignored))
+            hidden.push_back(found.file);
+    return hidden;
+}
+
 Result<LoadedPlugin, ErrorText> Registry::find_and_load(const LibraryRequest& request) const {
     const auto found = find(request);
     if (!found) return found.error();

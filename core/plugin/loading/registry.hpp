@@ -95,6 +95,8 @@ public:
     /// All plugins in search order. Files without a valid note are skipped; `skipped` gets the reasons.
     [[nodiscard]] std::vector<Installed> installed(std::vector<std::string>* skipped = nullptr) const;
     [[nodiscard]] bool has(std::string_view id) const;
+    /// The other libraries with this id, which the search never reaches because `first` precedes them.
+    [[nodiscard]] std::vector<std::filesystem::path> hidden_by(const Installed& first) const;
 
     /// find() followed by load(). An error begins with the position of the request in the configuration.
     [[nodiscard]] Result<LoadedPlugin, ErrorText> find_and_load(const LibraryRequest& request) const;

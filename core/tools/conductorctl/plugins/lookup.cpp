@@ -1,9 +1,11 @@
 #include "core/tools/conductorctl/plugins/lookup.hpp"
 
 #include <algorithm>
+#include <ostream>
 #include <system_error>
 
 #include "core/conductor/config/tables.hpp"
+#include "core/plugin/common/text.hpp"
 #include "core/tools/local_daemon/local_daemon.hpp"
 
 namespace conductor::conductorctl {
@@ -26,9 +28,14 @@ ChosenLibrary choose(const Context& context, const std::string& plugin) {
         return ChosenLibrary{file, std::move(notes), file.parent_path() == bundled};
     }
     std::vector<std::string> ids;
-    for (const auto& found : registry_of(context).installed()) {
-        if (found.note.id == plugin) return ChosenLibrary{found.file, {found.note}, found.bundled};
+    const auto registry = registry_of(context);
+    for (const auto& found : registry.installed()) {
         ids.push_back(found.note.id);
+        if (found.note.id != plugin) continue;
+        for (const auto& file : registry.hidden_by(found))
+            context.err << "warning: " << plugin::sanitize_text(file.string()) << " is hidden by "
+                        << plugin::sanitize_text(found.file.string()) << '\n';
+        return ChosenLibrary{found.file, {found.note}, found.bundled};
     }
     throw CommandError{"plugin \"" + plugin + "\" is not installed" + config::suggestion(plugin, ids, ";") +
                            " a library can also be named by its path",

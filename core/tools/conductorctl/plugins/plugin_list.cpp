@@ -1,5 +1,6 @@
 // `plugin list`: the installed libraries, with the state that the daemon reports for their instances.
 #include <filesystem>
+#include <map>
 #include <ostream>
 
 #include "core/lib/base/json_view.hpp"
@@ -82,8 +83,13 @@ int plugin_list(const Context& context) {
 
     Table table{{"id", "kind", "version", "abi", "from", "state"}};
     auto running = json::View::parse(instances).elements();
-    for (const auto& found : registry_of(context).installed())
-        table.add(row_of(found, take_instances(running, found)));
+    std::map<std::string, std::string> first_files;  // by id
+    for (const auto& found : registry_of(context).installed()) {
+        auto row = row_of(found, take_instances(running, found));
+        const auto& first = first_files.emplace(found.note.id, found.file.string()).first->second;
+        if (!same_file(first, found.file)) row.back() += "; hidden by " + plugin::sanitize_text(first);
+        table.add(std::move(row));
+    }
     for (const auto& instance : running) {
         const auto field = [&](const char* key) { return instance[key].string().value_or(""); };
         table.add({field("id"), short_kind(field("kind")), field("version"), field("abi"),
