@@ -23,6 +23,8 @@ THIN = {"1.3MB-10Mbit": (1_300_000, {"mbit": 10, "shared": False}), "500KB-10Mbi
         "500KB-0.1%": (500_000, {"loss": 0.001}), "500KB-1%": (500_000, {"loss": 0.01}), "100KB-1%": (100_000, {"loss": 0.01}),
         "10KB-3%": (10_000, {"loss": 0.03}), "10KB-10%": (10_000, {"loss": 0.1}),
         **{f"100KB-{ms}ms": (100_000, {"round_trip": ms / 1000}) for ms in (300, 400, 500)}}
+# What a connection goes through: the sizes of the blocks before the measurement, and in it.
+HISTORIES = {"clean": ([10_000] * 8, [1_000_000] * 5), "outage": ([10_000] * 8, [1_000_000] * 5), "0.1%": ([500_000] * 30, [500_000] * 30)}
 TLS, WE_LEAD, THEY_LEAD = "tls", "we-lead", "they-lead"
 VARIANTS = ("plain", TLS, WE_LEAD, THEY_LEAD)
 STANDBYS = ("all-up", "one-down")
@@ -49,7 +51,7 @@ Results = Iterator[tuple[Cell, Result]]
 
 def all_cells() -> list[Cell]:
     parts = {"commit": (PERIODS, SIZES), "outage": (("150ms", "200ms", "280ms", "300ms"), STANDBYS), "loss": (("0.1%", "0.3%", "1%"), STANDBYS),
-             "failover": (), "idle": (), "thin": (THIN,)}
+             "failover": (), "idle": (), "thin": (THIN,), "old": (("cubic", "bbr"), HISTORIES)}
     return [Cell(part, *rest) for part, axes in parts.items() for rest in itertools.product(ROUND_TRIPS, VARIANTS, *axes)]
 
 
@@ -59,7 +61,7 @@ DEFAULT = ("commit/*/2s/*/plain", "commit/*/250ms/50KB/plain", "commit/*/250ms/1
            "outage/70ms/150ms/*/plain", "outage/2ms/300ms/*/plain", "outage/30ms/280ms/*/plain", "outage/150ms/200ms/*/plain",
            "outage/70ms/150ms/all-up/*", "loss/70ms/1%/*/plain", "loss/70ms/0.1%/one-down/plain", "loss/150ms/1%/one-down/plain",
            "failover/*/plain", "failover/70ms/*", "idle/2ms/plain", "idle/70ms/plain", "idle/70ms/tls",
-           "thin/2ms/1.3MB-10Mbit/plain", "thin/70ms/500KB-1%/plain")
+           "thin/2ms/1.3MB-10Mbit/plain", "thin/70ms/500KB-1%/plain", "old/70ms/*/plain")
 
 
 def flush_s(size: int) -> float:
@@ -116,6 +118,28 @@ def commit(cluster: Regions, cells: list[Cell], scale: float) -> Results:
         if "event=raft_tls_failed" in cluster[1].log():
             raise NoResult("the leader has fallen back from TLS to plain text")
         yield cell, Result(f"{statistics.median(times):.0f} ({statistics.median(ratios):.2f})", times)
+
+
+def old(cluster: Regions, cells: list[Cell], _scale: float) -> Results:
+    """TCP remembers a loss, so the blocks of a new connection say little about those of an old one."""
+    cell = cells[0]
+    cluster.router.use_congestion_control(cell.setting)
+    cluster.accept_old_blocks()
+    cluster.found()
+    if cell.detail == "0.1%":
+        cluster.links.set(loss=0.001)
+    before, measured = HISTORIES[cell.detail]
+    client, times, due = Committer(cluster[1]), [], time.monotonic() + random.uniform(1, 3)
+    for number, size in enumerate(before + measured):
+        sleep_until(due)
+        if cell.detail == "outage" and number == 2:
+            cluster.links.outage(cluster[1], 0.15)
+        times.append(1000 * client.commit(size))
+        due = max(due + 2, time.monotonic())
+    if math.inf in times:
+        raise NoResult("a commit has failed")
+    times = times[len(before):]
+    yield cell, Result(f"{statistics.median(times):.0f} ({max(times):.0f}), {sum(took > 1000 for took in times)} of {len(times)}", times)
 
 
 def start_chain(cluster: Regions, cell: Cell) -> None:
@@ -214,6 +238,7 @@ PARTS = {
     "failover": (failover, "median (longest) gap in s after the leader's host goes silent, and elections of more than one term"),
     "idle": (idle, "an idle leader's share of a core in %"),
     "thin": (thin, "blocks of 2 s that were published, and elections"),
+    "old": (old, "median (longest) commit in ms on an old connection, and commits beyond op-node's timeout of 1 s"),
 }
 
 
@@ -229,5 +254,8 @@ def cost(cell: Cell, scale: float) -> tuple[float, float]:
     if cell.part == "commit":
         period = PERIODS[cell.setting]
         return sum(commit_counts(cell, scale)) * period, statistics.fmean(SIZES[cell.detail]) / 1e6 / period
+    if cell.part == "old":
+        before, measured = HISTORIES[cell.detail]
+        return 2 * len(before + measured), measured[0] / 1e6 / 2
     block_s, size = blocks_of(cell)
     return scale * {"outage": 45, "loss": 95, "failover": 70, "idle": 25, "thin": 35}[cell.part], 6 * size / 1e6 / block_s  # nodes hash and gossip

@@ -99,6 +99,12 @@ class Router:
                 Path("/proc/sys/net/ipv4", name).write_text(value)
         return functools.partial(inside, namespace)
 
+    def use_congestion_control(self, name: str) -> None:
+        """It applies to the connections that the hosts open or accept from now on."""
+        for namespace in self.namespaces:
+            with inside(namespace):
+                ip(f"route replace default via {self.address} dev eth0 onlink congctl {name}")
+
     def cut(self, pairs: list[tuple[str, str]], port: int | None) -> None:
         """Drops the packets between each pair in both directions; with `port`, only those of its connections."""
         selectors = [f"ipproto tcp {end} {port}" for end in ("sport", "dport")] if port else [""]
