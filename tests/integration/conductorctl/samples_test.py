@@ -50,10 +50,10 @@ class Samples(HostsTest):
             host.start()
         bootstrap = hosts[1].ctl("bootstrap").text
         self.assert_sample("docs/install.md", lambda: bootstrap)
-        for page, command in (("README.md", "status"), ("docs/everyday.md", "status"), ("docs/doctor.md", "doctor")):
+        for page, command in (("docs/everyday.md", "status"), ("docs/doctor.md", "doctor")):
             self.assert_sample(page, lambda command=command: hosts[1].ctl(command, None).text)
         hosts[3].kill()
-        self.assert_sample("docs/troubleshooting.md", lambda: hosts[1].ctl("status", None).text)
+        self.assert_sample("README.md", lambda: hosts[1].ctl("status", None).text)
         self.assertEqual(self.unseen, {})
 
 
