@@ -8,6 +8,7 @@ x-member: &member
   stop_grace_period: 20s  # a leader transfers leadership before it exits
   read_only: true
   cap_drop: [ALL]
+  logging: {driver: json-file, options: {max-size: 100m}}  # by default Docker keeps the whole log
   healthcheck: {test: [CMD, curl, -fsS, "http://127.0.0.1:8547/readyz?caught-up"], interval: 2s, timeout: 2s, start_period: 5m}
 
 x-variables: &variables
