@@ -62,6 +62,7 @@ class Authors(PluginHostsTest):
         tables = TUTORIALS["wallet"][1].replace("http://l1.example.org:8545", Server(self, balance(25)).url) + TUTORIALS["role_file"][1]
         self.reload(host, tables)
         self.assertEqual(self.missing(host), [])
+        eventually(lambda: host.metric('plugin_wallet_ether{plugin="wallet"}') == 25)
         for library in self.libraries.iterdir():
             library.unlink()
         eventually(lambda: "would lack a plugin after its next start" in str(self.missing(host)))

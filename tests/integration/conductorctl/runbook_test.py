@@ -257,7 +257,7 @@ class Runbook(HostsTest):
         hosts[3].stop()
         (hosts[3].data / "vote").write_bytes(b"?" * 8192)
         hosts[3].start(refused=True)
-        hosts[3].ctl("recover --i-fenced-the-others --force", 1)
+        self.assert_prints(hosts[3].ctl("recover --i-fenced-the-others --force", 1), str(hosts[3].data / "vote"))
         self.follow("Every member has lost its data")
         self.assert_ok()
 
