@@ -99,7 +99,8 @@ constexpr Option conductord_table[]{
            "Keep the op-conductor log messages that alert rules match. false: log good health only after a "
            "change, and do not warn if the node lacks a block when its sequencer starts."),
     Option("node.rpc-timeout", Type::duration, "10s", "Timeout of a call to op-node.", {.positive = true}),
-    Option("paused.persist", Type::boolean, "false", "Keep the paused state across restarts."),
+    Option("paused.persist", Type::boolean, "false",
+           "Keep every pause across restarts, and not only those of conductorctl."),
     Option("paused.yield-leadership", Type::boolean, "true",
            "If this member is elected while paused, transfer leadership once to a healthy, unpaused member.",
            {.go_default = "false"}),

@@ -85,11 +85,19 @@ struct LeaderOverride {
     bool only_repeats{false};  ///< the caller may not begin an override
 };
 
+/// Which restarts a pause survives without `paused.persist`. A later value includes the earlier ones.
+enum class PauseLasts : std::uint8_t {
+    until_restart,      ///< as in op-conductor, whose users rely on that
+    until_first_block,  ///< every restart while the Raft log has no block
+    until_resume,
+};
+
 struct PauseOrder {
     std::string by{};       ///< the caller
     bool described{false};  ///< the caller has given the two values below
     std::string reason{};
     bool drain{false};  ///< the member is about to be stopped
+    PauseLasts lasts{PauseLasts::until_restart};
 };
 
 /// Operators' requests to the control loop. Any thread. Each `done` runs exactly once on the core thread,

@@ -49,14 +49,19 @@ OrderFacts order_facts(Instant now, OrderRecord::Wall wall, const Situation& sit
     return facts;
 }
 
+// A pause is often all that keeps a second sequencer from starting, or a halted chain from going on.
+bool Orders::survives_restart(const OrderRecord& pause) const {
+    return settings_.keep_pause || pause.after_override || pause.lasts != PauseLasts::until_restart;
+}
+
 void Orders::save(std::optional<OrderRecord> SavedOrders::* file, std::optional<OrderRecord> record) {
     state_.*file = record;
-    const bool in_memory = file == &SavedOrders::paused && record && !record->after_override;
-    if (!in_memory || settings_.keep_pause) out_.emplace_back(order::Save{file, std::move(record)});
+    const bool in_memory = file == &SavedOrders::paused && record && !survives_restart(*record);
+    if (!in_memory) out_.emplace_back(order::Save{file, std::move(record)});
 }
 
 Orders::Effects Orders::restore(const OrderFacts& facts, const SavedOrders& saved) {
-    if (saved.paused && !state_.paused && (settings_.keep_pause || saved.paused->after_override)) {
+    if (saved.paused && !state_.paused && survives_restart(*saved.paused)) {
         state_.paused = saved.paused;
         out_.emplace_back(Line{saved.paused->drained ? Level::info : Level::warn,
                                "still paused by an operator, from before the restart",
@@ -97,11 +102,22 @@ Instant Orders::next_tick(Instant now) const {
 
 Orders::Effects Orders::pause(const OrderFacts& facts, OperatorRequestId request, const PauseOrder& order) {
     auto record = state_.paused.value_or(OrderRecord{});
+    const auto lasts = std::max(record.lasts, order.lasts);
     // A plain or repeated call must not erase who has drained the member, and when.
     if (!state_.paused || (order.described && (order.reason != record.reason || order.drain != record.drained)))
         record = {facts.wall, std::nullopt, order.by, order.reason, order.drain, record.after_override};
+    record.lasts = lasts;
     save(&SavedOrders::paused, std::move(record));
     pause_loop(request);
+    return advance(facts);
+}
+
+Orders::Effects Orders::block_stored(const OrderFacts& facts) {
+    if (awaits_first_block()) {
+        state_.paused->lasts = PauseLasts::until_restart;
+        const auto on_disk = survives_restart(*state_.paused) ? state_.paused : std::nullopt;
+        out_.emplace_back(order::Save{&SavedOrders::paused, on_disk});
+    }
     return advance(facts);
 }
 

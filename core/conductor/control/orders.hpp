@@ -30,6 +30,7 @@ struct OrderRecord {
     /// The highest block above the replicated head that the node was seen to have under the override. No log
     /// has it, so only this record tells that a node which has crashed is short of published blocks.
     std::optional<Head> highest{};
+    PauseLasts lasts{PauseLasts::until_restart};
     friend bool operator==(const OrderRecord&, const OrderRecord&) = default;
 };
 
@@ -111,6 +112,8 @@ public:
     [[nodiscard]] Effects restore(const OrderFacts& facts, const SavedOrders& saved);
     /// This process owns the directory and may call the node from now on.
     [[nodiscard]] Effects open(const OrderFacts& facts);
+    /// The Raft log has a block.
+    [[nodiscard]] Effects block_stored(const OrderFacts& facts);
     /// Call it at next_tick().
     [[nodiscard]] Effects tick(const OrderFacts& facts);
     [[nodiscard]] Instant next_tick(Instant now) const;
@@ -132,6 +135,9 @@ public:
 
     /// What is in force, whether or not it is on disk.
     [[nodiscard]] const SavedOrders& state() const { return state_; }
+    [[nodiscard]] bool awaits_first_block() const {
+        return state_.paused && state_.paused->lasts == PauseLasts::until_first_block;
+    }
     /// The override has expired or was ended, and the node has not confirmed its stop yet.
     [[nodiscard]] bool ending() const { return ending_.has_value(); }
     /// The node must not be started before it was asked whether it has kept its override.
@@ -147,6 +153,7 @@ private:
         OperatorRequestId request;
         Instant until;
     };
+    [[nodiscard]] bool survives_restart(const OrderRecord& pause) const;
     void save(std::optional<OrderRecord> SavedOrders::* file, std::optional<OrderRecord> record);
     void activate(const OrderFacts& facts, const OrderRecord& record);
     void begin_override(const OrderFacts& facts, OperatorRequestId request, const LeaderOverride& order);

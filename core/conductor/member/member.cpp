@@ -200,6 +200,7 @@ void Member::head_moved(const payload::Envelope& block) {
     if (std::cmp_less(block.timestamp_s, wall_s.count())) node_links_.clear();
     loop_.head_moved(head, block.timestamp_s);
     watch_.stored_moved(head);
+    orders_.block_stored();
 }
 
 // Posted, because the caller is inside a Raft step, and membership() changes only when the step ends.

@@ -146,6 +146,7 @@ private:
     void hand_over(const ServerId& target);
     void poll_sooner();
     void create_cluster(const control::OperatorDone& done);
+    void give_way_to(const consensus::Sender& leader);
     void enable_loop_if_ready();
     void stop_node(const NodeQueries::StopConfirmed& done);
     void watch_traits();
@@ -178,6 +179,7 @@ private:
     void set_campaign_bar(consensus::CampaignBarChanged change) override {
         ports_.raft.set_campaign_bar(change);
     }
+    void pause_founder(std::function<void()> saved) override;
     void found_cluster() override { ports_.raft.found_cluster(); }
 
     // The history is built from the log lines, so they pass through here.

@@ -15,12 +15,18 @@ constexpr std::size_t longest_caller_name = 256;
 }  // namespace
 
 void Member::bootstrap(const control::OperatorDone& done) {
-    rejoin_.allow_bootstrap([this, done](const std::string& refusal) {
-        if (!refusal.empty()) return done(refusal);
-        // The pause comes first, so that the new member does not stop a running sequencer before its election.
-        orders_.pause_for({.reason = report::founding_pause},
-                          [this, done](const std::string&) { create_cluster(done); });
-    });
+    rejoin_.allow_bootstrap(
+        [this, done](const std::string& refusal) { refusal.empty() ? create_cluster(done) : done(refusal); });
+}
+
+// The pause comes first, so that the new member does not stop a running sequencer before its election. It also
+// reaches the disk first: this member may have lost its data beside a cluster that runs on, and after a restart
+// without the pause it would start a second sequencer. op-conductor starts none on an empty log.
+void Member::pause_founder(std::function<void()> saved) {
+    using enum control::PauseLasts;
+    const auto lasts = settings_.membership.compat_go ? until_restart : until_first_block;
+    orders_.pause_for({.reason = report::founding_pause, .lasts = lasts},
+                      [saved = std::move(saved)](const std::string&) { saved(); });
 }
 
 void Member::create_cluster(const control::OperatorDone& done) {
@@ -31,7 +37,6 @@ void Member::create_cluster(const control::OperatorDone& done) {
         const auto error = refusal ? consensus::client_text(*refusal, {}) : std::string{};
         if (!refusal) {
             loop_.founded();
-            orders_.pause_for({.reason = report::founding_pause}, [](const std::string&) {});
             write_log({Level::warn, "Raft cluster bootstrapped, pausing conductor.", "", {}});
         } else if (refusal == consensus::RejectReason::already_bootstrapped) {
             write_log({Level::warn, "Raft cluster already exists, skipping bootstrap", "", {}});
@@ -43,8 +48,14 @@ void Member::create_cluster(const control::OperatorDone& done) {
 }
 
 void Member::leader_called(const consensus::Sender& leader) {
-    if (leader.cluster == identity().cluster) return;  // this is an old copy, which asks `peers.rpc`
-    if (leader.id == self_ || !sole_voter_.may_be_displaced() || std::exchange(asks_caller_, true)) return;
+    if (leader.id == self_) return;
+    if (leader.cluster == identity().cluster && !identity().cluster.empty()) {
+        // Posted, because the caller is about to step Raft.
+        return after({}, [this, leader] {
+            if (sole_voter_.may_be_a_copy()) give_way_to(leader);
+        });
+    }
+    if (!sole_voter_.may_be_displaced() || std::exchange(asks_caller_, true)) return;
     const auto answered = [this, leader](const std::optional<peer_status::Status>& caller) {
         after(caller_query_pause, [this] { asks_caller_ = false; });
         // After a start, another chain's leader often calls before the node has told its first block. That
@@ -53,14 +64,18 @@ void Member::leader_called(const consensus::Sender& leader) {
             node().watched(now()) < genesis_wait)
             return;
         const bool unattended = settings_.membership.bootstrap && loop_.paused();
-        if (!sole_voter_.may_be_displaced() || !displaces(caller, watch_.genesis(), unattended)) return;
-        const auto name = (leader.id.text() + " at " + leader.address).substr(0, longest_caller_name);
-        // A restarted sole voter would acknowledge blocks before the next call comes.
-        ports_.saved.store(saved_name::displaced, name);
-        sole_voter_.displace(name);
-        readiness_.object(sole_voter_.objection());
+        if (sole_voter_.may_be_displaced() && displaces(caller, watch_.genesis(), unattended))
+            give_way_to(leader);
     };
     after({}, [this, leader, answered] { ports_.peers.ask_stranger(leader, answered); });
+}
+
+void Member::give_way_to(const consensus::Sender& leader) {
+    const auto name = (leader.id.text() + " at " + leader.address).substr(0, longest_caller_name);
+    // After a restart that leader may be out of reach.
+    ports_.saved.store(saved_name::displaced, name);
+    sole_voter_.displace(name);
+    readiness_.object(sole_voter_.objection());
 }
 
 }  // namespace conductor::member

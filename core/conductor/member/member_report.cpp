@@ -239,7 +239,7 @@ void Member::add_cluster(report::Report& report) const {
     if (!open_) return;
     report.refused_leader = cluster.refused_leader();
     report.displaced = sole_voter_.displaced_by().has_value();
-    report.peers.awaited = sole_voter_.awaited();
+    report.peers.awaited = rejoin_.awaited().empty() ? sole_voter_.awaited() : rejoin_.awaited();
     if (!raft_runs()) return;
     report.term = raft().term().value();
     if (report.leader_id.empty()) add_log_end(report);
@@ -257,7 +257,8 @@ void Member::add_cluster(report::Report& report) const {
 void Member::add_orders(report::Report& report) const {
     const auto& state = orders_.orders().state();
     if (const auto& pause = state.paused; pause && report.paused)
-        report.pause = report::Pause{unix_ms(pause->since), pause->by, pause->reason, pause->drained};
+        report.pause = report::Pause{unix_ms(pause->since), pause->by, pause->reason, pause->drained,
+                                     pause->lasts == control::PauseLasts::until_resume};
     if (state.overridden) report.own_override.until_ms = unix_ms(state.overridden->until);
     if (const auto block = state.overridden.value_or(state.ended.value_or(control::OrderRecord{})).highest)
         report.own_override.head = report::Block{block->number.value(), to_hex(block->hash)};

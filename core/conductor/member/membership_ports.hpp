@@ -56,6 +56,8 @@ public:
     /// Both are inputs of Raft.
     virtual void set_vote_hold(consensus::VoteHoldChanged change) = 0;
     virtual void set_campaign_bar(consensus::CampaignBarChanged change) = 0;
+    /// Pauses this member before it founds a cluster. `saved` follows within a time limit.
+    virtual void pause_founder(std::function<void()> saved) = 0;
     /// Calls consensus::Admission::found().
     virtual void found_cluster() = 0;
 };

@@ -22,6 +22,10 @@ void OrderKeeper::open() {
     carry_out(orders_.open(deps_.facts()));
 }
 
+void OrderKeeper::block_stored() {
+    if (orders_.awaits_first_block()) later([this] { return orders_.block_stored(deps_.facts()); });
+}
+
 // ---- requests -----------------------------------------------------------------------------------------------
 
 void OrderKeeper::pause(std::string by, control::OperatorDone done) {
@@ -29,7 +33,9 @@ void OrderKeeper::pause(std::string by, control::OperatorDone done) {
 }
 
 void OrderKeeper::pause_for(control::PauseOrder order, control::OperatorDone done) {
-    submit({std::move(done), saved_name::paused, keep_pause_ ? pause_time_limit : Duration::zero()},
+    const Duration plain_limit = keep_pause_ ? pause_time_limit : Duration::zero();
+    const bool plain = order.lasts == control::PauseLasts::until_restart;
+    submit({std::move(done), saved_name::paused, plain ? plain_limit : slow_disk_limit},
            [this, order = std::move(order)](auto id) { return orders_.pause(deps_.facts(), id, order); });
 }
 

@@ -18,7 +18,7 @@ namespace conductor::member {
 /// The methods of ControlOperator: any thread. All others: core thread. None blocks.
 class OrderKeeper final : public control::ControlOperator {
 public:
-    /// How long a response waits for the disk. The first limit also applies to a resume.
+    /// How long a response waits for the disk. The first limit applies to a plain pause and to a resume.
     static constexpr std::chrono::milliseconds pause_time_limit{40};
     static constexpr std::chrono::milliseconds override_time_limit{1000};
     /// A setting that is not saved by then is logged. No response waits longer.
@@ -48,6 +48,7 @@ public:
     /// As in control::Orders.
     void restore(const control::SavedOrders& saved);
     void open();
+    void block_stored();
     [[nodiscard]] const control::Orders& orders() const { return orders_; }
 
     void pause(std::string by, control::OperatorDone done) override;

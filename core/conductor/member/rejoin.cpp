@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "core/lib/base/text.hpp"
+
 namespace conductor::member {
 
 using consensus::VoteHold;
@@ -22,6 +24,8 @@ constexpr Duration listening_step = std::chrono::milliseconds{100};
 constexpr unsigned times_for_an_election = 3;
 
 const char* const not_new = "bootstrap only works on new clusters";
+const char* const end_of_wait =
+    "one of them responds or refuses the connection, or this conductor starts with raft.join=new";
 
 // The first election makes term 2. Term 1 beside an empty log is therefore this member's own bootstrap, which a
 // crash has interrupted before any other member could learn of it.
@@ -103,10 +107,14 @@ void Rejoin::begin(std::vector<std::string> own_addresses, const std::optional<P
     }
     const bool settled = stored_hold == VoteHold::none && !is_blank();
     if (settings_.join_new || stored_hold == VoteHold::held || settled) {
-        wants_to_found_ = false;
-        if (!settings_.bootstrap) return;
-        if (is_new()) found();
-        return bootstrap_();  // Raft refuses it unless the store is untouched
+        wants_to_found_ = settings_.bootstrap && is_new();
+        if (!wants_to_found_) return settings_.bootstrap ? bootstrap_() : void();  // Raft refuses it
+        return ports_.pause_founder([this] {
+            wants_to_found_ = false;
+            if (stopped_) return;
+            if (is_new()) found();
+            bootstrap_();
+        });
     }
 
     wants_to_found_ = settings_.bootstrap && is_blank();
@@ -145,6 +153,11 @@ void Rejoin::found() {
 
 // Returns whether the responses have been dealt with.
 bool Rejoin::bootstrap_at_start(const PeerAnswers& responses) {
+    if (is_blank() && std::ranges::all_of(responses, &PeerAnswer::out_of_reach)) {
+        await_peers(responses);
+        return true;
+    }
+    out_of_reach_.clear();
     const auto in_cluster = peers_that(responses, are_in_a_cluster);
     const auto rival = rival_founder(responses, settings_.self);
     if (in_cluster.empty() && rival == Rival::must_give_up) {
@@ -165,22 +178,44 @@ bool Rejoin::bootstrap_at_start(const PeerAnswers& responses) {
     return true;
 }
 
+// This host may be cut off from a cluster that runs on, so that no leader can call. On a first start, a host
+// whose conductor does not run yet refuses the connection, and that ends the wait.
+void Rejoin::await_peers(const PeerAnswers& responses) {
+    if (out_of_reach_.empty()) {
+        for (const auto& response : responses) out_of_reach_.push_back(response.id.text());
+        ports_.write_log({Level::warn,
+                          "not bootstrapping while every conductor in peers.rpc is out of reach",
+                          "founder_waits",
+                          {{"peers", text::join(out_of_reach_, " ")}, {"until", end_of_wait}}});
+    }
+    refuse_for_now();
+    ports_.after(settings_.poll_interval, [this] { query_peers(); });
+}
+
 // An operator may have left `raft.bootstrap` set, and the disk may have been lost since. A second cluster would
-// acknowledge the blocks of this node beside those of the first. Silence cannot prevent the founding, because
-// the first member is alone. But a cluster that lists this member keeps calling it.
+// acknowledge the blocks of this node beside those of the first. A missing conductor cannot prevent the
+// founding, because the first member is alone. But a cluster that lists this member keeps calling it.
 void Rejoin::listen(const PeerAnswers& responses, unsigned steps) {
     if (stopped_) return;
-    if (!wants_to_found_ || !is_blank() || candidates_.size() > 1) {
+    if (is_called()) {
         give_up_founding("a cluster calls this member, not bootstrapping", ports_.raft().leader().id.text());
         return settings_.has_peers ? query_peers() : void();
     }
     if (steps < (candidates_.empty() ? 1 : times_for_an_election) * listening_steps(settings_))
         return ports_.after(listening_step, [this, responses, steps] { listen(responses, steps + 1); });
-    wants_to_found_ = false;
-    settings_.has_peers ? release("no conductor reports a cluster, bootstrapping", responses)
-                        : ports_.set_vote_hold({VoteHold::none});
-    found();
-    bootstrap_();
+    // The vote stays held until the pause is saved, or an old member could be elected in between.
+    ports_.pause_founder([this, responses] {
+        if (stopped_ || is_called()) return listen(responses, 0);
+        wants_to_found_ = false;
+        settings_.has_peers ? release("no conductor reports a cluster, bootstrapping", responses)
+                            : ports_.set_vote_hold({VoteHold::none});
+        found();
+        bootstrap_();
+    });
+}
+
+bool Rejoin::is_called() const {
+    return !wants_to_found_ || !is_blank() || candidates_.size() > 1;
 }
 
 void Rejoin::give_up_founding(const char* message, const std::string& peers) {
@@ -191,6 +226,9 @@ void Rejoin::give_up_founding(const char* message, const std::string& peers) {
 void Rejoin::allow_bootstrap(const Allowed& done) {
     if (stopped_ || !begun_) return done("cannot bootstrap while the conductor starts or stops");
     if (!is_new()) return done(not_new);
+    if (!awaited().empty())
+        return done(std::string{"cannot bootstrap while every conductor in peers.rpc is out of reach, until "} +
+                    end_of_wait);
     if (wants_to_found_ || std::exchange(bootstrapping_, true)) return done("another bootstrap is in progress");
     ask_before_bootstrap(done, ports_.now() + founder_wait);
 }
@@ -201,11 +239,17 @@ void Rejoin::ask_before_bootstrap(const Allowed& done, Instant until) {
                                rival_founder(responses, settings_.self) == Rival::must_give_up;
         if (undecided && !stopped_ && ports_.now() < until)
             return ports_.after(founder_poll, [this, done, until] { ask_before_bootstrap(done, until); });
-        bootstrapping_ = false;
-        if (const auto reason = reason_not_to_found(responses); !reason.empty()) return done(reason);
-        ports_.set_vote_hold({VoteHold::none});
-        found();
-        done({});
+        if (const auto reason = reason_not_to_found(responses); !reason.empty()) {
+            bootstrapping_ = false;
+            return done(reason);
+        }
+        ports_.pause_founder([this, done] {
+            bootstrapping_ = false;
+            if (stopped_ || !is_new()) return done(not_new);
+            ports_.set_vote_hold({VoteHold::none});
+            found();
+            done({});
+        });
     });
 }
 

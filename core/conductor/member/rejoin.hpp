@@ -32,7 +32,8 @@ public:
     /// begin(). No leader can have added this member yet, so a conductor that lists it has known it before.
     [[nodiscard]] bool asks_before_listening(const consensus::StoredState& stored);
     /// Call it when Raft runs, before it gets a message. `bootstrap` is called, possibly before this returns,
-    /// if `raft.bootstrap` is set, no conductor reports a cluster, and no cluster calls.
+    /// if `raft.bootstrap` is set, no conductor reports a cluster, and no cluster calls. It is not called while
+    /// every conductor in `peers.rpc` is out of reach.
     void begin(std::vector<std::string> own_addresses, const std::optional<PeerAnswers>& early,
                std::function<void()> bootstrap);
     /// Decides whether `conductor_bootstrap` may create a cluster, and if so releases the vote. This member
@@ -42,6 +43,10 @@ public:
     [[nodiscard]] bool founding() const noexcept { return wants_to_found_ || bootstrapping_ || founded_; }
     /// `raft.bootstrap` has neither founded a cluster nor been given up yet.
     [[nodiscard]] bool undecided() const noexcept { return wants_to_found_; }
+    /// The conductors of `peers.rpc`, if `raft.bootstrap` waits because all of them are out of reach.
+    [[nodiscard]] std::vector<std::string> awaited() const {
+        return wants_to_found_ ? out_of_reach_ : std::vector<std::string>{};
+    }
     /// At the last query every conductor in `peers.rpc` responded, and none was in a cluster.
     [[nodiscard]] bool finds_no_cluster() const noexcept { return finds_no_cluster_ || !settings_.has_peers; }
 
@@ -57,9 +62,11 @@ private:
     [[nodiscard]] bool asking() const;
     [[nodiscard]] bool is_blank() const;
     [[nodiscard]] bool is_new() const;
+    [[nodiscard]] bool is_called() const;
     void query_peers();
     void peers_responded(const PeerAnswers& responses);
     [[nodiscard]] bool bootstrap_at_start(const PeerAnswers& responses);
+    void await_peers(const PeerAnswers& responses);
     void listen(const PeerAnswers& responses, unsigned steps);
     void give_up_founding(const char* message, const std::string& peers);
     void ask_before_bootstrap(const Allowed& done, Instant until);
@@ -76,6 +83,7 @@ private:
     std::function<void()> bootstrap_;
     std::string why_held_{"the vote was held before the restart"};
     std::set<ServerId> candidates_;  ///< that have called while `raft.bootstrap` waits
+    std::vector<std::string> out_of_reach_;
     bool finds_no_cluster_{false};
     bool begun_{false};
     bool wants_to_found_{false};  ///< `raft.bootstrap` waits for responses or calls

@@ -22,6 +22,9 @@ constexpr std::pair<std::string_view, bool OrderRecord::*> record_flags[]{
     {"sequenced", &OrderRecord::sequenced},
     {"needs_probe", &OrderRecord::needs_probe},
     {"called_back", &OrderRecord::called_back}};
+constexpr std::pair<std::string_view, control::PauseLasts> lasting_pauses[]{
+    {"until_first_block", control::PauseLasts::until_first_block},
+    {"until_resume", control::PauseLasts::until_resume}};
 
 std::string line(std::string_view key, OrderRecord::Wall when) {
     return std::string{key} + std::to_string(when.time_since_epoch().count()) + "\n";
@@ -56,6 +59,8 @@ std::string to_text(const OrderRecord& record) {
         out += text::concat(highest_key, std::to_string(block->number.value()), " ", to_hex(block->hash), "\n");
     for (const auto& [word, flag] : record_flags)
         if (record.*flag) out.append(word).append("\n");
+    for (const auto& [word, lasts] : lasting_pauses)
+        if (record.lasts == lasts) out.append(word).append("\n");
     return out;
 }
 
@@ -69,6 +74,8 @@ OrderRecord parse_record(std::string_view text) {
         if (entry.starts_with(highest_key)) record.highest = block_of(entry.substr(highest_key.size()));
         for (const auto& [word, flag] : record_flags)
             if (entry == word) record.*flag = true;
+        for (const auto& [word, lasts] : lasting_pauses)
+            if (entry == word) record.lasts = lasts;
     }
     return record;
 }

@@ -77,20 +77,29 @@ bool SoleVoterWatch::may_stay_silent(const ServerId& peer) const {
 
 void SoleVoterWatch::prepare(std::optional<std::string> displaced_by) {
     displaced_by_ = std::move(displaced_by);
-    bar(settings_.has_peers);
+    bar(true);
 }
 
 void SoleVoterWatch::begin() {
-    if (!is_founder()) displaced_by_.reset();
+    // `recover` is the operator's word that this member shall lead.
+    if (!is_alone() || ports_.identity().cluster.recovered_in != Term{}) displaced_by_.reset();
     if (displaced_by_) log_objection();
-    if (!settings_.has_peers) return bar(false);
+    alone_since_start_ = ports_.raft().is_sole_voter();
+    if (!settings_.has_peers) return alone_since_start_ ? listen() : bar(false);
     waiting_ = true;
     wait_until_ = ports_.now() + silence_wait;
     ask();
 }
 
+// A copy whose node is at the copy's head would publish a block before the leader's first call. A leader calls
+// at least twice in a heartbeat timeout, and op-conductor waits no less before it elects itself.
+void SoleVoterWatch::listen() {
+    ports_.after(std::min(settings_.heartbeat_timeout, settings_.listening_time()), [this] { bar(false); });
+}
+
 void SoleVoterWatch::members_changed() {
     if (stopped_ || is_alone()) return;
+    alone_since_start_ = false;
     waiting_ = false;
     superseded_by_.clear();
     awaited_.clear();

@@ -1,8 +1,9 @@
 // A sole voter elects itself without asking anybody. If its directory is an old copy, the real cluster has gone
 // on without it, and both would produce blocks. So a sole voter keeps asking the conductors in `peers.rpc`, and
 // does not lead while one of them is in a later cluster, nor after a start until all of them have responded
-// (docs/design/identity.md#a-sole-voter). A founder also gives way to an earlier cluster that calls it. Without
-// leadership it starts no sequencer, and refuses the commits of one that runs. Pure.
+// (docs/design/identity.md#a-sole-voter). Without `peers.rpc` it listens for a leader's call first. A copy
+// gives way to its own cluster's leader, and a founder to an earlier cluster of its chain. Without leadership
+// it starts no sequencer, and refuses the commits of one that runs. Pure.
 #pragma once
 
 #include <set>
@@ -44,6 +45,9 @@ public:
 
     /// This member has founded its cluster, which has had no change of members and no `recover` since.
     [[nodiscard]] bool may_be_displaced() const { return !stopped_ && !displaced_by_ && is_founder(); }
+    /// This member has been the only voter since its start, so no other member can lead its cluster unless its
+    /// data is a copy. In a cluster that has just shrunk, the last calls of the old leader may still arrive.
+    [[nodiscard]] bool may_be_a_copy() const { return !stopped_ && !displaced_by_ && alone_since_start_; }
     /// This member never leads that cluster again.
     void displace(std::string leader);
     [[nodiscard]] const std::optional<std::string>& displaced_by() const { return displaced_by_; }
@@ -62,6 +66,7 @@ private:
     [[nodiscard]] bool may_stay_silent(const ServerId& peer) const;
     void lead_despite(const std::set<ServerId>& silent);
     void log_objection();
+    void listen();
     void ask();
     void responded(const PeerAnswers& responses);
     void bar(bool barred);
@@ -73,6 +78,7 @@ private:
     std::set<ServerId> awaited_;
     Instant wait_until_;
     bool waiting_{false};  ///< for a round in which every conductor responds or may stay silent
+    bool alone_since_start_{false};
     bool wait_logged_{false};
     bool barred_{false};
     bool stopped_{false};

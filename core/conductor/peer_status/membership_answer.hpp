@@ -28,6 +28,7 @@ struct PeerAnswer {
     std::string cluster_id{};
     bool founding{false};
 
+    bool out_of_reach{false};      ///< nothing has come from its host, not even a refused connection
     bool raft_port_silent{false};  ///< only a candidate is asked there
 };
 

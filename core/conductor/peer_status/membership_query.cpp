@@ -25,6 +25,13 @@ void read_voters(PeerAnswer& peer, const ServerId& self) {
             peer.other_voters = true;
 }
 
+// On a host that is cut off, names do not resolve either.
+bool is_out_of_reach(const http::RpcFailure& failure) {
+    using enum http::Errc;
+    return failure.kind == http::RpcFailure::Kind::transport &&
+           (failure.cause == timed_out || failure.cause == unreachable || failure.cause == no_address);
+}
+
 }  // namespace
 
 MembershipAnswer read_membership(std::string_view text, const ServerId& self,
@@ -70,6 +77,8 @@ asio::awaitable<void> MembershipQuery::ask_one(Contact contact, std::size_t inde
         answers_[index].membership = read_membership(*answer, self_, addresses_);
         answers_[index].answer = *answer;
         read_voters(answers_[index], self_);
+    } else {
+        answers_[index].out_of_reach = is_out_of_reach(answer.error());
     }
     // This order matters to two members that bootstrap at once
     // (docs/design/identity.md#two-members-bootstrap-at-once).

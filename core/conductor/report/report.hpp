@@ -94,8 +94,11 @@ struct Pause {
     std::optional<std::int64_t> since_ms{};  ///< unix time
     std::string by{};
     std::string reason{};
-    bool drained{false};  ///< an operator was told that the member may be stopped
-    void fields(auto& f) { f("sinceMs", since_ms)("by", by)("reason", reason)("drained", drained); }
+    bool drained{false};         ///< an operator was told that the member may be stopped
+    std::optional<bool> kept{};  ///< it survives every restart, whatever `paused.persist` says
+    void fields(auto& f) {
+        f("sinceMs", since_ms)("by", by)("reason", reason)("drained", drained)("kept", kept);
+    }
     friend bool operator==(const Pause&, const Pause&) = default;
 };
 
@@ -262,7 +265,7 @@ struct Peers {
     std::vector<std::string> unreachable{};  ///< followers whose Raft port it cannot reach
     std::vector<std::string> unknown{};      ///< it gets no status from them
     std::vector<std::string> loopback{};     ///< only their own host can reach their RPC port
-    /// It is the only voter in its own data, and does not lead until these conductors of `peers.rpc` respond.
+    /// It waits for these conductors of `peers.rpc` before it leads as the only voter, or founds a cluster.
     std::vector<std::string> awaited{};
     std::vector<std::string> overridden{};  ///< it has seen their override, and they have not denied it since
     std::map<std::string, std::string> configured{};  ///< the URLs of `peers.rpc`, masked
@@ -307,7 +310,7 @@ struct Report {
     bool vote_held{false};         ///< it may have lost its data, and gives no vote
     Unready not_ready{};
     bool address_moved{false};  ///< it is not ready because the cluster lists it under another address
-    bool displaced{false};      ///< it has founded a cluster, and an earlier one of its chain has called it
+    bool displaced{false};      ///< it is the only voter in its data, and a leader of its chain has called it
 
     ReportedHealth health{};      ///< by its checks alone
     std::string health_reason{};  ///< the failing checks, each with its reason

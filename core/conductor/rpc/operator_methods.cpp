@@ -94,6 +94,8 @@ constexpr std::size_t longest_pause_reason = 200;
 
 /// Empty on success.
 std::string read_pause_order(const json::View& object, control::PauseOrder& order) {
+    order.lasts = control::PauseLasts::until_resume;
+    if (object.members().size() == 1 && object["keep"].boolean() == true) return {};
     order.described = true;
     for (const auto& [key, value] : object.members()) {
         if (const auto reason = value.string(); reason && key == "reason") {

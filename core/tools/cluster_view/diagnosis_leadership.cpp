@@ -37,7 +37,28 @@ void report_two_leaders(Diagnosis& d, const Members& leaders) {
                                "Compare: conductorctl members"});
 }
 
+bool report_waiting_founder(Diagnosis& d) {
+    const auto waiting = d.select([](const Report& report) { return !report.peers.awaited.empty(); });
+    if (waiting.empty()) return false;
+    const auto& id = waiting.front()->id;
+    const auto& awaited = waiting.front()->report->peers.awaited;
+    Advice advice{Action::check_from_another_host,
+                  awaited,
+                  {},
+                  "If they run, repair the network. If they are down, switch one on: a response or a refused "
+                  "connection ends the wait."};
+    if (d.fed_from_outside().empty())
+        advice.remark += " Only if they have never had a cluster, because otherwise the chain forks, start " +
+                         id + " once with OP_CONDUCTOR_RAFT_JOIN=new.";
+    d.add(Severity::critical, Code::no_cluster, nullptr,
+          id + " has raft.bootstrap and no data, and founds no cluster while it cannot reach " +
+              text::join(awaited) + ". If it has lost its data, the others may still be producing blocks.",
+          advice);
+    return true;
+}
+
 void report_no_cluster(Diagnosis& d) {
+    if (report_waiting_founder(d)) return;
     Members silent;
     for (const auto& member : d.cluster.members)
         if (!member.report) silent.push_back(&member);
@@ -108,12 +129,12 @@ bool report_displaced_founder(Diagnosis& d) {
     const auto displaced = d.select([](const Report& report) { return report.displaced; });
     if (displaced.empty() || d.cluster.voters() != 1) return false;
     const auto* member = displaced.front();
-    d.add(
-        Severity::critical, Code::founder_displaced, member,
-        member->id +
-            " has bootstrapped a cluster on an empty data directory, but an earlier cluster still calls it. It "
-            "acknowledges no block. The other members may still be producing.",
-        {Action::empty_member, {member->id}, {}, "First remove raft.bootstrap from its settings."});
+    d.add(Severity::critical, Code::founder_displaced, member,
+          member->id +
+              " is the only voter in its own data, but a cluster of its chain has gone on without it: its data "
+              "directory was emptied or is an old copy. It acknowledges no block. The other members may still "
+              "be producing.",
+          {Action::empty_member, {member->id}, {}, "First remove raft.bootstrap from its settings."});
     return true;
 }
 

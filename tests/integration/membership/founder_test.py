@@ -1,4 +1,4 @@
-"""A founder that keeps raft.bootstrap and loses its directory, and the events that look the same. No member has peers.rpc."""
+"""A founder that keeps raft.bootstrap and loses its directory, and the events that look the same."""
 import unittest
 
 from rig.harness import post, rpc
@@ -30,7 +30,14 @@ def empty(host):
     host.start()
 
 
+def restart(host):
+    host.kill()
+    host.start()
+
+
 class Founder(HostsTest):
+    """No member has peers.rpc."""
+
     def running(self, **options):
         hosts = self.make_hosts(**options)
         follow_runbook(*hosts.all)
@@ -70,6 +77,60 @@ class Founder(HostsTest):
         empty(founder)
         self.assertEqual(eventually(lambda: cluster_id(founder)), cluster_id(other))
 
+    def test_a_removed_and_emptied_founder_stays_paused_after_a_restart(self):
+        founder, *others = self.running(PAUSED_PERSIST="false")
+        founder.crash()
+        self.await_block_from(*others)
+        self.hosts.leader().call("conductor_removeServer", founder.id, 0)
+        self.hosts.cut_gossip(founder)
+        founder.wipe()
+        founder.start()
+        for _ in range(2):
+            restart(founder)
+            eventually(lambda: founder.call("conductor_leader"))
+            self.assert_stays(lambda: founder.call("conductor_paused") and founder not in self.hosts.active(), 2)
+        self.assert_one_growing_chain()
+
+    def test_a_restart_ends_the_pause_of_a_founder_that_has_stored_a_block(self):
+        founder = self.make_hosts(1, PAUSED_PERSIST="false")[1]
+        follow_runbook(founder, resume=False)
+        self.assert_goes_on(founder)
+        founder.crash()
+        founder.start()
+        self.assertFalse(founder.call("conductor_paused"))
+        self.assert_goes_on(founder)
+
+    def test_a_restored_founder_gives_way_although_its_node_is_at_the_head_of_the_copy(self):
+        founder, *others = self.make_hosts(PAUSED_PERSIST="false", PEERS_RPC="").all
+        follow_runbook(founder)
+        self.assert_goes_on(founder)
+        founder.sim("stall", True)
+        eventually(lambda: not founder.sim("status")["committing"])
+        copy, copied_head = founder.copy_data(), founder.sim("status")["head"]["number"]
+        founder.sim("stall", False)
+        for host in others:
+            host.start()
+            founder.call("conductor_addServerAsVoter", host.id, host.raft, 0)
+        self.hosts.await_readiness()
+        founder.crash()
+        self.await_block_from(*others)
+        self.hosts.cut_gossip(founder)
+        founder.restart_node(lost=founder.sim("status")["head"]["number"] - copied_head)
+        founder.restore_data(copy)
+        founder.start()
+        self.assertIn("data directory", self.problem(founder, "founder_displaced")["fix"])
+        self.assert_one_growing_chain()
+        empty(founder)
+        self.assertEqual(eventually(lambda: cluster_id(founder)), cluster_id(others[0]))
+
+    def test_a_cluster_that_shrinks_to_one_voter_goes_on(self):
+        founder, second, third = self.running()
+        for host in (third, founder):
+            founder.call("conductor_removeServer", host.id, 0)
+        self.assert_goes_on(second)
+        restart(second)
+        self.assert_goes_on(second)
+
     def test_a_cluster_is_founded_anew_while_one_old_member_runs(self):
         founder, second, _ = self.running()
         for host in (second, founder):
@@ -100,6 +161,45 @@ class Founder(HostsTest):
         host.set(EXECUTION_RPC=Server(self, engine).url, PEERS_RPC="", RAFT_BOOTSTRAP="true")
         host.start()
         eventually(lambda: host.call("conductor_status") and not failures)
+
+
+class FounderWithPeers(HostsTest):
+    def cut_off_founder(self):
+        founder = self.make_hosts(network=True)[1]
+        self.hosts.cut(founder)
+        founder.set(RAFT_BOOTSTRAP="true")
+        founder.launch()
+        return founder.await_log("event=founder_waits")
+
+    def test_an_emptied_founder_that_is_cut_off_founds_nothing(self):
+        founder, other, _ = self.make_hosts(network=True).bootstrap().all
+        self.hosts.cut(founder)
+        self.hosts.cut_gossip(founder)
+        founder.set(RAFT_BOOTSTRAP="true")
+        founder.kill()
+        founder.wipe()
+        founder.launch()
+        founder.await_log("raft.join=new")
+        problem = self.problem(founder, "no_cluster")
+        self.assertIn("cannot reach seq-2, seq-3", problem["text"])
+        self.assertIn("refused connection", problem["fix"])
+        self.assert_stays(lambda: not founder.call("conductor_leader"), 8)
+        self.hosts.heal()
+        self.assertEqual(eventually(lambda: cluster_id(founder)), cluster_id(other))
+        self.assert_one_growing_chain()
+
+    def test_one_refused_connection_ends_the_wait_of_a_first_founder(self):
+        founder = self.cut_off_founder()
+        self.hosts.heal()
+        self.hosts.cut(founder, self.hosts[3])
+        eventually(lambda: founder.call("conductor_leader"))
+
+    def test_raft_join_new_ends_that_wait(self):
+        founder = self.cut_off_founder()
+        founder.stop()
+        founder.set(RAFT_JOIN="new")
+        founder.start()
+        eventually(lambda: founder.call("conductor_leader"))
 
 
 if __name__ == "__main__":

@@ -175,6 +175,7 @@ class IdentityTest(HostsTest):
 
         # After a waiver it leads while the others are silent, and gives way when they return.
         hosts[1].stop()
+        (hosts[1].data / "displaced").unlink(missing_ok=True)  # the copy as it was before a leader called
         hosts[1].set(PAUSED="true")
         for host in hosts.all[1:]:
             host.freeze()

@@ -276,7 +276,7 @@ TEST_CASE("a leader stops a node that publishes unstored blocks, if another memb
     CHECK(member.target == ServerId{"seq-2"});
 }
 
-TEST_CASE("a pause is saved only with paused.persist, and keeps the record of a drain", "[orders]") {
+TEST_CASE("a plain pause is saved only with paused.persist, and keeps the record of a drain", "[orders]") {
     const bool keep = GENERATE(false, true);
     OrderedMember member{{.keep_pause = keep}};
     member.pause({"a:1"});
@@ -290,6 +290,20 @@ TEST_CASE("a pause is saved only with paused.persist, and keeps the record of a 
     member.restart();
     CHECK(member.facts.paused == keep);
     CHECK((member.orders.state().paused == drain) == keep);
+}
+
+TEST_CASE("a founder's pause survives restarts until the first block, unless a person repeats it", "[orders]") {
+    const bool by_person = GENERATE(false, true);
+    OrderedMember member;
+    member.pause({.reason = "founded", .lasts = PauseLasts::until_first_block});
+    if (by_person) member.pause({.by = "a:1", .lasts = PauseLasts::until_resume});
+    member.pause({"b:2"});
+    member.restart();
+    REQUIRE(member.facts.paused);
+    member.take(member.orders.block_stored(member.facts));
+    CHECK(member.facts.paused);
+    member.restart();
+    CHECK(member.facts.paused == by_person);
 }
 
 TEST_CASE("a pause stays saved if the resume fails or another pause overtakes it", "[orders]") {

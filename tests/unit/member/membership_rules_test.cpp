@@ -26,6 +26,7 @@ struct ScriptedPeers final : member::MembershipPorts {
     [[nodiscard]] const Identity& identity() const override { return own; }
     void set_vote_hold(VoteHoldChanged change) override { node.step(change); }
     void set_campaign_bar(CampaignBarChanged change) override { node.step(change); }
+    void pause_founder(std::function<void()> saved) override { saved(); }
     void found_cluster() override { ++founded; }
 
     void run_timers(int rounds = 1) {

@@ -173,7 +173,7 @@ std::string plan_founding(Change& change, const std::vector<WantedMember>& membe
         if (change.session.member(founder.id).address != founder.address)
             change.edit_configuration(Change::Edit::add_voter, founder.id, founder.address);
     });
-    // Version 0.1 does not save the pause of the founding.
+    // The founder's own pause would not survive a restart after the first block.
     if (change.context.has("--standby")) plan_pause(change, founder.id);
     return founder.id;
 }
@@ -246,7 +246,8 @@ void plan_rest_of_bootstrap(Change& change) {
     auto joining = members;
     if (founds) std::erase_if(joining, [&](const WantedMember& wanted) { return wanted.id == leader; });
     for (const auto& wanted : joining)
-        if (standby && !change.report(wanted.id).paused) plan_pause(change, wanted.id);
+        if (standby && (!change.report(wanted.id).paused || needs_pause(change.session.member(wanted.id))))
+            plan_pause(change, wanted.id);
     plan_configuration(change, joining);
     change.goal("the cluster of " + std::to_string(members.size()) +
                 (standby ? " stands by, paused." : " produces blocks."));
@@ -324,8 +325,7 @@ void plan_growth(Change& change) {
         const auto& member = change.session.member(wanted.id);
         wanted.shared = true;
         if (is_joining(member) || (member.conductord && !member.listed && wanted.voter)) {
-            if (wanted.voter && !member.voter && !(is_joining(member) && member.report->pause))
-                plan_start_of_joining(change, wanted.id);
+            if (wanted.voter && !member.voter && !is_joining(member)) plan_start_of_joining(change, wanted.id);
             joining.push_back(wanted.id);
             wanted.resume = false;
             continue;
@@ -336,7 +336,7 @@ void plan_growth(Change& change) {
         }
         // A paused leader would pass leadership to a voter that is not paused, and that one would start.
         const bool leader_paused = change.report(change.leader()).paused;
-        if (leader_paused && member.report && !member.report->paused) plan_pause(change, wanted.id);
+        if (leader_paused && member.report && needs_pause(member)) plan_pause(change, wanted.id);
         wanted.resume = !leader_paused && !has_operators_pause(member);
     }
     plan_configuration(change, members);

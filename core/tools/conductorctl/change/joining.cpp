@@ -12,18 +12,6 @@ using report::joining_pause;
 /// The member is to stay paused. The reason of that pause follows.
 constexpr std::string_view held_pause{"bootstrap is adding it, and leaves it paused: "};
 
-// Without `paused.persist` a restart ends the pause, but the member's history keeps the order.
-std::string reason_of_last_pause(const Report& report) {
-    using cluster_view::EventKind;
-    if (report.pause) return report.pause->reason;
-    std::string reason;
-    for (const auto& event : report.events) {
-        if (event.kind == EventKind::paused) reason = event.reason;
-        if (event.kind == EventKind::resumed || event.kind == EventKind::drained) reason.clear();
-    }
-    return reason;
-}
-
 bool is_held(const Member& member) {
     return member.report && member.report->pause && member.report->pause->reason.starts_with(held_pause);
 }
@@ -46,7 +34,7 @@ bool has_founders_pause(const Member& member) {
 }
 
 bool is_joining(const Member& member) {
-    return member.report && reason_of_last_pause(*member.report).starts_with(joining_pause);
+    return member.report && member.report->pause && member.report->pause->reason.starts_with(joining_pause);
 }
 
 bool has_operators_pause(const Member& member) {

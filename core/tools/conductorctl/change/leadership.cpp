@@ -12,8 +12,17 @@ namespace {
 
 constexpr std::int64_t unknown_argument_code = -32602;
 
-void pause_member(Change& change, const std::string& id) {
+// op-conductor takes no argument, and keeps no record. There the pause alone shows a drain to other operators.
+void call_pause(Change& change, const std::string& id, const json::Object& order) {
+    const auto response = change.session.try_command(id, "conductor_pause", params_of(order));
+    if (response) return;
+    if (response.error().code != unknown_argument_code)
+        throw CommandError{id + ": " + response.error().message, "conductorctl status"};
     change.session.command(id, "conductor_pause");
+}
+
+void pause_member(Change& change, const std::string& id) {
+    call_pause(change, id, json::Object{}.add("keep", true));
     change.wait(id, [](const Report& report) { return report.paused; }, "is not paused");
 }
 
@@ -86,7 +95,7 @@ void plan_pausing(Change& change) {
     for (const auto& id : selection.responding) {
         const auto report = change.report(id);
         const bool takes_over = bootstrap_would_resume(change.session.member(id));
-        if (report.paused && !takes_over) continue;
+        if (!needs_pause(change.session.member(id)) && !takes_over) continue;
         change.independent_step("pause " + id, [&change, id, takes_over] {
             if (takes_over) take_pause_over(change, id);
             pause_member(change, id);
@@ -241,14 +250,13 @@ void note_higher_priority(Change& change, const std::string& target) {
 
 }  // namespace
 
-// op-conductor and version 0.1 keep no record. There the pause alone shows the drain to other operators.
 void send_pause(Change& change, const std::string& id, const std::string& reason, bool drain) {
-    const auto params = params_of(json::Object{}.add("reason", reason).add("drain", drain));
-    const auto response = change.session.try_command(id, "conductor_pause", params);
-    if (response) return;
-    if (response.error().code != unknown_argument_code)
-        throw CommandError{id + ": " + response.error().message, "conductorctl status"};
-    change.session.command(id, "conductor_pause");
+    call_pause(change, id, json::Object{}.add("reason", reason).add("drain", drain));
+}
+
+bool needs_pause(const Member& member) {
+    const auto& report = *member.report;
+    return !report.paused || (member.conductord && (!report.pause || report.pause->kept == false));
 }
 
 void resume_member(Change& change, const std::string& id) {

@@ -35,6 +35,8 @@ inline constexpr std::size_t longest_pause_reason = 200;
 
 void resume_member(Change& change, const std::string& id);
 void send_pause(Change& change, const std::string& id, const std::string& reason, bool drain);
+/// The member, which must have a report, is not paused, or a restart could end its pause.
+[[nodiscard]] bool needs_pause(const Member& member);
 void plan_pause(Change& change, const std::string& id);
 void plan_resume(Change& change, const std::string& id);
 /// Gives the logs of the voters, except that of `leaving`, a few seconds to catch up. Replaces the reports.

@@ -175,6 +175,7 @@ private:
     [[nodiscard]] const consensus::Identity& identity() const override { return own_identity; }
     void set_vote_hold(consensus::VoteHoldChanged change) override { node->set_vote_hold(change); }
     void set_campaign_bar(consensus::CampaignBarChanged change) override { node->set_campaign_bar(change); }
+    void pause_founder(std::function<void()> saved) override { saved(); }
     void found_cluster() override {}
 
     static member::MembershipSettings with_peers(const config::Settings& settings,
