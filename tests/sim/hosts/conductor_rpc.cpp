@@ -59,8 +59,9 @@ void Conductor::serve(const RpcRequest& request, const Respond<RpcAnswer>& respo
     if (method != "conductor_callNode" || param(0).string() != "optimism_syncStatus") world.disturb();
     if (method == "conductor_pause")
         return member_.orders().pause_for(
-            {request.caller, param(0).is_object(), param(0)["reason"].string().value_or(""),
-             param(0)["drain"].boolean() == true},
+            {request.caller, param(0).is_object() && !param(0)["keep"].exists(),
+             param(0)["reason"].string().value_or(""), param(0)["drain"].boolean() == true,
+             param(0).is_object() ? control::PauseLasts::until_resume : control::PauseLasts::until_restart},
             done);
     if (method == "conductor_resume") return member_.orders().resume(done);
     if (method == "conductor_overrideLeader") {

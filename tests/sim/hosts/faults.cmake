@@ -9,6 +9,15 @@ plant(fork_founder_forgets_its_pause tools/conductorctl/change/bootstrap.cpp
   [[    if (change.context.has("--standby")) plan_pause(change, founder.id);]]
   [[    if (!PLANTED && change.context.has("--standby")) plan_pause(change, founder.id);]])
 
+plant(fork_restart_ends_the_founders_pause conductor/control/orders.cpp
+  [[    return settings_.keep_pause || pause.after_override ||]]
+  [[    if (PLANTED) return settings_.keep_pause || pause.after_override;
+    return settings_.keep_pause || pause.after_override ||]])
+plant(fork_copy_does_not_listen conductor/member/sole_voter_watch.cpp
+  [[    if (!settings_.has_peers) return alone_since_start_ ?]] [[    if (!settings_.has_peers) return !PLANTED && alone_since_start_ ?]])
+plant(fork_founder_trusts_timeouts conductor/member/rejoin.cpp
+  [[    if (is_blank() && std::ranges::all_of(]] [[    if (!PLANTED && is_blank() && std::ranges::all_of(]])
+
 plant(fork_override_expires_on_a_leader conductor/control/orders.cpp
   [[    if (facts.commits) {]] [[    if (facts.commits || (PLANTED && facts.leads)) {]])
 plant(fork_override_expires_on_a_leader conductor/control/orders.cpp

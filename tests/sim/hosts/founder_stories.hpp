@@ -5,6 +5,7 @@
 
 namespace conductor::sim::hosts {
 
+void founder_storm(World& world, Twists& twists);
 void founder_emptied(World& world, Twists& twists);
 void founder_emptied_apart(World& world, Twists& twists);
 void flag_on_all(World& world, Twists& twists);

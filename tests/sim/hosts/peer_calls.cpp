@@ -122,7 +122,9 @@ void PeerCalls::ask(member::MembershipPorts::Purpose /*purpose*/, Answered done)
                 other.answer_membership(host, respond);
             },
             [&host, answers, peer, done](Result<PeerAnswer, Loss> answer) {
-                answers->push_back(answer ? std::move(*answer) : PeerAnswer{});
+                answers->push_back(
+                    answer ? std::move(*answer)
+                           : PeerAnswer{.id = {}, .out_of_reach = answer.error() == Loss::timed_out});
                 answers->back().id = ServerId{peer->id};
                 if (answers->size() + 1 == host.peers.size()) done(*answers);
             });

@@ -35,7 +35,7 @@ config::Environment variables_of(const Host& host, Setup setup, const std::strin
     if (kind_in_settings(host) == NodeKind::base) out["OP_CONDUCTOR_NETWORK"] = "base-mainnet";
     if (kind_in_settings(host) == NodeKind::kona) out.emplace("OP_CONDUCTOR_COMMIT_ON_SIBLING", "go");
     if (setup == Setup::compat_go) out.emplace("OP_CONDUCTOR_COMPAT", "go");
-    if (setup == Setup::compat_go || setup == Setup::drop_in) return out;
+    if (!lists_peers(setup)) return out;
     out.insert({{"OP_CONDUCTOR_PEERS_RPC", peers}, {"OP_CONDUCTOR_PAUSED_PERSIST", "true"}});
     return out;
 }

@@ -17,6 +17,11 @@ enum class Setup : std::uint8_t {
     compat_go,   ///< only op-conductor's variables, and `compat=go`
 };
 
+/// The members have `peers.rpc`, and `paused.persist` too.
+[[nodiscard]] constexpr bool lists_peers(Setup setup) {
+    return setup != Setup::drop_in && setup != Setup::compat_go;
+}
+
 inline constexpr std::array<std::string_view, 6> setup_names{"packaged", "readme",     "priorities",
                                                              "drop_in",  "no_reports", "compat_go"};
 

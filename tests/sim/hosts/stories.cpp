@@ -164,6 +164,20 @@ void standby(World& world, Twists& twists) {
     world.actors.sleep(6s);
 }
 
+// An operator stops the chain on purpose, and no restart may bring the blocks back.
+void halted(World& world, Twists& twists) {
+    const auto hosts = found_cluster(world, NodeKind::op_node);
+    if (world.one_in(2)) call_rpc(any_of(hosts), "conductor_pause");
+    require_done(command(any_of(hosts), {"pause", "--all"}), "pause --all");
+    require_done(command(any_of(hosts), {"sequencer", "stop", hosts[0]->id}), "sequencer stop");
+    world.actors.sleep(2s);
+    const auto last_block = hosts[0]->chain.published_at();
+    twists.draw(1, 5, {[&] { restart_conductor(any_of(hosts)); }});
+    world.actors.sleep(10s);
+    require(hosts[0]->chain.published_at() == last_block, "command: a restart ends a deliberate halt");
+    mend(hosts);
+}
+
 // The majority is really down when the operator overrides.
 void overridden(World& world, Twists& twists) {
     auto hosts = found_cluster(world, any_kind(world));
@@ -505,14 +519,14 @@ void two_operators(World& world, Twists& /*twists*/) {
     mend(hosts);
 }
 
-constexpr std::array<Story, 67> all_stories{
+constexpr std::array<Story, 69> all_stories{
     {{"storm", 5, storm, Setup::no_reports},
      {"override", 6, overridden, Setup::drop_in},
      {"override_ended", 2, override_ended, Setup::drop_in},
      {"override_outgrown", 1, override_outgrown, Setup::drop_in},
      {"partition", 2, partition, Setup::drop_in},
      {"power_cut", 2, power_cut, Setup::drop_in},
-     {"standby", 1, standby, Setup::priorities},
+     {"standby", 1, standby, Setup::drop_in},
      {"addresses", 1, wrong_addresses, Setup::drop_in},
      {"founder_restored", 1, founder_restored, Setup::priorities},
      {"directory_copied", 1, directory_copied, Setup::priorities},
@@ -550,6 +564,8 @@ constexpr std::array<Story, 67> all_stories{
      {"best_successor", 1, best_successor_leads, Setup::drop_in},
      {"shallow_reorganisation", 1, shallow_reorganisation, Setup::drop_in},
      {"emptied_member", 1, emptied_member, Setup::drop_in},
+     {"halted", 1, halted, Setup::drop_in},
+     {"founder_storm", 3, founder_storm, Setup::drop_in},
      {"founder_emptied", 2, founder_emptied, Setup::compat_go},
      {"founder_emptied_apart", 1, founder_emptied_apart, Setup::compat_go},
      {"flag_on_all", 1, flag_on_all, Setup::compat_go},
