@@ -66,6 +66,9 @@ func main() {
 	if (s.only == "" || s.only == partSurvivor) && !runLoneSurvivor(s) {
 		os.Exit(1)
 	}
+	if (s.only == "" || s.only == partFounder) && !runEmptiedFounder(s) {
+		os.Exit(1)
+	}
 	if (s.only == "" || s.only == partKona) && !runKona(s) {
 		os.Exit(1)
 	}

@@ -23,7 +23,7 @@ func parse() settings {
 	flag.BoolVar(&s.record, "record", false, "write the changed answers of each node and engine to the run's folder, and keep it")
 	programs := flag.String("programs", "", "the folder with op-node, op-geth, op-batcher and op-conductor; default $"+programsVariable)
 	flag.IntVar(&s.restarts, "restarts", 10, "restarts of the leader's conductor, before and again after the replacement")
-	only := flag.String("only", "", "run one part: restarts, overrides, outages, survivor, kona, adoption, takeover, transactions, catch-up, slow-commits, base, base:CONDUCTOR, "+
+	only := flag.String("only", "", "run one part: restarts, overrides, outages, survivor, founder, kona, adoption, takeover, transactions, catch-up, slow-commits, base, base:CONDUCTOR, "+
 		"audience, audience:CASE with one of "+strings.Join(audienceCases, ", ")+", "+
 		"reorganisations, or reorganisations:NAME with one of "+strings.Join(reorganisationNames(), ", "))
 	onlyRestarts := flag.Bool("only-restarts", false, "the same as --only restarts")
@@ -71,6 +71,7 @@ const (
 	partOverrides       = "overrides"
 	partOutages         = "outages"
 	partSurvivor        = "survivor"
+	partFounder         = "founder"
 	partTakeover        = "takeover"
 	partKona            = "kona"
 	partAdoption        = "adoption"
@@ -84,7 +85,7 @@ const (
 
 func (s *settings) selectPart(only string) {
 	part, name, named := strings.Cut(only, ":")
-	parts := []string{partRestarts, partOverrides, partOutages, partSurvivor, partKona, partAdoption, partTakeover, partTransactions, partCatchUp, partSlowCommits, partAudience, partBase, partReorganisations}
+	parts := []string{partRestarts, partOverrides, partOutages, partSurvivor, partFounder, partKona, partAdoption, partTakeover, partTransactions, partCatchUp, partSlowCommits, partAudience, partBase, partReorganisations}
 	cases := map[string][]string{partBase: comparedOnBase, partReorganisations: reorganisationNames(), partTransactions: {withoutGossip, withFewSlots},
 		partSurvivor: {withForce}, partCatchUp: {beyondTheLog, inLightMode}, partAudience: audienceCases}
 	if part != "" && !slices.Contains(parts, part) || named && !slices.Contains(cases[part], name) {
@@ -94,7 +95,7 @@ func (s *settings) selectPart(only string) {
 	}
 	s.only, s.onlyCase = part, name
 	switch part {
-	case partOverrides, partOutages, partSurvivor, partKona:
+	case partOverrides, partOutages, partSurvivor, partFounder, partKona:
 		exclude("--only "+part, "members", "become", "restarts")
 		s.members = s.become
 	case partAdoption, partTakeover, partTransactions, partCatchUp, partSlowCommits, partBase:
