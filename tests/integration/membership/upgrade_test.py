@@ -24,7 +24,7 @@ class Upgrade(HostsTest):
             host.program = Path(OLD).resolve() / "conductord"
         hosts.bootstrap()
         (self.old_version,) = self.versions()
-        self.assertIn(self.old_version, ("v0.1.0", "v0.2.0", "v0.3.0", "v0.4.0", "v0.5.0", "v0.6.0", "v0.7.0", "v0.8.0", "v0.9.0", "v0.10.0", "v0.11.0"))
+        self.assertIn(self.old_version, ("v0.1.0", "v0.2.0", "v0.3.0", "v0.4.0", "v0.5.0", "v0.6.0", "v0.7.0", "v0.8.0", "v0.9.0", "v0.10.0", "v0.11.0", "v0.12.0"))
         self.await_block_from(*hosts.all)
         self.expect_steady(elections=None, gap_s=2 * BLOCK_MS / 1000)
         return hosts
