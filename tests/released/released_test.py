@@ -1,10 +1,11 @@
 #!/usr/bin/python3
 """Everything that versions 0.1 (commits 93d3dcc and 9762cf5), 0.2 (fe538b8f), 0.3 (34510548), 0.4 (b2022fdd), 0.5 (6bb2f929),
-0.6 (8c029ce8), 0.7 (e1202630), 0.8 (a5cb5fb4), 0.9 (3a50236b), 0.10 (cfe83da4) and 0.11 (635f6895) offered and stored must keep working.
+0.6 (8c029ce8), 0.7 (e1202630), 0.8 (a5cb5fb4), 0.9 (3a50236b), 0.10 (cfe83da4), 0.11 (635f6895) and 0.12 (aa7ce830)
+offered and stored must keep working.
 
 Each folder is a record of its version and never changes: the flags, TOML keys, RPC methods, metrics and log events, and
 the commands and JSON keys of conductorctl, that the version has added; the sources of its SDK; and a data directory of each
-commit (sole voter seq-1, paused; data-1 has head 15, the others have an override, and head 11 or 10)."""
+commit (sole voter seq-1, paused; data-1 has head 15, the others have an override, and head 10 to 12)."""
 import itertools
 import json
 import os
@@ -21,7 +22,7 @@ from pathlib import Path
 from rig.outside import build_released_example
 
 ROOT = Path(__file__).resolve().parents[2]
-RECORDS = [ROOT / "tests/released" / version for version in ("0.1", "0.2", "0.3", "0.4", "0.5", "0.6", "0.7", "0.8", "0.9", "0.10", "0.11")]
+RECORDS = [ROOT / "tests/released" / version for version in ("0.1", "0.2", "0.3", "0.4", "0.5", "0.6", "0.7", "0.8", "0.9", "0.10", "0.11", "0.12")]
 BIN = Path(os.environ.get("CONDUCTOR_BIN", ROOT / "build/release/bin"))
 SANITIZERS = {name: value for name, value in os.environ.items() if name.endswith("SAN_OPTIONS")}
 EXAMPLES = ["disk_space.cpp", "node_peers.cpp", "load.c", "memory_driver.cpp", "preferred.cpp", "devnet.cpp"]
@@ -170,6 +171,9 @@ class Released(unittest.TestCase):
 
     def test_data_of_version_0_11_opens_and_everything_is_served(self):
         self.check_daemon(RECORDS[10] / "data-12.tar.gz", head=11, overridden=True)
+
+    def test_data_with_prefix_files_opens_and_everything_is_served(self):
+        self.check_daemon(RECORDS[11] / "data-13.tar.gz", head=12, overridden=True)
 
     def check_json_keys(self, rpc):
         """The keys below a null or an empty list cannot be checked."""
