@@ -25,7 +25,7 @@ char mark_path[PATH_MAX];   // absolute; empty if crashes are not counted
 int open_mark_file() noexcept {
     char directory[PATH_MAX] = {};
     for (std::size_t i = 0; mark_path[i] != '\0'; ++i) {
-        if (i > 0 && mark_path[i] == '/') ::mkdir(directory, 0755);
+        if (i > 0 && mark_path[i] == '/') ::mkdir(directory, 0750);
         directory[i] = mark_path[i];
     }
     ::close(STDIN_FILENO);  // frees a descriptor in case the plugin has leaked all others

@@ -37,7 +37,7 @@ enum class OpenMode : std::uint8_t {
     read,
     read_direct,  ///< bypasses the page cache if possible; see `direct_alignment`
     update,       ///< reads and writes; the file must exist
-    create,       ///< as update, but creates a missing file with mode 0644
+    create,       ///< as update, but creates a missing file with mode 0640
     create_new,   ///< as create; an existing file is emptied first
 };
 
@@ -76,7 +76,7 @@ public:
     [[nodiscard]] virtual FileResult<void> unlink(const std::string& path) = 0;
     /// The names in a directory, sorted, without "." and "..".
     [[nodiscard]] virtual FileResult<std::vector<std::string>> list(const std::string& directory) = 0;
-    /// Like `mkdir -p`, with mode 0755.
+    /// Like `mkdir -p`, with mode 0750. If the directory exists, other users lose their rights to it.
     [[nodiscard]] virtual FileResult<void> make_directory(const std::string& directory) = 0;
     [[nodiscard]] virtual FileResult<void> remove_directory(const std::string& directory) = 0;
     [[nodiscard]] virtual FileResult<void> sync_directory(const std::string& directory) = 0;

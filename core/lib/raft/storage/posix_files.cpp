@@ -23,6 +23,20 @@ namespace conductor::storage {
 
 namespace {
 
+// Other users get no rights, whatever the umask is. The group keeps its own, because Kubernetes gives a volume
+// to a pod through its group.
+constexpr mode_t file_mode = 0640;
+constexpr mode_t directory_mode = 0750;
+
+// This also hides the files that the directory already holds. A failure is no reason to stop the chain: only
+// the owner may change a mode, and some file systems have none.
+void close_to_others(const std::string& directory) {
+    struct stat status{};
+    if (::stat(directory.c_str(), &status) == 0 && S_ISDIR(status.st_mode) && (status.st_mode & S_IRWXO) != 0 &&
+        status.st_uid == ::geteuid())
+        ::chmod(directory.c_str(), status.st_mode & ALLPERMS & ~mode_t{S_IRWXO});
+}
+
 FileError failed(const char* operation, const std::string& path) {
     return {errno, operation, path};
 }
@@ -38,7 +52,7 @@ auto uninterrupted(Call call) {
 
 int open_path(const std::string& path, int flags) {
     return open_or_use_spare(
-        [&] { return uninterrupted([&] { return ::open(path.c_str(), flags | O_CLOEXEC, 0644); }); });
+        [&] { return uninterrupted([&] { return ::open(path.c_str(), flags | O_CLOEXEC, file_mode); }); });
 }
 
 class PosixFile final : public File {
@@ -178,14 +192,16 @@ FileResult<std::vector<std::string>> PosixFiles::list(const std::string& directo
 FileResult<void> PosixFiles::make_directory(const std::string& directory) {
     for (std::size_t end = directory.find('/', 1);; end = directory.find('/', end + 1)) {
         const auto part = directory.substr(0, end);
-        if (::mkdir(part.c_str(), 0755) != 0 && errno != EEXIST) {
+        if (::mkdir(part.c_str(), directory_mode) != 0 && errno != EEXIST) {
             struct stat status{};  // on a read-only file system an existing parent can give EROFS
             const auto why = errno;
             if (::stat(part.c_str(), &status) != 0 || !S_ISDIR(status.st_mode))
                 return FileError{why, "mkdir", part};
         }
-        if (end == std::string::npos) return {};
+        if (end == std::string::npos) break;
     }
+    close_to_others(directory);
+    return {};
 }
 
 FileResult<void> PosixFiles::remove_directory(const std::string& directory) {
