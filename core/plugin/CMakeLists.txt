@@ -3,7 +3,7 @@ conductor_module(plugin
     process/backtrace.cpp process/child.cpp process/crash.cpp process/crash_report.cpp process/descendants.cpp
     process/ordinary_signals.cpp process/process_guard.cpp
     loading/descriptor.cpp loading/library.cpp loading/library_copy.cpp loading/linked_files.cpp loading/note.cpp loading/options.cpp
-    loading/registry.cpp loading/trust.cpp
+    loading/registry.cpp loading/secret_values.cpp loading/trust.cpp
     services/json_select.cpp services/rpc_client.cpp services/services.cpp services/stored_blocks.cpp
     kinds/health_check.cpp kinds/instance.cpp kinds/leader_transfer.cpp kinds/network_profile.cpp kinds/observer.cpp
     kinds/sequencer_driver.cpp kinds/worker.cpp

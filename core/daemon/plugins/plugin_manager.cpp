@@ -75,6 +75,8 @@ Result<std::unique_ptr<PluginManager>, Problems> PluginManager::load(boost::asio
     if (!plan) return plan.error();
 
     std::unique_ptr<PluginManager> manager{new PluginManager{core, std::move(metrics)}};
+    manager->first_secrets_ = plan->secrets;
+    manager->ports_.secrets->set(plan->secrets);
     if (const auto set = manager->set_endpoints(*plan, {}); !set) return Problems{set.error().text};
     for (const auto& resolved : std::exchange(plan->plugins, {})) {
         // The daemon may run beside --check-config, and hold what such a plugin needs for itself alone.

@@ -123,9 +123,10 @@ private:
     std::map<ClientUsers, std::shared_ptr<plugin::BlockingHttp>> clients_;
     plugin::Ports ports_;
     std::shared_ptr<plugin::TimerThread> timer_{std::make_shared<plugin::TimerThread>()};
-    PluginPlan plan_;  ///< without its plugins, which are in `slots_`
-    Slots slots_;      ///< in configured order
-    Slots arriving_;   ///< being started by a reload
+    PluginPlan plan_;                         ///< without its plugins, which are in `slots_`
+    std::vector<std::string> first_secrets_;  ///< an option that waits for a restart still uses them
+    Slots slots_;                             ///< in configured order
+    Slots arriving_;                          ///< being started by a reload
     std::vector<std::unique_ptr<plugin::Instance>> replacements_;  ///< being started or stopped by a reload
     plugin::Instance* driver_{nullptr};
     std::optional<plugin::LeaderTransfer> transfer_;

@@ -44,6 +44,11 @@ void PluginManager::apply_reload(PluginPlan updated, std::function<void(control:
     for (const auto& resolved : reload->plan.plugins)
         if (running.find(resolved) == nullptr && !reload->waits_for_restart(resolved))
             added.push_back(&resolved);
+    // The secrets in effect stay masked, because the reload may fail, and calls are under way.
+    std::set<std::string> secrets{first_secrets_.begin(), first_secrets_.end()};
+    secrets.insert(running.secrets.begin(), running.secrets.end());
+    secrets.insert(reload->plan.secrets.begin(), reload->plan.secrets.end());
+    ports_.secrets->set({secrets.begin(), secrets.end()});
     // A plugin may call its endpoint while it starts.
     if (const auto set = set_endpoints(reload->plan, reload->kept_endpoints); !set)
         return reload->refuse({set.error().text});
@@ -67,6 +72,7 @@ void PluginManager::commit(const std::shared_ptr<Reload>& reload) {
     plan_.endpoint_tables = updated.endpoint_tables;
     plan_.values = updated.values;
     plan_.missing = updated.missing;
+    plan_.secrets = updated.secrets;
     Slots removed;
     for (auto next = slots_.begin(); next != slots_.end();) {
         const auto slot = next++;

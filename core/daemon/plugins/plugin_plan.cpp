@@ -11,6 +11,7 @@
 #include "core/lib/base/text.hpp"
 #include "core/lib/runtime/logging.hpp"
 #include "core/plugin/isolation/isolated_library.hpp"
+#include "core/plugin/loading/secret_values.hpp"
 #include "core/plugin/process/withheld_variables.hpp"
 #include "core/plugin/services/blocking_http.hpp"
 
@@ -46,6 +47,7 @@ public:
         out_.profiles = settings_.plugins.profiles;
         add_endpoints();
         out_.values = settings_.values;
+        out_.secrets = plugin::configured_secrets(settings_);
         if (context_.running == nullptr) prepare_start(*requests);
         for (const auto& name : opstack::advice_in_place_of_gates(settings_))
             logging::warn(

@@ -49,6 +49,7 @@ struct PluginPlan {
     std::set<std::string> fixed_endpoints{};
     std::map<std::string, std::string> left_out{};  ///< the ids of plugins that crash the daemon, by instance
     std::map<std::string, std::string> missing{};   ///< why a dispensable instance is left out, by its name
+    std::vector<std::string> secrets{};             ///< see plugin::configured_secrets()
 
     /// Goes on without this dispensable instance, and logs that.
     void do_without(const std::string& name, const std::string& why);

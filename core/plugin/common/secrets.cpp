@@ -6,6 +6,7 @@
 
 #include "core/lib/auth/base64.hpp"
 #include "core/lib/base/go_text.hpp"
+#include "core/lib/base/masked_url.hpp"
 #include "core/lib/base/text.hpp"
 
 namespace conductor::plugin {
@@ -69,9 +70,19 @@ std::size_t spelled_length(std::string_view text, std::string_view secret) {
 }
 
 void mask_spellings(std::string& text, std::string_view secret) {
-    const std::string first{secret.front(), '%', '\\', '+', ' '};
+    // The core thread looks for many secrets in each text, so most places must be ruled out cheaply.
+    const auto escapes = escapes_of(secret.substr(0, first_rune(secret).size));
+    const auto may_begin = [&](std::string_view rest) {
+        return rest.front() == secret.front() ||
+               std::ranges::any_of(escapes, [rest](const std::string& escape) {
+                   return text::lower(rest.substr(0, escape.size())) == escape;
+               });
+    };
+    std::string first{secret.front()};
+    for (const auto& escape : escapes) first += escape.front();
     for (auto at = text.find_first_of(first); at != text.npos; at = text.find_first_of(first, at)) {
-        const auto length = spelled_length(std::string_view{text}.substr(at), secret);
+        const auto rest = std::string_view{text}.substr(at);
+        const auto length = may_begin(rest) ? spelled_length(rest, secret) : 0;
         if (length != 0) text.replace(at, length, secret_mask);
         at += length != 0 ? secret_mask.size() : 1;
     }
@@ -90,6 +101,21 @@ void mask_secret(std::string& text, std::string_view secret) {
         mask_spellings(text,
                        auth::to_base64(std::string(before, ' ').append(secret)).substr(first, end - first));
     }
+}
+
+std::string with_masked_urls(std::string_view text) {
+    constexpr std::string_view separator = "://";
+    constexpr std::string_view ends = " \"<>\xe2";  // the last byte begins a typographic quotation mark
+    std::string out;
+    for (auto at = text.find(separator); at != text.npos; at = text.find(separator)) {
+        out += text.substr(0, at);
+        auto url = text.substr(at, text.find_first_of(ends, at) - at);
+        const std::string_view punctuation = url.find('[') == url.npos ? ".,:;!'`)]\\" : ".,:;!'`)\\";
+        url = url.substr(0, url.find_last_not_of(punctuation) + 1);
+        out += masked_urls(url);
+        text.remove_prefix(at + url.size());
+    }
+    return out.append(text);
 }
 
 }  // namespace conductor::plugin

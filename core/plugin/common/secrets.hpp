@@ -12,4 +12,7 @@ namespace conductor::plugin {
 /// have removed the rest.
 void mask_secret(std::string& text, std::string_view secret);
 
+/// Leaves only scheme, host and port of each URL in the text, as masked_url() does.
+[[nodiscard]] std::string with_masked_urls(std::string_view text);
+
 }  // namespace conductor::plugin

@@ -320,7 +320,7 @@ bool Supervisor::note_failure(const Ending& ending) {
 
 void Supervisor::take(Life& life, const Described& described) {
     if (channel_ >= 0) return life.end_for("described its library twice");
-    const auto fault = described.error.empty() ? "" : "cannot load it: " + sanitize_text(described.error);
+    const auto fault = described.error.empty() ? "" : "cannot load it: " + clean(described.error);
     if (descriptors()->empty()) {
         failure_.set(fault.empty() ? "" : "its process " + fault);
         if (fault.empty()) descriptors_.set(described.plugins);
@@ -346,7 +346,7 @@ void Supervisor::take(Life& life, const Returned& returned) {
     if (open.name != "create") return;
     guest.created = returned.status >= 0;
     auto refusal =
-        guest.created ? "" : "it cannot start: " + sanitize_text(returned.error.substr(0, error_bound));
+        guest.created ? "" : "it cannot start: " + guest.services->clean(returned.error.substr(0, error_bound));
     if (guest.wanted && !guest.created && guest.refusal.empty() && returned.status != CONDUCTOR_BAD_CONFIG)
         log(LogLevel::warn, "plugin does not start, and is tried again",
             {{"instance", guest.services->name()}, {"err", refusal}});
@@ -386,18 +386,22 @@ void Supervisor::take_line(Life& life, std::string_view line) {
     const auto at = line.starts_with("conductord: plugin ") ? line.find(end_of_label) : line.npos;
     const auto report = at == line.npos ? std::string_view{} : line.substr(at + end_of_label.size());
     if (!report.empty()) {
-        if (life.ending.how.empty()) life.ending.how = sanitize_text(report);
+        if (life.ending.how.empty()) life.ending.how = clean(report);
         return;
     }
     if (const auto begin = line.find(backtrace_start); begin != line.npos) {
-        life.ending.backtrace = sanitize_text(line.substr(begin + backtrace_start.size()));
+        life.ending.backtrace = clean(line.substr(begin + backtrace_start.size()));
         return;
     }
     if (life.line_credit == 0) return;
     --life.line_credit;
-    auto clean = sanitize_text(line);
-    for (const auto& [number, guest] : guests_) clean = guest.services->clean(clean);
-    log(LogLevel::info, "output of a plugin", {{"text", clean}});
+    log(LogLevel::info, "output of a plugin", {{"text", clean(line)}});
+}
+
+std::string Supervisor::clean(std::string_view text) const {
+    std::string out{text};
+    for (const auto& [number, guest] : guests_) out = guest.services->clean(out);
+    return sanitize_text(out);
 }
 
 void Supervisor::log(LogLevel level, std::string_view message, const std::vector<LogPair>& pairs) const {

@@ -85,6 +85,8 @@ private:
     void take(Life& life, const Measured& measured);
     void take(Life& life, const Linked& linked);
     void take_line(Life& life, std::string_view line);
+    /// For a text of the process, which any of its instances may have written.
+    [[nodiscard]] std::string clean(std::string_view text) const;
     void log(LogLevel level, std::string_view message, const std::vector<LogPair>& pairs) const;
 
     const Launch launch_;

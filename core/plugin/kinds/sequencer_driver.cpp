@@ -83,9 +83,9 @@ struct ToldTraits {
     BoundedText name{64};
 };
 
-Result<control::NodeTraits, CallError> traits_of(ToldTraits& told, conductor_status) {
+Result<control::NodeTraits, CallError> traits_of(const ToldTraits& told, const HostServices& services) {
     const auto has = [&told](std::uint32_t flag) { return (told.flags & flag) != 0; };
-    return control::NodeTraits{.name = sanitize_text(told.name.take()),
+    return control::NodeTraits{.name = services.clean(told.name.text()),
                                .refusal_harms = has(CONDUCTOR_REFUSED_COMMIT_HARMS),
                                .polling_disturbs = has(CONDUCTOR_POLLING_DISTURBS),
                                .override_futile = has(CONDUCTOR_OVERRIDE_MAKES_NO_BLOCK),
@@ -244,7 +244,10 @@ void SequencerDriver::node_traits(Limit limit, Done<control::NodeTraits> done) {
             const auto status = table->read(self, &call, &out.flags, out.name.sink());
             return status == CONDUCTOR_TRUNCATED && out.name.cut() ? CONDUCTOR_OK : status;
         },
-        &traits_of, std::move(done), lane_);
+        [&services = instance_.services()](const ToldTraits& told, conductor_status) {
+            return traits_of(told, services);
+        },
+        std::move(done), lane_);
 }
 
 }  // namespace conductor::plugin

@@ -15,6 +15,7 @@
 #include "core/lib/base/masked_url.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/plugin/common/text.hpp"
+#include "core/plugin/loading/secret_values.hpp"
 
 namespace conductor::plugin {
 namespace {
@@ -191,7 +192,7 @@ Result<OptionValues, std::vector<std::string>> check_options(const std::string& 
     const auto add = [&](const OptionSpec& spec, const TomlNode& node, const Place& where) {
         auto value = convert(spec, node, endpoints, variables);
         if (!value) return report(where, spec.key + ": " + value.error().text);
-        if (spec.secret) out.secrets.push_back(std::get<std::string>(*value));
+        if (spec.secret) add_secret(out.secrets, std::get<std::string>(*value));
         out.values[spec.key].push_back(std::move(*value));
     };
 
@@ -221,6 +222,7 @@ Result<OptionValues, std::vector<std::string>> check_options(const std::string& 
         }
     }
     if (!problems.empty()) return problems;
+    for (const auto& option : given) add_secrets_of_option(out.secrets, option);
     return out;
 }
 

@@ -274,17 +274,6 @@ std::uint64_t BlockingHttp::renewals() const {
     return worker_->renewals;
 }
 
-void BlockingHttp::hide_secrets(std::string& text, const std::function<bool(std::string_view)>& chosen) const {
-    // A long text may have been cut within a secret, which without_secrets() finds before a last quotation
-    // mark.
-    const bool may_be_cut = text.size() >= 60 && !text.ends_with('"');
-    if (may_be_cut) text += '"';
-    const std::lock_guard lock{worker_->mutex};
-    for (const auto& [name, target] : worker_->targets)
-        if (chosen(name)) text = http::without_secrets(std::move(text), target.secrets);
-    if (may_be_cut) text.pop_back();
-}
-
 Result<HttpReply, HttpError> BlockingHttp::post(const HttpCall& call) {
     return exchange("POST", call);
 }

@@ -32,7 +32,6 @@ public:
 
     [[nodiscard]] HttpEndpoints endpoints() const override;
     [[nodiscard]] std::uint64_t renewals() const override;
-    void hide_secrets(std::string& text, const std::function<bool(std::string_view)>& chosen) const override;
     Result<HttpReply, HttpError> post(const HttpCall& call) override;
     Result<HttpReply, HttpError> get(const HttpCall& call) override;
 

@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "core/conductor/metrics/metrics.hpp"
+#include "core/lib/base/live.hpp"
 #include "core/lib/base/log_line.hpp"
 #include "core/lib/base/result.hpp"
 #include "core/plugin/services/stored_blocks.hpp"
@@ -31,7 +32,7 @@ using LogPair = std::pair<std::string, std::string>;
 class PluginLog {
 public:
     virtual ~PluginLog() = default;
-    /// Text is valid UTF-8 without control characters, and holds no secret of the instance.
+    /// Text is valid UTF-8 without control characters, and holds no secret.
     virtual void write(LogLevel, std::string_view /*instance*/, std::string_view /*id*/,
                        std::string_view /*message*/, std::span<const LogPair>) {}
 };
@@ -103,9 +104,6 @@ public:
     [[nodiscard]] virtual HttpEndpoints endpoints() const { return {}; }
     /// Grows whenever the endpoints may have changed.
     [[nodiscard]] virtual std::uint64_t renewals() const { return 0; }
-    /// Masks what is secret in the URLs and credentials of the endpoints whose name is `chosen`.
-    virtual void hide_secrets(std::string& /*text*/,
-                              const std::function<bool(std::string_view)>& /*chosen*/) const {}
     virtual Result<HttpReply, HttpError> post(const HttpCall&) {
         return HttpError{HttpError::Kind::no_endpoint, "there are no endpoints yet"};
     }
@@ -121,6 +119,8 @@ struct Ports {
     /// As `conductor_role` tells it.
     std::shared_ptr<std::atomic<std::uint32_t>> role{std::make_shared<std::atomic<std::uint32_t>>()};
     std::shared_ptr<StoredBlocks> stored_blocks{std::make_shared<StoredBlocks>()};
+    /// See configured_secrets(). A plugin's own process gets none of them; the daemon masks its texts again.
+    std::shared_ptr<Live<std::vector<std::string>>> secrets{std::make_shared<Live<std::vector<std::string>>>()};
 };
 
 }  // namespace conductor::plugin

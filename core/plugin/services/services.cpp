@@ -8,6 +8,7 @@
 #include <chrono>
 #include <utility>
 
+#include "core/plugin/common/secrets.hpp"
 #include "core/plugin/common/text.hpp"
 #include "core/plugin/services/json_select.hpp"
 
@@ -213,10 +214,10 @@ void HostServices::begin_stop() noexcept {
 }
 
 std::string HostServices::clean(std::string_view text) const {
-    auto out = sanitize_text(text, options_.secrets);
-    ports_.http->hide_secrets(
-        out, [this](std::string_view name) { return options_.names_endpoint(descriptor_, name); });
-    return out;
+    if (text.empty()) return {};
+    auto secrets = *ports_.secrets->get();
+    secrets.insert(secrets.end(), options_.secrets.begin(), options_.secrets.end());
+    return with_masked_urls(sanitize_text(text, secrets));
 }
 
 bool HostServices::may_log(std::uint64_t& dropped_before) {

@@ -33,7 +33,7 @@ public:
 
     [[nodiscard]] const Descriptor& descriptor() const noexcept { return descriptor_; }
     [[nodiscard]] const std::string& name() const noexcept { return name_; }
-    /// Makes a text of the plugin printable, without the secrets of its options and of its endpoints.
+    /// Makes a text of the plugin printable, and masks its secrets. Every such text leaves through here.
     [[nodiscard]] std::string clean(std::string_view text) const;
     [[nodiscard]] const OptionValues& options() const noexcept { return options_; }
     [[nodiscard]] const Ports& ports() const noexcept { return ports_; }

@@ -15,7 +15,7 @@ endfunction()
 
 conductor_test(plugin
   SOURCES crash_test.cpp health_check_test.cpp kinds_test.cpp worker_test.cpp note_test.cpp options_test.cpp
-    registry_test.cpp select_test.cpp services_test.cpp text_test.cpp trust_test.cpp
+    registry_test.cpp secret_values_test.cpp select_test.cpp services_test.cpp text_test.cpp trust_test.cpp
   LINK conductor_plugin)
 target_compile_definitions(test_plugin PRIVATE CONDUCTOR_TEST_PLUGINS="${CONDUCTOR_TEST_PLUGINS}")
 

@@ -7,6 +7,7 @@
 #include "core/lib/base/json_write.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/opstack/bindings/plugin_requests.hpp"
+#include "core/plugin/loading/secret_values.hpp"
 #include "core/plugin/process/child.hpp"
 
 namespace conductor::conductorctl {
@@ -40,6 +41,7 @@ void run_instance(const Trial& trial, const plugin::Rehearsal& rehearsal, const 
                   const Trial::Tell& tell) {
     const auto& variables = trial.daemon.variables;
     for (const auto& [name, value] : variables) ::setenv(name.c_str(), value.c_str(), 1);
+    const auto secrets = plugin::configured_secrets(trial.daemon.settings, variables);
     const auto loaded = load_plugin(rehearsal, trial.library, trial.id);
     const auto endpoints = opstack::endpoints_of(trial.daemon.settings);
     if (!endpoints) throw CommandError{text::join(endpoints.error(), "; ")};
@@ -52,9 +54,11 @@ void run_instance(const Trial& trial, const plugin::Rehearsal& rehearsal, const 
         auto options = plugin::check_options("--set", {}, *loaded.descriptor, given, names, variables);
         if (!options) throw CommandError{text::join(options.error(), "; ")};
         const auto needed = needed_endpoints(*endpoints, *options, *loaded.descriptor);
+        const plugin::Ports ports{.http = value_or_fail(plugin::BlockingHttp::make(needed))};
+        ports.secrets->set(secrets);
         // Without an event loop, a callback runs on the thread that has ended the call.
         plugin::Instance instance{{trial.table.name, loaded, std::move(*options)},
-                                  {.http = value_or_fail(plugin::BlockingHttp::make(needed))},
+                                  ports,
                                   std::make_shared<plugin::TimerThread>(),
                                   [](const std::function<void()>& callback) { callback(); }};
         const auto opened = outcome_of<Result<void, plugin::CallError>>(
