@@ -26,6 +26,7 @@
 #include "core/daemon/cluster/report_exchange.hpp"
 #include "core/daemon/control/control_runtime.hpp"
 #include "core/daemon/locks/locks.hpp"
+#include "core/daemon/locks/public_watch.hpp"
 #include "core/daemon/locks/renewal_watch.hpp"
 #include "core/daemon/plugins/announcer.hpp"
 #include "core/daemon/plugins/plugin_manager.hpp"
@@ -169,6 +170,7 @@ private:
     std::optional<raft_node::IdentityGuard> identity_;
     std::optional<chain_log::ChainLog> raft_node_;
     RaftNodeGate raft_gate_;
+    PublicWatch public_watch_{core_, settings_, raft_gate_};
     std::optional<HashCheck> hash_check_;  ///< empty if `commit.check-hash` is `off`
     PayloadWatch payloads_;
     std::optional<ControlRuntime> control_;

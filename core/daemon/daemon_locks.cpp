@@ -17,6 +17,7 @@ Daemon::Started Daemon::load_locks() {
 
 std::vector<std::string> Daemon::apply_locks(LockFiles files, bool renewal) {
     renewals_.follow(files);
+    public_watch_.apply(files.values);
     auto changed = locks_.apply(std::move(files), renewal);
     if (links_) links_->tls_changed();
     return changed;
@@ -35,6 +36,7 @@ diagnostics::LockState Daemon::lock_state() const {
     diagnostics::LockState state{files.values, files.tls, locks_.callers(), locks_.applied()};
     state.credentials = files.auth.credentials;
     state.warnings = files.warnings;
+    state.why_open = public_watch_.why_open();
     if (!links_) return state;
     for (auto& peer : links_->plain_peers()) state.plain_peers.emplace(peer.id.text(), std::move(peer.why));
     return state;

@@ -128,6 +128,7 @@ Daemon::Started Daemon::start_rpc() {
     options.not_caught_up = [&member] { return member.readiness().not_caught_up(); };
     options.auth = locks_.auth();
     options.tls = locks_.tls();
+    options.public_access = public_watch_.access();
     options.callers = locks_.callers();
     if (settings_.values.flag("rpc.status-page"))
         options.status_page = [this](auth::Reader reader) { return page_or_error(*page_, std::move(reader)); };

@@ -86,6 +86,7 @@ void Daemon::stop(int code) {
 // run() then exits without destructors.
 asio::awaitable<void> Daemon::stop_parts() {
     co_await start_task_.stop();
+    co_await public_watch_.stop();
     if (announcer_) co_await announcer_->stop();
     reports_.stop();
     if (relay_) {

@@ -241,6 +241,7 @@ asio::awaitable<Result<RaftAddress, ErrorText>> Daemon::ask_members_and_open_raf
     const storage::LogStore& store) {
     auto options = link_options(settings_.raft);
     options.tls = locks_.tls();
+    options.inbound.public_access = public_watch_.access();
     options.inbound.max_connections = descriptor_plan(settings_).raft;
     links_.emplace(core_, ServerId{settings_.raft.server_id}, std::move(options));
     control_->exchange_reports(*links_);
@@ -292,6 +293,16 @@ void Daemon::create_identity(const storage::LogStore& store, chain_log::Events& 
 asio::awaitable<void> Daemon::start_raft(std::unique_ptr<storage::LogStore> store, RaftAddress address) {
     auto events = raft_events();
     control_->listen_to(events);
+    // Posted, because these run inside a Raft step.
+    const auto judge_addresses = [this] { asio::post(core_, [this] { public_watch_.update(); }); };
+    events.members_changed = [judge_addresses, next = std::move(events.members_changed)] {
+        judge_addresses();
+        next();
+    };
+    events.leader_changed = [judge_addresses, next = std::move(events.leader_changed)](const auto& change) {
+        judge_addresses();
+        next(change);
+    };
     create_identity(*store, events);
     raft_node_.emplace(core_, raft_node_options(settings_, address.header), std::move(store), *links_,
                        std::move(events));
@@ -303,6 +314,7 @@ asio::awaitable<void> Daemon::start_raft(std::unique_ptr<storage::LogStore> stor
     const rpc::Pending<bool> log_read{core_.get_executor()};
     raft_node_->start([this, address, log_read] {
         raft_gate_.membership_read();
+        public_watch_.update();
         // Not after the wait: Raft could grant a vote in between, before the check has held it.
         control_->member().begin({address.configured, address.header},
                                  control_->peer_watch().queries().introduce(address));

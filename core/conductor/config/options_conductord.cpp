@@ -14,7 +14,8 @@ constexpr Option conductord_table[]{
            "off."),
     Option(
         "auth.mode", Type::choice, "off",
-        "Authentication on the RPC port. off: serve every caller. warn: serve every caller, but log and count "
+        "Authentication on the RPC port. Not set: refuse changes from public addresses without a credential. "
+        "off, if it is set: serve every caller. warn: as if not set, but log and count "
         "the calls that enforce would refuse. enforce: serve only callers with the role that the method needs.",
         {.choices = "off warn enforce"}),
     Option("beta.extra-networks", Type::boolean, "false", "Accepted for compatibility.",
@@ -225,7 +226,8 @@ constexpr Option conductord_table[]{
     Option("tls.mode", Type::choice, "off",
            "TLS on all ports, with mTLS between members. off: plaintext only. prefer: accept both, and use TLS "
            "towards every member that accepts it. require: refuse plaintext, except for RPC from loopback and "
-           "the health probes.",
+           "the health probes. While all members have private addresses, the Raft port refuses plaintext from "
+           "public ones, unless this option is set to off.",
            {.choices = "off prefer require"}),
     Option("unsafe-repair-depth", Type::count, "32",
            "A leader whose node lacks more blocks than this transfers leadership to a ready member, if there "

@@ -60,8 +60,10 @@ asio::awaitable<Result<Answer>> Dispatcher::call(const Message& message, const C
     if (auto error = unavailable(message, method)) co_return Answer{std::move(*error)};
     record.method = message.method;
     record.is_write = method->access.writes;
-    if (auto refusal = caller.pass.refusal(message.method, method->access.roles); !refusal.empty())
-        co_return Answer{RpcError{code::denied, std::move(refusal), {}}};
+    auto refusal = caller.pass.refusal(message.method, method->access.roles);
+    if (refusal.empty() && method->access.checks_address)
+        refusal = caller.pass.address_refusal(message.method, method->access.roles);
+    if (!refusal.empty()) co_return Answer{RpcError{code::denied, std::move(refusal), {}}};
     if (record.is_write && !caller.trusted) co_return Answer{application_error("origin not allowed")};
     if (record.params_bytes > limits_.params_bytes && message.method != commit_method)
         co_return Answer{RpcError{code::invalid_params,

@@ -32,13 +32,17 @@ using Answer = Result<std::string, RpcError>;
 class Access {
 public:
     /// The origin rule lets any web page call such a method (docs/design/rpc.md#requests-from-web-pages).
-    static constexpr Access read(auth::Roles callers) { return {false, callers}; }
-    static constexpr Access write(auth::Roles callers) { return {true, callers}; }
+    static constexpr Access read(auth::Roles callers) { return {false, false, callers}; }
+    static constexpr Access write(auth::Roles callers) { return {true, true, callers}; }
+    /// Like write(), but a caller at a public address reaches the method. That must refuse a change itself.
+    static constexpr Access inspect(auth::Roles callers) { return {true, false, callers}; }
     bool writes;
+    bool checks_address;  ///< docs/security.md#public-addresses
     auth::Roles roles;
 
 private:
-    constexpr Access(bool changes, auth::Roles callers) : writes{changes}, roles{callers} {}
+    constexpr Access(bool changes, bool by_address, auth::Roles callers)
+        : writes{changes}, checks_address{by_address}, roles{callers} {}
 };
 
 inline constexpr Access operator_only = Access::write(auth::Role::admin);

@@ -81,11 +81,13 @@ asio::awaitable<Answer> override_leader(ControlOperator& control, const control:
     }
     // kona-node and Base's node call back when an operator overrides them. A node that could begin an override
     // could fork the chain. The core thread checks again, because the override may end meanwhile.
-    if (!request.on || request.lasts || !state.leader_overridden())
-        if (auto refusal = caller.pass.refusal("beginning or ending an override", auth::Role::admin);
-            !refusal.empty())
-            co_return RpcError{code::denied, std::move(refusal), {}};
-    request.only_repeats = !caller.pass.allows(auth::Role::admin);
+    if (!request.on || request.lasts || !state.leader_overridden()) {
+        constexpr std::string_view what{"beginning or ending an override"};
+        auto refusal = caller.pass.refusal(what, auth::Role::admin);
+        if (refusal.empty()) refusal = caller.pass.address_refusal(what, auth::Role::admin);
+        if (!refusal.empty()) co_return RpcError{code::denied, std::move(refusal), {}};
+    }
+    request.only_repeats = !caller.pass.allows(auth::Role::admin) || !caller.pass.may_change(auth::Role::admin);
     Operation start = std::bind_front(&ControlOperator::override_leader, &control, request);
     co_return co_await run_operation(std::move(start));
 }
@@ -200,7 +202,7 @@ void add_reload_method(MethodTable& table, control::ConfigReloader& reloader) {
 }
 
 void add_config_method(MethodTable& table, std::string effective) {
-    table.add<>("conductor_effectiveConfig", operator_only,
+    table.add<>("conductor_effectiveConfig", Access::inspect(auth::Role::admin),
                 [effective = std::move(effective)]() -> Answer { return effective; });
 }
 

@@ -131,7 +131,8 @@ Routes::Routes(Parts parts, RouteOptions options)
       options_{std::move(options)},
       dispatcher_{parts.methods, parts.observer, options_.batches},
       gate_{{"rpc", options_.tls, options_.auth, options_.callers, /*plain_from_loopback=*/true,
-             [this](const http::Refusal& refusal) { parts_.observer.caller_refused(refusal); }}} {}
+             [this](const http::Refusal& refusal) { parts_.observer.caller_refused(refusal); },
+             options_.public_access}} {}
 
 bool Routes::takes_traffic() const {
     return (parts_.control.leader_overridden() || parts_.cluster.holds_lease()) &&
@@ -207,8 +208,10 @@ http::Admission Routes::admit_rpc(const http::RequestHead& head) {
 }
 
 http::Admission Routes::admit_binary(const http::RequestHead& head) {
-    if (auto refusal = gate_.pass(head).refuse(binary_path, auth::Role::node))
-        return at_once(std::move(*refusal));
+    const auto pass = gate_.pass(head);
+    if (auto refusal = pass.refuse(binary_path, auth::Role::node)) return at_once(std::move(*refusal));
+    if (const auto why = pass.address_refusal(binary_path, auth::Role::node); !why.empty())
+        return at_once(http::text_response(403, why));
     if (head.method != "POST") return method_not_allowed("POST");
     const auto type = head.content_type.value_or("");
     if (!type.empty() && type != "application/octet-stream")
@@ -263,7 +266,8 @@ asio::awaitable<std::optional<RpcResponse>> Routes::answer_rpc(http::HttpRequest
     const auto started = now();
     const Caller caller{http::may_write(request.head, options_.cors_origins), request.answer_by, request.peer,
                         gate_.pass(request.head)};
-    if (caller.trusted && caller.pass.allows(auth::Role::node) && request.body_end == http::BodyEnd::complete) {
+    if (caller.trusted && caller.pass.allows(auth::Role::node) && caller.pass.may_change(auth::Role::node) &&
+        request.body_end == http::BodyEnd::complete) {
         auto fast = payload::fast_commit_call(request.body.buffer(), ssz_pool_);
         if (fast && fast->id.size() <= Message::max_id) {
             parts_.observer.payload_transcoded(now() - started);

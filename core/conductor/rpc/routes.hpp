@@ -28,6 +28,7 @@ struct RouteOptions {
     std::function<std::string()> not_caught_up;
     auth::LivePolicy auth;
     tls::LivePolicy tls;
+    LivePublicAccess public_access;
     std::shared_ptr<auth::CallerBook> callers;
     /// The side threads (docs/design/load.md#cpu-time). Without one, its work stays on the network
     /// thread.

@@ -155,8 +155,11 @@ LockDigests read_lock_digests(const config::Resolved& values) {
     LockDigests digests;
     for (const auto option : lock_options) {
         auto content = values.text(option);
-        if (!option.ends_with(".mode") && !content.empty())
+        if (option.ends_with(".mode")) {
+            if (!values.given(option)) content.clear();  // an explicit `off` also serves public addresses
+        } else if (!content.empty()) {
             if (const auto file = config::disk_files().read(content)) content += '\n' + file->text;
+        }
         digests.emplace(option, auth::digest_of(content));
     }
     return digests;

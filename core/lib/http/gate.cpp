@@ -3,6 +3,7 @@
 #include <mutex>
 #include <set>
 
+#include "core/lib/base/text.hpp"
 #include "core/lib/runtime/log_allowance.hpp"
 
 namespace conductor::http {
@@ -34,6 +35,12 @@ auth::Proof proof_of(const RequestHead& head) {
     return proof;
 }
 
+std::optional<boost::asio::ip::address> address_of(const ClientInfo& client) {
+    boost::system::error_code unknown;
+    const auto address = boost::asio::ip::make_address(client.address, unknown);
+    return unknown ? std::nullopt : std::optional{address};
+}
+
 }  // namespace
 
 struct Gate::State {
@@ -42,6 +49,7 @@ struct Gate::State {
     CallerLabels addresses;  ///< apart, so that strangers cannot use up the labels of known callers
     LogAllowance plain_lines;
     LogAllowance refusal_lines;
+    LogAllowance public_lines;
 
     void count(std::string_view name, std::string_view address, std::string_view missing, bool enforced) {
         if (options.count)
@@ -95,13 +103,44 @@ void Gate::note_node(const RequestHead& head) const {
         auth::node_call(proof_of(head), !head.client.tls && !head.client.loopback));
 }
 
+auth::Roles Pass::proven_roles() const {
+    const auto& policy = gate_->options.auth;
+    return policy ? auth::identify(policy->get()->credentials, proof_of(*head_)).roles : auth::Roles{};
+}
+
 auth::Reader Pass::reader() const {
     if (head_ == nullptr) return {};
-    const auto proof = proof_of(*head_);
-    const auto& policy = gate_->options.auth;
-    return {auth::marks_of(proof),
-            policy && auth::identify(policy->get()->credentials, proof).roles.has(auth::Role::member),
+    return {auth::marks_of(proof_of(*head_)), proven_roles().has(auth::Role::member),
             !head_->client.tls && !head_->client.loopback};
+}
+
+bool Pass::may_change(auth::Roles needed) const {
+    if (head_ == nullptr || head_->client.loopback || !gate_->options.public_access) return true;
+    if (needed.has(auth::Role::batcher)) return true;
+    const auto access = gate_->options.public_access->get();
+    if (needed.has(auth::Role::node) ? access->node_calls : access->changes) return true;
+    const auto address = address_of(head_->client);
+    return (address && !access->is_stranger(*address)) || proven_roles().satisfy(needed);
+}
+
+std::string Pass::address_refusal(std::string_view what, auth::Roles needed) const {
+    if (may_change(needed)) return {};
+    const auto& address = head_->client.address;
+    auto why =
+        text::concat("permission denied: ", what, " needs the role ", (needed | auth::Role::admin).text(),
+                     ", because ", address,
+                     " is a public address; call from a private address or a member's host, send a token "
+                     "of auth.file, or open the port to everybody with auth.mode=off");
+    gate_->public_lines.warn(
+        "refused a caller with a public address",
+        {{"port", gate_->options.port}, {"address", address}, {"err", why}, {"event", "public_refused"}});
+    return why;
+}
+
+bool Pass::is_local_or_operator() const {
+    if (head_ == nullptr) return true;
+    const auto address = address_of(head_->client);
+    return (address && is_own_address(*address)) || proven_roles().has(auth::Role::admin);
 }
 
 std::string Pass::refusal(std::string_view what, auth::Roles needed) const {

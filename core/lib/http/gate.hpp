@@ -1,5 +1,6 @@
-// Applies `tls.mode` and `auth.mode` to the requests of one port (docs/design/rpc.md#roles). It logs and
-// records every refusal, also one that `prefer` or `warn` does not carry out. Any thread.
+// Applies `tls.mode`, `auth.mode` and the rule for public addresses to the requests of one port
+// (docs/design/rpc.md#roles). It logs and records every refusal, also one that `prefer` or `warn` does not
+// carry out. Any thread.
 #pragma once
 
 #include <functional>
@@ -11,6 +12,7 @@
 #include "core/lib/auth/caller_book.hpp"
 #include "core/lib/auth/reader.hpp"
 #include "core/lib/http/message.hpp"
+#include "core/lib/runtime/public_access.hpp"
 #include "core/lib/tls/policy.hpp"
 
 namespace conductor::http {
@@ -30,6 +32,7 @@ struct GateOptions {
     std::shared_ptr<auth::CallerBook> callers{};  ///< null: the gate keeps its own
     bool plain_from_loopback{false};              ///< also under `require`
     std::function<void(const Refusal&)> count{};
+    LivePublicAccess public_access{};
 };
 
 class Pass;
@@ -53,7 +56,7 @@ private:
     std::unique_ptr<State> state_;
 };
 
-/// What the caller of one request may do. A default one allows everything, as `auth.mode=off` does.
+/// What the caller of one request may do. A default one allows everything.
 class Pass {
 public:
     Pass() = default;
@@ -68,11 +71,20 @@ public:
     [[nodiscard]] std::string refusal(std::string_view what, auth::Roles needed) const;
     /// The same as a response: 401 without a valid credential, else 403.
     [[nodiscard]] std::optional<HttpResponse> refuse(std::string_view what, auth::Roles needed) const;
+    /// Whether the caller's address or credential allows a change that needs these roles. Records nothing.
+    [[nodiscard]] bool may_change(auth::Roles needed) const;
+    /// Why may_change() is false; empty if it is true.
+    [[nodiscard]] std::string address_refusal(std::string_view what, auth::Roles needed) const;
+    /// Whether the caller is on this host or has an operator's credential, whatever the mode.
+    [[nodiscard]] bool is_local_or_operator() const;
     /// The caller as another member would judge it, whatever the mode of this one.
     [[nodiscard]] auth::Reader reader() const;
 
 private:
     friend class Gate;
+    /// Those of the credential, whatever the mode.
+    [[nodiscard]] auth::Roles proven_roles() const;
+
     Gate::State* gate_{nullptr};
     const RequestHead* head_{nullptr};
     auth::Mode mode_{auth::Mode::off};

@@ -1,6 +1,6 @@
 conductor_module(runtime
-  SOURCES asio.cpp beast.cpp clock.cpp connect.cpp errno_text.cpp io_threads.cpp known_names.cpp listener.cpp resolver.cpp
-    task_group.cpp
+  SOURCES asio.cpp beast.cpp clock.cpp connect.cpp errno_text.cpp io_threads.cpp known_names.cpp listener.cpp public_access.cpp
+    resolver.cpp task_group.cpp
   LINK conductor_base conductor_resources conductor_asio)
 
 # Both contain only library code. Instrumenting and optimising them would cost minutes and much memory.

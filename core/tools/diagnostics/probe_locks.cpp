@@ -99,6 +99,9 @@ std::string probe_locks(const ProbeTargets& targets) {
     if (!state) return out.add("error", "the daemon's core thread did not respond").text();
     out.add("tlsMode", state->values.text("tls.mode")).add("authMode", state->values.text("auth.mode"));
     out.add("ports", ports_json(targets.settings)).add("allowCidr", targets.settings.raft.allow_cidr);
+    json::Object why_open;
+    for (const auto& [port, why] : state->why_open) why_open.add(port, why);
+    out.add("whyOpen", why_open);
     if (state->tls.trust) add_expiry(out, *state->tls.trust);
     json::Array exposed;
     for (const auto& file : exposed_files(state->values))

@@ -25,6 +25,8 @@ struct LockState {
     std::map<std::string, std::string> plain_peers{};
     std::vector<auth::Credential> credentials{};
     std::vector<std::string> warnings{};  ///< about the files
+    /// For each port that judges its callers by address, or could: why it serves public ones; empty if not.
+    std::map<std::string, std::string> why_open{};
 };
 
 struct ProbeTargets {

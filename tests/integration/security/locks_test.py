@@ -109,7 +109,8 @@ class LocksTest(LockedTest):
     def test_doctor_names_whom_require_would_lock_out(self):
         hosts = self.prepare(3).bootstrap()
         first, second, third = hosts.all
-        code, findings = self.doctor("locks seq-2 ok: open to everybody: raft on .*rpc on .*metrics on", "locks  ok: tls.mode is off.*secure init",
+        code, findings = self.doctor("locks seq-2 ok: open to private addresses: raft on .*rpc on", "locks seq-2 ok: open to everybody: metrics on",
+                                     "locks  ok: tls.mode is off.*secure init",
                                      absent=["(?!disk).* (warning|error|skipped): "])
         self.assertEqual(code, 3 if any(finding["result"] != "ok" for finding in findings) else 0)  # the disk depends on the machine
 

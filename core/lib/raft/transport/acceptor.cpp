@@ -28,6 +28,7 @@ constexpr std::chrono::milliseconds accept_pause{100};
 // How long a half-closed connection stays open for pending responses.
 constexpr std::chrono::milliseconds half_close_limit{10000};
 constexpr std::size_t max_logged_refusals = 64;
+constexpr std::size_t max_leader_hosts = 64;
 // hashicorp/raft sends its address first, so only this many bytes are searched for it.
 constexpr std::size_t address_comes_within = 4096;
 
@@ -114,6 +115,8 @@ asio::awaitable<void> Acceptor::accept() {
             refused(from.address());
             continue;  // closed before a byte is read
         }
+        // With TLS, a certificate may still follow.
+        if (tls::current(options_.tls).mode == tls::Mode::off && refuses_stranger(from.address())) continue;
         ++stats_.accepted;
         tune(socket);
         auto peer = std::make_shared<Inbound>(Connection{++last_connection_}, std::move(socket),
@@ -130,6 +133,23 @@ void Acceptor::refused(const asio::ip::address& from) {
     if (refused_.size() >= max_logged_refusals || !refused_.insert(from).second) return;
     logging::warn("raft connection refused, it comes from outside raft.allow-cidr",
                   {{"from", unmap_ipv4(from).to_string()}, {"event", "raft_not_allowed"}});
+}
+
+bool Acceptor::refuses_stranger(const asio::ip::address& from) {
+    // A leader that has got in stays in, whatever NAT makes of its address. Otherwise it could not replicate.
+    if (!options_.public_access || leader_hosts_.contains(unmap_ipv4(from))) return false;
+    const auto access = options_.public_access->get();
+    if (access->raft || !access->is_stranger(from)) return false;
+    if (stranger_lines_.due(now()))
+        logging::warn(
+            "refused a caller with a public address",
+            {{"port", "raft"},
+             {"address", unmap_ipv4(from).to_string()},
+             {"err",
+              "all members have private addresses; give the caller a member's certificate, list the "
+              "members' networks in raft.allow-cidr, or open the port to everybody with tls.mode=off"},
+             {"event", "public_refused"}});
+    return true;
 }
 
 asio::awaitable<void> Acceptor::serve(Peer peer) {
@@ -295,8 +315,11 @@ void Acceptor::reply(Exchange exchange, const Message& message) {
     connection_of_.erase(exchange);
     if (!peer) return;
     if (const auto* append = std::get_if<consensus::AppendReply>(&message);
-        append != nullptr && append->success)
+        append != nullptr && append->success) {
         identified_.prove(peer->id());
+        if (leader_hosts_.size() >= max_leader_hosts) leader_hosts_.clear();
+        leader_hosts_.insert(peer->from());
+    }
     const auto* pending = peer->find(exchange);
     if (pending != nullptr) peer->answer(exchange, wire::encode(wire::reply_of(self_, pending->rpc, message)));
 }

@@ -25,6 +25,8 @@
 #include "core/lib/raft/transport/inbound.hpp"
 #include "core/lib/raft/transport/unidentified_peers.hpp"
 #include "core/lib/raft/wire/protocol.hpp"
+#include "core/lib/runtime/log_rate_limiter.hpp"
+#include "core/lib/runtime/public_access.hpp"
 #include "core/lib/runtime/task_group.hpp"
 #include "core/lib/tls/policy.hpp"
 
@@ -38,6 +40,7 @@ struct AcceptorOptions {
     std::size_t max_connections{512};
     UnidentifiedPeerLimits unidentified;
     AllowList allowed;
+    LivePublicAccess public_access;  ///< for connections without a member's certificate
     tls::LivePolicy tls;
     std::chrono::milliseconds handshake_limit{5000};
     std::chrono::milliseconds unidentified_timeout{30000};  ///< for one whole message
@@ -113,6 +116,7 @@ private:
     using Peer = std::shared_ptr<Inbound>;
     boost::asio::awaitable<void> accept();
     void refused(const boost::asio::ip::address& from);
+    [[nodiscard]] bool refuses_stranger(const boost::asio::ip::address& from);
     boost::asio::awaitable<bool> admit(Peer peer);
     boost::asio::awaitable<std::string> handshake(Peer peer);
     [[nodiscard]] bool may_stay(const Peer& peer);
@@ -142,10 +146,12 @@ private:
     UnidentifiedPeers unidentified_;
     IdentifiedPeers identified_;
     std::set<boost::asio::ip::address> member_hosts_;  ///< from which a member's certificate has come
+    std::set<boost::asio::ip::address> leader_hosts_;  ///< from which an append has been accepted
     HandshakePace member_pace_;
     HandshakePace stranger_pace_;
     DistinctLines refusal_lines_;
     DistinctLines eviction_lines_;
+    LogRateLimiter stranger_lines_;
     AcceptorStats stats_;
     std::set<boost::asio::ip::address> refused_;  ///< already logged
     std::string last_decode_error_;               ///< the last logged decoding error of a member's request

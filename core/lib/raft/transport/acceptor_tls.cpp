@@ -88,7 +88,7 @@ asio::awaitable<std::string> Acceptor::handshake(Peer peer) {
 bool Acceptor::may_stay(const Peer& peer) {
     const auto policy = tls::current(options_.tls);
     const bool is_tls = peer->stream().is_tls();
-    if (!is_tls && policy.mode != tls::Mode::require) return true;
+    if (!is_tls && policy.mode != tls::Mode::require) return !refuses_stranger(peer->from());
     if (is_tls && policy.mode == tls::Mode::off) return false;
     const auto why = is_tls ? peer->stream().why_distrusted(policy.trust) : plain_refusal;
     if (!why.empty()) refuse(peer, why);

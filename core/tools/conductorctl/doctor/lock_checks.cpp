@@ -5,6 +5,7 @@
 
 #include "core/lib/base/json_view.hpp"
 #include "core/lib/base/text.hpp"
+#include "core/lib/runtime/loopback.hpp"
 #include "core/tools/conductorctl/doctor/checks.hpp"
 
 namespace conductor::conductorctl::doctor {
@@ -49,6 +50,7 @@ public:
                 continue;
             }
             show_ports(member.id);
+            check_public_ports(member.id);
             check_expiry(member.id, "certificate", "certificate", "tls.cert");
             check_expiry(member.id, "authority", "CA", "tls.ca");
             check_files(member.id);
@@ -80,16 +82,16 @@ private:
         const bool tls = field(state, "tlsMode") == "require";
         if (port == "rpc" && field(state, "authMode") == "enforce")
             return tls ? "credentials, with TLS or from loopback" : "credentials";
-        if (port == "rpc") return tls ? "everybody, with TLS or from loopback" : "everybody";
+        const std::string anyone = state["whyOpen"][port].string() == "" ? "private addresses" : "everybody";
+        if (port == "rpc") return tls ? anyone + ", with TLS or from loopback" : anyone;
         if (port != "raft") return tls ? "everybody, with TLS" : "everybody";
         if (tls) return "members";
         std::vector<std::string> networks;
         for (const auto& network : state["allowCidr"].elements())
             networks.push_back(network.string().value_or(""));
-        return networks.empty() ? "everybody" : "everybody in " + text::join(networks);
+        return networks.empty() ? anyone : "everybody in " + text::join(networks);
     }
 
-    // Open ports are no fault, because a private network may protect them.
     void show_ports(const std::string& id) {
         std::vector<std::string> audiences;
         std::map<std::string, std::vector<std::string>> ports;
@@ -99,6 +101,21 @@ private:
             ports[who].push_back(field(port, "port") + " on " + field(port, "host"));
         }
         for (const auto& who : audiences) add(id, Grade::ok, "open to " + who + ": " + text::join(ports[who]));
+    }
+
+    // NAT can lead public callers to a private address, so only loopback is out of their reach.
+    void check_public_ports(const std::string& id) {
+        for (const auto& port : locks(id)["ports"].elements()) {
+            const auto name = field(port, "port");
+            const auto why = field(locks(id)["whyOpen"], name);
+            if (why.empty() || is_loopback_host(field(port, "host"))) continue;
+            add(id, Grade::warning,
+                text::concat("The ", name, " port of ", id, " stays open to public addresses, because ", why,
+                             "."),
+                text::concat("Unless a firewall protects the port, set ",
+                             name == "rpc" ? "auth.mode=enforce" : "tls.mode=require",
+                             " as security.md describes."));
+        }
     }
 
     void check_expiry(const std::string& id, const std::string& key, const std::string& what,
