@@ -30,11 +30,11 @@ class Handler(http.server.BaseHTTPRequestHandler):
 class RpcProxy(http.server.ThreadingHTTPServer):
     request_queue_size = 64
 
-    def __init__(self, case, target, certificate=None, **replies):
-        super().__init__(("127.0.0.1", 0), Handler)
+    def __init__(self, case, target, certificate=None, address="127.0.0.1", **replies):
+        super().__init__((address, 0), Handler)
         self.target, self.replies, self.responds = target, replies, threading.Event()
         self.responds.set()
-        self.url = f"{'https' if certificate else 'http'}://127.0.0.1:{self.server_port}"
+        self.url = f"{'https' if certificate else 'http'}://{address}:{self.server_port}"
         if certificate:
             context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
             context.load_cert_chain(certificate)

@@ -130,12 +130,13 @@ struct ProbeEnd {
     void operator()(std::atomic<int>* probes) const { --*probes; }
 };
 
-NodeAnswer pass_to_node(NodeAdmin admin, std::string method, NodeArgument argument) {
+NodeAnswer pass_to_node(NodeAdmin admin, std::string method, NodeArgument argument, bool remote) {
     if (method == "may_override") {
         const bool possible = co_await admin.node.may_override();
         co_return json::encode(possible);
     }
-    const auto facts = admin.facts();
+    auto facts = admin.facts();
+    facts.remote_caller = remote;
     if (auto refusal = node_call_refusal(facts, method); !refusal.empty()) {
         if (node_call_forks(facts, method)) co_return rpc::application_error(std::move(refusal));
         co_return rpc::RpcError{rpc::code::application, std::move(refusal), json::quote("declined")};
@@ -163,19 +164,34 @@ NodeAnswer pass_to_node(NodeAdmin admin, std::string method, NodeArgument argume
     co_return co_await answer_override(admin.node);
 }
 
-NodeAnswer pass_on_core_thread(NodeAdmin admin, std::string method, NodeArgument argument) {
+bool only_reads(std::string_view method) {
+    return method == "optimism_syncStatus" || method == "admin_sequencerActive" || method == "block_at" ||
+           method == "may_override" || method == "caller_may_override";
+}
+
+NodeAnswer call_node(NodeAdmin admin, rpc::Params params, const rpc::Caller& caller) {
+    auto arguments = rpc::decode_params<std::string, NodeArgument>(params);
+    if (!arguments) co_return arguments.error();
+    auto method = std::move(std::get<0>(*arguments));
+    auto argument = std::move(std::get<1>(*arguments));
+    if (!only_reads(method))
+        if (auto refusal = caller.pass.address_refusal("conductor_callNode", auth::Role::admin);
+            !refusal.empty())
+            co_return rpc::RpcError{rpc::code::denied, std::move(refusal), {}};
+    const bool remote = !caller.pass.is_local_or_operator();
+    if (method == "caller_may_override") co_return json::encode(!remote);
     const auto core = admin.node.executor();
-    auto call = pass_to_node(std::move(admin), std::move(method), std::move(argument));
+    auto call = pass_to_node(std::move(admin), std::move(method), std::move(argument), remote);
     co_return co_await boost::asio::co_spawn(core, std::move(call), boost::asio::use_awaitable);
 }
 
 }  // namespace
 
 void add_node_admin_method(rpc::MethodTable& table, const NodeAdmin& admin) {
-    table.add<std::string, NodeArgument>(
-        "conductor_callNode", rpc::operator_only, [admin](std::string method, NodeArgument argument) {
-            return pass_on_core_thread(admin, std::move(method), std::move(argument));
-        });
+    table.add_with_caller("conductor_callNode", rpc::Access::inspect(auth::Role::admin),
+                          [admin](const rpc::Params& params, const rpc::Caller& caller) {
+                              return call_node(admin, params, caller);
+                          });
 }
 
 boost::asio::awaitable<void> confirm_stop(NodeCalls& node, StopConfirmed done) {

@@ -1,6 +1,6 @@
 // Lets conductorctl reach this member's node when it knows only the conductor's address
 // (docs/conductorctl.md#access-to-op-node). The calls have op-node's names, results and errors, whatever node
-// is behind the driver. The RPC port has no authentication, so `conductor_callNode` offers eight calls only,
+// is behind the driver. The RPC port may lack authentication, so `conductor_callNode` offers few calls,
 // each under its own condition. The caller chooses no address and sees no credential.
 #pragma once
 

@@ -15,6 +15,7 @@ struct NodeCallFacts {
     bool leader_known{false};
     bool admin_enabled{false};  ///< `rpc.enable-admin`
     bool needs_probe{false};    ///< refuse a start if the node turns out to have kept its override
+    bool remote_caller{false};  ///< on another host, and without an operator's credential
 };
 
 inline constexpr const char* override_kept{
@@ -44,6 +45,9 @@ inline constexpr const char* override_kept{
     // An overridden node publishes without a commit. Next to a working leader that forks the chain.
     if (!facts.admin_enabled && facts.leader_known)
         return method + " needs rpc.enable-admin while the cluster has a leader";
+    // For the same reason operators keep the node's admin port on loopback. The conductor must not open it.
+    if (facts.remote_caller)
+        return method + " needs a caller on the member's own host, or an operator's credential";
     return {};
 }
 

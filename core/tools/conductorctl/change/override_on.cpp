@@ -4,6 +4,7 @@
 #include "core/lib/base/go_duration.hpp"
 #include "core/lib/base/json_view.hpp"
 #include "core/lib/base/text.hpp"
+#include "core/lib/runtime/loopback.hpp"
 #include "core/tools/cluster_view/progress.hpp"
 #include "core/tools/conductorctl/change/steps.hpp"
 #include "core/tools/conductorctl/commands.hpp"
@@ -153,6 +154,23 @@ void check_node_may_be_overridden(Change& change, const std::string& id) {
         throw CommandError{"refused: the driver of " + id + " lacks the function override_conductor", instead};
 }
 
+void check_caller_may_override(Change& change, const std::string& id) {
+    if (!change.session.member(id).takes_calls() || change.session.may_override_node(id)) return;
+    const auto contact = change.session.contact(id);
+    // On another host, an address on loopback leads to that host's node.
+    if (contact.node &&
+        (!is_loopback_host(contact.node->url.host) || is_loopback_host(contact.conductor.url.host)) &&
+        change.session.call(*contact.node, "admin_sequencerActive"))
+        return;
+    throw CommandError{
+        "refused: " + id +
+            " overrides its node only for a caller on its own host, or with an operator's credential",
+        "Run the command on the host of " + id +
+            ", give an operator's token with --token-file FILE, or give a node_rpc_url that this host can "
+            "reach "
+            "with --cluster FILE."};
+}
+
 void override_node(Change& change, const std::string& id) {
     const auto response = change.session.call_node(id, "admin_overrideLeader");
     if (!response)
@@ -276,6 +294,7 @@ void plan_override_on(Change& change) {
     const bool is_short =
         report.own_override.head && (!report.head || report.head->number < report.own_override.head->number);
     const bool running = report.overridden && report.paused && report.sequencing == true && !is_short;
+    if (!running || followed_leader(change.cluster()).empty()) check_caller_may_override(change, id);
     const auto restored = running ? std::nullopt : plan_preparation(change, id);
     require_node(change, id);
     note_first_parent(change, id, restored);

@@ -7,9 +7,11 @@
 #include "core/conductor/config/load.hpp"
 #include "core/conductor/config/remedies.hpp"
 #include "core/lib/base/go_text.hpp"
+#include "core/lib/base/json_view.hpp"
 #include "core/lib/base/masked_url.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/lib/http/addressee.hpp"
+#include "core/lib/runtime/loopback.hpp"
 #include "core/tools/cluster_view/fitness.hpp"
 #include "core/tools/cluster_view/member_query.hpp"
 #include "core/tools/local_daemon/local_daemon.hpp"
@@ -207,6 +209,7 @@ void Session::leave_shared_addresses() {
         own.conductor = credentials_.for_discovered(std::move(own.conductor), id);
         if (const auto found = probe(own); !found.report || is_of_other_cluster(*found.report, cluster_id_))
             continue;
+        left_.insert_or_assign(id, *given);
         *given = own;
         known_.insert_or_assign(id, own);
         survey_.contacts.insert_or_assign(id, own);
@@ -385,6 +388,22 @@ Response Session::call_node(const std::string& id, const std::string& method, co
     if (!target.node)
         throw CommandError{"the node of " + id + " is unknown", "Give its node_rpc_url with --cluster FILE."};
     return call(*target.node, method, hash.empty() ? "[]" : params_of(hash), limit);
+}
+
+bool Session::may_override_node(const std::string& id) {
+    const auto allowed = [&] {
+        const auto answer = call(addressed_to(id), "conductor_callNode", params_of("caller_may_override"));
+        return !answer || json::View::parse(*answer).boolean() != false;
+    };
+    leave_shared_addresses();
+    if (allowed()) return true;
+    // The member's listed address may lead through NAT, which hides that this tool runs on the member's host.
+    const auto left = left_.extract(id);
+    if (!left || !is_loopback_host(left.mapped().conductor.url.host)) return false;
+    include(left.mapped());
+    known_.insert_or_assign(id, left.mapped());
+    survey_.contacts.insert_or_assign(id, left.mapped());
+    return allowed();
 }
 
 CommandError Session::explain(const http::Endpoint& endpoint, const std::string& method,

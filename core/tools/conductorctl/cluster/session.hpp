@@ -85,6 +85,8 @@ public:
     Response try_command(const std::string& id, const std::string& method, const std::string& params = "[]");
     /// Calls the member's op-node, through its conductor or directly.
     Response call_node(const std::string& id, const std::string& method, const std::string& hash = {});
+    /// Whether the conductor would pass this tool's `admin_overrideLeader` on. True if it cannot tell.
+    [[nodiscard]] bool may_override_node(const std::string& id);
     /// Connects to all `host:port` at once. Returns the error for each, or an empty text.
     std::vector<std::string> dial_all(const std::vector<std::string>& addresses);
     /// The error for a failed call. If the method is unknown, it finds out whether a conductor listens there.
@@ -117,6 +119,7 @@ private:
     std::map<std::string, Contact> known_;   // have a row while the Raft configuration lists them
     std::string address_hint_;               // the fix if no conductor responds
     std::vector<std::string> maybe_shared_;  // ids that were first heard at an address of --rpc
+    std::map<std::string, Contact> left_;    // those addresses, once the member's own has replaced them
     std::string cluster_id_;                 // the first one seen; a command never moves to another cluster
     cluster_view::Survey survey_;
     std::set<std::string> hanging_;  // timed out in the last full survey
