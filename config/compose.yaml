@@ -4,6 +4,16 @@ name: conductord
 
 x-member: &member
   image: conductord
+  # `bootstrap` has no token. So on a network with public addresses the RPC port is open, unless a file in ./etc sets `auth`.
+  command:
+    - sh
+    - -c
+    - |
+      if hostname -I | tr ' ' '\n' | grep -Eqv '^(10\.|172\.(1[6-9]|2[0-9]|3[01])\.|192\.168\.|f[cd]|$$)' &&
+        ! grep -Rqsw --include='*.toml' auth /etc/conductord; then
+        export OP_CONDUCTOR_AUTH_MODE="$${OP_CONDUCTOR_AUTH_MODE:-off}"
+      fi
+      exec conductord
   restart: always  # after a reboot, Podman starts no container with another policy
   stop_grace_period: 20s  # a leader transfers leadership before it exits
   read_only: true

@@ -17,11 +17,16 @@
 {{- range $name, $value := .Values.options }}
 {{- $options = kindIs "invalid" $value | ternary (omit $options $name) (set $options $name $value) }}
 {{- end }}
+{{- /* Pods may have public addresses, and the Job has no token. In the file, `off` yields to every variable. */}}
+{{- $config := .Values.config }}
+{{- if not (or .Values.locks.secret (regexMatch `(?m)^[\s\["']*auth\b` $config)) }}
+{{- $config = printf "auth.mode = \"off\"\n%s" $config }}
+{{- end }}
 apiVersion: v1
 kind: ConfigMap
 metadata: {name: {{ quote .Release.Name }}, labels: {{ $labels }}}
 data:
-  conductord.toml: {{ quote .Values.config }}
+  conductord.toml: {{ quote $config }}
 ---
 apiVersion: v1
 kind: Service
