@@ -90,6 +90,7 @@ Cluster::Cluster(const std::string& name, const ClusterPlan& plan)
             std::ofstream{file} << result_of(node(i).cl("optimism_rollupConfig", "[]"));
             daemon(i).set("OP_CONDUCTOR_ROLLUP_CONFIG", file.string());
         }
+        if (!plan.node_flags.empty()) claim_parent(node(i), at_height(block_of(10'000), first_number));
         if (plan.prepare) plan.prepare(id, daemon(i));
     }
     if (const auto error = sites_.form(); !error.empty()) fail(error);

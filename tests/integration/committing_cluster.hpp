@@ -13,7 +13,7 @@ namespace conductor::test {
 /// Commits through `leader`. If that member has lost leadership, records it and commits through its successor.
 inline void commit_steadily(Steady& steady, Sites& sites, std::size_t leader, CommitAccount& account,
                             const RecordedBlock& block) {
-    auto error = account.commit(*sites.at(leader).daemon.client(), block);
+    auto error = account.commit(*sites.at(leader).daemon.client(), block, sites.at(leader).node);
     steady.expect(!lost_leadership(error), error);
     if (lost_leadership(error)) error = sites.commit(account, block);
     REQUIRE(error == "");

@@ -206,7 +206,7 @@ TEST_CASE("an fdatasync that hangs 3 s costs leadership, not the process", "[int
         const auto response = node.client->get("/readyz");
         return response && response->status == 200;
     }));
-    REQUIRE(node.account.commit(*node.client, small_block(1'000'001)).empty());
+    REQUIRE(node.account.commit(*node.client, small_block(1'000'001), sequencer).empty());
     node.fault("hold");
     const auto heals_at = std::chrono::steady_clock::now() + 3s;
     std::string answer;

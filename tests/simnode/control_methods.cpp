@@ -354,6 +354,11 @@ void add_node_commands(rpc::MethodTable& table, Node& node, Access write) {
         ill.sync_claim = result.raw;
         return done();
     });
+    table.add<json::RawValue, json::RawValue>(
+        "sim_claimBlock", write, [&ill](const json::RawValue& which, const json::RawValue& result) {
+            ill.block_claim = {std::string{which.raw}, std::string{result.raw}};
+            return done();
+        });
     table.add<bool>("sim_conductorEnabled", write, [&ill](bool enabled) {
         ill.conductor_enabled = enabled;
         return done();

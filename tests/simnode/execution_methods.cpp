@@ -92,6 +92,8 @@ void add_execution_methods(RpcPort& rpc_port, Node& node) {
     const auto read = Access::read(auth::any_role);
     table.add<json::RawValue, bool>("eth_getBlockByNumber", read,
                                     [&node](const json::RawValue& which, bool full) {
+                                        const auto& [claimed, result] = node.misbehaviour.block_claim;
+                                        if (which.raw == claimed) return Answer{result};
                                         return block_answer(node, block_of(node, which), full);
                                     });
     table.add<json::RawValue, bool>("eth_getBlockByHash", read,

@@ -85,7 +85,9 @@ public:
         bool light{false};                        ///< accepts a request to reset, and does nothing
         bool safe_at_head{false};  ///< its safe head is its own head, even if the engine lacks that block
         std::string sync_claim{"false"};  ///< the result of eth_syncing
-        std::uint64_t heavy_every{0};     ///< blocks whose number is a multiple take `heavy_time` to build
+        std::pair<std::string, std::string>
+            block_claim;               ///< a parameter of eth_getBlockByNumber, and its result
+        std::uint64_t heavy_every{0};  ///< blocks whose number is a multiple take `heavy_time` to build
         std::chrono::milliseconds heavy_time{0};
         std::chrono::milliseconds import_time{0};  ///< of each block that another node has built
         std::chrono::milliseconds gossip_delay{0};

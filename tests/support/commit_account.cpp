@@ -1,10 +1,21 @@
 #include "tests/support/commit_account.hpp"
 
+#include <sstream>
+
 #include "core/lib/raft/storage/log_store.hpp"
 #include "core/lib/raft/storage/posix_files.hpp"
 #include "tests/support/simnode_process.hpp"
 
 namespace conductor::test {
+
+void claim_parent(const SimnodeProcess& node, const RecordedBlock& block) {
+    std::ostringstream number, claim;
+    number << "\"0x" << std::hex << block.envelope.number.value() - 1 << '"';
+    claim << '[' << number.str() << R"(,{"number":)" << number.str() << R"(,"hash":")"
+          << to_hex(block.envelope.parent) << R"(","parentHash":")" << to_hex(BlockHash{})
+          << R"(","timestamp":"0x1"}])";
+    (void)node.sim("sim_claimBlock", claim.str());
+}
 
 std::string CommitAccount::commit(HttpClient& client, const RecordedBlock& block) {
     sent.emplace(block.envelope.hash, block.envelope.ssz);
@@ -15,6 +26,15 @@ std::string CommitAccount::commit(HttpClient& client, const RecordedBlock& block
     if (!good) return answer->body;
     acknowledged.emplace(block.envelope.hash, block.envelope.ssz);
     return {};
+}
+
+std::string CommitAccount::commit(HttpClient& client, const RecordedBlock& block, const SimnodeProcess& node) {
+    auto error = commit(client, block);
+    if (error.find("lacks the parent") == std::string::npos) return error;
+    claim_parent(node, block);
+    error = commit(client, block);
+    (void)node.sim("sim_claimBlock", R"(["",""])");
+    return error;
 }
 
 bool lost_leadership(const std::string& error) {

@@ -15,6 +15,8 @@
 
 namespace conductor::test {
 
+class SimnodeProcess;
+
 using BlocksByHash = std::map<BlockHash, Bytes>;
 
 struct CommitAccount {
@@ -23,7 +25,12 @@ struct CommitAccount {
 
     /// Commits and records the block. Returns an empty string on success, else the response or "no answer".
     std::string commit(HttpClient& client, const RecordedBlock& block);
+    /// The same for a conductor that has a node. If it asks that node for the block's parent, the node has it.
+    std::string commit(HttpClient& client, const RecordedBlock& block, const SimnodeProcess& node);
 };
+
+/// The engine of `node` shows the parent of `block` at its height, until the next such call.
+void claim_parent(const SimnodeProcess& node, const RecordedBlock& block);
 
 /// Whether `error` says that the member does not lead any more, or cannot show in time that it does.
 [[nodiscard]] bool lost_leadership(const std::string& error);

@@ -221,7 +221,10 @@ std::size_t Sites::leader_index() {
 }
 
 std::string Sites::commit(CommitAccount& account, const RecordedBlock& block) {
-    return ask_each_leader([&] { return account.commit(*at(leader_index()).daemon.client(), block); });
+    return ask_each_leader([&] {
+        auto& leader = at(leader_index());
+        return account.commit(*leader.daemon.client(), block, leader.node);
+    });
 }
 
 bool Sites::all_reach(std::uint64_t number) {

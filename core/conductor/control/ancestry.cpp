@@ -46,12 +46,20 @@ bool may_supersede(const Head& block, const StoredChain& chain) {
 // them all would stop a node that an operator has started by hand under a paused leader.
 bool may_skip(const Head& stored, const Answer& node_block, Tristate active) {
     if (const auto* found = std::get_if<HeadIs>(&node_block)) return found->head == stored;
-    // A node that lacks the number has pruned it, or has not built the offered block. Neither will change.
+    // A node that lacks the number has pruned it, and that will not change.
     const auto* failed = std::get_if<Failed>(&node_block);
     if (failed && (failed->kind == FailureKind::not_found || failed->kind == FailureKind::unsupported))
         return true;
     // A sequencer offers its block again, and can be asked again then.
     return active != Tristate::yes;
+}
+
+// A node commits a block before its engine has it, but it builds only on a block of that engine. Silence proves
+// nothing, and a refusal for it would stop the chain of a slow node.
+bool lacks_parent(const Link& offered, const Answer& node_block) {
+    if (const auto* found = std::get_if<HeadIs>(&node_block)) return found->head.hash != offered.parent;
+    const auto* failed = std::get_if<Failed>(&node_block);
+    return failed != nullptr && failed->kind == FailureKind::not_found;
 }
 
 bool has_block(const peer_status::Status& status, const Head& replicated) {

@@ -84,6 +84,9 @@ enum class Descent : std::uint8_t {
 /// Whether a block that skips numbers may be stored. `node_block` is the result of AskBlock for the number of
 /// `stored`, and `active` the last known state of that node.
 [[nodiscard]] bool may_skip(const Head& stored, const Answer& node_block, peer_status::Tristate active);
+/// Whether `node_block`, the result of AskBlock for the number before `offered`, proves that the node lacks the
+/// parent of that block.
+[[nodiscard]] bool lacks_parent(const Link& offered, const Answer& node_block);
 
 /// The member's node is known to be at `replicated`, or at a descendant.
 [[nodiscard]] bool has_block(const peer_status::Status& status, const Head& replicated);

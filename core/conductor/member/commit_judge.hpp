@@ -24,14 +24,24 @@ public:
         std::function<bool(const control::Head& offered, const std::optional<control::Head>& newest)> admits;
         /// A block skips numbers above `newest`. `done` gets the result of control::may_skip().
         std::function<void(const control::Head& newest, std::function<void(bool)> done)> check_skip;
+        /// As NodeQueries::read_block().
+        std::function<void(BlockNumber, std::function<void(control::Answer)>)> read_block;
     };
     explicit CommitJudge(Dependencies deps) : deps_{std::move(deps)} {}
 
-    /// `checked`: the node's chain is known to contain that block.
-    void commit(const payload::Envelope& envelope, const control::CommitDone& done,
-                const std::optional<control::Head>& checked = {});
+    void commit(const payload::Envelope& envelope, const control::CommitDone& done) {
+        judge(envelope, done, {false, std::nullopt});
+    }
 
 private:
+    /// What the node has been asked for this commit.
+    struct Checked {
+        bool parent;
+        std::optional<control::Head> newest;  ///< the node's chain is known to contain that block
+    };
+    void judge(const payload::Envelope& envelope, const control::CommitDone& done, const Checked& checked);
+    void check_parent(const payload::Envelope& envelope, const control::CommitDone& done);
+
     Dependencies deps_;
 };
 

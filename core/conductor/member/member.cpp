@@ -96,7 +96,8 @@ CommitJudge::Dependencies Member::judge_dependencies() {
             [this](const control::Head& offered, const std::optional<control::Head>& newest) {
                 return loop_.admits(raft().term(), offered, newest);
             },
-            std::bind_front(&NodeWatch::check_skip, &watch_)};
+            std::bind_front(&NodeWatch::check_skip, &watch_),
+            std::bind_front(&NodeQueries::read_block, &ports_.node)};
 }
 
 ReorganisationFollower::Dependencies Member::follower_dependencies() {

@@ -220,7 +220,8 @@ MixedCluster::MixedCluster(const std::vector<Kind>& kinds, const MemberOptions& 
         node_->start();
         if (!node_->serves()) throw std::runtime_error("simnode does not serve");
         node_variables = {{"OP_CONDUCTOR_NODE_RPC", node_->cl_url()},
-                          {"OP_CONDUCTOR_EXECUTION_RPC", node_->el_url()}};
+                          {"OP_CONDUCTOR_EXECUTION_RPC", node_->el_url()},
+                          {"OP_CONDUCTOR_COMMIT_ON_SIBLING", "go"}};  // the node lacks the committed blocks
     }
     for (std::size_t i = 0; i < kinds.size(); ++i) {
         auto own = member_options;

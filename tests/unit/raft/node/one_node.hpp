@@ -120,7 +120,8 @@ struct Node {
                                [this](const auto& block, const auto& done) { raft_node->append(block, done); },
                                [this](bool rival) { siblings += rival ? 1 : 0; },
                                [](const auto&, const auto&) { return true; },
-                               [](const auto&, const auto& done) { done(true); }}};
+                               [](const auto&, const auto& done) { done(true); },
+                               [](auto, const auto& done) { done(control::Failed{}); }}};
     std::set<LogIndex> unreadable;
     std::optional<storage::StoreError> failure;
     std::optional<ChainLog> raft_node;
