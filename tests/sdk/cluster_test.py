@@ -46,8 +46,7 @@ class ForeignNodes(HostsTest):
         plugins = shutil.copytree(self.built, self.work / "plugins")
         self.members = self.make_hosts().all
         for member in self.members:
-            # The node of seq-2 claims another chain, which only the profile can reveal.
-            member.lab = LabNode(self, member, 7 if member.id == "seq-2" else DEVNET_CHAIN)
+            member.lab = LabNode(self, member, DEVNET_CHAIN)
             file = self.work / f"{member.id}.toml"
             file.write_text(CONFIGURATION.format(plugins=plugins, successors=json.dumps(SUCCESSORS[member.id])))
             member.set(CONFIG=str(file), NODE_RPC=member.lab.url, EXECUTION_RPC=member.lab.url)
@@ -83,12 +82,16 @@ class ForeignNodes(HostsTest):
         self.assert_sequences_alone(first)
 
     def compare_the_chain_with_the_profile(self, first, second, third):
+        second.lab.chain = 7
         eventually(lambda: "event=network_mismatch" in second.log())
         self.assertRegex(second.log(), rf"{DEVNET_CHAIN}.*event=network_mismatch")
         for member in (first, third):
             self.assertTrue(member.lab.calls["lab_chain"])
             self.assertNotIn("event=network_", member.log())
         self.assertIn(str(DEVNET_CHAIN), self.ctl(first, "doctor", range(5)))
+        second.await_log("event=foreign_node")
+        second.lab.chain = DEVNET_CHAIN
+        second.await_log("event=own_node")
 
     def report_heads(self, first, _second, _third):
         reached = height(first)

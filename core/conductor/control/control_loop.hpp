@@ -63,6 +63,8 @@ public:
     void node_judged(const Standing& standing) { enqueue(NodeJudged{standing}); }
     void node_seen(const NodeSeen& seen) { enqueue(seen); }
     void node_described(const NodeTraits& traits) { enqueue(NodeDescribed{traits}); }
+    void chain_judged(NodeChain verdict) { enqueue(ChainJudged{verdict}); }
+    void node_commanded() { enqueue(NodeCommanded{}); }
     void commit_offered() { policy_.commit_offered(); }
     void membership_changed(bool in_cluster) { enqueue(MembershipChanged{in_cluster}); }
     void founded() { enqueue(Founded{}); }

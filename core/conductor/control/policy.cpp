@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "core/conductor/control/loop_lines.hpp"
-#include "core/conductor/control/other_sequencer.hpp"
 #include "core/conductor/control/standby.hpp"
 #include "core/conductor/control/state_table.hpp"
 #include "core/lib/base/check.hpp"
@@ -169,6 +168,15 @@ void Policy::on(const NodeReady& event) {
     s_.ready = true;
     s_.grace_from = now_;
     s_.sequencer.node_became_ready();
+    retries_.reset();
+}
+
+// Only a stop that is owed goes on.
+void Policy::on(const ChainJudged& event) {
+    s_.node_chain = event.verdict;
+    if (event.verdict != NodeChain::foreign) return;
+    if (!s_.owes_stop() || runs<Starting>() || runs<Feeding>()) abort_action();
+    if (s_.stopping && !s_.owes_stop()) shutdown_.finished = true;
     retries_.reset();
 }
 
@@ -382,6 +390,7 @@ void Policy::advance() {
     if (shutdown_.finished) return;
     // Such a node must not be started. But if it has come back sequencing, only this loop can stop it.
     if (s_.lacks_conductor && runs<NoAction>()) s_.ready = s_.sequencer.active() == Active::yes;
+    if (runs<NoAction>() && !s_.stopping) s_.keeps_off = s_.node_chain == NodeChain::foreign && !s_.owes_stop();
     watch_.expect(now_, term_ && expects_blocks(leader_inputs()));
     // During shutdown only a failed stop is retried.
     if (s_.stopping && runs<NoAction>() && !retries_.waits(now_)) begin_stop(LoopAction::stop);
@@ -634,13 +643,14 @@ void Policy::action_failed(const std::string& error, const char* action, const c
     if (auto line = retries_.failure_line(now_, error, "step_failed", chosen_.began_in)) log(*line);
 }
 
-// ---- output, and the inputs of the parts --------------------------------------------------------------------
+// ---- output -------------------------------------------------------------------------------------------------
 
 void Policy::issue(Task task) {
     const bool starts = std::holds_alternative<StartSequencer>(task);
     const bool stops = std::holds_alternative<StopSequencer>(task);
     if (starts || stops) CONDUCTOR_CHECK(!s_.paused_or_not_ready());  // invariant "quiet pause"
     if (starts) CONDUCTOR_CHECK(s_.leads);                            // invariant "confirmed start"
+    if (starts) s_.sequencer.start_sent();
     if (std::holds_alternative<AskActive>(task)) s_.sequencer.query_sent();
     if (auto line = call_line(task, settings_, s_.loop_state())) log(*line);
     auto limit = time_limit(settings_, task);
@@ -655,40 +665,6 @@ void Policy::query_if_due() {
 
 void Policy::answer_resumes(const std::string& error) {
     for (const auto request : std::exchange(waiting_.resumes, {})) reply(request, error);
-}
-
-void Policy::fill(Instant now, peer_status::Status& status) const {
-    status.gave_up_in = watch_.gave_up_in(now);
-    status.gave_up = status.gave_up_in != Term{};
-    report_rank({now, settings_, s_, at_head_}, feed_, status);
-}
-
-bool Policy::uncontested(const Head& offered, const std::optional<Head>& newest) const {
-    if (!settings_.added.guards_first_block) return true;
-    return !awaits_end_of_override() && !(newest && is_contested(now_, offered, *newest, start_inputs()));
-}
-
-StartInputs Policy::start_inputs() const {
-    StartInputs in{.term = s_.term, .peers = s_.peers, .newest = s_.head, .node = s_.node};
-    in.drops_posted = at_head_.drops_posted(now_);
-    in.just_began = now_ < s_.grace_from + quiet_span;
-    if (!term_) return in;
-    in.waived = term_->starts.waived();
-    in.may_transfer = now_ >= transfer_allowed_at();
-    // A member that was elected to reset the log needs time for that, however long ago its node has left.
-    if (auto& left = in.node.left_since; left && s_.overrules_log())
-        left = std::max(*left, term_->choice.elected_at());
-    return in;
-}
-
-LeaderInputs Policy::leader_inputs() const {
-    return {now_, settings_, s_, watch_, term_->starts, feed_.node_head(), runs<Starting>()};
-}
-
-Instant Policy::transfer_allowed_at() const {
-    const auto timeout = watch_.deadline(term_->choice.fitness(leader_inputs()));
-    return rate_limit_.allows_at(
-        {s_.health, s_.node.refuses, timeout && *timeout <= now_, term_->choice.has_produced()});
 }
 
 }  // namespace conductor::control

@@ -59,6 +59,10 @@ struct NodeJudged {
 struct NodeDescribed {
     NodeTraits traits;
 };
+struct ChainJudged {
+    NodeChain verdict{};
+};
+struct NodeCommanded {};  ///< this conductor has passed an operator's start or override on to the node
 struct MembershipChanged {
     bool in_cluster{true};
 };
@@ -85,10 +89,10 @@ struct Answered {
     Call call;
     Answer answer;
 };
-using Event =
-    std::variant<Tick, RoleChanged, HealthReported, PeersSeen, HeadMoved, NodeReady, SiblingRefused, NodeJudged,
-                 NodeSeen, NodeDescribed, MembershipChanged, StartedByHand, Founded, OverrideSet, PauseRequest,
-                 ResumeRequest, WaivePeerCheckRequest, TransferRequest, StopRequest, Answered>;
+using Event = std::variant<Tick, RoleChanged, HealthReported, PeersSeen, HeadMoved, NodeReady, SiblingRefused,
+                           NodeJudged, NodeSeen, NodeDescribed, MembershipChanged, StartedByHand, Founded,
+                           OverrideSet, PauseRequest, ResumeRequest, WaivePeerCheckRequest, TransferRequest,
+                           StopRequest, Answered, ChainJudged, NodeCommanded>;
 
 // ---- decisions ---------------------------------------------------------------------------------------------
 
@@ -206,6 +210,8 @@ private:
     void on(const NodeJudged& event);
     void on(const NodeSeen& event);
     void on(const NodeDescribed& event);
+    void on(const ChainJudged& event);
+    void on(const NodeCommanded&) { s_.sequencer.start_sent(); }
     void on(const MembershipChanged& event);
     void on(const StartedByHand&) { s_.sequencer.set_started_by(StartedBy::other); }
     void on(const Founded&) { s_.founder = true; }

@@ -36,7 +36,7 @@ public:
     /// `spares_polls`, here and below, is Situation::spares_polls().
     void stopped(Instant now, bool leads, bool spares_polls) {
         active_ = Active::no;
-        silent_ = stop_failed_ = false;
+        silent_ = stop_failed_ = started_here_ = false;
         poll_.state_known(now, false);
         query_due_ = !spares_polls && (query_due_ || !leads);  // a follower verifies the stop
     }
@@ -48,6 +48,7 @@ public:
     }
     /// A start or a stop has got no response.
     void outcome_unknown() { active_ = Active::unknown; }
+    void start_sent() { started_here_ = true; }
     void set_started_by(StartedBy who) { started_by_ = who; }
 
     /// Earlier queries may have failed only because the node was still starting.
@@ -79,6 +80,7 @@ public:
         const auto before = std::exchange(active_, peer_status::tristate(active));
         poll_.state_known(now, active);
         stop_failed_ = stop_failed_ && active;
+        started_here_ = started_here_ && active;
         if (active && before != Active::yes) active_since_ = now;
         const bool ignores_stop = active && before == Active::no && !leads;
         const bool again = ignores_stop && ignored_stop_;
@@ -88,6 +90,8 @@ public:
 
     [[nodiscard]] Active active() const { return active_; }
     [[nodiscard]] StartedBy started_by() const { return started_by_; }
+    /// This process has sent the node a start, and has not seen it stopped since.
+    [[nodiscard]] bool started_here() const { return started_here_; }
     /// When a query first showed the node sequencing.
     [[nodiscard]] Instant active_since() const { return active_since_; }
     /// The node does not respond, so active() may be out of date.
@@ -107,6 +111,7 @@ private:
     bool silent_{false};
     bool refuses_{false};  ///< as of the last query or look
     bool query_due_{true};
+    bool started_here_{false};
     bool stop_failed_{false};
     bool ignored_stop_{false};  ///< the node confirmed a stop but kept sequencing
     SparingPoll poll_;

@@ -14,6 +14,13 @@
 
 namespace conductor::control {
 
+/// Whether the node is on the chain of its cluster.
+enum class NodeChain : std::uint8_t {
+    accepted,  ///< also if that cannot be decided
+    awaited,   ///< the first answers are on their way, and may show that it is foreign
+    foreign,
+};
+
 struct Situation {
     // Raft.
     bool leads{false};  ///< as Raft reports it; the loop never assumes it
@@ -36,6 +43,8 @@ struct Situation {
     Standing node;  ///< stays as it is without AddedRules::judges_ancestry
     Protections protections;
     bool sibling{false};  ///< it must be repaired: it has offered a conflicting block, or has lost blocks
+    NodeChain node_chain{NodeChain::accepted};
+    bool keeps_off{false};  ///< the node is foreign, and no stop is owed to it
 
     // The operator.
     bool paused{false};
@@ -50,11 +59,15 @@ struct Situation {
     bool has_successor{false};  ///< this leader should transfer leadership now
     bool may_hand_over{true};   ///< the rate limit allows that now
 
-    [[nodiscard]] bool paused_or_not_ready() const { return paused || !ready; }
+    [[nodiscard]] bool paused_or_not_ready() const { return paused || !ready || keeps_off; }
     /// This member leads, and neither its operator nor its start keeps it from acting as leader.
     [[nodiscard]] bool acts_as_leader() const { return leads && !paused_or_not_ready(); }
     /// The node has confirmed that it sequences, and still responds.
     [[nodiscard]] bool sequencing() const { return sequencer.active() == Active::yes && !sequencer.silent(); }
+    /// The sequencer may be running because of this conductor, which must then stop it on any chain.
+    [[nodiscard]] bool owes_stop() const {
+        return sequencer.started_here() || (overridden && sequencer.active() != Active::no);
+    }
     /// A health check cannot reach the node.
     [[nodiscard]] bool node_down() const { return !health.healthy && health.fault == FaultClass::node_down; }
     /// The node keeps offering a conflicting block, and only its restart ends that.

@@ -37,8 +37,12 @@ bool op_conductor_hands_over(const Situation& s, const LoopRules& rules) {
 }  // namespace
 
 Choice next_action(Instant now, const Situation& s, const LoopRules& rules) {
+    // A single stop could halt another chain.
+    if (s.node_chain != NodeChain::accepted && !s.owes_stop()) return {LoopAction::leave_running};
     if (!s.leads) return as_follower(now, s, rules);
     if (s.has_successor && s.may_hand_over) return {LoopAction::hand_over};
+    if (s.node_chain == NodeChain::foreign)
+        return {s.overridden ? LoopAction::leave_running : LoopAction::stop};
     if (rules.go_table && op_conductor_hands_over(s, rules))
         return {s.may_hand_over ? LoopAction::hand_over : LoopAction::leave_running};
     // A start would succeed, but bring no block, and the stop that follows would get no answer.

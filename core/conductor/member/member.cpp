@@ -71,7 +71,8 @@ OrderKeeper::Dependencies Member::order_dependencies() {
             [this](const control::Line& line) { write_log(line); },
             [this](const NodeQueries::StopConfirmed& done) { stop_node(done); },
             [this](std::function<void(bool)> done) {
-                const bool probes = !loop_.stopped() && loop_.policy().protections().probes_override;
+                const bool probes =
+                    !loop_.stopped() && !has_foreign_node() && loop_.policy().protections().probes_override;
                 probes ? ports_.node.probe_override(std::move(done)) : done(false);
             },
             std::bind_front(&Member::hand_over, this),
@@ -145,6 +146,7 @@ void Member::begin(std::vector<std::string> own_addresses, const std::optional<P
 
 void Member::node_confirmed() {
     node_confirmed_ = true;
+    judge_chain();
     enable_loop_if_ready();
 }
 
@@ -242,6 +244,7 @@ void Member::peers_polled() {
     }
     auto view = peers();
     if (settings_.fast_failover) update_fast_failover(view);
+    judge_chain();
     loop_.peers_seen(std::move(view));
     follower_.consider();
     poll_sooner();

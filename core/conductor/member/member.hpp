@@ -13,6 +13,7 @@
 
 #include "core/conductor/control/control_loop.hpp"
 #include "core/conductor/control/reminders.hpp"
+#include "core/conductor/member/chain_vote.hpp"
 #include "core/conductor/member/commit_judge.hpp"
 #include "core/conductor/member/leadership_history.hpp"
 #include "core/conductor/member/operator_moves.hpp"
@@ -98,6 +99,11 @@ public:
     /// Only from a node that drops a peer within 40 s if their packets vanish.
     void gossip_peers_seen(Instant asked_at, std::string own_peer_id,
                            const std::vector<std::string>& connected);
+    /// After each question for the node's chain, from node_confirmed() on. `told` is empty if it has failed.
+    void node_chain_read(const std::optional<peer_status::ChainIdentity>& told,
+                         peer_status::ChainIdentity profile);
+    /// An operator's start or override has been passed on to the node.
+    void node_commanded() { loop_.node_commanded(); }
     /// The ids of the members to whose Raft port this one cannot connect.
     void cannot_dial(std::vector<std::string> ids) { cannot_dial_ = std::move(ids); }
 
@@ -127,7 +133,12 @@ public:
     [[nodiscard]] const control::ControlLoop& loop() const { return loop_; }
     [[nodiscard]] const NodeStanding& node() const { return watch_.standing(); }
     [[nodiscard]] const std::optional<control::NodeTraits>& node_traits() const { return traits_; }
-    [[nodiscard]] bool publishes_unstored() const { return reminders_.publishes_unstored(); }
+    [[nodiscard]] bool publishes_unstored() const {
+        return reminders_.publishes_unstored() && !has_foreign_node();
+    }
+    [[nodiscard]] bool has_foreign_node() const { return node_chain_ == control::NodeChain::foreign; }
+    /// The node is foreign, and its sequencer is not one that this conductor must stop.
+    [[nodiscard]] bool keeps_off_node() const;
     [[nodiscard]] peer_status::Table& table() { return table_; }
     [[nodiscard]] Readiness& readiness() { return readiness_; }
     [[nodiscard]] LeadershipHistory& history() { return history_; }
@@ -150,6 +161,7 @@ private:
     void enable_loop_if_ready();
     void stop_node(const NodeQueries::StopConfirmed& done);
     void watch_traits();
+    void judge_chain();
     void tick();
     void check_reminders();
     void check_catch_up();
@@ -208,6 +220,9 @@ private:
     OrderKeeper orders_{order_dependencies(), settings_.orders};
     OperatorMoves moves_{self_, settings_.policy.transfer_limit, move_dependencies()};
 
+    ChainVote chain_vote_;
+    control::NodeChain node_chain_{control::NodeChain::accepted};
+    bool judges_chain_soon_{false};
     std::optional<control::NodeTraits> traits_;
     std::map<std::string, peer_status::NodeLink> node_links_;  ///< by peer id
     std::string peer_id_;                                      ///< of its node

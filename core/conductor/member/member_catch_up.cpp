@@ -58,6 +58,7 @@ std::string Member::missing_at_node() const {
     const auto head = node().node_head();
     const auto needed = stored_at_last_tick_ ? stored_at_last_tick_ : node().stored_head();
     if (!head) return "the node does not respond";
+    if (has_foreign_node()) return "the node is on another chain";
     if (!node().standing(now()).may_lead()) return "the node is on another branch";
     return needed && head->number.next() < needed->number ? "the node is behind the replicated head" : "";
 }

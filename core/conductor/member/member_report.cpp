@@ -87,7 +87,7 @@ bool Member::stranded() const {
     const auto& policy = loop_.policy();
     const auto& situation = policy.situation();
     const auto& stored = node().stored_head();
-    if (!ports_.raft.holds_lease() || !stored || !node().node_head()) return false;
+    if (!ports_.raft.holds_lease() || has_foreign_node() || !stored || !node().node_head()) return false;
     peer_status::Status own;
     policy.fill(now(), own);
     const bool gave_up = own.continuation == peer_status::Continuation::cannot || policy.start_refusal() ||
@@ -165,6 +165,8 @@ report::Facts Member::current_facts() const {
     policy.fill(now(), out);
     if (out.priority != 0 && !reaches_majority()) out.priority = 0;
     node().fill(now(), out);
+    out.chain = chain_vote_.own(watch_.genesis());
+    if (has_foreign_node()) disown_node(out, keeps_off_node());
     return out;
 }
 
@@ -191,6 +193,7 @@ report::Report Member::full_report(const report::Facts& facts) const {
     out.stop_failed = situation.sequencer.resists_stop();
     out.publishes_unstored = publishes_unstored();
     out.stranded = stranded();
+    out.awaits_chain = node_confirmed_ && !out.witness && !chain_vote_.has_asked_node();
     return out;
 }
 
@@ -206,7 +209,7 @@ void Member::add_log_end(report::Report& report) const {
                                     raft().last().term == led_in_ && chain.head != node().stored_head(),
                                     chain.head_timestamp_s};
     const auto head = node().node_head();
-    if (!head || head->number >= chain.head->number || head->hash == BlockHash{}) return;
+    if (!head || has_foreign_node() || head->number >= chain.head->number || head->hash == BlockHash{}) return;
     const bool has_dropped_blocks = node().standing(now()).rewind.has_value();
     report.log_end->node_has_left =
         has_dropped_blocks || chain.hash_at(head->number).value_or(head->hash) != head->hash;

@@ -96,6 +96,7 @@ bool NodeWatch::is_silent(const Questions& questions) const {
 }
 
 void NodeWatch::head_lost() {
+    if (genesis_) genesis_tries_ = 1;  // the engine may return with another chain
     (void)standing_.node_seen(deps_.clock.now(), std::nullopt, {});
     deps_.loop.node_seen({.head = {}, .silent = !head_.refused});
 }

@@ -4,6 +4,8 @@
 #include <tuple>
 #include <utility>
 
+#include "core/lib/base/hex.hpp"
+
 namespace conductor::peer_status {
 
 namespace {
@@ -168,6 +170,9 @@ View Table::view(Instant now) const {
         row.age = now - *record.heard;
         row.witness = record.status.witness;
         row.was_drained = record.status.drained;
+        row.chain = record.status.chain;
+        if (const auto& genesis = record.status.genesis; genesis && row.chain.block_zero.empty())
+            row.chain.block_zero = to_hex(genesis->hash);
         row.blind_to_reorganisations = !record.status.follows_reorganisations;
         row.known = known(now, record);
         if (!row.known) continue;

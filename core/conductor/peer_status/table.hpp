@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/conductor/peer_status/chain_identity.hpp"
 #include "core/lib/base/clock.hpp"
 #include "core/lib/base/ordinal.hpp"
 
@@ -115,6 +116,7 @@ struct Status {
     bool drained{false};                    ///< an operator may stop it; versions up to 0.6 do not tell
     std::string peer_id{};                  ///< of its node, in the nodes' gossip network
     std::optional<std::int64_t> unix_ms{};  ///< its wall clock; versions up to 0.11 do not tell
+    ChainIdentity chain{};                  ///< of its node
     friend bool operator==(const Status&, const Status&) = default;
 };
 
@@ -156,6 +158,7 @@ struct PeerEntry {
     std::optional<Instant> asked_at{};    ///< `status` is no older than this
     bool was_drained{false};              ///< by its last response, however old
     std::optional<NodeLink> node_link{};  ///< to its node, at the last look; the member sets it
+    ChainIdentity chain{};                ///< of its node, by its last response, however old
 };
 
 /// The table at one moment, without this node itself, in the order of the membership.

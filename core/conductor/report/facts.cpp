@@ -16,6 +16,17 @@ std::optional<std::int64_t> whole_ms(const std::optional<Duration>& span) {
 
 }  // namespace
 
+void disown_node(Facts& facts, bool keeps_off) {
+    facts.foreign_node = true;
+    facts.continuation = peer_status::Continuation::cannot;
+    facts.head = facts.contains = facts.left = facts.first_left = std::nullopt;
+    facts.forked = Tristate::unknown;
+    facts.unstored = Tristate::no;
+    facts.abandoned = facts.departed = facts.receives_blocks = facts.drops_head = false;
+    facts.gossip_missing.reset();
+    if (keeps_off) facts.active = Tristate::no;
+}
+
 peer_status::Status status_of(const Facts& facts) {
     auto out = static_cast<const peer_status::Status&>(facts);
     if (facts.compat_go) {
@@ -28,7 +39,7 @@ peer_status::Status status_of(const Facts& facts) {
     // Such a member outranks no healthy leader. It can still replace one that fails.
     if (out.health == Health::healthy && facts.unproven_gate) out.health = Health::degraded;
     // "Unhealthy" means "cannot lead" to every transfer strategy, and to members of older versions.
-    if (out.witness || out.forked == Tristate::yes || out.offers_rival == Tristate::yes)
+    if (out.witness || facts.foreign_node || out.forked == Tristate::yes || out.offers_rival == Tristate::yes)
         out.health = Health::unhealthy;
     return out;
 }
@@ -59,6 +70,8 @@ Report report_of(const Facts& facts) {
     out.witness = facts.witness;
     out.has_builder = facts.builder == Tristate::yes;
     out.guards_commits = facts.guards_commits;
+    out.node_chain = facts.chain;
+    out.foreign_node = facts.foreign_node;
     return out;
 }
 
@@ -80,6 +93,7 @@ Facts facts_of(const Report& report) {
         out.relapse_wait =
             std::chrono::milliseconds{std::clamp<std::int64_t>(*report.rank.relapse_wait_ms, 0, INT32_MAX)};
     out.witness = report.witness;
+    out.foreign_node = report.foreign_node;
     // A member that does not rank itself tells nothing of its builder either.
     if (!report.rank.continues.empty()) out.builder = tristate(report.has_builder);
     return out;

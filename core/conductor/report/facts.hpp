@@ -13,7 +13,12 @@ struct Facts : peer_status::Status {
     bool node_answers{true};    ///< in time, so `active` is up to date
     bool departed{false};  ///< its node has left the replicated head, even without the proof that `left` needs
     bool compat_go{false};
+    bool foreign_node{false};  ///< its node is on another chain than most nodes of the cluster
 };
+
+/// Removes what a node of another chain has told, so that no member and no advice takes its blocks for those
+/// of this chain. The same goes for its sequencer, if the conductor `keeps_off` that.
+void disown_node(Facts& facts, bool keeps_off);
 
 /// For `conductor_peerStatus`.
 [[nodiscard]] peer_status::Status status_of(const Facts& facts);

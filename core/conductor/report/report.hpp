@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "core/conductor/peer_status/chain_identity.hpp"
 #include "core/conductor/peer_status/node_traits.hpp"
 #include "core/conductor/report/names.hpp"
 
@@ -334,6 +335,9 @@ struct Report {
     std::optional<LogEnd> log_end{};     ///< only while it knows no leader; versions up to 0.8 do not tell
     NodeBlocker node_blocker{};
     std::string wrong_chain{};  ///< the fact by which its node is on another chain than the configured one
+    std::optional<peer_status::ChainIdentity> node_chain{};
+    bool awaits_chain{false};  ///< its first question for the chain of its node is still open
+    bool foreign_node{false};  ///< that is another chain than most nodes have, so it tells no head
     /// What its node has last said of its chain, with the keys of a profile. A fork of the genesis has the time
     /// 0.
     std::map<std::string, std::string> chain{};
@@ -399,6 +403,7 @@ struct Report {
         f("configuredPeers", peers.configured)("unknownKeys", payloads.unknown_keys);
         f("keepsUnknownKeys", payloads.keeps_unknown_keys)("unknownLayout", payloads.unknown_layout);
         f("wrongHash", payloads.wrong_hash)("missingPlugins", plugins.missing)("wrongChain", wrong_chain);
+        f("nodeChain", node_chain)("awaitsChain", awaits_chain)("foreignNode", foreign_node);
         f("readers", readers)("node", node)("guardsCommits", guards_commits);
         f("changedPlugins", plugins.changed)("drainedPeers", peers.drained);
         f("stopFailed", stop_failed);

@@ -38,11 +38,14 @@ std::unique_ptr<NodePort> ControlRuntime::make_node_port() {
         return raft_node_ != nullptr ? raft_node_->head().head() : std::nullopt;
     };
     return std::make_unique<NodePort>(NodePort::Dependencies{clock_, *driver, fetched_payload_, stored_payload,
-                                                             deps_.worker, replicated_head});
+                                                             deps_.worker, replicated_head,
+                                                             [this] { member_.node_commanded(); }});
 }
 
 void ControlRuntime::post_stored(BlockNumber number, std::function<void(control::Answer)> done) {
     if (!node_) return done(control::Failed{control::FailureKind::other, "a witness has no node"});
+    if (member_.has_foreign_node())
+        return done(control::Failed{control::FailureKind::other, "the node is on another chain"});
     node_->post_stored(number, settings_.node.timeout, std::move(done));
 }
 
@@ -179,7 +182,11 @@ void ControlRuntime::probe_node(std::function<void(std::string)> done) {
             member_.node_confirmed();
             logging::info("health monitor started");
             chain_.begin([this](Instant asked_at, const opstack::ChainReport& chain) {
-                member_.gossip_peers_seen(asked_at, chain.peer_id, chain.connected_peers);
+                const bool told = chain.node.error.empty();
+                member_.node_chain_read(
+                    told ? std::optional{opstack::identity_of(chain.node.facts)} : std::nullopt,
+                    opstack::identity_of(deps_.chain));
+                if (told) member_.gossip_peers_seen(asked_at, chain.peer_id, chain.connected_peers);
             });
             done({});
         },

@@ -62,8 +62,8 @@ asio::awaitable<void> ChainCheck::run(Answered answered) {
         if (report.node.error.empty()) {
             peer_id_ = report.peer_id;
             engine_difference_ = engine_difference(report);
-            answered(asked_at, report);
         }
+        answered(asked_at, report);
         Responses changed;
         const auto take = [&](const std::string& name, const opstack::ChainPart& part) {
             if (part.unreachable) return;

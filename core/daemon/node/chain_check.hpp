@@ -24,7 +24,8 @@ public:
     ChainCheck(opstack::NodeCalls& node, const config::Settings& settings, opstack::ChainFacts facts);
 
     using Answered = std::function<void(Instant asked_at, const opstack::ChainReport&)>;
-    /// Asks the driver again and again, because a node may restart with other settings.
+    /// Asks the driver again and again, because a node may restart with other settings. `answered` also gets
+    /// the failures.
     void begin(Answered answered);
     /// Must complete before this object is destroyed.
     boost::asio::awaitable<void> stop() { return tasks_.stop(); }

@@ -209,6 +209,7 @@ void NodePort::queue_turn(const Turn& turn) {
         plugin::SequencerDriver driver{deps_.driver, lane};
         turn.call.begin(driver, time_left(), [this, turn, alive = std::weak_ptr{alive_}](bool succeeded) {
             if (alive.expired()) return false;
+            if (turn.call.use == plugin::DriverUse::command) deps_.commanded();
             const bool repeat = interrupted_ && !succeeded;
             ended(control::Done{});
             if (repeat) queue_turn(turn);

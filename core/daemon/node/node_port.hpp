@@ -35,6 +35,8 @@ public:
         /// Runs slow work, such as decoding and hashing a block, on another thread.
         std::function<void(std::function<void()>)> worker;
         std::function<std::optional<payload::Envelope>()> replicated_head = [] { return std::nullopt; };
+        /// A start or an override that did not come from the control loop has ended, with any result.
+        std::function<void()> commanded = [] {};
     };
     explicit NodePort(Dependencies deps);
 

@@ -44,6 +44,16 @@ ChainFacts facts_in_chain_id(std::string_view json) {
     return {{"chain_id", std::to_string(*id)}};
 }
 
+peer_status::ChainIdentity identity_of(const ChainFacts& facts) {
+    const auto value = [&](std::string_view fact) {
+        const auto found = facts.find(fact);
+        return found == facts.end() ? std::string{} : normalized(found->second);
+    };
+    const auto number = value("genesis_l2_number");
+    return {value("chain_id"), value("l1_chain_id"),
+            number.empty() || number == "0" ? value("genesis_l2_hash") : ""};
+}
+
 ChainReport chain_in_lines(std::string_view lines) {
     constexpr std::string_view execution_prefix = "execution.";
     ChainReport out;

@@ -8,6 +8,8 @@
 #include <string_view>
 #include <vector>
 
+#include "core/conductor/peer_status/chain_identity.hpp"
+
 namespace conductor::opstack {
 
 /// Keys as in a profile: `chain_id`, `block_time_s`, `forks.canyon`. Numbers are decimal.
@@ -17,6 +19,8 @@ using ChainFacts = std::map<std::string, std::string, std::less<>>;
 [[nodiscard]] ChainFacts facts_in_rollup_config(std::string_view json);
 /// From a result of `eth_chainId`.
 [[nodiscard]] ChainFacts facts_in_chain_id(std::string_view json);
+/// The genesis of a chain that has migrated is not its block 0, and is left out.
+[[nodiscard]] peer_status::ChainIdentity identity_of(const ChainFacts& facts);
 
 /// What one process of the node says of its chain.
 struct ChainPart {

@@ -137,6 +137,8 @@ void Conductor::watch_gossip_peers() {
 
 void Conductor::watch_rollup_config() {
     later(15s, [this] { watch_rollup_config(); });
+    const peer_status::ChainIdentity chain{.chain_id = "130"};
+    member_.node_chain_read(node_answers() ? std::optional{chain} : std::nullopt, chain);
     if (!node_answers()) return;
     chain_facts_ = {{"chain_id", "130"}, {"forks.jovian", "0"}};
     if (const auto fork_at = host.chain.fork_at; fork_at && !host.node.lacks_fork)

@@ -1,0 +1,44 @@
+// What the policy tells its parts and the rest of the member. Nothing here changes its state.
+#include <algorithm>
+
+#include "core/conductor/control/other_sequencer.hpp"
+#include "core/conductor/control/policy.hpp"
+#include "core/conductor/control/standby.hpp"
+
+namespace conductor::control {
+
+void Policy::fill(Instant now, peer_status::Status& status) const {
+    status.gave_up_in = watch_.gave_up_in(now);
+    status.gave_up = status.gave_up_in != Term{};
+    report_rank({now, settings_, s_, at_head_}, feed_, status);
+}
+
+bool Policy::uncontested(const Head& offered, const std::optional<Head>& newest) const {
+    if (!settings_.added.guards_first_block) return true;
+    return !awaits_end_of_override() && !(newest && is_contested(now_, offered, *newest, start_inputs()));
+}
+
+StartInputs Policy::start_inputs() const {
+    StartInputs in{.term = s_.term, .peers = s_.peers, .newest = s_.head, .node = s_.node};
+    in.drops_posted = at_head_.drops_posted(now_);
+    in.just_began = now_ < s_.grace_from + quiet_span;
+    if (!term_) return in;
+    in.waived = term_->starts.waived();
+    in.may_transfer = now_ >= transfer_allowed_at();
+    // A member that was elected to reset the log needs time for that, however long ago its node has left.
+    if (auto& left = in.node.left_since; left && s_.overrules_log())
+        left = std::max(*left, term_->choice.elected_at());
+    return in;
+}
+
+LeaderInputs Policy::leader_inputs() const {
+    return {now_, settings_, s_, watch_, term_->starts, feed_.node_head(), runs<Starting>()};
+}
+
+Instant Policy::transfer_allowed_at() const {
+    const auto timeout = watch_.deadline(term_->choice.fitness(leader_inputs()));
+    return rate_limit_.allows_at(
+        {s_.health, s_.node.refuses, timeout && *timeout <= now_, term_->choice.has_produced()});
+}
+
+}  // namespace conductor::control
