@@ -173,7 +173,7 @@ class DropIn(PluginHostsTest):
         for host in hosts.all:
             self.use_first_block_only(host)
         hosts[3].set(HEALTHCHECK_MIN_PEER_COUNT="2")
-        hosts.bootstrap()
+        hosts.bootstrap(borrowed_name=True)
         self.assertRegex(hosts[3].log(), "option=OP_CONDUCTOR_HEALTHCHECK_MIN_PEER_COUNT profile=1 event=profile_overridden")
         self.assertNotIn("profile_overridden", hosts[1].log())
         self.reload(hosts[2], 'raft.snapshot-interval = "3m"\nhealthcheck.safe-interval = 77\n')

@@ -21,7 +21,7 @@ class Examples(PluginHostsTest):
             host.set(CONFIG=str(host.folder / next(iter(files))))
             host.environment |= {"LD_PRELOAD": str(BIN.parent / "tests/integration/volume/libsmall_volume.so"),
                                  "CONDUCTOR_VOLUME": str(host.data), "CONDUCTOR_VOLUME_BYTES": str(VOLUME_OF_THE_CHART)}
-        leader, successor, drained = hosts.bootstrap().roles()
+        leader, successor, drained = hosts.bootstrap(borrowed_name=True).roles()
         drained.ctl("drain")
         drained.stop()
         drained.node.kill()

@@ -116,6 +116,24 @@ bool Cluster::forked(const Member& member) const {
     return report.fork.branch == Branch::forked && (!report.head || report.head != best.stored_head);
 }
 
+bool Cluster::on_other_chain(const Member& member) const {
+    if (!member.report) return false;
+    const auto& own = member.report->node_chain;
+    if (member.listed || !own) return member.report->foreign_node;
+    // A newcomer cannot outvote a cluster of one.
+    if (const auto* leading = leader(); leading != nullptr && !leading->report->foreign_node)
+        if (const auto& chain = leading->report->node_chain; chain && chain->differs_from(*own)) return true;
+    std::vector<peer_status::ChainIdentity> others;
+    peer_status::ChainIdentity configured;
+    for (const auto& other : members) {
+        if (&other == &member || other.is_witness() || (!other.listed && voters() > 0)) continue;
+        others.push_back(other.report.value_or(Report{}).node_chain.value_or(peer_status::ChainIdentity{}));
+        if (!member.report->wrong_chain.empty() && other.report && other.report->wrong_chain.empty())
+            configured = others.back();
+    }
+    return is_outvoted(*own, configured, others);
+}
+
 std::optional<std::uint64_t> Cluster::lag(const Member& member) const {
     if (!member.report || !member.report->head || forked(member)) return std::nullopt;
     const auto own = member.report->head->number;

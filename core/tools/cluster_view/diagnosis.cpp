@@ -32,11 +32,23 @@ Particulars missing_blocks(bool produced_here, bool fed_from_outside) {
     return out;
 }
 
+namespace {
+
+Members sequencers_of(const Cluster& cluster) {
+    Members out;
+    for (const auto& member : cluster.members)
+        if (member.report && member.report->sequencing == true && !cluster.on_other_chain(member))
+            out.push_back(&member);
+    return out;
+}
+
+}  // namespace
+
 Diagnosis::Diagnosis(const Cluster& examined)
     : cluster{examined},
       leader{examined.leader()},
       responding{select([](const Report&) { return true; })},
-      sequencing{select([](const Report& report) { return report.sequencing == true; })} {}
+      sequencing{sequencers_of(examined)} {}
 
 Members Diagnosis::select(const std::function<bool(const Report&)>& wanted) const {
     Members out;
@@ -103,6 +115,12 @@ void Diagnosis::add(Severity severity, Code code, const Member* member, const st
     const bool may_pass = code == Code::no_leader || code == Code::no_sequencer ||
                           (code == Code::head_lost && advice.action == Action::wait);
     const bool stopped = severity == Severity::stopped && !(may_pass && blocks_are_on_time(cluster));
+    // A restart or a resync would hit another chain's sequencer.
+    if (advice.action == Action::restart_node || advice.action == Action::resync_node ||
+        advice.action == Action::empty_member)
+        for (const auto& other : cluster.members)
+            if (cluster.on_other_chain(other) && std::ranges::count(advice.members, other.id) > 0)
+                advice = advice_for_other_chain(other);
     if (advice.action == Action::restart_node && advice.members.size() == 1)
         if (const auto* owner = cluster.find(advice.members.front()))
             advice = advice_for_known_cause(*owner).value_or(advice);

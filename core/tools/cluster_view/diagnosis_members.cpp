@@ -234,6 +234,11 @@ void check_node(Diagnosis& d, const Member& member, const Report& report) {
 
 void check_network_of(Diagnosis& d, const Member& member) {
     const auto& difference = member.report->wrong_chain;
+    if (d.cluster.on_other_chain(member))
+        return d.add(Severity::warning, Code::wrong_chain, &member,
+                     "The node of " + member.id + " is on another chain than the other nodes" +
+                         (difference.empty() ? "." : ": " + difference + "."),
+                     advice_for_other_chain(member), {.causes = {"outvoted", difference}});
     if (difference.empty()) return;
     d.add(Severity::warning, Code::wrong_chain, &member,
           "The node of " + member.id + " is on another chain than the configured one: " + difference + ".",
@@ -377,7 +382,7 @@ void check_members(Diagnosis& d) {
         check_membership(d, member, *member.report);
         check_network_of(d, member);
         if (!member.listed) continue;
-        check_node(d, member, *member.report);
+        if (!d.cluster.on_other_chain(member)) check_node(d, member, *member.report);
         check_pause(d, member, *member.report);
     }
 }

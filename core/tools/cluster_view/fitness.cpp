@@ -61,6 +61,17 @@ Advice advice_for_node_blocker(const Member& member) {
     return configure_on(member.id, member.report->node_blocker.remedy + ".");
 }
 
+std::string other_chain_of(const Member& member) {
+    return "the node of " + member.id + " is on another chain than the other nodes";
+}
+
+Advice advice_for_other_chain(const Member& member) {
+    return configure_on(
+        member.id,
+        "point node.rpc and execution.rpc at this chain's node, and restart the conductor. Leave "
+        "the node at the present URLs alone, because another chain may depend on it.");
+}
+
 std::optional<Hindrance> why_unfit(const Cluster& cluster, const Member& member) {
     const auto& id = member.id;
     if (member.locked()) return Hindrance{silence_of(member), advice_for_silence(member)};
@@ -68,6 +79,8 @@ std::optional<Hindrance> why_unfit(const Cluster& cluster, const Member& member)
     const auto& report = *member.report;
     const Advice ask_doctor{.doctor = true};
     if (member.starting()) return Hindrance{opening_log_of(member), advice_for_opening_log({id})};
+    if (cluster.on_other_chain(member))
+        return Hindrance{other_chain_of(member), advice_for_other_chain(member)};
     if (!report.not_ready.text.empty())
         return Hindrance{id + " is not ready: " + report.not_ready.text,
                          advice_for_known_cause(member).value_or(ask_doctor)};
@@ -330,6 +343,7 @@ Advice advice_for_silence(const Member& member) {
 std::optional<Advice> advice_for_known_cause(const Member& member) {
     if (!member.report) return std::nullopt;
     const auto& report = *member.report;
+    if (report.foreign_node) return advice_for_other_chain(member);
     if (report.not_ready.node_lacks_conductor)
         return configure_on(
             member.id,

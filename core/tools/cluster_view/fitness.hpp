@@ -75,4 +75,8 @@ struct Hindrance {
 /// For a member whose node only looks broken, so that a plain restart of it would not help.
 [[nodiscard]] std::optional<Advice> advice_for_known_cause(const Member& member);
 
+/// For Cluster::on_other_chain(): the fact as a clause, and its fix.
+[[nodiscard]] std::string other_chain_of(const Member& member);
+[[nodiscard]] Advice advice_for_other_chain(const Member& member);
+
 }  // namespace conductor::cluster_view

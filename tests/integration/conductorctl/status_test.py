@@ -125,7 +125,7 @@ class Status(HostsTest):
         self.assertIn(("cluster_file_outdated", "seq-3", "warning"), [(one["code"], one["member"], one["severity"]) for one in shown["problems"]])
 
     def test_a_node_on_another_chain_than_the_profile_is_a_problem(self):
-        hosts = self.make_hosts(NETWORK="op-sepolia").bootstrap()
+        hosts = self.make_hosts(NETWORK="op-sepolia").bootstrap(borrowed_name=True)
         self.assertIn("op-sepolia has the chain_id 11155420, and the node 901", self.problem(hosts[1], "wrong_chain")["text"])
         self.assertNotEqual(hosts[1].ctl("status", None).returncode, 0)
         self.assert_one_growing_chain()

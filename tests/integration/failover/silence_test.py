@@ -11,7 +11,7 @@ def fail(host, port, method="*"):
 
 class Silence(HostsTest):
     def running(self, **options):
-        hosts = self.make_hosts(**options).bootstrap()
+        hosts = self.make_hosts(**options).bootstrap(borrowed_name="NETWORK" in options)
         self.await_blocks(8)
         return hosts.leader()
 

@@ -180,7 +180,7 @@ class ReadmeSteps(HostsTest):
         return hosts
 
     def test_a_slow_block_causes_no_election(self):
-        hosts = self.first_block_only().bootstrap()
+        hosts = self.first_block_only().bootstrap(borrowed_name=True)
         leader = hosts.leader()
         self.await_block_from(leader)
         self.expect_steady()

@@ -204,6 +204,31 @@ void check_nodes_use_conductors(Change& change) {
             change.refuse(obstacle->reason, obstacle->fix);
 }
 
+// All nodes may be those of a neighbouring chain, whose blocks would look like success. Only the profile can
+// tell, but once the log has a block, a borrowed name must not keep the other members out.
+void check_nodes_are_on_one_chain(Change& change) {
+    const auto& cluster = change.cluster();
+    const bool has_blocks = std::ranges::any_of(
+        cluster.members, [](const Member& member) { return member.report && member.report->stored_head; });
+    const std::string urls = "point node.rpc and execution.rpc at this chain's node";
+    for (const auto& member : cluster.members)
+        if (cluster.on_other_chain(member))
+            change.refuse_with_own_flag(other_chain_of(member), to_text(advice_for_other_chain(member)));
+    for (const auto& member : cluster.members)
+        if (member.report && !member.report->wrong_chain.empty() && !has_blocks)
+            change.refuse_with_own_flag(
+                "the node of " + member.id +
+                    " is on another chain than the configured one: " + member.report->wrong_chain,
+                "On each such member, " + urls + ", or correct network or rollup.config. Then restart it.");
+    for (const auto& one : cluster.members)
+        for (const auto& other : cluster.members)
+            if (one.id < other.id && one.report && one.report->node_chain && other.report &&
+                other.report->node_chain && one.report->node_chain->differs_from(*other.report->node_chain))
+                return change.refuse_with_own_flag(
+                    "the nodes of " + one.id + " and " + other.id + " are on different chains",
+                    "On the member that is wrong, " + urls + ". Then restart it.");
+}
+
 void plan_end_of_standby(Change& change, const std::string& founder) {
     if (!change.session.member(founder).conductord) return;
     change.step("record on " + founder + " that the cluster stands by",
@@ -211,6 +236,7 @@ void plan_end_of_standby(Change& change, const std::string& founder) {
 }
 
 void plan_rest_of_bootstrap(Change& change) {
+    check_nodes_are_on_one_chain(change);
     check_nodes_use_conductors(change);
     check_single_founder(change);
     const bool standby = change.context.has("--standby");
@@ -313,6 +339,10 @@ void plan_growth(Change& change) {
     check_single_founder(change);
     check_file_is_current(change);
     auto members = wanted_members(change, true);
+    for (const auto& wanted : members)
+        if (const auto& member = change.session.member(wanted.id);
+            !member.listed && change.cluster().on_other_chain(member))
+            change.refuse_with_own_flag(other_chain_of(member), to_text(advice_for_other_chain(member)));
     const auto is_listed = [&](const WantedMember& wanted) { return change.session.member(wanted.id).listed; };
     if (!std::ranges::all_of(members, is_listed)) check_nodes_use_conductors(change);
     // With fewer voters, the founder may be the member that does not respond. And only a leader's configuration
@@ -368,8 +398,10 @@ std::string still_starting(const Change& change) {
         const auto& not_ready = member.report->not_ready;
         if (not_ready.node_lacks_conductor) continue;  // the plan refuses that
         if (not_ready.awaits_node) return member.id + " is " + not_ready.text;
-        if (member.conductord && (!member.report->sequencing ||
-                                  (!member.report->head && !member.is_witness()) || member.address.empty()))
+        if (member.conductord &&
+            (!member.report->sequencing || member.report->awaits_chain ||
+             (!member.report->head && !member.is_witness() && !member.report->foreign_node) ||
+             member.address.empty()))
             return "the node of " + member.id + " has not responded to its conductor yet";
         if (member.conductord && !member.report->term) return member.id + " is starting";
     }

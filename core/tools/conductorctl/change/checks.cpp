@@ -40,7 +40,7 @@ std::vector<std::string> active_sequencers(const Cluster& cluster) {
     std::vector<std::string> out;
     for (const auto& member : cluster.members) {
         const auto& report = member.report ? member.report : member.foreign;
-        if (report && report->sequencing == true) out.push_back(member.id);
+        if (report && report->sequencing == true && !cluster.on_other_chain(member)) out.push_back(member.id);
     }
     return out;
 }
@@ -54,7 +54,7 @@ std::optional<Obstacle> stale_head(const Cluster& cluster, const Member& member)
     const auto prefix = "the node of " + member.id + " is at block " + std::to_string(own.number) + ", but ";
     for (const auto& other : cluster.members) {
         if (other.report && other.report->head && other.report->head->number > own.number &&
-            !cluster.forked(other))
+            !cluster.forked(other) && !cluster.on_other_chain(other))
             return Obstacle{prefix + other.id + " has block " + std::to_string(other.report->head->number),
                             "Wait until it has caught up, or use " + other.id + "."};
     }

@@ -29,7 +29,17 @@ std::string passing_error(const Change& change, const std::string& id, const Res
     return change.cluster().node_name({id}) + " of " + id + ": " + response.error().message;
 }
 
+// No flag skips this, because the risk would be another chain's.
+void check_own_chain(const Change& change, const std::string& id) {
+    if (const auto& member = change.session.member(id); change.cluster().on_other_chain(member))
+        throw CommandError{"refused: " + other_chain_of(member), to_text(advice_for_other_chain(member))};
+}
+
 Response send_stop(Change& change, const std::string& id) {
+    // A member reports a foreign sequencer as active only if it has started or overridden that one.
+    if (const auto& member = change.session.member(id);
+        !member.listed || !member.report || member.report->sequencing != true)
+        check_own_chain(change, id);
     auto stopped = change.session.call_node(id, "admin_stopSequencer");
     if (stopped || report::read_error(stopped.error().message).already_stopped) return stopped;
     // A node that cannot stop, as behind a signer that hangs, passes its health checks.
@@ -150,6 +160,7 @@ void check_no_override(Change& change, const std::string& id) {
 
 void plan_starting(Change& change) {
     const auto id = change.context.has("ID") ? change.context.value("ID") : settled_leader(change);
+    check_own_chain(change, id);
     await_node(change, id);
     // No leader gives an overridden node its blocks.
     if (change.report(id).overridden) await_head(change, id, [] { return false; });
@@ -180,6 +191,7 @@ void plan_stopping(Change& change) {
         return change.goal("no responding member has an active sequencer.");
     const auto id = ids.empty() ? change.leader() : ids.front();
     const auto report = fresh_report(change, id);
+    if (report.sequencing != true) check_own_chain(change, id);
     change.goal("the sequencer of " + id + " is stopped.");
     if (report.sequencing == false) return;
     if (report.leader && change.cluster().leader() != nullptr) check_all_paused(change);
@@ -192,6 +204,7 @@ void plan_stopping(Change& change) {
 
 void plan_moving(Change& change) {
     const auto id = change.context.value("ID");
+    check_own_chain(change, id);
     const auto report = fresh_report(change, id);
     const auto leader = settled_leader(change);
     change.goal(id + " leads and sequences.");
@@ -269,6 +282,7 @@ void require_node(const Change& change, const std::string& id) {
 }
 
 void check_start(Change& change, const std::string& id, const std::optional<cluster_view::Block>& coming_head) {
+    check_own_chain(change, id);
     check_override_blocks(change, id);  // first, because blocks that return look like those of a sequencer
     check_no_outside_sequencer(change);
     for (const auto& other : active_sequencers(change.cluster()))
