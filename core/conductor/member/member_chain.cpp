@@ -27,6 +27,11 @@ void Member::judge_chain() {
             judges_chain_soon_ = false;
             judge_chain();
         });
+    // An earlier process has started a sequencer that was never seen stopped and continues this log.
+    const auto& sequencer = loop_.policy().situation().sequencer;
+    const bool left_over =
+        sequencer.active() == control::Active::yes && sequencer.started_by() != control::StartedBy::other;
+    if (verdict == NodeChain::foreign && left_over && node().has_stored_head()) loop_.node_commanded();
     const auto before = std::exchange(node_chain_, verdict);
     if (before == verdict) return;
     loop_.chain_judged(verdict);

@@ -219,6 +219,20 @@ class Neighbours(HostsTest):
         self.await_foreign(leader)
         eventually(lambda: not leader.sim("status")["active"])
 
+    def test_a_restart_does_not_make_an_outvoted_member_forget_its_sequencer(self):
+        other = self.make_hosts(2, genesis_seed=8)
+        hosts = self.make_hosts().bootstrap()
+        leader, *followers = hosts.roles()
+        for host in (leader, *followers):
+            host.kill()
+        for host, node in zip(followers, other.all, strict=True):
+            self.point(host, node)
+            host.start()
+        hosts.leader()
+        leader.start()
+        self.await_foreign(leader)
+        eventually(lambda: not leader.sim("status")["active"])
+
     def test_a_node_with_other_fork_times_is_still_stopped_and_started(self):
         hosts = self.make_hosts().bootstrap()
         leader, odd, _ = hosts.roles()
