@@ -16,7 +16,9 @@ namespace conductor::opstack {
             .leads = member.readiness().holds_lease(),
             .leader_known = !member.readiness().leader().id.empty(),
             .needs_probe = orders.needs_probe(member.order_facts()) &&
-                           member.loop().policy().protections().probes_override};
+                           member.loop().policy().protections().probes_override,
+            .foreign_node = member.has_foreign_node(),
+            .owes_stop = !member.keeps_off_node()};
 }
 
 }  // namespace conductor::opstack

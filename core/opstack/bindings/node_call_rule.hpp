@@ -16,6 +16,8 @@ struct NodeCallFacts {
     bool admin_enabled{false};  ///< `rpc.enable-admin`
     bool needs_probe{false};    ///< refuse a start if the node turns out to have kept its override
     bool remote_caller{false};  ///< on another host, and without an operator's credential
+    bool foreign_node{false};   ///< it is on another chain than most nodes of the cluster
+    bool owes_stop{false};      ///< this conductor has started or overridden its sequencer
 };
 
 inline constexpr const char* override_kept{
@@ -24,6 +26,7 @@ inline constexpr const char* override_kept{
 /// The call could start a node that has kept its own override, while no other member waits for it. A client
 /// must not make such a call directly either.
 [[nodiscard]] inline bool node_call_forks(const NodeCallFacts& facts, const std::string& method) {
+    if (facts.foreign_node) return true;
     if (method == "admin_overrideLeader") return facts.override_ending;
     return method == "admin_startSequencer" &&
            (facts.override_ending || (facts.override_ended && !facts.leads));
@@ -31,6 +34,9 @@ inline constexpr const char* override_kept{
 
 /// Empty if the method may be passed on now.
 [[nodiscard]] inline std::string node_call_refusal(const NodeCallFacts& facts, const std::string& method) {
+    const bool starts = method == "admin_startSequencer" || method == "admin_overrideLeader";
+    if (facts.foreign_node && (starts || (method == "admin_stopSequencer" && !facts.owes_stop)))
+        return method + " is refused, because the node is on another chain than the other nodes";
     if (method == "optimism_syncStatus" || method == "admin_sequencerActive" ||
         method == "admin_stopSequencer" || method == "block_at")
         return {};
