@@ -16,6 +16,7 @@ class Committer:
         self.connection = http.client.HTTPConnection(host.url.removeprefix("http://"), timeout=30)
         self.number = 1 << 32
         self.noise = b""
+        self.host, self.linked = host, False
         host.hosts.resources.callback(self.connection.close)
 
     def next_block(self, size: int) -> bytes:
@@ -33,12 +34,18 @@ class Committer:
     def commit(self, size: int) -> float:
         """Returns the seconds until the acknowledgement, or infinity."""
         block = self.next_block(size)
+        if not self.linked:  # the conductor asks its node for the parent of a block that does not follow a stored one
+            parent = {"number": hex(self.number - 1), "hash": "0x" + block[32:64].hex(), "parentHash": "0x" + "0" * 64, "timestamp": "0x1"}
+            with contextlib.suppress(OSError):
+                self.host.sim("claimBlock", parent["number"], parent)
         began = time.monotonic()
         with contextlib.suppress(OSError, http.client.HTTPException):
             self.connection.request("POST", "/commit-unsafe-payload", block, {"Content-Type": "application/octet-stream"})
             reply = self.connection.getresponse()
             reply.read()
             if reply.status // 100 == 2:
+                self.linked = True
                 return time.monotonic() - began
         self.connection.close()
+        self.linked = False
         return math.inf

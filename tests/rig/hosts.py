@@ -281,10 +281,11 @@ class Hosts:
     def __getitem__(self, number):
         return self.all[number - 1]
 
-    def bootstrap(self):
+    def bootstrap(self, borrowed_name=False):
+        """With `borrowed_name` the members' profile is that of another chain than the nodes have."""
         for host in self.all[:3]:
             host.start()
-        self[1].ctl("bootstrap")
+        self[1].ctl("bootstrap --force" if borrowed_name else "bootstrap")
         return self
 
     def cluster_file(self, members=(1, 2, 3), urls=None, nonvoters=(), more=""):
