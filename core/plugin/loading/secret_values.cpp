@@ -95,9 +95,13 @@ bool is_account(std::string_view value) {
     return value.size() == 42 && value.starts_with("0x");
 }
 
+/// A namespace, `_`, and words in camel case. A random key has digits, or capitals in a row.
 bool is_rpc_method(std::string_view value) {
-    return std::ranges::any_of(std::array{"eth_", "admin_", "optimism_", "opp2p_", "net_", "conductor_"},
-                               [value](const char* start) { return value.starts_with(start); });
+    const auto parts = text::split(value, '_');
+    if (parts.size() != 2 || !is_lower_case_word(parts[0])) return false;
+    const auto words = split_at(parts[1], upper_case);
+    const auto capitals = std::ranges::count_if(parts[1], [](char c) { return upper_case.find(c) != nowhere; });
+    return std::ssize(words) == capitals + 1 && std::ranges::all_of(words, is_lower_case_word);
 }
 
 bool is_harmless(std::string_view value) {

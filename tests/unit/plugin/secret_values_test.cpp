@@ -22,6 +22,7 @@ TEST_CASE("the secrets among a program's variables and arguments are masked", "[
     using Case = std::pair<std::string, std::vector<std::string>>;
     for (const auto& [secret, values] :
          std::vector<Case>{{"k3Y9xQ71", {"ANY=k3Y9xQ71"}},
+                           {"sk_aBCdeFGhiJ", {"ANY=sk_aBCdeFGhiJ"}},
                            {"swordfish", {"DB_PASSWORD=swordfish"}},
                            {"4711", {"PIN=4711"}},
                            {"blue green tiger", {"MNEMONIC=blue green tiger"}},
