@@ -44,6 +44,8 @@ void add_error(ChainFacts& facts, const std::string& part, const conductor::Answ
 // The ids are the keys of an object, which the SDK cannot list. Each entry repeats its id, and inside a string
 // a quote is escaped, so no text of a peer can match.
 void add_peers(ChainFacts& facts, const std::string& dump) {
+    // libp2p's yamux pings after 30 s of silence, and waits 10 s for the response.
+    facts.emplace_back("peer_timeout_s", "40");
     constexpr std::string_view key = R"("peerID":")";
     for (auto at = dump.find(key); at != std::string::npos; at = dump.find(key, at)) {
         at += key.size();
@@ -77,8 +79,7 @@ ChainFacts Driver::chain_facts(const conductor_call& call) {
     const auto self = ask(PartialCall{host_, call, 4}, "opp2p_self");
     if (self.ok() && self.kind("/peerID") == CONDUCTOR_JSON_STRING)
         facts.emplace_back("peer_id", in_one_line(self.string("/peerID")));
-    // Only op-node is known to drop a silent peer within 40 s, so the connections of other programs prove
-    // nothing.
+    // When other programs drop a silent peer is unknown, so their connections prove nothing.
     if (program_of(self, Program::silent) == Program::op_node)
         if (const auto peers = ask(PartialCall{host_, call, 4}, "opp2p_peers", "[true]"); peers.ok())
             add_peers(facts, peers.raw());

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "core/conductor/control/gossip_evidence.hpp"
+
 namespace conductor::control {
 
 namespace {
@@ -10,8 +12,6 @@ namespace {
 constexpr Duration distrust_span = std::chrono::minutes{5};
 // Heavy blocks recur, such as the first one of each epoch. Each would cost a round of short turns again.
 constexpr Duration slowness_lasts = std::chrono::minutes{10};
-// libp2p drops a connection whose packets vanish after 40 s: it pings after 30 s of silence, and waits 10 s.
-constexpr Duration link_is_proven_after = std::chrono::seconds{45};
 
 }  // namespace
 
@@ -69,8 +69,8 @@ void BlockWatch::gossip_stays_away(Instant now) {
     if (now < distrusted_until_) distrusted_until_ = now + distrust_span;
 }
 
-Duration BlockWatch::gossip_limit() const {
-    return timeout_ == Duration::zero() ? link_is_proven_after : timeout_;
+Duration BlockWatch::gossip_limit(const peer_status::View& peers) const {
+    return GossipEvidence::limit(timeout_, peers);
 }
 
 Duration BlockWatch::limit(Fitness fitness) const {
@@ -101,51 +101,11 @@ std::optional<Instant> BlockWatch::deadline(Fitness fitness) const {
 // blocks are old, so the rule that needs links holds for such a leader too.
 Overdue BlockWatch::overdue(Instant now, Fitness fitness, const peer_status::View& peers) const {
     if (const auto due = deadline(fitness); due && now >= *due) return Overdue::commit;
-    return fitness == Fitness::healthy || timeout_ == Duration::zero() ? gossip_lost(now, peers)
-                                                                       : Overdue::nothing;
-}
-
-// One node may be deaf itself, so it takes two. And one of them must take the blocks from its log, because a
-// node that imports nothing looks like lost gossip too.
-//
-// Standbys that are cut off lack gossip as well, and a transfer to them would cut the users off. So without a
-// timeout only those count to which this leader's node has been connected throughout.
-Overdue BlockWatch::gossip_lost(Instant now, const peer_status::View& peers) const {
-    if (!expected_since_) return Overdue::nothing;
-    std::size_t fed = 0, behind = 0;
-    bool worked = false;
-    // A node can fetch from another what that one has from its log. It is then never ahead of that one.
-    const auto second_hand = [&](const peer_status::Head& head) {
-        return head.number.next() < stored_ && std::ranges::any_of(
-                                                   peers.rows,
-                                                   [&](const auto& other) {
-                                                       return other.status.gossip_missing &&
-                                                              other.status.head &&
-                                                              other.status.head->number >= head.number;
-                                                   });
-    };
-    for (const auto& row : peers.rows) {
-        const auto& status = row.status;
-        const auto led_for = now - row.age.value_or(Duration::zero()) - *expected_since_;
-        worked = worked || (status.gossip_missing && *status.gossip_missing + gossip_limit() < led_for);
-        const auto missing = std::min(status.gossip_missing.value_or(led_for), led_for);
-        const auto since = *expected_since_ + led_for - missing;
-        const auto& link = row.node_link;
-        const bool counts =
-            timeout_ != Duration::zero() ||
-            (link && status.head && link->until - std::max(link->from, since) >= link_is_proven_after);
-        // A poll that comes a little early must not cost another interval.
-        if (status.gossip_missing && missing >= gossip_limit() * 9 / 10)
-            fed += counts ? 1 : 0;
-        else if (status.continuation == peer_status::Continuation::behind ||
-                 (status.continuation == peer_status::Continuation::ready && status.head &&
-                  second_hand(*status.head)))
-            behind += counts ? 1 : 0;
-        else if (status.head && status.continuation != peer_status::Continuation::cannot)
-            return Overdue::nothing;
-    }
-    if (fed == 0 || fed + behind < 2) return Overdue::nothing;
-    return worked ? Overdue::gossip_ended : Overdue::gossip;
+    if (!expected_since_ || (fitness != Fitness::healthy && timeout_ != Duration::zero()))
+        return Overdue::nothing;
+    const auto loss = GossipEvidence::judge(now, {*expected_since_, stored_, timeout_}, peers);
+    if (loss == GossipLoss::unproven) return Overdue::nothing;
+    return loss == GossipLoss::ended ? Overdue::gossip_ended : Overdue::gossip;
 }
 
 }  // namespace conductor::control

@@ -58,7 +58,7 @@ public:
 
     [[nodiscard]] Overdue overdue(Instant now, Fitness fitness, const peer_status::View& peers) const;
     /// For so long the other nodes must have lacked gossip.
-    [[nodiscard]] Duration gossip_limit() const;
+    [[nodiscard]] Duration gossip_limit(const peer_status::View& peers) const;
     /// When a commit will be overdue. Without a timeout or a stall limit, that never happens to a healthy
     /// leader.
     [[nodiscard]] std::optional<Instant> deadline(Fitness fitness) const;
@@ -76,8 +76,6 @@ public:
     [[nodiscard]] std::string fingerprint(Instant now) const;
 
 private:
-    [[nodiscard]] Overdue gossip_lost(Instant now, const peer_status::View& peers) const;
-
     Duration timeout_;
     Duration turn_;
     Duration long_turn_;

@@ -24,7 +24,8 @@ Line handed_on(const char* why, const std::string& error) {
 Line timeout_line(const LeaderInputs& in, const LeaderChoice& choice) {
     const auto& s = in.situation;
     const bool gossip = choice.verdict().motive == Motive::gossip;
-    const auto limit = go_duration(gossip ? in.watch.gossip_limit() : in.watch.limit(choice.fitness(in)));
+    const auto limit =
+        go_duration(gossip ? in.watch.gossip_limit(s.peers) : in.watch.limit(choice.fitness(in)));
     auto cause = (gossip ? "no other node has received a block for " : "no block has come for ") + limit;
     // An op-node that cannot reach its conductor answers everything but the start.
     if (in.starts.failure() && s.sequencer.active() != Active::yes)

@@ -14,8 +14,6 @@ constexpr Duration override_look_period = std::chrono::milliseconds{250};
 constexpr Duration contact_lasts = std::chrono::seconds{2};  // several heartbeats, also on a slow link
 constexpr Duration traits_period = std::chrono::seconds{2};
 constexpr Duration shortest_poll_pause = std::chrono::milliseconds{250};
-// op-node publishes no block that is older than a minute.
-constexpr Duration surely_published_age = std::chrono::seconds{50};
 
 std::optional<std::string> marker(bool set) {
     return set ? std::optional{std::string{}} : std::nullopt;
@@ -199,8 +197,7 @@ void Member::leader_changed(const consensus::LeaderChanged& change) {
 
 void Member::head_moved(const payload::Envelope& block) {
     const control::Head head{block.number, block.hash};
-    const auto wall_s = std::chrono::floor<std::chrono::seconds>(ports_.clock.wall() - surely_published_age);
-    if (std::cmp_less(block.timestamp_s, wall_s.count())) node_links_.clear();
+    gossip_.block_stored(block.timestamp_s, ports_.clock.wall());
     loop_.head_moved(head, block.timestamp_s);
     watch_.stored_moved(head);
     orders_.block_stored();
@@ -231,8 +228,7 @@ void Member::vote_requested(const consensus::Sender& candidate) {
 
 peer_status::View Member::peers() const {
     auto view = table_.view(now());
-    for (auto& row : view.rows)
-        if (node_links_.contains(row.status.peer_id)) row.node_link = node_links_.at(row.status.peer_id);
+    gossip_.add_to(view);
     return view;
 }
 
@@ -309,15 +305,9 @@ void Member::node_uses_conductor(bool uses) {
         write_log({control::Level::warn, "the node no longer uses its conductor", "conductor_not_enabled"});
 }
 
-void Member::gossip_peers_seen(Instant asked_at, std::string own_peer_id,
-                               const std::vector<std::string>& connected) {
-    peer_id_ = std::move(own_peer_id);
-    const auto before = std::exchange(node_links_, {});
-    for (const auto& id : connected) {
-        // In a long pause between two looks, a connection may have ended and begun again.
-        const bool lasts = before.contains(id) && asked_at - before.at(id).until < std::chrono::seconds{15};
-        node_links_[id] = {lasts ? before.at(id).from : asked_at, asked_at};
-    }
+void Member::gossip_peers_seen(Instant asked_at, const control::GossipPeers& peers) {
+    peer_id_ = peers.own_id;
+    gossip_.peers_seen(asked_at, peers);
 }
 
 // An operator may replace the node under a running conductor. A node that does not answer keeps its last

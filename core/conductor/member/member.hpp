@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "core/conductor/control/control_loop.hpp"
+#include "core/conductor/control/gossip_evidence.hpp"
 #include "core/conductor/control/reminders.hpp"
 #include "core/conductor/member/chain_vote.hpp"
 #include "core/conductor/member/commit_judge.hpp"
@@ -96,9 +97,7 @@ public:
     // ---- what the owner finds out from time to time ----
     /// The node's answer after node_confirmed(). It may have restarted with other flags.
     void node_uses_conductor(bool uses);
-    /// Only from a node that drops a peer within 40 s if their packets vanish.
-    void gossip_peers_seen(Instant asked_at, std::string own_peer_id,
-                           const std::vector<std::string>& connected);
+    void gossip_peers_seen(Instant asked_at, const control::GossipPeers& peers);
     /// After each question for the node's chain, from node_confirmed() on. `told` is empty if it has failed.
     void node_chain_read(const std::optional<peer_status::ChainIdentity>& told,
                          peer_status::ChainIdentity profile);
@@ -224,8 +223,8 @@ private:
     control::NodeChain node_chain_{control::NodeChain::accepted};
     bool judges_chain_soon_{false};
     std::optional<control::NodeTraits> traits_;
-    std::map<std::string, peer_status::NodeLink> node_links_;  ///< by peer id
-    std::string peer_id_;                                      ///< of its node
+    control::GossipEvidence gossip_;
+    std::string peer_id_;  ///< of its node
     std::vector<std::string> cannot_dial_;
     std::set<ServerId> fast_failover_peers_;
     std::set<ServerId> guarding_peers_;                       ///< they have reported `guards_commits`

@@ -164,6 +164,7 @@ struct PeerEntry {
 /// The table at one moment, without this node itself, in the order of the membership.
 struct View {
     std::vector<PeerEntry> rows;
+    Duration link_proof{};  ///< a NodeLink of this length has carried packets; the member sets it
 
     /// Every member has been polled at least once since this process started.
     [[nodiscard]] bool first_poll_ended() const;

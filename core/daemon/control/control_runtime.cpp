@@ -186,7 +186,7 @@ void ControlRuntime::probe_node(std::function<void(std::string)> done) {
                 member_.node_chain_read(
                     told ? std::optional{opstack::identity_of(chain.node.facts)} : std::nullopt,
                     opstack::identity_of(deps_.chain));
-                if (told) member_.gossip_peers_seen(asked_at, chain.peer_id, chain.connected_peers);
+                if (told) member_.gossip_peers_seen(asked_at, chain.gossip);
             });
             done({});
         },

@@ -60,7 +60,7 @@ asio::awaitable<void> ChainCheck::run(Answered answered) {
         const auto asked_at = now();
         const auto report = co_await node_.chain(settings_.node.timeout);
         if (report.node.error.empty()) {
-            peer_id_ = report.peer_id;
+            peer_id_ = report.gossip.own_id;
             engine_difference_ = engine_difference(report);
         }
         answered(asked_at, report);

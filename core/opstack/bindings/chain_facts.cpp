@@ -77,9 +77,13 @@ ChainReport chain_in_lines(std::string_view lines) {
         } else if (part != &out.node && key == "genesis_l2_hash") {
             out.execution_genesis = std::move(value);
         } else if (part == &out.node && key == "peer_id") {
-            out.peer_id = std::move(value);
+            out.gossip.own_id = std::move(value);
         } else if (part == &out.node && key == "connected_peer") {
-            out.connected_peers.push_back(std::move(value));
+            out.gossip.connected.push_back(std::move(value));
+        } else if (part == &out.node && key == "peer_timeout_s") {
+            // The figure also sets how often the node is asked.
+            if (const auto seconds = text::to_integer<int>(value).value_or(0); seconds >= 4 && seconds <= 3600)
+                out.gossip.timeout = std::chrono::seconds{seconds};
         } else if (key.starts_with(fork_prefix)) {
             part->facts[normalized(plugin::sanitize_text(key))] = normalized(value);
         } else {

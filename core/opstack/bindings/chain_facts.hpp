@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/conductor/control/gossip_evidence.hpp"
 #include "core/conductor/peer_status/chain_identity.hpp"
 
 namespace conductor::opstack {
@@ -32,8 +33,7 @@ struct ChainReport {
     ChainPart node;
     std::optional<ChainPart> execution;            ///< empty if the node has no separate execution client
     std::optional<std::string> execution_genesis;  ///< hash of its block at the node's `genesis_l2_number`
-    std::string peer_id;                           ///< tells one node from another; empty if unknown
-    std::vector<std::string> connected_peers;      ///< their peer ids, if the driver can vouch for the links
+    control::GossipPeers gossip;
     bool not_offered{false};  ///< neither the driver nor the node can tell; `node.error` says so
 };
 /// From the result of a driver's `chain_facts` (docs/design/plugin-contract.md#drivers).

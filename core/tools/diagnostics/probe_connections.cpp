@@ -52,7 +52,7 @@ public:
         if (!targets_.chain.empty())
             out.add("network", network.profile.empty() ? "rollup.config" : network.profile);
         if (chain.not_offered) out.add("networkNotChecked", chain.node.error);
-        return out.add("node", facts_json(&chain.node).add("peerId", chain.peer_id))
+        return out.add("node", facts_json(&chain.node).add("peerId", chain.gossip.own_id))
             .add("engine", engine)
             .text();
     }

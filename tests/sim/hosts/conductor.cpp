@@ -132,7 +132,7 @@ void Conductor::watch_gossip_peers() {
     std::vector<std::string> connected;
     for (const auto& other : world.hosts)
         if (host.node.lists(other)) connected.push_back(peer_id(other));
-    member_.gossip_peers_seen(now(), peer_id(host), connected);
+    member_.gossip_peers_seen(now(), {peer_id(host), 40s, connected});
 }
 
 void Conductor::watch_rollup_config() {

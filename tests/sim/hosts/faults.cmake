@@ -134,7 +134,7 @@ plant(stop_hangs_after_a_rewind conductor/control/control_loop.cpp
   [[policy_.stops_node());]] [[!PLANTED && policy_.stops_node());]])
 plant(stall_goes_unnoticed conductor/control/block_watch.cpp
   [[    if (const auto due = deadline(fitness); due &&]] [[    if (const auto due = deadline(fitness); !PLANTED && due &&]])
-plant(lost_gossip_goes_unnoticed conductor/control/block_watch.cpp
+plant(lost_gossip_goes_unnoticed conductor/control/gossip_evidence.cpp
   [[    if (fed == 0 ||]] [[    if (PLANTED || fed == 0 ||]])
 plant(witness_keeps_leadership conductor/control/idle_leader.cpp
   [[    if (in.settings.witness) return true;]] [[    if (in.settings.witness) return !PLANTED;]])
@@ -149,7 +149,7 @@ plant(no_member_relays_leadership conductor/control/succession.cpp
 plant(turns_end_after_one_round conductor/control/succession.cpp
   [[        const bool tried_in_vain]] [[        if (PLANTED && !rank.trusted) return std::optional<std::tuple<bool, bool, std::uint64_t, peer_status::Rank>>{};
         const bool tried_in_vain]])
-plant(stuck_standbys_look_like_lost_gossip conductor/control/block_watch.cpp
+plant(stuck_standbys_look_like_lost_gossip conductor/control/gossip_evidence.cpp
   [[    std::size_t fed = 0, behind = 0;]] [[    std::size_t fed = PLANTED ? 1 : 0, behind = 0;]])
 plant(stuck_standbys_look_like_lost_gossip conductor/control/feed.cpp
   [[    if (*node_ < stored_ && now < refuses_until_) return cannot;]]

@@ -1,6 +1,6 @@
 conductor_test(control
   SOURCES ancestry_test.cpp block_time_test.cpp block_timeout_test.cpp control_loop_test.cpp describe_test.cpp
-    failed_targets_test.cpp feed_test.cpp foreign_node_test.cpp head_attempts_test.cpp health_scheduler_test.cpp
+    failed_targets_test.cpp feed_test.cpp foreign_node_test.cpp gossip_evidence_test.cpp head_attempts_test.cpp health_scheduler_test.cpp
     health_status_test.cpp idle_leader_test.cpp leader_choice_test.cpp leaderless_test.cpp node_liveness_test.cpp
     operator_test.cpp orders_test.cpp
     pace_test.cpp pending_calls_test.cpp planned_transfer_test.cpp policy_test.cpp protections_test.cpp rare_orders_test.cpp
