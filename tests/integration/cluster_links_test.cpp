@@ -112,6 +112,7 @@ TEST_CASE("a leader that was frozen for ten seconds denies leadership from its f
         const auto successor = cluster.successor_of(old);
         REQUIRE(successor >= 0);
         cluster.commit(20);
+        claim_parent(cluster.sites.at(old).node, small_block(3'000'000));
 
         // These requests wait in its sockets until it continues. All offer one block, because of two numbers
         // the lower one could be refused as a rival.

@@ -38,7 +38,7 @@ void CommitJudge::check_parent(const payload::Envelope& envelope, const control:
     const BlockNumber parent{envelope.number.value() - 1};
     deps_.read_block(parent, [this, envelope, done](const control::Answer& block) {
         if (control::lacks_parent({{envelope.number, envelope.hash}, envelope.parent}, block))
-            return done(control::CommitError{foreign});
+            return done(deps_.refusal(envelope).value_or(control::CommitError{foreign}));
         judge(envelope, done, {true, std::nullopt});
     });
 }

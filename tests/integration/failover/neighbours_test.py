@@ -1,5 +1,6 @@
 """Two chains share their hosts, and a URL of one leads to the other (docs/design/control-loop.md#node-of-another-chain)."""
 # ctest: COST 150
+import contextlib
 import json
 import unittest
 
@@ -182,8 +183,9 @@ class Neighbours(HostsTest):
         self.point(wrong, other)
         wrong.start()
         self.assert_stays(lambda: commands(other) == 0, 5)
-        leader.call("conductor_transferLeaderToServer", wrong.id, wrong.raft)
-        eventually(lambda: hosts.leader() is not wrong)
+        with contextlib.suppress(RpcError):  # leadership may be back before the response
+            leader.call("conductor_transferLeaderToServer", wrong.id, wrong.raft)
+        eventually(lambda: "event=leader_gained" in wrong.log() and hosts.leader() is not wrong)
         self.assert_one_growing_chain()
         self.assertEqual(commands(other), 0)
 
