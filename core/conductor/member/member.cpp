@@ -12,7 +12,6 @@ namespace {
 constexpr Duration tick_period = std::chrono::seconds{1};
 constexpr Duration override_look_period = std::chrono::milliseconds{250};
 constexpr Duration contact_lasts = std::chrono::seconds{2};  // several heartbeats, also on a slow link
-constexpr Duration traits_period = std::chrono::seconds{2};
 constexpr Duration shortest_poll_pause = std::chrono::milliseconds{250};
 
 std::optional<std::string> marker(bool set) {
@@ -146,6 +145,7 @@ void Member::node_confirmed() {
     node_confirmed_ = true;
     judge_chain();
     enable_loop_if_ready();
+    if (!settings_.policy.witness) watch_chain();
 }
 
 // The loop also waits for the store. A process that still holds the directory may be leading with the same
@@ -297,38 +297,6 @@ void Member::commit(payload::Envelope envelope, control::CommitDone done) {
     });
 }
 
-void Member::node_uses_conductor(bool uses) {
-    if (!open_ || uses != readiness_.node_lacks_conductor()) return;
-    readiness_.set_node_lacks_conductor(!uses);
-    loop_.node_ready(uses);
-    if (!uses)
-        write_log({control::Level::warn, "the node no longer uses its conductor", "conductor_not_enabled"});
-}
-
-void Member::gossip_peers_seen(Instant asked_at, const control::GossipPeers& peers) {
-    peer_id_ = peers.own_id;
-    gossip_.peers_seen(asked_at, peers);
-}
-
-// An operator may replace the node under a running conductor. A node that does not answer keeps its last
-// traits.
-void Member::watch_traits() {
-    ports_.node.read_traits([this](const Result<control::NodeTraits, control::Failed>& found) {
-        if (!found && found.error().kind == control::FailureKind::unsupported) return;
-        after(traits_period, [this] { watch_traits(); });
-        if (!found || std::exchange(traits_, *found) == *found) return;
-        loop_.node_described(*found);
-        write_log({control::Level::info,
-                   "the driver has described its node",
-                   "node_traits",
-                   {{"name", found->name},
-                    {"recognised", found->recognised},
-                    {"refused_commit_harms", found->refusal_harms},
-                    {"polling_disturbs", found->polling_disturbs},
-                    {"override_makes_no_block", found->override_futile}}});
-    });
-}
-
 // Once the shutdown has begun no call is made. The next process finds the saved order and continues.
 void Member::stop_node(const NodeQueries::StopConfirmed& done) {
     if (loop_.stopped()) return;
@@ -359,6 +327,7 @@ void Member::tick() {
     if (raft_runs())
         ports_.raft.set_proposal_interval(paced ? policy.block_watch().block_time() : std::nullopt);
     watch_.glance([this] { check_reminders(); });
+    watch_conductor_flag();
     // A crash of the node can lose a block of an override unnoticed, unless a look has shown that block.
     if (!orders_.orders().state().overridden) return;
     for (auto delay = override_look_period; delay < tick_period; delay += override_look_period)

@@ -95,12 +95,6 @@ public:
     void peers_polled();
 
     // ---- what the owner finds out from time to time ----
-    /// The node's answer after node_confirmed(). It may have restarted with other flags.
-    void node_uses_conductor(bool uses);
-    void gossip_peers_seen(Instant asked_at, const control::GossipPeers& peers);
-    /// After each question for the node's chain, from node_confirmed() on. `told` is empty if it has failed.
-    void node_chain_read(const std::optional<peer_status::ChainIdentity>& told,
-                         peer_status::ChainIdentity profile);
     /// An operator's start or override has been passed on to the node.
     void node_commanded() { loop_.node_commanded(); }
     /// The ids of the members to whose Raft port this one cannot connect.
@@ -159,7 +153,6 @@ private:
     void give_way_to(const consensus::Sender& leader);
     void enable_loop_if_ready();
     void stop_node(const NodeQueries::StopConfirmed& done);
-    void watch_traits();
     void judge_chain();
     void tick();
     void check_reminders();
@@ -168,6 +161,12 @@ private:
     [[nodiscard]] std::string missing_at_node() const;
     void save_history();
     void update_fast_failover(const peer_status::View& view);
+
+    // member_questions.cpp
+    void watch_traits();
+    void watch_chain();
+    void watch_conductor_flag();
+    void node_uses_conductor(bool uses);
 
     [[nodiscard]] report::Event event_stamp() const;
     [[nodiscard]] peer_status::Health checked_health() const;
@@ -236,6 +235,8 @@ private:
     std::uint64_t polls_{0};
     bool caught_up_{false};  ///< once since the start
     bool asks_caller_{false};
+    bool asks_for_flag_{false};
+    bool node_was_away_{false};  ///< since it last said whether it uses a conductor
     bool saved_by_hand_{false};
     bool node_confirmed_{false};
     bool open_{false};

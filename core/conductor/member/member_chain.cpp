@@ -12,12 +12,6 @@ constexpr Duration awaited_verdict_period = std::chrono::milliseconds{20};
 
 }  // namespace
 
-void Member::node_chain_read(const std::optional<peer_status::ChainIdentity>& told,
-                             peer_status::ChainIdentity profile) {
-    chain_vote_.node_asked(told, std::move(profile));
-    judge_chain();
-}
-
 void Member::judge_chain() {
     using control::NodeChain;
     if (!node_confirmed_ || settings_.policy.witness) return;

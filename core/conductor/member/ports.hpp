@@ -10,6 +10,7 @@
 #include <string>
 
 #include "core/conductor/control/ancestry.hpp"
+#include "core/conductor/control/gossip_evidence.hpp"
 #include "core/conductor/control/interfaces.hpp"
 #include "core/conductor/control/loop_interfaces.hpp"
 #include "core/conductor/control/protections.hpp"
@@ -73,6 +74,14 @@ struct Evidence {
     bool of_protocol{true};                  ///< false: the driver cannot tell why the node is at `own_head`
 };
 
+/// What the driver says of its node's chain and peers.
+struct ChainAnswer {
+    std::optional<peer_status::ChainIdentity> chain{};  ///< empty if the node has not told it
+    peer_status::ChainIdentity profile{};               ///< the configured one
+    control::GossipPeers gossip{};
+    bool never_told{false};  ///< neither the driver nor the node offers an answer
+};
+
 /// Each query waits for `node.rpc-timeout`. The failure `bad_config` says why the node needs an operator.
 class NodeQueries {
 public:
@@ -80,6 +89,7 @@ public:
     using EvidenceDone = std::function<void(Result<Evidence, control::Failed>)>;
     using PayloadDone = std::function<void(Result<payload::Envelope, ErrorText>)>;
     using TraitsDone = std::function<void(Result<control::NodeTraits, control::Failed>)>;
+    using ChainDone = std::function<void(const ChainAnswer&)>;
     /// The error is empty if the node has confirmed that it does not sequence.
     using StopConfirmed = std::function<void(bool was_running, const std::string& error)>;
     virtual ~NodeQueries() = default;
@@ -96,6 +106,9 @@ public:
     virtual void read_payload(const control::Head& block, PayloadDone done) = 0;
     /// Fails with `unsupported` if the driver reports none.
     virtual void read_traits(TraitsDone done) = 0;
+    virtual void read_chain(ChainDone done) = 0;
+    /// Whether the node uses a conductor, as control::ActiveIs. Fails with `unsupported` if it cannot tell.
+    virtual void read_conductor_flag(std::function<void(control::Answer)> done) = 0;
     /// Stops the sequencer, whatever the control loop does.
     virtual void confirm_stop(StopConfirmed done) = 0;
     /// As control::order::ProbeNode.

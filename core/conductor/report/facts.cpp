@@ -70,6 +70,7 @@ Report report_of(const Facts& facts) {
     out.witness = facts.witness;
     out.has_builder = facts.builder == Tristate::yes;
     out.guards_commits = facts.guards_commits;
+    out.peer_id = facts.peer_id;
     out.node_chain = facts.chain;
     out.foreign_node = facts.foreign_node;
     return out;

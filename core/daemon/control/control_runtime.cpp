@@ -138,25 +138,6 @@ void ControlRuntime::tick() {
     deps_.plugins.start_late_instances();
     if (raft_.runs()) check_links();
     member_.cannot_dial(links_.unreachable());
-    probe_node_again();
-}
-
-// A quick restart, or one behind a proxy, leaves no trace, so the question is repeated. But a sequencer that
-// commits has answered it, and a node that polling disturbs is asked only once it is back from an absence.
-void ControlRuntime::probe_node_again() {
-    const auto& s = member_.loop().policy().situation();
-    const bool away = s.node.headless || !member_.node().node_head();
-    was_away_ = was_away_ || away;
-    const bool commits = s.sequencing() && !member_.publishes_unstored() && !s.lacks_conductor;
-    const bool spared = s.protections.spares_polls && (away || !(was_away_ || s.lacks_conductor));
-    if (!probe_succeeded_ || commits || spared || std::exchange(probes_again_, true)) return;
-    node_->probe_again(settings_.node.timeout, [this](const control::Answer& answer) {
-        probes_again_ = false;
-        const auto* failed = std::get_if<control::Failed>(&answer);
-        if (stopping_ || (failed != nullptr && failed->kind != control::FailureKind::unsupported)) return;
-        was_away_ = false;
-        member_.node_uses_conductor(failed != nullptr || std::get<control::ActiveIs>(answer).active);
-    });
 }
 
 void ControlRuntime::check_links() {
@@ -181,13 +162,6 @@ void ControlRuntime::probe_node(std::function<void(std::string)> done) {
             probe_succeeded_ = true;
             member_.node_confirmed();
             logging::info("health monitor started");
-            chain_.begin([this](Instant asked_at, const opstack::ChainReport& chain) {
-                const bool told = chain.node.error.empty();
-                member_.node_chain_read(
-                    told ? std::optional{opstack::identity_of(chain.node.facts)} : std::nullopt,
-                    opstack::identity_of(deps_.chain));
-                if (told) member_.gossip_peers_seen(asked_at, chain.gossip);
-            });
             done({});
         },
         [this] { return member_.loop().policy().protections().spares_polls; });
@@ -251,7 +225,6 @@ boost::asio::awaitable<void> ControlRuntime::stop() {
     probe_.reset();
     member_.stop();
     if (probe_succeeded_) logging::info("stopping health monitor");
-    co_await chain_.stop();
     co_await cluster_admin_.stop();
     co_await links_.stop();
     co_await peers_.stop();

@@ -85,7 +85,6 @@ private:
     void read_stored(BlockNumber number, bool with_envelope,
                      const std::function<void(plugin::StoredBlocks::Found)>& done);
     void check_links();
-    void probe_node_again();
     void tick();
     void update_raft_gauges();
 
@@ -97,8 +96,6 @@ private:
     std::optional<LogIndex> elected_at_;  ///< the end of the log at the election, while this member leads
     bool stopping_{false};
     bool probe_succeeded_{false};
-    bool probes_again_{false};
-    bool was_away_{false};  ///< the node, since it last answered a probe
     AsioLoop clock_{deps_.core};
     AsioLoop probe_loop_{deps_.core};
     ControlLog log_{settings_.log.compat, deps_.metrics};
@@ -108,7 +105,8 @@ private:
     std::unique_ptr<NodePort> node_{make_node_port()};  ///< null on a witness
     opstack::NodeCalls node_calls_{deps_.core.get_executor(),
                                    node_ ? static_cast<plugin::DriverTurns&>(*node_) : no_node_, settings_};
-    DriverQueries node_queries_{node_calls_, node_.get(), deps_.node_probes, settings_};
+    ChainCheck chain_{node_calls_, settings_, deps_.chain};
+    DriverQueries node_queries_{node_calls_, node_.get(), chain_, deps_.node_probes, settings_};
     ClusterPort cluster_port_{self_, fetched_payload_};
     RaftNodePort raft_{self_, deps_.cluster, cluster_port_};
     PeerWatch peers_{deps_.core, settings_, deps_.peers};
@@ -116,7 +114,6 @@ private:
     ClusterAdmin cluster_admin_{deps_.core, self_, member_.moves(), [this] { return member_.peers(); }};
     LinkWatch links_{deps_.core, self_, !settings_.compat_go};
     std::optional<NodeProbe> probe_;
-    ChainCheck chain_{node_calls_, settings_, deps_.chain};
     OutageWatch outage_;
     DiskWatch disk_;
 };

@@ -8,8 +8,6 @@
 #include "core/conductor/config/rollup_config.hpp"
 #include "core/conductor/config/rollup_keys.hpp"
 #include "core/lib/base/text.hpp"
-#include "core/lib/runtime/clock.hpp"
-#include "core/lib/runtime/deadline.hpp"
 #include "core/lib/runtime/logging.hpp"
 
 namespace conductor::daemon {
@@ -17,9 +15,6 @@ namespace conductor::daemon {
 namespace asio = boost::asio;
 
 namespace {
-
-// A leader that publishes nothing stays for up to this long after its links have proved that.
-constexpr auto chain_interval = std::chrono::seconds{5};
 
 std::string engine_difference(const opstack::ChainReport& report) {
     auto engine = report.execution.value_or(opstack::ChainPart{}).facts;
@@ -50,34 +45,27 @@ opstack::ChainFacts facts_for(const config::NetworkSettings& network, opstack::C
 ChainCheck::ChainCheck(opstack::NodeCalls& node, const config::Settings& settings, opstack::ChainFacts facts)
     : node_{node}, settings_{settings}, facts_{std::move(facts)} {}
 
-void ChainCheck::begin(Answered answered) {
-    tasks_.spawn(node_.executor(), run(std::move(answered)));
-}
-
 // Only a new answer is logged. The health checks report a node that stays unreachable.
-asio::awaitable<void> ChainCheck::run(Answered answered) {
-    for (;;) {
-        const auto asked_at = now();
-        const auto report = co_await node_.chain(settings_.node.timeout);
-        if (report.node.error.empty()) {
-            peer_id_ = report.gossip.own_id;
-            engine_difference_ = engine_difference(report);
-        }
-        answered(asked_at, report);
-        Responses changed;
-        const auto take = [&](const std::string& name, const opstack::ChainPart& part) {
-            if (part.unreachable) return;
-            const auto [known, first] = latest_.try_emplace(name);
-            if (first && !part.error.empty()) log_rejection(name, part.error);
-            if (part.error.empty() && (first || known->second != part.facts))
-                changed[name] = known->second = part.facts;
-        };
-        take("node", report.node);
-        if (report.execution && !facts_.empty()) take("execution", *report.execution);
-        compare(changed);
-        if (report.not_offered && latest_["node"].empty()) break;
-        co_await pause_for(chain_interval);
+asio::awaitable<member::ChainAnswer> ChainCheck::ask() {
+    const auto report = co_await node_.chain(settings_.node.timeout);
+    member::ChainAnswer answer{.profile = opstack::identity_of(facts_), .gossip = report.gossip};
+    if (report.node.error.empty()) {
+        answer.chain = opstack::identity_of(report.node.facts);
+        engine_difference_ = engine_difference(report);
     }
+    Responses changed;
+    const auto take = [&](const std::string& name, const opstack::ChainPart& part) {
+        if (part.unreachable) return;
+        const auto [known, first] = latest_.try_emplace(name);
+        if (first && !part.error.empty()) log_rejection(name, part.error);
+        if (part.error.empty() && (first || known->second != part.facts))
+            changed[name] = known->second = part.facts;
+    };
+    take("node", report.node);
+    if (report.execution && !facts_.empty()) take("execution", *report.execution);
+    compare(changed);
+    answer.never_told = report.not_offered && latest_["node"].empty();
+    co_return answer;
 }
 
 const std::string& ChainCheck::source() const {
@@ -98,7 +86,6 @@ std::string ChainCheck::wrong_chain() const {
 
 void ChainCheck::fill(report::Report& report) const {
     report.wrong_chain = wrong_chain();
-    report.peer_id = peer_id_;
     const auto node = latest_.find("node");
     if (node == latest_.end()) return;
     const auto put = [](auto& facts, std::string fact, const std::string& value, const auto& chain) {

@@ -1,15 +1,14 @@
-// Keeps asking the node for its chain and its peers, and compares that chain with the configured network. A
+// Asks the node for its chain and its peers, and compares that chain with the configured network. A
 // difference is logged and reported, and never stops the daemon. Core thread.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
-#include <functional>
 #include <map>
 #include <string>
 
 #include "core/conductor/config/settings.hpp"
+#include "core/conductor/member/ports.hpp"
 #include "core/conductor/report/report.hpp"
-#include "core/lib/runtime/task_group.hpp"
 #include "core/opstack/bindings/chain_facts.hpp"
 #include "core/opstack/bindings/node_calls.hpp"
 
@@ -23,14 +22,9 @@ public:
     /// `facts` comes from facts_for().
     ChainCheck(opstack::NodeCalls& node, const config::Settings& settings, opstack::ChainFacts facts);
 
-    using Answered = std::function<void(Instant asked_at, const opstack::ChainReport&)>;
-    /// Asks the driver again and again, because a node may restart with other settings. `answered` also gets
-    /// the failures.
-    void begin(Answered answered);
-    /// Must complete before this object is destroyed.
-    boost::asio::awaitable<void> stop() { return tasks_.stop(); }
+    boost::asio::awaitable<member::ChainAnswer> ask();
 
-    /// Sets `wrong_chain`, `chain`, `configured_chain` and `peer_id`.
+    /// Sets `wrong_chain`, `chain` and `configured_chain`.
     void fill(report::Report& report) const;
 
 private:
@@ -38,7 +32,6 @@ private:
     [[nodiscard]] std::string wrong_chain() const;
     [[nodiscard]] const std::string& source() const;
     using Responses = std::map<std::string, opstack::ChainFacts>;  ///< by part: `node` or `execution`
-    boost::asio::awaitable<void> run(Answered answered);
     void log_rejection(const std::string& part, const std::string& error) const;
     void compare(const Responses& responses) const;
 
@@ -46,9 +39,7 @@ private:
     const config::Settings& settings_;
     opstack::ChainFacts facts_;
     Responses latest_;
-    std::string peer_id_;
     std::string engine_difference_;  ///< how the engine's chain differs from the node's
-    TaskGroup tasks_;
 };
 
 }  // namespace conductor::daemon

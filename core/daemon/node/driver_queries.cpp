@@ -91,6 +91,21 @@ DriverQueries::Task DriverQueries::traits(TraitsDone done) {
     done(*found);
 }
 
+void DriverQueries::read_chain(ChainDone done) {
+    tasks_.spawn(node_.executor(), chain_facts(std::move(done)));
+}
+
+DriverQueries::Task DriverQueries::chain_facts(ChainDone done) {
+    const auto answer = co_await chain_.ask();
+    done(answer);
+}
+
+void DriverQueries::read_conductor_flag(std::function<void(control::Answer)> done) {
+    if (port_ == nullptr)
+        return done(control::Failed{control::FailureKind::unsupported, "a witness has no node"});
+    port_->probe_again(settings_.node.timeout, std::move(done));
+}
+
 // The call may have to wait for a stop that hangs.
 void DriverQueries::read_payload(const control::Head& block, PayloadDone done) {
     if (port_ == nullptr) return done(ErrorText{"a witness has no node"});

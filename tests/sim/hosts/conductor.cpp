@@ -108,41 +108,6 @@ void Conductor::probe_node() {
     if (!host.witness && !host.node.up()) return later(1s, [this] { probe_node(); });
     raft_.node_answered = true;
     member_.node_confirmed();
-    if (host.witness) return;
-    watch_conductor_flag();
-    watch_gossip_peers();
-    watch_rollup_config();
-}
-
-// ---- what the daemon asks its node beside the control loop ----
-
-bool Conductor::node_answers() const {
-    return host.node.up() && !host.node.op_node.errs && now() >= host.node.op_node.frozen_until;
-}
-
-void Conductor::watch_conductor_flag() {
-    later(2s, [this] { watch_conductor_flag(); });
-    if (node_answers()) member_.node_uses_conductor(host.node.uses_conductor);
-}
-
-void Conductor::watch_gossip_peers() {
-    later(5s, [this] { watch_gossip_peers(); });
-    if (!node_answers() || !host.node.lists_peers) return;
-    const auto peer_id = [](const Host& of) { return "16Uiu2-" + of.ip; };
-    std::vector<std::string> connected;
-    for (const auto& other : world.hosts)
-        if (host.node.lists(other)) connected.push_back(peer_id(other));
-    member_.gossip_peers_seen(now(), {peer_id(host), 40s, connected});
-}
-
-void Conductor::watch_rollup_config() {
-    later(15s, [this] { watch_rollup_config(); });
-    const peer_status::ChainIdentity chain{.chain_id = "130"};
-    member_.node_chain_read(node_answers() ? std::optional{chain} : std::nullopt, chain);
-    if (!node_answers()) return;
-    chain_facts_ = {{"chain_id", "130"}, {"forks.jovian", "0"}};
-    if (const auto fork_at = host.chain.fork_at; fork_at && !host.node.lacks_fork)
-        chain_facts_["forks.karst"] = std::to_string((world.unix_ms() + (*fork_at - now()) / 1ms + 500) / 1000);
 }
 
 // ---- calls ----
@@ -155,7 +120,7 @@ void Conductor::commit(const payload::Envelope& block, const Respond<bool>& resp
 
 // The daemon adds its settings to a report. Without this one the diagnosis assumes the packaged value.
 void Conductor::report(const Respond<report::Report>& respond) {
-    member_.report([&its_world = world, facts = chain_facts_, respond](auto state) {
+    member_.report([&its_world = world, facts = driver_.chain_facts(), respond](auto state) {
         state.chain = facts;
         if (const auto interval = its_world.unsafe_interval)
             state.settings["healthcheck.unsafe-interval"] = go_duration(*interval);

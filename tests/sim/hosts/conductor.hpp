@@ -68,10 +68,6 @@ private:
     void start_raft(const std::optional<member::PeerAnswers>& early);
     void probe_node();
     void watch_links();
-    void watch_conductor_flag();
-    void watch_gossip_peers();
-    void watch_rollup_config();
-    [[nodiscard]] bool node_answers() const;
     void exit_when_saved();
 
     [[nodiscard]] Instant now() const override { return world.schedule.now(); }
@@ -95,7 +91,6 @@ private:
     CustomGate gate_{host.node};
     PeerCalls peers_{*this, settings_.daemon};
     SavedFiles saved_{*this};
-    std::map<std::string, std::string> chain_facts_;  // the node's last answer
     std::uint64_t alarm_{0};
     consensus::VoteHold vote_hold_{consensus::VoteHold::none};
     member::Member member_;

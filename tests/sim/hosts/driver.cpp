@@ -129,6 +129,34 @@ void Driver::read_traits(TraitsDone done) {
     });
 }
 
+void Driver::read_chain(ChainDone done) {
+    call(node_.op_node, settings_.node.timeout, [this, done = std::move(done)](const Failure& failure) {
+        member::ChainAnswer answer{.profile = {.chain_id = "130"}};
+        if (failure || !node_.up()) return done(answer);
+        auto& world = process_.world;
+        chain_facts_ = {{"chain_id", "130"}, {"forks.jovian", "0"}};
+        if (const auto fork_at = process_.host.chain.fork_at; fork_at && !node_.lacks_fork) {
+            const auto in_ms = (*fork_at - world.schedule.now()) / std::chrono::milliseconds{1};
+            chain_facts_["forks.karst"] = std::to_string((world.unix_ms() + in_ms + 500) / 1000);
+        }
+        const auto peer_id = [](const Host& of) { return "16Uiu2-" + of.ip; };
+        answer.chain = answer.profile;
+        answer.gossip.own_id = peer_id(process_.host);
+        if (node_.lists_peers) answer.gossip.timeout = keepalive_time;
+        for (const auto& other : world.hosts)
+            if (node_.lists(other)) answer.gossip.connected.push_back(peer_id(other));
+        done(answer);
+    });
+}
+
+void Driver::read_conductor_flag(TakeAnswer done) {
+    call(node_.op_node, settings_.node.timeout, [this, done = std::move(done)](const Failure& failure) {
+        if (failure) return done(*failure);
+        if (!node_.up()) return done(control::Failed{control::FailureKind::unreachable, "connection refused"});
+        done(control::ActiveIs{node_.uses_conductor});
+    });
+}
+
 void Driver::confirm_stop(StopConfirmed done) {
     ask(control::StopSequencer{}, [this, done = std::move(done)](const control::Answer& result) {
         if (const auto* stopped = std::get_if<control::Done>(&result)) return done(!stopped->already, {});

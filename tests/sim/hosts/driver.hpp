@@ -15,6 +15,8 @@ public:
         : process_{process}, node_{process.host.node}, log_{log}, settings_{settings} {}
 
     void ask(const control::Task& task, const TakeAnswer& done);
+    /// As of the last read_chain() that the node has answered.
+    [[nodiscard]] const std::map<std::string, std::string>& chain_facts() const { return chain_facts_; }
 
     [[nodiscard]] control::CallPort& node_calls() override { return *this; }
     void read_head(HeadDone done) override;
@@ -22,6 +24,8 @@ public:
     void read_evidence(const control::Link& newest, EvidenceDone done) override;
     void read_payload(const control::Head& block, PayloadDone done) override;
     void read_traits(TraitsDone done) override;
+    void read_chain(ChainDone done) override;
+    void read_conductor_flag(TakeAnswer done) override;
     void confirm_stop(StopConfirmed done) override;
     void probe_override(std::function<void(bool)> done) override;
     [[nodiscard]] bool probing() const override { return probes_ > 0; }
@@ -42,6 +46,7 @@ private:
     RaftLoop& log_;
     const config::Settings& settings_;
     int probes_{0};
+    std::map<std::string, std::string> chain_facts_;
 };
 
 class CustomGate final : public control::HealthCheck {

@@ -11,8 +11,6 @@ using namespace std::chrono_literals;
 
 namespace {
 
-// libp2p sends a keepalive after 30 s of silence, and waits 10 s for the answer.
-constexpr Duration keepalive_time = 40s;
 constexpr Duration oldest_gossip = 60s;
 
 }  // namespace

@@ -19,6 +19,9 @@ enum class NodeKind : std::uint8_t {
     base,     ///< repeats a failed commit for ever, even when stopped; an override changes nothing in it
 };
 
+/// libp2p sends a keepalive after 30 s of silence, and waits 10 s for the answer.
+inline constexpr Duration keepalive_time = std::chrono::seconds{40};
+
 /// How a node loses its gossip links.
 enum class GossipCut : std::uint8_t {
     closed,  ///< the connections end

@@ -111,17 +111,7 @@ struct DrivenNodes {
         run_until([&] { return result->has_value(); });
         return result->value();
     }
-    /// Lets `check` make its first attempt. Two later reports in a row usually end after it, but may overtake
-    /// it. So a test that expects a log line passes its `capture`.
-    void attempt(ChainCheck& check, const logging::Capture* capture = nullptr) {
-        check.begin([](auto&&...) {});
-        if (capture != nullptr) run_until([&] { return !capture->lines().empty(); });
-        (void)finish(calls.chain(30s));
-        (void)finish(calls.chain(30s));
-        bool stopped = false;
-        boost::asio::co_spawn(core, check.stop(), [&](const std::exception_ptr&) { stopped = true; });
-        run_until([&] { return stopped; });
-    }
+    void attempt(ChainCheck& check) { (void)finish(check.ask()); }
 
     boost::asio::io_context& core;
     boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work{core.get_executor()};
@@ -199,7 +189,7 @@ TEST_CASE("a wrong network is reported in one line for both nodes and all facts"
     const logging::Capture capture;
     ChainCheck check{
         driven.calls, nodes.settings, {{"chain_id", "10"}, {"block_time_s", "2"}, {"forks.canyon", "5"}}};
-    driven.attempt(check, &capture);
+    driven.attempt(check);
     CHECK(capture.lines().size() == 1);
     CHECK(
         capture.contains("fact=chain_id configured=10 node=901 part=execution,node "
@@ -215,7 +205,7 @@ TEST_CASE("an unknown network is an error only if the node rejects optimism_roll
     DrivenNodes driven{nodes, GENERATE(DriverKind::op_node, DriverKind::of_abi_0_1)};
     const logging::Capture capture;
     ChainCheck check{driven.calls, nodes.settings, {}};
-    driven.attempt(check, rejects ? &capture : nullptr);
+    driven.attempt(check);
     CHECK(capture.contains("event=network_unidentified") == rejects);
 }
 
@@ -231,7 +221,7 @@ TEST_CASE("the comparison of the network goes on after one refusal", "[daemon][p
     DrivenNodes driven{nodes, DriverKind::of_abi_0_1};
     const logging::Capture capture{logging::Level::warn};
     ChainCheck check{driven.calls, nodes.settings, {{"chain_id", "10"}}};
-    driven.attempt(check, &capture);
+    driven.attempt(check);
     CHECK(capture.contains("configured=10 node=901"));
 }
 
