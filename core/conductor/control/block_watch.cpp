@@ -57,16 +57,23 @@ void BlockWatch::block_stored(Instant now, BlockNumber number, std::uint64_t tim
     if (own) distrusted_until_ = {};
 }
 
-void BlockWatch::give_up(Instant now, Term term) {
+void BlockWatch::give_up(Instant now, Term term, Overdue why) {
+    if (why == Overdue::gossip || why == Overdue::gossip_ended)
+        round_.give_up(now, term, why == Overdue::gossip_ended);
     gave_up_in_ = term;
     distrusted_until_ = now + distrust_span;
     worked_at_ = now;
     begun_anew_ = false;
 }
 
-// If no leader's blocks arrive, as when all signers have failed, another round of turns would not help.
-void BlockWatch::gossip_stays_away(Instant now) {
-    if (now < distrusted_until_) distrusted_until_ = now + distrust_span;
+// If no leader's blocks arrive, as when all signers have failed, another round of turns would not help. Any
+// other distrust ends in time, because some kinds of node never have gossip.
+void BlockWatch::note_gossip(Instant now, bool deaf, const peer_status::View& peers) {
+    const bool missing = deaf || std::ranges::any_of(peers.rows, [](const peer_status::PeerEntry& row) {
+                             return row.status.gossip_missing && !row.was_drained;
+                         });
+    round_.block_stored(now, missing, std::max(gossip_limit(peers), long_turn_));
+    if (deaf && gossip_lost_in() != Term{} && now < distrusted_until_) distrusted_until_ = now + distrust_span;
 }
 
 Duration BlockWatch::gossip_limit(const peer_status::View& peers) const {

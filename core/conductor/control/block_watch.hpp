@@ -8,6 +8,7 @@
 #include <string>
 
 #include "core/conductor/control/block_time.hpp"
+#include "core/conductor/control/gossip_round.hpp"
 #include "core/conductor/peer_status/table.hpp"
 #include "core/lib/base/clock.hpp"
 
@@ -52,9 +53,9 @@ public:
     /// `own`: this member has produced it, and goes on leading.
     void block_stored(Instant now, BlockNumber number, std::uint64_t timestamp_s, bool own);
     /// Ends the turn. If this member goes on leading, its next one begins.
-    void give_up(Instant now, Term term);
-    /// Another leader's block has been stored, and this member's node lacks gossip.
-    void gossip_stays_away(Instant now);
+    void give_up(Instant now, Term term, Overdue why);
+    /// After block_stored(). `deaf`: another member leads, and this member's node lacks gossip.
+    void note_gossip(Instant now, bool deaf, const peer_status::View& peers);
 
     [[nodiscard]] Overdue overdue(Instant now, Fitness fitness, const peer_status::View& peers) const;
     /// For so long the other nodes must have lacked gossip.
@@ -64,6 +65,8 @@ public:
     [[nodiscard]] std::optional<Instant> deadline(Fitness fitness) const;
     /// The term in which this member has lately given up; zero if it has not.
     [[nodiscard]] Term gave_up_in(Instant now) const { return now < distrusted_until_ ? gave_up_in_ : Term{}; }
+    /// As GossipRound::joined_in().
+    [[nodiscard]] Term gossip_lost_in() const { return round_.joined_in(); }
     /// The time that the present turn may last without a sign of work.
     [[nodiscard]] Duration limit(Fitness fitness) const;
     /// Since when a block has been expected without a sign of work.
@@ -88,6 +91,7 @@ private:
     BlockTime block_time_;
     Term gave_up_in_;
     Instant distrusted_until_{};
+    GossipRound round_;
     Instant block_begun_at_{};
     Instant slow_until_{};  ///< all turns are long until then
     std::size_t others_{0};

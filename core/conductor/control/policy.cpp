@@ -137,7 +137,7 @@ void Policy::on(const HeadMoved& event) {
     if (goes_on || calls_.has<StartSequencer>()) term_->choice.block_produced(now_, event.timestamp_s);
     if (goes_on) s_.sequencer.own_block_stored(now_);
     feed_.block_stored(now_, event.head.number);
-    if (!term_ && feed_.gossip_missing(now_)) watch_.gossip_stays_away(now_);
+    watch_.note_gossip(now_, !term_ && feed_.gossip_missing(now_), s_.peers);
 }
 
 void Policy::block_offered(Instant at, BlockNumber number) {
@@ -438,7 +438,7 @@ void Policy::review_leadership() {
     s_.has_successor = term_->choice.verdict().motive != Motive::none;
     s_.may_hand_over = now_ >= transfer_allowed_at();
     if (!s_.may_hand_over) recheck_at_ = transfer_allowed_at();
-    if (review.timed_out && !s_.has_successor) watch_.give_up(now_, s_.term);
+    if (review.timed_out && !s_.has_successor) watch_.give_up(now_, s_.term, Overdue::commit);
 }
 
 // An action continues only while the state table still asks for one of its kind.
@@ -572,7 +572,7 @@ void Policy::transfer_by_verdict() {
     chosen_.action = LoopAction::hand_over;
     auto plan = plan_transfer(leader_inputs(), term_->choice, chosen_.began_in);
     for (auto& line : plan.lines) log(std::move(line));
-    if (plan.gives_up) watch_.give_up(now_, s_.term);
+    if (plan.gives_up) watch_.give_up(now_, s_.term, term_->choice.verdict().overdue);
     rate_limit_.transfer_began(now_, s_.health);
     begin_transfer(std::move(plan.request), plan.stop_wait);
 }

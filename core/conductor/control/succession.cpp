@@ -101,7 +101,21 @@ Verdict without_blocks(const LeaderFacts& facts) {
     return {unable ? Motive::unable : Motive::overdue, std::move(successors)};
 }
 
-// If every node is slow or lacks gossip, each member tries once, and the last one keeps producing. If this
+// Standbys that refuse a sound leader's blocks look like a mute leader, and may be mute themselves. So a round
+// without success goes back to the member with which it began, and that one stays.
+bool is_earlier_in_round(const LeaderFacts& facts, const peer_status::Status& other) {
+    return facts.overdue == Overdue::gossip && other.gossip_lost_in != Term{} &&
+           (facts.gossip_lost_in == Term{} || other.gossip_lost_in < facts.gossip_lost_in);
+}
+
+// Another try would cost the users of a sound leader a further turn without blocks.
+bool round_has_come_back(const LeaderFacts& facts) {
+    return facts.overdue == Overdue::gossip && facts.gossip_lost_in != Term{} &&
+           std::ranges::any_of(facts.peers.rows,
+                               [](const PeerEntry& row) { return row.status.gossip_lost_in != Term{}; });
+}
+
+// If every node is slow or lacks gossip, each member tries once. Of slow ones the last keeps producing. If this
 // leader has worked well before, the fault is new, and earlier turns tell nothing about it.
 Verdict while_impaired(const LeaderFacts& facts) {
     const bool slow = facts.overdue == Overdue::slow || facts.overdue == Overdue::slowed;
@@ -111,13 +125,16 @@ Verdict while_impaired(const LeaderFacts& facts) {
         const auto& rank = member.rank;
         // A gate that fails on all members must not keep a leader under which the chain falls behind.
         const bool no_worse = rank.passes || (slow && !facts.own.passes);
-        const bool fit = rank.continuation == Continuation::ready && no_worse && (rank.trusted || is_new);
+        const bool untried = is_new || (rank.trusted && !round_has_come_back(facts));
+        const bool goes_back = !untried && is_earlier_in_round(facts, row.status);
+        const bool fit = rank.continuation == Continuation::ready && no_worse && (untried || goes_back);
         // Beside an old head, op-conductor's report says nothing about its node.
         const bool worth_a_try = facts.overdue == Overdue::slowed && rank.continuation == Continuation::unknown;
-        const std::tuple key{fit, fit && rank.passes, UINT64_MAX - row.status.gave_up_in.value(), rank};
+        const auto turn = goes_back ? row.status.gossip_lost_in : row.status.gave_up_in;
+        const std::tuple key{fit, fit && rank.passes, !goes_back, UINT64_MAX - turn.value(), rank};
         return (fit || worth_a_try) && !has_failed(facts, row) ? std::optional{key} : std::nullopt;
     });
-    return {slow ? Motive::slow : Motive::gossip, std::move(successors)};
+    return {slow ? Motive::slow : Motive::gossip, std::move(successors), facts.overdue};
 }
 
 // This leader may be the only one that can produce, so it gives way only to a member that is ready and better.

@@ -38,6 +38,7 @@ enum class Motive : std::uint8_t {
 struct Verdict {
     Motive motive{Motive::none};
     Successors successors{};
+    Overdue overdue{Overdue::nothing};  ///< with the motives `gossip` and `slow`
 };
 
 struct SuccessionRules {
@@ -61,6 +62,7 @@ struct LeaderFacts {
     std::optional<Instant> suspected_at{};   ///< since then it counts as dead, although it may be at work
     std::optional<Instant> failing_since{};  ///< of its checks
     std::optional<Instant> won_at{};         ///< set if no leader has chosen it, so that chance has
+    Term gossip_lost_in{};                   ///< as GossipRound::joined_in()
 };
 
 /// The members that could take over from a leader that produces nothing. `least` is what their nodes must

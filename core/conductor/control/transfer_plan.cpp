@@ -99,7 +99,7 @@ std::vector<Line> explain(const LeaderInputs& in, const LeaderChoice& choice, co
 
 TransferPlan plan_transfer(const LeaderInputs& in, const LeaderChoice& choice, const LoopState& began_in) {
     const auto& s = in.situation;
-    const auto& [motive, successors] = choice.verdict();
+    const auto& [motive, successors, overdue] = choice.verdict();
     HandOverRequest request{s.health.healthy ? Cause::policy : Cause::unhealthy,
                             s.sequencer.active() != Active::no, successors};
     // Raft takes the first of equal voters, so two broken members would keep leadership between them. Its

@@ -60,6 +60,7 @@ json::Object status_object(const ServerId& id, const Status& status) {
     if (status.gave_up_in != Term{}) object.add("gaveUpTerm", status.gave_up_in.value());
     if (status.continuation != Continuation::unknown) object.add("continues", to_text(status.continuation));
     if (status.priority != 0) object.add("priority", status.priority);
+    if (status.gossip_lost_in != Term{}) object.add("gossipLostTerm", status.gossip_lost_in.value());
     if (status.gossip_missing) object.add("gossipMissingMs", nullable(status.gossip_missing));
     if (status.witness) object.add("witness", true);
     if (status.builder != Tristate::unknown) object.add("builder", nullable(status.builder));
@@ -173,6 +174,7 @@ std::optional<Status> read_status(std::string_view text) {
     status.gave_up_in = Term{object["gaveUpTerm"].u64().value_or(0)};
     status.continuation = continuation_of(field("continues", &json::View::string).value_or(""));
     status.priority = object["priority"].u64().value_or(0);
+    status.gossip_lost_in = Term{object["gossipLostTerm"].u64().value_or(0)};
     status.gossip_missing = read_span(object["gossipMissingMs"]);
     for (const auto& id : object["successors"].elements())
         status.successors.emplace_back(id.string().value_or(""));

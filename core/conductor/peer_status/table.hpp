@@ -117,6 +117,7 @@ struct Status {
     std::string peer_id{};                  ///< of its node, in the nodes' gossip network
     std::optional<std::int64_t> unix_ms{};  ///< its wall clock; versions up to 0.11 do not tell
     ChainIdentity chain{};                  ///< of its node
+    Term gossip_lost_in{};                  ///< as control::GossipRound::joined_in()
     friend bool operator==(const Status&, const Status&) = default;
 };
 

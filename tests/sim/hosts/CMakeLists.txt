@@ -69,7 +69,7 @@ set_tests_properties(sim_hosts_undrain sim_hosts_replaced_log_end sim_hosts_unhe
 add_test(NAME sim_hosts_alarms COMMAND sim_hosts --story unhealthy_on_time --seeds 300)
 set_tests_properties(sim_hosts_alarms PROPERTIES TIMEOUT 900 LABELS sim)
 foreach(story IN ITEMS signer_fails signer_fails_without_evidence all_signers_fail preferred_signer_fails standbys_split_off
-    standbys_import_slowly old_blocks fork_missed conductor_flags_lost preferred_cannot_dial gossip_storm founder_storm halted)
+    standbys_import_slowly standbys_refuse_gossip old_blocks fork_missed conductor_flags_lost preferred_cannot_dial gossip_storm founder_storm halted)
   add_test(NAME sim_hosts_${story} COMMAND sim_hosts --story ${story} --seeds 12)
   set_tests_properties(sim_hosts_${story} PROPERTIES TIMEOUT 900 LABELS sim)
 endforeach()

@@ -128,6 +128,35 @@ void all_signers_fail(World& world, Twists& /*twists*/) {
     mend(hosts);
 }
 
+// The leader and the users have read a new sequencer key on L1, and the standbys have not.
+void standbys_refuse_gossip(World& world, Twists& twists) {
+    auto hosts = settled_cluster(world);
+    if (world.one_in(3)) {  // an earlier round, which a successor has ended
+        hosts[0]->node.signer_fails = true;
+        require_users_get_blocks(*hosts[0], 60s, "after the signer has failed");
+        world.actors.sleep(world.random.between(60s, 120s));
+        hosts[0]->node.signer_fails = false;
+        std::iter_swap(hosts.begin(), std::ranges::find(hosts, &sequencer_of(hosts)));
+    }
+    auto& sound = *hosts[0];
+    const auto before = world.elections;
+    for (auto* host : {hosts[1], hosts[2]}) host->node.misses_key_change = true;
+    world.actors.sleep(3min);
+    require(users_get_blocks(sound), "verifier: leadership does not return to the member that can publish");
+    world.actors.sleep(6min);
+    require(world.elections <= before + hosts.size(), "calm: more than one round beside standbys that refuse");
+    twists.draw(0, 1, {[&] {
+                    auto& standby = *hosts[1 + world.below(2)];
+                    standby.kill();
+                    standby.start();
+                    world.actors.sleep(2min);
+                    require(world.elections <= before + hosts.size(), "calm: a restart begins another round");
+                }});
+    for (auto* host : hosts) host->node.misses_key_change = false;
+    world.actors.sleep(20s);
+    require_all_clear(hosts, "when the standbys have read the key");
+}
+
 // Nothing shows a failed signer on a standby, so only its last turn speaks against it, for five minutes.
 void preferred_signer_fails(World& world, Twists& /*twists*/) {
     const auto hosts = cluster_that_prefers_the_first(world);

@@ -136,6 +136,8 @@ plant(stall_goes_unnoticed conductor/control/block_watch.cpp
   [[    if (const auto due = deadline(fitness); due &&]] [[    if (const auto due = deadline(fitness); !PLANTED && due &&]])
 plant(lost_gossip_goes_unnoticed conductor/control/gossip_evidence.cpp
   [[    if (fed == 0 ||]] [[    if (PLANTED || fed == 0 ||]])
+plant(round_ends_on_the_last_member conductor/control/succession.cpp
+  [[        const bool goes_back = ]] [[        const bool goes_back = !PLANTED && ]])
 plant(witness_keeps_leadership conductor/control/idle_leader.cpp
   [[    if (in.settings.witness) return true;]] [[    if (in.settings.witness) return !PLANTED;]])
 plant(deep_gap_is_not_repaired conductor/control/sequencer_start.cpp

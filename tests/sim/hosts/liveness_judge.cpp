@@ -202,8 +202,8 @@ bool LivenessJudge::deserves_to_lead(const Host& leader) const {
     };
     return std::ranges::none_of(hosts(), [&](const Host* other) {
         const auto& node = other->node;
-        return node.up() &&
-               (!node.gossips || parted(node) || (!node.imports_nothing && merits(*other) > merits(leader)));
+        return node.up() && (!node.gossips || node.misses_key_change || parted(node) ||
+                             (!node.imports_nothing && merits(*other) > merits(leader)));
     });
 }
 

@@ -341,7 +341,7 @@ void Node::publish(const Block& block) {
     stop_waits_ = block.invalid || block.parent != head().hash;
     insert(block);
     const bool too_old = !publishes_old_blocks && block.built + oldest_gossip < host_.world.schedule.now();
-    if (!signer_fails && !too_old) gossip(block);
+    if (!signer_fails && !misses_key_change && !too_old) gossip(block);
 }
 
 void Node::gossip(const Block& block) {
@@ -361,8 +361,9 @@ void Node::gossip(const Block& block) {
 }
 
 bool Node::hears(const Host& other) const {
-    return &other != &host_ && &other.chain == &host_.chain && up_ && gossips && other.node.up_ &&
-           other.node.gossips && !other.node.withholds_ && is_split_off() == other.node.is_split_off();
+    return &other != &host_ && &other.chain == &host_.chain && up_ && gossips && !misses_key_change &&
+           other.node.up_ && other.node.gossips && !other.node.withholds_ &&
+           is_split_off() == other.node.is_split_off();
 }
 
 bool Node::lists(const Host& other) const {

@@ -101,6 +101,7 @@ public:
     const NodeKind kind;
     bool gossips{true};               ///< it sends and receives blocks
     bool signer_fails{false};         ///< it commits and inserts its blocks, and gossips none
+    bool misses_key_change{false};    ///< it refuses all gossip, also its own blocks, and stays connected
     bool publishes_old_blocks{true};  ///< unlike op-node, it gossips blocks that are older than a minute
     bool lacks_fork{false};           ///< see Chain::fork_at
     bool lists_peers{true};           ///< its driver can ask for the connected peers

@@ -47,6 +47,7 @@ namespace conductor::sim::hosts {
         {"stop_hangs_after_a_rewind", "l1_reorganised"},
         {"stall_goes_unnoticed", "silent_fault"},
         {"lost_gossip_goes_unnoticed", "silent_fault"},
+        {"round_ends_on_the_last_member", "standbys_refuse_gossip"},
         {"witness_keeps_leadership", "witness"},
         {"deep_gap_is_not_repaired", "far_behind"},
         {"missing_builders_move_leadership", "builders_down"},

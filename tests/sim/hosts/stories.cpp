@@ -519,7 +519,7 @@ void two_operators(World& world, Twists& /*twists*/) {
     mend(hosts);
 }
 
-constexpr std::array<Story, 69> all_stories{
+constexpr std::array<Story, 70> all_stories{
     {{"storm", 5, storm, Setup::no_reports},
      {"override", 6, overridden, Setup::drop_in},
      {"override_ended", 2, override_ended, Setup::drop_in},
@@ -580,6 +580,7 @@ constexpr std::array<Story, 69> all_stories{
      {"signer_fails", 1, signer_fails, Setup::readme},
      {"signer_fails_without_evidence", 1, signer_fails_without_evidence, Setup::readme},
      {"all_signers_fail", 1, all_signers_fail, Setup::readme},
+     {"standbys_refuse_gossip", 1, standbys_refuse_gossip, Setup::readme},
      {"preferred_signer_fails", 1, preferred_signer_fails, Setup::readme},
      {"standbys_split_off", 1, standbys_split_off, Setup::readme},
      {"standbys_import_slowly", 1, standbys_import_slowly, Setup::readme},

@@ -99,6 +99,18 @@ TEST_CASE("a member that has given up gets a long turn, and is trusted after a b
     CHECK_FALSE(member.report().gave_up);
 }
 
+TEST_CASE("missing gossip prolongs only a distrust that it has caused", "[control]") {
+    const auto why = GENERATE(Overdue::commit, Overdue::gossip_ended);
+    BlockWatch watch{{}, 10s, 23s};
+    auto now = start_of_time;
+    watch.give_up(now, Term{3}, why);
+    for (; now < start_of_time + 6min; now += 2s) watch.note_gossip(now, true, {});
+    CHECK(watch.gave_up_in(now) == (why == Overdue::commit ? Term{} : Term{3}));
+    CHECK(watch.gossip_lost_in() == watch.gave_up_in(now));
+    watch.note_gossip(now += 23s, false, {});
+    CHECK(watch.gossip_lost_in() == Term{});
+}
+
 TEST_CASE("without a timeout a leader gets as long for a block as op-conductor gives it", "[control][S-45]") {
     PolicyDriver leader{settings(), {peer(peer_b, peer_status::Health::stalled)}};
     leader.send(HeadMoved{block(10)});

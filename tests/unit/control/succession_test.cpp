@@ -14,7 +14,12 @@ namespace {
 struct Incumbent {
     explicit Incumbent(std::vector<peer_status::PeerEntry> rows) : view{std::move(rows)} {}
     Verdict after(Duration wait = {}) {
-        return succession.decide(now += wait, {view, own, overdue, tries_unknown, failed});
+        return succession.decide(now += wait, {.peers = view,
+                                               .own = own,
+                                               .overdue = overdue,
+                                               .tries_unknown = tries_unknown,
+                                               .failed = failed,
+                                               .gossip_lost_in = gossip_lost_in});
     }
 
     Instant now{start_of_time};
@@ -24,6 +29,7 @@ struct Incumbent {
     Overdue overdue{Overdue::nothing};
     bool tries_unknown{false};
     std::vector<ServerId> failed;
+    Term gossip_lost_in;
 };
 
 Successors one_by_one(const std::vector<ServerId>& ids) {
@@ -171,6 +177,22 @@ TEST_CASE("lost gossip moves leadership only to a member that has not given up",
     CHECK(leader.after().successors == one_by_one({peer_c}));
     leader.view.rows[1] = having_given_up(peer_c, 8);
     CHECK(leader.after().motive == Motive::none);
+}
+
+TEST_CASE("a round without gossip ends on the member with which it began", "[control][succession]") {
+    Incumbent leader{{having_given_up(peer_b, 9), having_given_up(peer_c, 8)}};
+    leader.view.rows[0].status.gossip_lost_in = Term{6};
+    leader.view.rows[1].status.gossip_lost_in = Term{8};
+    leader.overdue = Overdue::gossip;
+    CHECK(leader.after().successors == one_by_one({peer_b, peer_c}));
+    leader.gossip_lost_in = Term{7};
+    CHECK(leader.after().successors == one_by_one({peer_b}));
+    leader.gossip_lost_in = Term{5};
+    CHECK(leader.after().motive == Motive::none);
+    leader.view.rows[1] = peer(peer_c);  // its conductor has restarted
+    CHECK(leader.after().motive == Motive::none);
+    leader.view.rows[0] = lost_peer(peer_b);  // no other member has tried
+    CHECK(leader.after().successors == one_by_one({peer_c}));
 }
 
 TEST_CASE("a leader that cannot continue reaches a cut-off member through a witness", "[control][succession]") {

@@ -306,11 +306,13 @@ TEST_CASE("the keys of the ranking are written, and read back", "[peers]") {
     status.priority = 3;
     status.gave_up = true;
     status.gave_up_in = Term{7};
+    status.gossip_lost_in = Term{5};
     status.gossip_missing = 1500ms;
     status.successors = {a, c};
     const auto text = status_json(status);
     CHECK(read_status(text) == status);
-    for (const auto* key : {"continues", "priority", "gaveUpTerm", "gossipMissingMs", "successors"}) {
+    for (const auto* key :
+         {"continues", "priority", "gaveUpTerm", "gossipLostTerm", "gossipMissingMs", "successors"}) {
         CHECK_THAT(text, Catch::Contains(key));
         CHECK_THAT(status_json(well(b)), !Catch::Contains(key));
     }

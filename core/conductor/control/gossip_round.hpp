@@ -1,0 +1,30 @@
+// A member's place in a round of leaders that give up for lost gossip
+// (docs/design/control-loop.md#a-round-without-success). Pure.
+#pragma once
+
+#include "core/lib/base/clock.hpp"
+#include "core/lib/base/ordinal.hpp"
+
+namespace conductor::control {
+
+class GossipRound {
+public:
+    /// A member that leads again in the same round keeps its place. `is_new`: its gossip has worked before.
+    void give_up(Instant now, Term term, bool is_new) {
+        if (is_new || joined_in_ == Term{}) joined_in_ = term;
+        missing_at_ = now;
+    }
+    /// `missing`: some node lacks gossip. The round is over once none has lacked it for `limit`.
+    void block_stored(Instant now, bool missing, Duration limit) {
+        if (missing) missing_at_ = now;
+        if (now >= missing_at_ + limit) joined_in_ = {};
+    }
+    /// The term in which this member first gave up in the present round. Zero outside of a round.
+    [[nodiscard]] Term joined_in() const { return joined_in_; }
+
+private:
+    Term joined_in_;
+    Instant missing_at_{};
+};
+
+}  // namespace conductor::control
