@@ -82,7 +82,8 @@ GossipLoss GossipEvidence::judge(Instant now, const Turn& turn, const peer_statu
         const auto since = turn.began + led_for - missing;
         const auto& link = row.node_link;
         const bool linked = link && status.head && link->until - std::max(link->from, since) >= needed;
-        const bool counts = linked || turn.block_timeout != Duration::zero();
+        // A drained member's node may be restarting, and its conductor does not feed it.
+        const bool counts = !row.was_drained && (linked || turn.block_timeout != Duration::zero());
         // A poll that comes a little early must not cost another interval.
         if (status.gossip_missing && missing >= needed * 9 / 10)
             fed += counts ? 1 : 0;

@@ -117,6 +117,8 @@ Members cut_off_standbys(const Diagnosis& d, std::int64_t least_ms) {
         else if (!proves_nothing(d, *member, least_ms))
             return {};
     }
+    // Such a node may have been stopped, and its conductor does not feed it.
+    std::erase_if(out, [](const Member* member) { return is_drained(*member); });
     return out;
 }
 

@@ -37,6 +37,10 @@ public:
     void shut_down();
 
     [[nodiscard]] bool is_elected() const { return raft_.raft().role() == consensus::Role::leader; }
+    [[nodiscard]] bool is_drained() {
+        const auto& pause = member_.orders().orders().state().paused;
+        return pause && pause->drained;
+    }
     [[nodiscard]] member::Member& member() { return member_; }
     [[nodiscard]] const consensus::Identity& identity() const { return raft_.identity(); }
 

@@ -34,7 +34,7 @@ Host* Verifier::committing_leader() const {
 bool Verifier::has_standby(const Host& leader) const {
     return std::ranges::any_of(leader.peers, [&](const Host* other) {
         return other != &leader && other->awake() && other->node.sound() && world_.reaches(leader, other) &&
-               !other->data.log.empty();
+               !other->data.log.empty() && !other->conductor->is_drained();
     });
 }
 

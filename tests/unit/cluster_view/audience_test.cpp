@@ -52,6 +52,7 @@ TEST_CASE("blocks that reach no standby are one critical problem of the leader",
                Contains("are peers, so check the signer") && Catch::EndsWith("conductorctl transfer --to b"));
     CHECK(verdict_on(trio.silent("c")) == "!blocks_unpublished, unreachable");
     CHECK(verdict_on(with_refused_blocks()) == "!blocks_unpublished");
+    CHECK_THAT(verdict_on(with_refused_blocks().paused("abc")), Contains("!blocks_unpublished"));
 }
 
 TEST_CASE("a standby that has had no chance to miss gossip does not end the problem",
@@ -88,6 +89,11 @@ TEST_CASE("what only looks like unpublished blocks is not critical", "[cluster_v
     SECTION("the nodes are of a kind without gossip") {
         trio.without_gossip("bc", 600'000)['a'].settings["checks"] = "org.example.rest";
         read_sentences(trio['a']);
+    }
+    SECTION("the only standby is drained, and its node was stopped") {
+        trio = with_refused_blocks();
+        trio.paused("b")['b'].pause = Pause{.drained = true};
+        trio.silent("c");
     }
     SECTION("the standbys import slowly") {
         trio = with_refused_blocks();

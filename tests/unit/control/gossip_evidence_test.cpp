@@ -73,6 +73,9 @@ TEST_CASE("a proof needs a timeout, two lasting connections and young blocks", "
     SECTION("two looks were so far apart that this may have happened") {
         leader.look_for(15s, 15s);
     }
+    SECTION("one of the standbys is drained") {
+        leader.standbys.rows[0].was_drained = true;
+    }
     SECTION("a block was too old to be published") {
         leader.evidence.block_stored(949, 1000s);
         leader.look_for(40s);
