@@ -343,7 +343,7 @@ struct Report {
     std::map<std::string, std::string> chain{};
     std::map<std::string, std::string> configured_chain{};  ///< the configured facts that differ from those
     std::string peer_id{};                                  ///< of its node, in the nodes' gossip network
-    bool lacks_gossip{false};  ///< its node is of a kind that may get every block from the Raft log
+    bool counts_peers{false};  ///< a health check has lately counted the peers of its node
     ForkStatus fork{};
     /// Within the last 5 s, its stopped node has got a block that is neither stored nor derived.
     bool receives_blocks{false};
@@ -406,7 +406,7 @@ struct Report {
         f("nodeChain", node_chain)("awaitsChain", awaits_chain)("foreignNode", foreign_node);
         f("readers", readers)("node", node)("guardsCommits", guards_commits);
         f("changedPlugins", plugins.changed)("drainedPeers", peers.drained);
-        f("stopFailed", stop_failed);
+        f("stopFailed", stop_failed)("countsPeers", counts_peers);
         f("chain", chain)("configuredChain", configured_chain)("peerId", peer_id)("linkedPeers", peers.linked);
         f("clocksBehindMs", peers.clock_behind_ms)("freeBytes", disk.free_bytes)("slowFlushMs",
                                                                                  disk.slow_flush_ms);

@@ -26,9 +26,6 @@ void read_sentences(Report& report) {
     report.lacks_l1 = std::ranges::any_of(report.checks, [](const CheckState& check) {
         return check.fails() && has(check.reason, "no L1 block");
     });
-    const auto checks = report.settings.find("checks");
-    report.lacks_gossip =
-        report.peer_id.empty() && checks != report.settings.end() && !has(checks->second, "op-node-peers");
     report.start.wrong_hash = has(report.start.error, "block hash does not match");  // in every op-node
     for (auto& event : report.events)
         event.after_failed_start =

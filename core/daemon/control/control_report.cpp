@@ -80,6 +80,9 @@ void ControlRuntime::report(std::function<void(report::Report)> done) {
             state.settings = cluster_wide_options(settings_);
             add_plugins(state.settings, deps_.plugins);
             chain_.fill(state);
+            metrics::ChainGauges gauges;
+            deps_.plugins.gauges().show(now(), gauges);
+            state.counts_peers = gauges.cl_peers.has_value();
             state.disk = disk_.state(now());
             state.peers.unreachable = links_.unreachable();
             state.peers.loopback = peers_.book().on_loopback(raft_.membership().servers);

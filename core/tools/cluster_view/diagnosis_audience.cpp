@@ -97,6 +97,11 @@ bool proves_nothing(const Diagnosis& d, const Member& member, std::int64_t least
                         }).empty();
 }
 
+/// Other kinds of node get every block from the Raft log.
+bool has_gossip(const Member& member) {
+    return !member.conductord || !member.report->peer_id.empty() || member.report->counts_peers;
+}
+
 /// The standbys whose nodes have got none of the leader's blocks by themselves for `least_ms`. Empty if another
 /// standby may be getting them.
 Members cut_off_standbys(const Diagnosis& d, std::int64_t least_ms) {
@@ -112,7 +117,7 @@ Members cut_off_standbys(const Diagnosis& d, std::int64_t least_ms) {
         const auto lag_ms = static_cast<double>(d.cluster.lag(*member).value_or(0)) * block_ms;
         const bool stands = report.head_age_ms.value_or(report.watched_ms.value_or(0)) >= least_ms &&
                             (lag_ms >= static_cast<double>(least_ms) || d.cluster.forked(*member));
-        if (stands || (!d.leader->report->lacks_gossip && report.gossip_missing_ms >= least_ms))
+        if (stands || (has_gossip(*d.leader) && report.gossip_missing_ms >= least_ms))
             out.push_back(member);
         else if (!proves_nothing(d, *member, least_ms))
             return {};

@@ -87,8 +87,7 @@ TEST_CASE("what only looks like unpublished blocks is not critical", "[cluster_v
         trio.without_gossip("bc", 40'000).fails('a', CheckState::old_head);
     }
     SECTION("the nodes are of a kind without gossip") {
-        trio.without_gossip("bc", 600'000)['a'].settings["checks"] = "org.example.rest";
-        read_sentences(trio['a']);
+        trio.without_gossip("bc", 600'000)['a'].counts_peers = false;
     }
     SECTION("the only standby is drained, and its node was stopped") {
         trio = with_refused_blocks();

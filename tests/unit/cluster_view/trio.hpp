@@ -78,6 +78,7 @@ struct Trio {
     /// The nodes of these members have had only the blocks of their Raft logs for so long.
     Trio& without_gossip(std::string_view ids, std::int64_t ms) {
         (*this)['a'].stored_head_age_ms = 0;
+        (*this)['a'].counts_peers = true;
         for (const char id : ids) (*this)[id].gossip_missing_ms = ms;
         return *this;
     }
