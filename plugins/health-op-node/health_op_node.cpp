@@ -75,8 +75,8 @@ public:
                                                    "unhealthy when the safe head is older")),
         conductor::option_duration("empty_head_timeout", "5s", 0, longest_ns,
                                    "how long the last result stays while the node reports an empty head")};
-    static constexpr std::array<const char*, 6> reasons{"node.down",  "unsafe.old", "safe.old",
-                                                        "head.empty", "l1.silent",  nullptr};
+    static constexpr std::array<const char*, 7> reasons{"node.down", "unsafe.old",   "safe.old", "head.empty",
+                                                        "l1.silent", "l1.underived", nullptr};
     static constexpr std::array metrics{
         conductor::gauge("unsafe_head_number", "Block number of op-node's unsafe head"),
         conductor::gauge("unsafe_head_age_seconds", "Age in seconds of op-node's unsafe head"),
@@ -114,6 +114,7 @@ private:
         host_.gauge("unsafe_head_number", static_cast<double>(unsafe.number));
         host_.gauge("unsafe_head_age_seconds", static_cast<double>(unsafe_age));
         const auto l1_silence = silence_of_l1(answer);
+        const auto underived = standstill_of_derivation(answer);
         if (too_old(unsafe_age, unsafe_interval_ns_)) {
             host_.log(CONDUCTOR_LOG_ERROR, "unsafe head is falling behind the unsafe interval",
                       {{"now", std::to_string(now_s)},
@@ -123,13 +124,13 @@ private:
                        {"cur_unsafe_time_diff", std::to_string(unsafe_age)}});
             return stale("unsafe.old", "unsafe head", unsafe, unsafe_age, unsafe_interval_ns_, l1_silence);
         }
-        if (!checks_safe_) return recent(l1_silence);
+        if (!checks_safe_) return recent(l1_silence, underived);
         if (safe_empty) return empty_head("safe_l2");
 
         const auto safe = read_head(answer, "safe_l2");
         const auto safe_age = age_s(safe, now_s);
         host_.gauge("safe_head_age_seconds", static_cast<double>(safe_age));
-        if (!too_old(safe_age, safe_interval_ns_)) return recent(l1_silence);
+        if (!too_old(safe_age, safe_interval_ns_)) return recent(l1_silence, underived);
         host_.log(CONDUCTOR_LOG_ERROR, "safe head is not progressing as expected",
                   {{"now", std::to_string(now_s)},
                    {"safe_head_num", std::to_string(safe.number)},
@@ -148,8 +149,23 @@ private:
                std::to_string(silence) + " s";
     }
 
-    static Finding recent(const std::string& l1_silence) {
-        return l1_silence.empty() ? Finding::healthy() : Finding::degraded("l1.silent", l1_silence);
+    /// Empty while the node derives. op-batcher waits for a leader that does not, so the safe head would stand.
+    /// Only the highest block counts, because a node that resets again and again keeps moving below it. The
+    /// safe head tells nothing, because batches may be rare.
+    std::string standstill_of_derivation(const conductor::Json& status) {
+        if (status.kind("/current_l1/number") != CONDUCTOR_JSON_NUMBER) return {};
+        const auto number = status.natural("/current_l1/number");
+        if (number == 0) return {};  // a light node may derive nothing itself
+        highest_derived_ = std::max(highest_derived_, number);
+        const auto silence = derived_.seconds(highest_derived_, host_.monotonic_ns());
+        if (silence <= l1_silence_s) return {};
+        return "the node has derived from no L1 block after " + std::to_string(highest_derived_) + " for " +
+               std::to_string(silence) + " s";
+    }
+
+    static Finding recent(const std::string& l1_silence, const std::string& underived) {
+        if (!l1_silence.empty()) return Finding::degraded("l1.silent", l1_silence);
+        return underived.empty() ? Finding::healthy() : Finding::degraded("l1.underived", underived);
     }
 
     Finding empty_head(const std::string& which) {
@@ -184,6 +200,8 @@ private:
     std::optional<std::uint64_t> empty_since_ns_;
     Standstill unsafe_;
     Standstill l1_;
+    Standstill derived_;
+    std::uint64_t highest_derived_{0};
     Finding last_{Finding::unknown("head.empty", "the node has not reported a head yet")};
 };
 

@@ -1,3 +1,5 @@
+#include <sstream>
+
 #include "core/conductor/report/sentences.hpp"
 #include "tests/unit/plugins/recorded.hpp"
 
@@ -138,6 +140,33 @@ TEST_CASE("a node whose L1 head stands still is degraded, and never unhealthy", 
     CHECK(finding.status == CheckStatus::degraded);
     CHECK(finding.reason == "l1.silent");
     CHECK(check.judge().status == CheckStatus::healthy);
+}
+
+TEST_CASE("a node that sees L1 and no longer derives from it is degraded", "[plugins][health-op-node]") {
+    using Minutes = std::vector<int>;  // `current_l1` of each
+    const auto [derived, reason] =
+        GENERATE(table<Minutes, std::string>({{{5, 5, 5}, ""},
+                                              {{5, 5, 5, 5}, "l1.underived"},
+                                              {{5, 3, 4, 3}, "l1.underived"},  // it resets again and again
+                                              {{5, 0, 4, 6}, ""},              // it has restarted
+                                              {{5, 5, 5, 5, 6}, ""},
+                                              {{5, 0, 0, 0, 0}, ""}}));  // a light node
+    Check check{"io.conductord.op-node-sync", {raw("unsafe_interval", "12s")}};
+    Finding finding;
+    int head = 100;
+    for (const int number : derived) {
+        std::ostringstream status;
+        ++head;
+        status << R"({"unsafe_l2":{"timestamp":9000000000,"number":)" << head << R"(},"head_l1":{"number":)"
+               << head << R"(},"current_l1":{"number":)" << number << "}}";
+        check.nodes.result("optimism_syncStatus", status.str());
+    }
+    for (std::size_t minute = 0; minute < derived.size(); ++minute) {
+        check.world.clock->monotonic += 60 * ns_per_second;
+        finding = check.judge();
+    }
+    CHECK(finding.reason == reason);
+    CHECK(finding.status == (reason.empty() ? CheckStatus::healthy : CheckStatus::degraded));
 }
 
 TEST_CASE("an old head does not hide the silence of L1", "[plugins][health-op-node]") {

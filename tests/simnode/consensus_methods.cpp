@@ -64,7 +64,9 @@ std::string sync_status(const Node& node) {
     };
     const auto finalized = l2_json(node, chain.genesis(), 0);
     JsonObject out;
-    out.raw("current_l1", node.first_reset.runs() ? zero_l1_json() : l1);
+    const auto& stuck_at = node.misbehaviour.derived_until;
+    const auto derived = stuck_at ? l1_json(node, *stuck_at) : l1;
+    out.raw("current_l1", node.first_reset.runs() ? zero_l1_json() : derived);
     out.raw("current_l1_finalized", l1_json(node, 0));
     out.raw("head_l1",
             node.misbehaviour.behind_l1 ? l1_json(node, chain.own_head().number.value() + 1000) : l1);

@@ -409,6 +409,10 @@ void add_node_commands(rpc::MethodTable& table, Node& node, Access write) {
             node.engine_restarted(lost, keeps_blocks.value_or(false));
             return done();
         });
+    table.add<>("sim_stopDeriving", write, [&node] {
+        node.misbehaviour.derived_until = node.chain().own_head().number.value() + 1;
+        return done();
+    });
     table.add<>("sim_stopSequencing", write, [&node] {
         node.stop_sequencing();
         return done();

@@ -79,8 +79,9 @@ public:
         bool builds_invalid{false};  ///< the next block that is built is one that every engine refuses
         bool engine_ahead{false};    ///< gossiped blocks reach only the engine
         bool hides_l1{false};        ///< its status names no recent block of L1
-        bool behind_l1{false};       ///< its derivation is far below the head of L1
-        bool headless{false};        ///< a reset does not end: the node has no head, and builds nothing
+        std::optional<std::uint64_t> derived_until{};  ///< its `current_l1` stays at this block
+        bool behind_l1{false};                         ///< its derivation is far below the head of L1
+        bool headless{false};  ///< a reset does not end: the node has no head, and builds nothing
         std::chrono::milliseconds build_time{0};  ///< of each block; a stop discards the work
         bool light{false};                        ///< accepts a request to reset, and does nothing
         bool safe_at_head{false};  ///< its safe head is its own head, even if the engine lacks that block

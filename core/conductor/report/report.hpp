@@ -316,7 +316,7 @@ struct Report {
     ReportedHealth health{};      ///< by its checks alone
     std::string health_reason{};  ///< the failing checks, each with its reason
     bool old_safe_head{false};    ///< is among these reasons
-    bool lacks_l1{false};         ///< its node has had no block of L1 for minutes
+    bool lacks_l1{false};         ///< for minutes its node has had no block of L1, or has derived from none
     std::vector<CheckState> checks{};
     Plugins plugins{};
     std::vector<ObserverState> observers{};

@@ -362,9 +362,11 @@ std::optional<Advice> advice_for_known_cause(const Member& member) {
                             "start or restart the execution client. If it runs, correct execution.rpc.");
     if (report.lacks_l1)
         return configure_on(member.id,
-                            "restore the node's access to L1, without which a sequencer stops at the end of "
+                            "restore the node's access to L1: check its beacon and L1 endpoints. Without L1 a "
+                            "sequencer stops at the end of "
                             "the sequencer drift. Do not restart " +
-                                member.node_name() + " before that, because it needs L1 to start.");
+                                member.node_name() +
+                                " before both endpoints work, because it needs them to start.");
     return std::nullopt;
 }
 
