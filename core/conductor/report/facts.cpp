@@ -80,8 +80,7 @@ Facts facts_of(const Report& report) {
     Facts out;
     out.id = ServerId{report.id};
     out.health = report.health.value();
-    out.unproven_gate = std::ranges::any_of(
-        report.checks, [](const CheckState& check) { return check.gate && check.verdict.empty(); });
+    out.unproven_gate = std::ranges::any_of(report.checks, &CheckState::is_unproven_gate);
     out.paused = tristate(report.paused);
     out.overridden = tristate(report.overridden);
     out.ready = tristate(report.not_ready.text.empty());

@@ -116,6 +116,7 @@ struct CheckState {
     std::string cause{};
     static constexpr const char* old_head = "old head";
     static constexpr const char* node_down = "node down";
+    [[nodiscard]] bool is_unproven_gate() const { return gate && verdict.empty(); }
     [[nodiscard]] bool fails() const { return verdict == Verdict::unhealthy || verdict == Verdict::degraded; }
     void fields(auto& f) {
         f("name", name)("gate", gate)("verdict", verdict)("reason", reason)("broken", broken);

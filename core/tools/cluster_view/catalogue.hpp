@@ -64,6 +64,7 @@ enum class Code : std::uint8_t {
     unhealthy,
     node_silent,
     stalled,  ///< `unhealthy`, but only by the age of the head
+    check_pending,
     behind,
     gossip_missing,
     plugin_crashed,
@@ -187,6 +188,7 @@ inline constexpr auto catalogue = std::to_array<ProblemKind>({
     {Code::unhealthy, "unhealthy", Severities::warning, Same::health, Effect::gates, Explains::own_lag},
     {Code::node_silent, "node_silent", Severities::warning, Same::health, Effect::none, Explains::own_lag},
     {Code::stalled, "unhealthy", Severities::warning, Same::health, Effect::lag, Explains::own_lag},
+    {Code::check_pending, "check_pending", Severities::warning, Same::member, Effect::lag},
     {Code::behind, "behind", Severities::warning, Same::member, Effect::lag, Explains::own_lag},
     {Code::gossip_missing, "gossip_missing", Severities::warning, Same::member, Effect::lag, Explains::own_lag},
     // ---- plugins

@@ -222,6 +222,9 @@ void check_node(Diagnosis& d, const Member& member, const Report& report) {
              !d.has(Code::leader_paused, id) && node_hangs(member))
         d.add(Severity::warning, Code::node_silent, &member, "The node of " + id + " does not respond.",
               {Action::restart_node, {id}, {}, "If that does not help, check its execution client."}, gates);
+    else if (const auto pending = pending_gate(member); pending && report.not_ready.text.empty())
+        d.add(Severity::warning, Code::check_pending, &member,
+              id + " is not in service yet: " + pending->reason + ".", pending->advice);
     if (const auto lag = d.cluster.lag(member).value_or(0); is_behind(d.cluster, member))
         d.add(Severity::warning, Code::behind, &member,
               "The node of " + id + " is " + std::to_string(lag) + " blocks behind.",

@@ -109,7 +109,16 @@ std::optional<Hindrance> why_unfit(const Cluster& cluster, const Member& member)
                                     command_for("health", id)}};
     if (report.leader_id.empty() && !report.leader && !report.overridden)
         return Hindrance{id + " has no contact with a leader", ask_doctor};
-    return std::nullopt;
+    // While the chain stands, a member that may well work is better than none.
+    return blocks_are_on_time(cluster) ? pending_gate(member) : std::nullopt;
+}
+
+std::optional<Hindrance> pending_gate(const Member& member) {
+    const auto& checks = member.report->checks;
+    const auto pending = std::ranges::find_if(checks, &CheckState::is_unproven_gate);
+    if (pending == checks.end()) return std::nullopt;
+    return Hindrance{"the check " + pending->name + " of " + member.id + " has had no result since its start",
+                     {Action::wait, {member.id}, {}, "If this lasts: " + command_for("health", member.id)}};
 }
 
 std::optional<Hindrance> why_not_leader(const Cluster& cluster, const Member& member) {

@@ -12,8 +12,11 @@ struct Hindrance {
     Advice advice;
 };
 
-/// The member does not respond, is not ready, is unhealthy, or its node is forked or behind.
+/// The member does not respond, is not ready, is unhealthy, or its node is forked or behind. While blocks come,
+/// a pending_gate() counts too.
 [[nodiscard]] std::optional<Hindrance> why_unfit(const Cluster& cluster, const Member& member);
+/// For a member with a report: one of its gating checks has had no result yet.
+[[nodiscard]] std::optional<Hindrance> pending_gate(const Member& member);
 /// The member is unfit, not a voter, overridden or paused.
 [[nodiscard]] std::optional<Hindrance> why_not_leader(const Cluster& cluster, const Member& member);
 /// The member is a voter that responds, is ready and has contact with a leader.

@@ -32,6 +32,46 @@ class Reserve(PluginHostsTest):
         self.assert_stays(lambda: self.elections_won() == elections, 12)
         self.assert_one_growing_chain()
 
+    def restart_with_hanging_check(self, host, role="gate"):
+        """Returns the file for which the check waits."""
+        signer = host.folder / "signer"
+        command = ["/bin/sh", "-c", f"until [ -e '{signer}' ]; do sleep 0.1; done"]
+        (host.folder / "conf.d/signer.toml").write_text(
+            f'[[health]]\nname = "signer"\nplugin = "io.conductord.exec"\nrole = "{role}"\ninterval = "100s"\ntimeout = "90s"\n'
+            f"options = {{ command = {json.dumps(command)} }}\n")
+        host.stop()
+        host.start()
+        eventually(lambda: host.call("conductor_status")["health"] in ("healthy", "stalled"))
+        return signer
+
+    def test_a_member_is_in_service_only_when_its_gates_have_had_a_result(self):
+        hosts = self.prepare(3).bootstrap()
+        leader, pending, advised = hosts.roles()
+        self.restart_with_hanging_check(advised, role="advice")
+        eventually(lambda: not self.problems())
+
+        pending.ctl("drain")
+        signer = self.restart_with_hanging_check(pending)
+        self.assertIn("the check signer", pending.ctl("undrain --wait 3s", 1).text)
+        pending.ctl("resume")
+        eventually(lambda: [(one["code"], one["member"]) for one in self.problems()] == [("check_pending", pending.id)])
+        self.assertIn("the check signer", leader.ctl(f"transfer --to {pending.id}", 1).text)
+        signer.touch()
+        eventually(lambda: not self.problems())
+        leader.ctl(f"transfer --to {pending.id}")
+
+    def test_a_gate_without_a_result_delays_no_failover_and_no_restart_of_the_chain(self):
+        hosts = self.prepare(3).bootstrap()
+        leader, pending, dead = hosts.roles()
+        pending.ctl("drain")
+        self.restart_with_hanging_check(pending)
+        for host in (dead, leader):
+            host.sim("program", "cl", "dead")
+        eventually(lambda: hosts.laptop.ctl("status", None).returncode == 4)
+        pending.ctl("undrain")
+        self.await_block_from(pending)
+        self.assertEqual(self.check(pending, "signer")["status"], "unknown")
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -89,6 +89,7 @@ std::multimap<std::string, void (*)(Trio&)> faults_by_problem() {
         {"unhealthy", [](Trio& t) { t.fails('b', "peers"); }},
         {"unhealthy", [](Trio& t) { t['b'].health = Health::stalled; }},
         {"wrong_chain", [](Trio& t) { t['b'].wrong_chain = "chain_id"; }},
+        {"check_pending", [](Trio& t) { t['b'].checks.push_back({.name = "signer"}); }},
         {"node_silent", [](Trio& t) { t['b'].sequencing.reset(); }},
         {"behind", [](Trio& t) { t['b'].head = Block{50, "0x05"}; }},
         {"gossip_missing", [](Trio& t) { t['b'].gossip_missing_ms = 9000; }},
