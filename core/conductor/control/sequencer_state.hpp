@@ -85,6 +85,7 @@ public:
         const bool ignores_stop = active && before == Active::no && !leads;
         const bool again = ignores_stop && ignored_stop_;
         ignored_stop_ = ignores_stop || (ignored_stop_ && active);
+        stop_failed_ = stop_failed_ || again;
         return again;
     }
 
@@ -98,8 +99,9 @@ public:
     [[nodiscard]] bool silent() const { return silent_; }
     /// It is silent with an error, and not only slow.
     [[nodiscard]] bool refuses() const { return silent_ && refuses_; }
-    /// A stop has failed or had no effect, and the sequencer has not been seen stopped since.
-    [[nodiscard]] bool resists_stop() const { return stop_failed_ || ignored_stop_; }
+    /// A stop has failed, or two have had no effect, and the sequencer has not been seen stopped since. A node
+    /// that is active again only once may just have restarted.
+    [[nodiscard]] bool resists_stop() const { return stop_failed_; }
     [[nodiscard]] bool query_is_due() const { return query_due_; }
     /// See Policy::fingerprint().
     [[nodiscard]] std::string fingerprint() const;

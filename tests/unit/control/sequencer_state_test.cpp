@@ -38,7 +38,9 @@ TEST_CASE("the second ignored stop in a row is reported", "[control][sequencer_s
         return state.query_answered(start_of_time, active, false);
     };
     CHECK_FALSE(stop_and_ask(true));
+    CHECK_FALSE(state.resists_stop());  // a node that has restarted active looks the same
     CHECK(stop_and_ask(true));
+    CHECK(state.resists_stop());
     CHECK_FALSE(stop_and_ask(false));
     CHECK_FALSE(stop_and_ask(true));
 }
