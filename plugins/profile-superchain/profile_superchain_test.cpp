@@ -46,6 +46,7 @@ TEST_CASE("a profile has the facts of its network, and leaves the limits to the 
     CHECK(has_line(*text, "chain_id = 10"));
     CHECK(has_line(*text, "ecotone = 1710374401"));
     CHECK(has_line(*text, "karst = 1783526401"));
+    CHECK(has_line(*text, "lagoon = 1799683201"));
     CHECK(has_line(*text, "healthcheck.safe-enabled = false"));
     CHECK(text->find("[networks.") == std::string::npos);
 }

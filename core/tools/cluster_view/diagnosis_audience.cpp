@@ -148,8 +148,7 @@ bool leader_differs(const Diagnosis& d, const std::string& fact) {
     if (d.leader == nullptr || d.leader->report->chain.empty()) return false;
     const auto& own = *d.leader->report;
     const auto nodes = d.select([](const Report& report) { return !report.chain.empty(); }).size();
-    return value_of(own, fact).empty() || own.configured_chain.contains(fact) ||
-           2 * opponents(d, own, fact).size() >= nodes;
+    return value_of(own, fact).empty() || 2 * opponents(d, own, fact).size() >= nodes;
 }
 
 }  // namespace

@@ -121,6 +121,10 @@ TEST_CASE("a coming fork is a warning, and critical shortly before if the leader
     CHECK_THAT(diagnose(forgotten.cluster).at(0).text,
                Contains("not set on a, b, c; 1800000060 on the profile of a"));
 
+    Trio postponed;
+    postponed.knows_fork("abc", 900'000)['a'].configured_chain = forgotten['a'].configured_chain;
+    CHECK(verdict_on(postponed) == "forks_differ");
+
     Trio older;
     older.knows_fork("ab", 60)['c'].chain.clear();
     CHECK(verdict_on(older).empty());
