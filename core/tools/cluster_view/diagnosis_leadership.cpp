@@ -223,6 +223,10 @@ void report_no_majority(Diagnosis& d) {
         std::ranges::none_of(silent, [](const Member* member) { return member->foreign.has_value(); })) {
         auto& remark = advice.remark;
         remark += remark.empty() ? "" : " ";
+        if (by_hold)
+            remark += "First check on " + names_of(held) +
+                      " that the volume of raft.storage.dir is mounted: if it is not, stop the conductor, "
+                      "mount it, and start again. ";
         const auto* candidate = producing.empty() ? override_candidate(d) : nullptr;
         if (candidate != nullptr)
             remark +=

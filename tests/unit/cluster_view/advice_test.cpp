@@ -83,6 +83,7 @@ TEST_CASE_METHOD(Three, "a held vote does not count towards an election", "[clus
     CHECK(first().advice.members == Words{"a"});
     CHECK_THAT(first().fix, Catch::Contains("override on b") &&
                                 Catch::Contains("start c once with OP_CONDUCTOR_RAFT_JOIN=new"));
+    CHECK(first().fix.find("is mounted") < first().fix.find("override on b"));
 }
 
 TEST_CASE_METHOD(Three, "no more held votes are released than an election needs", "[cluster_view]") {
