@@ -61,7 +61,8 @@ bool parse_hash(const std::string& text, std::uint8_t* out) {
     if (answer.code() == method_not_found && std::string_view{method}.substr(0, 6) == "admin_")
         throw Failure(
             CONDUCTOR_BAD_CONFIG,
-            why + "; enable rpc.enable-admin on the consensus node (kona-node also needs --mode sequencer)");
+            why +
+                "; restart the consensus node with --rpc.enable-admin (kona-node also needs --mode sequencer)");
     if (contains(why, "sequencer is not enabled"))
         throw Failure(CONDUCTOR_BAD_CONFIG, why + "; enable sequencer.enabled on the consensus node");
     if (answer.http() == 403 && contains(why, "invalid host"))

@@ -155,7 +155,7 @@ TEST_CASE("a configuration error names its remedy", "[plugins][driver-op-node]")
     no_admin.nodes.responds("admin_sequencerActive", recorded("okx", "admin_foo"));
     CHECK(refused(no_admin.start(filled(1))).status == CONDUCTOR_BAD_CONFIG);
     CHECK_THAT(refused(no_admin.active()).text,
-               Catch::Contains("enable rpc.enable-admin") && Catch::Contains("--mode sequencer"));
+               Catch::Contains("with --rpc.enable-admin") && Catch::Contains("--mode sequencer"));
 
     OpNodeDriver not_enabled;
     not_enabled.nodes.error("admin_stopSequencer", -32000, "sequencer is not enabled");

@@ -310,7 +310,9 @@ void Policy::deliver(const Task& task, const Answer& answer) {
 void Policy::query_answered(const Answer& answer) {
     const auto before = s_.sequencer.active();
     const bool was_chosen = chosen_.action == LoopAction::ask_active;
-    if (const auto* failed = std::get_if<Failed>(&answer)) {
+    const auto* failed = std::get_if<Failed>(&answer);
+    s_.node_misconfigured = failed != nullptr && failed->kind == FailureKind::bad_config ? failed->text : "";
+    if (failed != nullptr) {
         const auto error = "failed to get sequencer active status: " + failed->text;
         s_.sequencer.query_failed(failed->kind);
         answer_resumes("cannot resume because " + error);

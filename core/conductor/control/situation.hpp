@@ -43,6 +43,7 @@ struct Situation {
     Standing node;  ///< stays as it is without AddedRules::judges_ancestry
     Protections protections;
     bool sibling{false};  ///< it must be repaired: it has offered a conflicting block, or has lost blocks
+    std::string node_misconfigured{};  ///< why only an operator can make it tell whether it sequences
     NodeChain node_chain{NodeChain::accepted};
     bool keeps_off{false};  ///< the node is foreign, and no stop is owed to it
 

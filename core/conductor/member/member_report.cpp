@@ -190,6 +190,7 @@ report::Report Member::full_report(const report::Facts& facts) const {
         out.start.error = start_error_text(*failure);
     }
     node().add_details(now(), out);
+    if (out.node_blocker.text.empty()) out.node_blocker.text = situation.node_misconfigured;
     out.stop_failed = situation.sequencer.resists_stop();
     out.publishes_unstored = publishes_unstored();
     out.stranded = stranded();

@@ -72,6 +72,17 @@ class Reserve(PluginHostsTest):
         self.await_block_from(pending)
         self.assertEqual(self.check(pending, "signer")["status"], "unknown")
 
+    def test_status_names_the_flag_that_a_node_lacks(self):
+        _, standby, _ = self.make_hosts().bootstrap().roles()
+        for method in ("admin_sequencerActive", "admin_conductorEnabled"):
+            standby.sim("fault", "cl", {"method": method, "kind": "error", "code": -32601, "times": 0,
+                                        "text": f"the method {method} does not exist/is not available"})
+        [problem] = eventually(self.problems)
+        self.assertEqual(problem["member"], standby.id)
+        self.assertIn("--rpc.enable-admin", problem["fix"])
+        standby.sim("clearFaults")
+        eventually(lambda: not self.problems())
+
 
 if __name__ == "__main__":
     unittest.main()
