@@ -44,6 +44,26 @@ class Audience(HostsTest):
         leader.ctl(problem["fix"].rpartition("conductorctl ")[2])
         self.assert_one_growing_chain()
 
+    def test_the_peers_of_another_program_are_no_evidence(self):
+        leader = self.make_hosts(node="kona").bootstrap().leader()
+        eventually(lambda: all(host.call("conductor_status")["peerId"] for host in self.hosts.all))
+        self.assert_stays(lambda: not leader.call("conductor_status")["linkedPeers"], 12)
+
+    def test_a_fork_that_only_the_profile_has_is_reported(self):
+        hosts = self.make_hosts()
+        rollup = hosts.folder / "rollup.json"
+        rollup.write_text(json.dumps(rpc(hosts[1].node_url, "optimism_rollupConfig") | {"karst_time": int(time.time()) + 1800}))
+        for host in hosts.all:
+            host.set(ROLLUP_CONFIG=str(rollup))
+        hosts.bootstrap()
+        self.assertIn("on the profile of", self.only_critical("forks_differ")["text"])
+
+    def test_an_engine_with_another_first_block_than_its_node_is_reported(self):
+        _, standby, _ = self.make_hosts().bootstrap().roles()
+        standby.sim("claimBlock", "0x0", rpc(standby.engine_url, "eth_getBlockByNumber", "0x0", False) | {"hash": "0x" + "ab" * 32})
+        eventually(lambda: any((one["code"], one["member"]) == ("wrong_chain", standby.id) and "and the engine 0xabab" in one["text"]
+                               for one in self.problems()))
+
     def test_a_rolling_upgrade_adds_a_fork(self):
         hosts = self.make_hosts().bootstrap()
         leader, *standbys = hosts.roles()
