@@ -91,7 +91,7 @@ TEST_CASE("with the runbook's variables the daemon bootstraps, pauses, leads and
     daemon.start();
     REQUIRE(daemon.leads());
     CHECK(daemon.process().line_with("Raft cluster already exists, skipping bootstrap", time_limit));
-    CHECK(rpc_call(*daemon.client(), "conductor_paused").find("false") != std::string::npos);
+    CHECK(rpc_call(*daemon.client(), "conductor_paused").find("true") != std::string::npos);  // no block yet
 }
 
 TEST_CASE("without bootstrap the daemon serves RPC and does not lead", "[integration]") {

@@ -20,7 +20,8 @@ VARYING = {"version", "unixMs", "term", "address", "servers", "membershipVersion
 ADDED = {"relapseWaitMs", "loopbackPeers", "configuredPeers", "pluginFaults", "observers", "nodeObstacle", "nodeSeenMs", "exhausted", "genesis", "displaced",
          "abandoned", "unknownKeys", "keepsUnknownKeys", "unknownLayout", "wrongHash", "missingPlugins", "wrongChain", "readers", "node",
          "guardsCommits", "changedPlugins", "drainedPeers", "drained", "logEnd", "certificateExpiresSoon", "overrideHead",
-         "chain", "configuredChain", "peerId", "linkedPeers", "clocksBehindMs", "freeBytes", "slowFlushMs", "stopFailed"}
+         "chain", "configuredChain", "peerId", "linkedPeers", "clocksBehindMs", "freeBytes", "slowFlushMs", "stopFailed",
+         "nodeChain", "foreignNode", "awaitsChain", "countsPeers"}
 
 
 def answers(host):
