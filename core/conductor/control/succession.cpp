@@ -92,8 +92,9 @@ Verdict without_blocks(const LeaderFacts& facts) {
     const bool unable = facts.own.continuation == Continuation::cannot;
     const auto able = [&](const Candidate& member) {
         const bool lives = facts.overdue == Overdue::commit || has_answered_since(facts, member);
-        return lives && member.rank.continuation != Continuation::cannot ? std::optional{member.order()}
-                                                                         : std::nullopt;
+        // Otherwise leadership would go straight back to the member that has just given it up in vain.
+        const std::tuple key{facts.has_produced || member.rank.trusted, member.order()};
+        return lives && member.rank.continuation != Continuation::cannot ? std::optional{key} : std::nullopt;
     };
     auto successors = unable ? grouped(facts.peers, able) : next_in_turn(facts);
     if (successors.empty()) successors = relays(facts.peers);

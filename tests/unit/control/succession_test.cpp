@@ -195,6 +195,14 @@ TEST_CASE("a round without gossip ends on the member with which it began", "[con
     CHECK(leader.after().successors == one_by_one({peer_c}));
 }
 
+TEST_CASE("a leader that cannot start passes the turn on, and not back", "[control][succession]") {
+    const peer_status::View view{{having_given_up(peer_b, 7), standby(peer_c, Continuation::behind)}};
+    const bool has_produced = GENERATE(false, true);
+    const auto verdict = Succession{SuccessionRules{}}.decide(
+        start_of_time, {.peers = view, .own = {Continuation::cannot}, .has_produced = has_produced});
+    CHECK(verdict.successors == (has_produced ? one_by_one({peer_b, peer_c}) : one_by_one({peer_c, peer_b})));
+}
+
 TEST_CASE("a leader that cannot continue reaches a cut-off member through a witness", "[control][succession]") {
     Incumbent leader{{peer(peer_b, peer_status::Health::unhealthy), silent_peer(peer_c)}};
     leader.own.continuation = Continuation::cannot;
