@@ -58,8 +58,7 @@ void BlockWatch::block_stored(Instant now, BlockNumber number, std::uint64_t tim
 }
 
 void BlockWatch::give_up(Instant now, Term term, Overdue why) {
-    if (why == Overdue::gossip || why == Overdue::gossip_ended)
-        round_.give_up(now, term, why == Overdue::gossip_ended);
+    if (why == Overdue::gossip || why == Overdue::gossip_ended) round_.give_up(now, term);
     gave_up_in_ = term;
     distrusted_until_ = now + distrust_span;
     worked_at_ = now;
@@ -112,7 +111,8 @@ Overdue BlockWatch::overdue(Instant now, Fitness fitness, const peer_status::Vie
         return Overdue::nothing;
     const auto loss = GossipEvidence::judge(now, {*expected_since_, stored_, timeout_}, peers);
     if (loss == GossipLoss::unproven) return Overdue::nothing;
-    return loss == GossipLoss::ended ? Overdue::gossip_ended : Overdue::gossip;
+    // A standby that has restarted counts its time without gossip anew, which must not begin another round.
+    return loss == GossipLoss::ended && gossip_lost_in() == Term{} ? Overdue::gossip_ended : Overdue::gossip;
 }
 
 }  // namespace conductor::control

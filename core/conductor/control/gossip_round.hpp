@@ -9,9 +9,9 @@ namespace conductor::control {
 
 class GossipRound {
 public:
-    /// A member that leads again in the same round keeps its place. `is_new`: its gossip has worked before.
-    void give_up(Instant now, Term term, bool is_new) {
-        if (is_new || joined_in_ == Term{}) joined_in_ = term;
+    /// A member that leads again in the same round keeps its place.
+    void give_up(Instant now, Term term) {
+        if (joined_in_ == Term{}) joined_in_ = term;
         missing_at_ = now;
     }
     /// `missing`: some node lacks gossip. The round is over once none has lacked it for `limit`.
