@@ -67,10 +67,10 @@ class Reserve(PluginHostsTest):
         self.restart_with_hanging_check(pending)
         for host in (dead, leader):
             host.sim("program", "cl", "dead")
-        eventually(lambda: hosts.laptop.ctl("status", None).returncode == 4)
+        eventually(lambda: any(problem["text"].startswith("The chain has stopped") for problem in self.problems()))
         pending.ctl("undrain")
         self.await_block_from(pending)
-        self.assertEqual(self.check(pending, "signer")["status"], "unknown")
+        self.assertEqual([check["name"] for check in pending.call("conductor_status")["checks"] if not check["verdict"]], ["signer"])
 
     def test_status_names_the_flag_that_a_node_lacks(self):
         _, standby, _ = self.make_hosts().bootstrap().roles()
