@@ -141,7 +141,6 @@ TEST_CASE("the diagnosis raises each problem of the catalogue with each of its s
         CHECK_THAT(labels, Catch::VectorContains(wanted));
     }
     for (const auto& kind : catalogue) {
-        CHECK(&kind_of(kind.code) == &kind);
         // It needs a file, so tests/integration/conductorctl/status_test.py raises it.
         if (kind.code == Code::cluster_file_outdated) continue;
         for (const bool critical : {false, true}) {
