@@ -10,13 +10,16 @@ namespace conductor::daemon {
 
 class DiskWatch {
 public:
+    /// A vote takes two flushes and a round trip, and must fit into that timeout
+    /// (docs/limits.md#slow-disks-and-long-links).
+    explicit DiskWatch(Duration heartbeat_timeout) : bound_{heartbeat_timeout * 2 / 5} {}
+
     /// A slow flush counts up and a quick one down, so that a single one neither begins the state nor ends it.
     void flushed(Instant now, Duration took) {
-        constexpr Duration bound = std::chrono::milliseconds{400};  // docs/limits.md#slow-disks-and-long-links
         constexpr int lasting = 5;
-        score_ = std::clamp(score_ + (took > bound ? 1 : -1), 0, lasting);
+        score_ = std::clamp(score_ + (took > bound_ ? 1 : -1), 0, lasting);
         slow_ = score_ == lasting || (slow_ && score_ > 0);
-        if (took > bound) last_slow_ = took;
+        if (took > bound_) last_slow_ = took;
         flushed_at_ = now;
     }
     void set_free_bytes(std::uint64_t bytes) { free_bytes_ = bytes; }
@@ -28,6 +31,7 @@ public:
     }
 
 private:
+    Duration bound_;
     std::optional<std::uint64_t> free_bytes_;
     int score_{0};
     bool slow_{false};

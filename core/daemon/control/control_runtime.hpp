@@ -115,7 +115,7 @@ private:
     LinkWatch links_{deps_.core, self_, !settings_.compat_go};
     std::optional<NodeProbe> probe_;
     OutageWatch outage_;
-    DiskWatch disk_;
+    DiskWatch disk_{settings_.raft.heartbeat_timeout};
 };
 
 }  // namespace conductor::daemon

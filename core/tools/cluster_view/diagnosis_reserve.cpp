@@ -137,7 +137,7 @@ void check_disk(Diagnosis& d, const Member& member) {
     const auto& disk = member.report->disk;
     if (disk.slow_flush_ms && member.voter)
         d.add(Severity::warning, Code::disk_slow, &member,
-              "The disk of " + member.id + " keeps needing more than 400 ms for a flush, lately " +
+              "The disk of " + member.id + " keeps needing too long for a flush, lately " +
                   std::to_string(*disk.slow_flush_ms) + " ms. If another voter is lost, the chain may stop.",
               configure_on(member.id,
                            "find what keeps the volume of raft.storage.dir busy, or use a faster one."));

@@ -179,15 +179,16 @@ TEST_CASE("a wrong clock is blamed on the member that differs from the others", 
 }
 
 TEST_CASE("a disk is slow only while its flushes stay slow", "[cluster_view][audience]") {
-    conductor::daemon::DiskWatch disk;
+    const auto factor = GENERATE(1, 4);
+    conductor::daemon::DiskWatch disk{factor * 1s};
     const conductor::Instant now{};
     const auto is_slow_after = [&](int flushes, conductor::Duration took) {
         for (int i = 0; i < flushes; ++i) disk.flushed(now, took);
         return disk.state(now).slow_flush_ms.has_value();
     };
     CHECK_FALSE(is_slow_after(1, 5s));
-    CHECK_FALSE(is_slow_after(100, 400ms));
-    CHECK(is_slow_after(5, 401ms));
+    CHECK_FALSE(is_slow_after(100, factor * 400ms));
+    CHECK(is_slow_after(5, factor * 401ms));
     CHECK(is_slow_after(1, 1ms));
     CHECK_FALSE(disk.state(now + 2min).slow_flush_ms);
     CHECK_FALSE(is_slow_after(4, 1ms));
