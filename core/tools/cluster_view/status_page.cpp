@@ -121,13 +121,14 @@ std::string timeline_html(const std::vector<Event>& events) {
     return out + "</ol>";
 }
 
+// It stands below production_text(), and must not contradict that.
 std::string headline(const Cluster& cluster, const std::vector<Problem>& problems) {
     if (problems.empty()) return "The cluster is healthy";
     if (!problems.front().critical) return "The cluster is degraded";
     const auto state = chain_state(cluster, problems);
     if (state == ChainState::stopped) return "The chain has stopped";
     if (state == ChainState::unpublished) return "Users may get no blocks";
-    return state == ChainState::running ? "The chain is at risk" : "The chain may have stopped";
+    return state == ChainState::running ? "The chain is at risk" : "The cluster needs an operator";
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 
 #include "core/daemon/cluster/disk_watch.hpp"
 #include "core/lib/base/text.hpp"
+#include "core/tools/cluster_view/status_page.hpp"
 #include "core/tools/cluster_view/status_table.hpp"
 #include "tests/unit/cluster_view/trio.hpp"
 
@@ -176,6 +177,11 @@ TEST_CASE("a wrong clock is blamed on the member that differs from the others", 
     trio['b'].peers.clock_behind_ms = {{"c", 3000}};
     REQUIRE(verdict_on(trio) == "clock_skew");
     CHECK(diagnose(trio.cluster).at(0).member == "c");
+}
+
+TEST_CASE("without a majority the page guesses only once whether the chain runs", "[cluster_view][audience]") {
+    const auto page = status_page(Trio{}.leaderless().silent("bc").cluster, "a", 0);
+    CHECK_THAT(page, Contains("the chain may still be running") && !Contains("The chain may have stopped"));
 }
 
 TEST_CASE("a disk is slow only while its flushes stay slow", "[cluster_view][audience]") {
