@@ -290,7 +290,8 @@ struct TlsState {
     ReportedTlsMode mode{};
     /// Until its certificate or that of its CA expires; negative afterwards. Empty without TLS.
     std::optional<std::int64_t> left_ms{};
-    bool expires_soon{false};          ///< either of the two
+    bool expires_soon{false};  ///< either of the two
+    bool expires_very_soon{false};
     std::vector<std::string> hosts{};  ///< of its certificate
     friend bool operator==(const TlsState&, const TlsState&) = default;
 };
@@ -398,6 +399,7 @@ struct Report {
         f("unreachablePeers", peers.unreachable)("unknownPeers", peers.unknown);
         f("tlsMode", tls.mode)("certificateLeftMs", tls.left_ms);
         f("certificateExpiresSoon", tls.expires_soon)("certificateHosts", tls.hosts);
+        f("certificateExpiresVerySoon", tls.expires_very_soon);
         f("exhausted", exhausted)("reloadRefused", reload_refused)("restartPending", restart_pending);
         f("checks", checks)("pluginFaults", plugins.faults)("observers", observers);
         f("relapseWaitMs", rank.relapse_wait_ms)("loopbackPeers", peers.loopback);

@@ -16,10 +16,10 @@ namespace {
 
 constexpr std::chrono::hours expiry_reminder{6};
 
-bool is_near(std::optional<std::chrono::system_clock::time_point> expiry, std::chrono::seconds lifetime) {
+bool is_near(std::optional<std::chrono::system_clock::time_point> expiry, std::chrono::seconds lifetime,
+             decltype(expires_soon)* rule = expires_soon) {
     return expiry &&
-           expires_soon(std::chrono::floor<std::chrono::seconds>(*expiry - std::chrono::system_clock::now()),
-                        lifetime);
+           rule(std::chrono::floor<std::chrono::seconds>(*expiry - std::chrono::system_clock::now()), lifetime);
 }
 
 void show_expiry(metrics::Metrics& metrics, const char* certificate, const char* option,
@@ -89,8 +89,12 @@ void Locks::fill(report::Report& report) const {
     const auto left = first_expiry_ - std::chrono::system_clock::now();
     report.tls.left_ms = std::chrono::floor<std::chrono::milliseconds>(left).count();
     const auto own = trust->own();
-    report.tls.expires_soon = (own && is_near(own->expires, own->lifetime)) ||
-                              is_near(trust->authority_expires(), trust->authority_lifetime());
+    const auto either = [&](decltype(expires_soon)* rule) {
+        return (own && is_near(own->expires, own->lifetime, rule)) ||
+               is_near(trust->authority_expires(), trust->authority_lifetime(), rule);
+    };
+    report.tls.expires_soon = either(expires_soon);
+    report.tls.expires_very_soon = either(expires_very_soon);
 }
 
 void Locks::watch_expiry() {

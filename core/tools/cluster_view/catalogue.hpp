@@ -74,7 +74,7 @@ enum class Explains : std::uint8_t {
     ROW(stranger,              "stranger",              both,     member, none,     nothing) \
     /* ---- links */ \
     ROW(certificate_expired,   "certificate_expired",   both,     member, none,     links) \
-    ROW(certificate_expiring,  "certificate_expiring",  warning,  member, none,     nothing) \
+    ROW(certificate_expiring,  "certificate_expiring",  both,     member, none,     nothing) \
     ROW(wrong_address,         "wrong_address",         both,     member, none,     links) \
     ROW(unreachable,           "unreachable",           warning,  member, link,     own_links) \
     ROW(no_address,            "no_address",            warning,  member, link,     own_links) \

@@ -77,6 +77,20 @@ void report_advice(Diagnosis& d, const Member& member, const CheckState& check) 
           {check.name, {degraded ? check.cause + "/degraded" : check.cause}});
 }
 
+// The members' certificates usually expire together, and under tls.mode=require the chain then stops.
+void check_coming_expiry(Diagnosis& d, const Member& member) {
+    const auto& tls = member.report->tls;
+    if (!tls.expires_soon || has_expired(member)) return;
+    const bool urgent = tls.expires_very_soon && tls.mode == TlsMode::require;
+    d.add(urgent ? Severity::critical : Severity::warning, Code::certificate_expiring, &member,
+          "The certificate of " + member.id + ", or that of its CA, expires in " +
+              span_text(tls.left_ms.value_or(0)) + "." + (urgent ? " The member then loses its cluster." : ""),
+          {Action::configure,
+           {member.id},
+           {},
+           "Install renewed certificates; the members apply them by themselves."});
+}
+
 }  // namespace
 
 void check_certificates(Diagnosis& d) {
@@ -87,8 +101,7 @@ void check_certificates(Diagnosis& d) {
     const auto required = d.select([](const Report& report) { return report.tls.mode == TlsMode::require; });
     const bool parts = !required.empty() || std::ranges::any_of(expired, &Member::locked);
     const auto* about = expired.size() == 1 ? expired.front() : nullptr;
-    d.add(parts && d.leader == nullptr ? Severity::critical : Severity::warning, Code::certificate_expired,
-          about,
+    d.add(parts ? Severity::critical : Severity::warning, Code::certificate_expired, about,
           "The certificate of " + names_of(expired) + ", or that of its CA, has expired. " +
               (parts ? "Under tls.mode=require no member connects to such a member."
                      : "Such a member keeps running without TLS, but it cannot restart."),
@@ -117,15 +130,7 @@ void check_plugins(Diagnosis& d) {
 }
 
 void check_changes(Diagnosis& d) {
-    for (const auto* member : d.responding)
-        if (member->report->tls.expires_soon && !has_expired(*member))
-            d.add(Severity::warning, Code::certificate_expiring, member,
-                  "The certificate of " + member->id + ", or that of its CA, expires in " +
-                      span_text(member->report->tls.left_ms.value_or(0)) + ".",
-                  {Action::configure,
-                   {member->id},
-                   {},
-                   "Install renewed certificates; the members apply them by themselves."});
+    for (const auto* member : d.responding) check_coming_expiry(d, *member);
     for (const auto* member : d.responding) {
         const auto& report = *member->report;
         if (!report.reload_refused.empty())
