@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <boost/crc.hpp>
 
-#include "core/lib/base/text.hpp"
+#include "core/tools/cluster_view/attention.hpp"
 
 namespace conductor::cluster_view {
 namespace {
@@ -12,13 +12,6 @@ std::string short_digest(std::string_view text) {
     boost::crc_32_type sum;
     sum.process_bytes(text.data(), text.size());
     return std::to_string(sum.checksum());
-}
-
-std::string key_of(const Problem& problem) {
-    const auto same = kind_of(problem.code).same;
-    if (same == Same::halt) return "stopped";
-    return text::concat(name_of(same == Same::health ? Code::unhealthy : problem.code), "/",
-                        problem.particulars.subject, "/", problem.member);
 }
 
 }  // namespace

@@ -11,9 +11,7 @@
 namespace conductor::cluster_view {
 namespace {
 
-// The 15 s are 6 s for the sightings, and 8 s for the turns of two members that cannot deliver.
-constexpr int sightings_to_tell = 3;  // a failover or a restart is over by then
-constexpr int sightings_of_election = 5;
+// The 15 s are 6 s for a streak, and 8 s for the turns of two members that cannot deliver.
 // Two looks: the member before this one may look a whole interval later, and its post needs time too.
 constexpr Duration turn = std::chrono::milliseconds{3250};
 constexpr std::ptrdiff_t most_turns = 2;
@@ -62,16 +60,6 @@ void soften_own_partition(const Cluster& cluster, const std::string& self, std::
             return member.report ? !member.report->overridden : !member.voter || may_be_cut_off(member);
         }))
         lost->critical = false;
-}
-
-// When the majority returns to an override, it elects a leader while the blocks keep coming. That takes longer
-// than a failover, and does not count towards the short stop at the end of the override.
-bool is_election_beside_blocks(const Problem& problem) {
-    return problem.code == Code::no_leader && !problem.stopped;
-}
-
-int sightings_needed(const Problem& problem) {
-    return is_election_beside_blocks(problem) ? sightings_of_election : sightings_to_tell;
 }
 
 }  // namespace
@@ -175,7 +163,8 @@ void ProblemFeed::open(Instant now, const Alert& alert) {
             seen.calm = std::min(4 * seen.calm, longest_calm);
         if (seen.notified_causes.size() < most_causes)
             seen.notified_causes.insert(alert.causes.begin(), alert.causes.end());
-        seen.unnotified.count = seen.election.count = 0;
+        seen.unnotified.reset();
+        seen.election.reset();
         seen.last_as_notified = now;
     }
     std::erase_if(state_.open, [&](const Alert& one) { return one.key == alert.key; });
@@ -283,8 +272,8 @@ void ProblemFeed::end_for_removed_members(Instant now, std::int64_t unix_ms, con
     }
 }
 
-ProblemFeed::Streak& ProblemFeed::streak_of(const Problem& problem) {
-    auto& seen = sightings_.at(as_alert(problem).key);
+Streak& ProblemFeed::streak_of(const Problem& problem) {
+    auto& seen = sightings_.at(key_of(problem));
     return is_election_beside_blocks(problem) ? seen.election : seen.unnotified;
 }
 
@@ -296,8 +285,8 @@ std::vector<Problem> ProblemFeed::note_sightings(Instant now, const Cluster& clu
     for (const auto& problem : problems) {
         const auto state = as_alert(problem);
         const auto* alert = alert_of(state.key);
-        const bool quiet = !problem.critical && drained.contains(problem.member);
-        if (alert == nullptr ? quiet || problem.effect_of : quiet && alert->critical) continue;
+        const bool quiet = is_part_of_maintenance(problem, drained);
+        if (alert == nullptr ? is_explained(problem, drained) : quiet && alert->critical) continue;
         if (!keys.insert(state.key).second) continue;
         auto& seen = sightings_[state.key];
         seen.last = now;
@@ -305,10 +294,7 @@ std::vector<Problem> ProblemFeed::note_sightings(Instant now, const Cluster& clu
             unchanged.insert(state.key);
             if (quiet || !alert->filtered) continue;
         }
-        auto& streak = streak_of(problem);
-        if (now - std::exchange(streak.last, now) >= first_calm + interval) streak.count = 0;
-        if (streak.count < sightings_needed(problem)) streak.due = now;
-        streak.count = std::min(streak.count + 1, sightings_needed(problem));
+        streak_of(problem).note(now, problem);
         unnotified.push_back(problem);
     }
     for (auto& alert : state_.open) {
@@ -337,7 +323,7 @@ bool ProblemFeed::is_damped(Instant now, Duration wait, const Alert& state) cons
     if (alert == nullptr || alert->filtered) return false;
     const auto& seen = sightings_.at(state.key);
     if (alert->critical != state.critical)
-        return alert->critical && now - seen.last_as_notified < first_calm + wait;
+        return alert->critical && now - seen.last_as_notified < shortest_calm + wait;
     const bool grows = std::ranges::includes(state.causes, alert->causes);
     const bool is_new =
         seen.notified_causes.size() < most_causes && !std::ranges::includes(seen.notified_causes, state.causes);
@@ -351,9 +337,8 @@ void ProblemFeed::add_beginnings(Instant now, Duration wait, const std::vector<P
         return !may_post(now, state.key, state.critical) || is_damped(now, wait, state);
     };
     for (const auto& problem : unnotified) {
-        const auto& streak = streak_of(problem);
-        if (streak.count < sightings_needed(problem) || now < streak.due + wait || must_wait(&problem))
-            continue;
+        const auto due = streak_of(problem).lasts_since();
+        if (!due || now < *due + wait || must_wait(&problem)) continue;
         auto alike = alike_of(problem, unnotified);
         std::erase_if(alike, must_wait);
         Post post{true, as_alert(merged(alike))};
@@ -379,7 +364,7 @@ void ProblemFeed::add_beginnings(Instant now, Duration wait, const std::vector<P
 void ProblemFeed::add_ends(Instant now, Duration wait, std::vector<Post>& posts) {
     for (const auto& alert : state_.open) {
         const auto& seen = sightings_.at(alert.key);
-        if (now - seen.last < (alert.critical ? first_calm : seen.calm) + wait ||
+        if (now - seen.last < (alert.critical ? shortest_calm : seen.calm) + wait ||
             !may_post(now, alert.key, false))
             continue;
         // Members that have recovered together share one post.

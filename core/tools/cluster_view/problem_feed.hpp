@@ -5,7 +5,7 @@
 #pragma once
 
 #include "core/lib/base/clock.hpp"
-#include "core/tools/cluster_view/diagnosis.hpp"
+#include "core/tools/cluster_view/attention.hpp"
 #include "core/tools/cluster_view/maintenance.hpp"
 
 namespace conductor::cluster_view {
@@ -25,7 +25,7 @@ enum class Delivery : std::uint8_t {
 
 class ProblemFeed {
 public:
-    static constexpr std::chrono::seconds interval{2};
+    static constexpr auto interval = look_interval;
 
     /// `state` has the observer's name, and what an earlier process has left.
     ProblemFeed(std::string self, ObserverState state) : self_{std::move(self)}, state_{std::move(state)} {}
@@ -41,22 +41,13 @@ public:
     [[nodiscard]] const ObserverState& state() const { return state_; }
 
 private:
-    static constexpr Duration first_calm = std::chrono::seconds{5};
-
-    /// Sightings of a state that the reader does not know.
-    struct Streak {
-        Instant last{};
-        int count{0};
-        Instant due{};  ///< when they became enough
-    };
-
     /// Outlasts its problem, so that a relapse is recognised.
     struct Sightings {
         Instant last{};
         Instant last_as_notified{};
-        Streak unnotified{};
-        Streak election{};          ///< in place of `unnotified`, while blocks come without a leader
-        Duration calm{first_calm};  ///< a warning is over, or has shrunk, after so long
+        Streak unnotified{};           ///< of a state that the reader does not know
+        Streak election{};             ///< in place of `unnotified`, while blocks come without a leader
+        Duration calm{shortest_calm};  ///< a warning is over, or has shrunk, after so long
         std::set<std::string> notified_causes{};  ///< of all its posts
         int under_way{0};                         ///< posts
         Instant next_post{};
