@@ -15,6 +15,8 @@ const (
 	silentSplit  = "silent-split"
 	missedFork   = "missed-fork"
 	flagsLost    = "flags-lost"
+	blobsLost    = "blobs-lost"
+	keyChange    = "key-change"
 
 	blocksUnpublished = "blocks_unpublished"
 
@@ -23,7 +25,7 @@ const (
 	figuresSpan   = 75 * time.Second // for which a cluster that does not react is watched
 )
 
-var audienceCases = []string{failedSigner, silentSplit, missedFork, flagsLost}
+var audienceCases = []string{failedSigner, silentSplit, missedFork, flagsLost, blobsLost, keyChange}
 
 // AudienceCase is one fault on a chain of its own.
 type AudienceCase struct {
@@ -47,8 +49,8 @@ func runAudience(s settings) bool {
 	for _, name := range audienceCases {
 		switch {
 		case s.onlyCase != "" && s.onlyCase != name:
-		case s.become[0] == opConductor && (name == missedFork || name == flagsLost):
-			report("skipped: %s needs conductorctl status", name)
+		case s.become[0] == opConductor && name != failedSigner && name != silentSplit:
+			report("skipped: %s needs conductorctl", name)
 		case name == silentSplit:
 			passed = runSilentSplit() && passed
 		default:
@@ -67,11 +69,16 @@ func playAudienceCase(s settings, name string) bool {
 	// On a public chain batches are minutes apart. Here they would bring the verifier the blocks that gossip does not.
 	setup.blockTime, setup.column, setup.noBatcher = comparedBlockTime, columnReadme, true
 	setup.banning, setup.remoteSigners = true, name == failedSigner
+	if name == blobsLost {
+		setup.noBatcher, setup.blobs = false, &Blobs{}
+	}
+	setup.readsKeyOften = name == keyChange
 	if s.members[0] == opConductor {
 		setup.column = columnDropIn
 	}
 	play := map[string]func(*AudienceCase){failedSigner: (*AudienceCase).failSigner, silentSplit: (*AudienceCase).splitSilently,
-		missedFork: (*AudienceCase).missFork, flagsLost: (*AudienceCase).loseFlags}[name]
+		missedFork: (*AudienceCase).missFork, flagsLost: (*AudienceCase).loseFlags, blobsLost: (*AudienceCase).loseBlobs,
+		keyChange: (*AudienceCase).changeKey}[name]
 	return onNewChain(s, setup, func(c *Cluster) {
 		a := &AudienceCase{Cluster: c, leader: c.sequencer(), verifier: c.outsiders[0], audience: c.watchEngines()}
 		a.awaitVerifier()

@@ -20,9 +20,12 @@ func (c *Cluster) startBatcher(members []*Host) {
 }
 
 func (c *Cluster) startBatcherAt(engines, nodes string) {
-	port := c.testbed.port()
-	c.batcher = c.testbed.start(opBatcher, c.testbed.program(opBatcher), nil, "--l1-eth-rpc="+string(c.l1), "--l2-eth-rpc="+engines,
-		"--rollup-rpc="+nodes, "--private-key="+signerKey, "--data-availability-type=calldata", "--max-channel-duration=3",
+	port, l1, format := c.testbed.port(), string(c.l1), "calldata"
+	if blobs := c.testbed.blobs; blobs != nil {
+		l1, format = c.testbed.link(l1, blobs.note).url, "blobs"
+	}
+	c.batcher = c.testbed.start(opBatcher, c.testbed.program(opBatcher), nil, "--l1-eth-rpc="+l1, "--l2-eth-rpc="+engines,
+		"--rollup-rpc="+nodes, "--private-key="+signerKey, "--data-availability-type="+format, "--max-channel-duration=3",
 		"--poll-interval=1s", "--active-sequencer-check-duration=2s", "--num-confirmations=1", "--txmgr.receipt-query-interval=1s",
 		"--txmgr.send-timeout=12s", // L1 forgets the transactions of removed blocks, and only an error makes the batcher read its nonce again
 		"--rpc.addr=127.0.0.1", fmt.Sprintf("--rpc.port=%d", port), "--log.format=logfmt")

@@ -69,7 +69,11 @@ func (c *Cluster) foundByTool() {
 	for _, h := range c.hosts {
 		h.startConductor(false)
 	}
-	c.hosts[0].ctl(c.withMembers("bootstrap --yes"))
+	line := "bootstrap --yes"
+	if c.testbed.network != "" {
+		line += " --force"
+	}
+	c.hosts[0].ctl(c.withMembers(line))
 }
 
 // withMembers names all members to conductorctl, which finds no installed settings here.

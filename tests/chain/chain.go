@@ -55,6 +55,9 @@ func newChain(testbed *Testbed) *Cluster {
 			inspect = h.rewindGeth
 		}
 		h.toL1, h.toEngine = testbed.link(string(c.l1), nil), testbed.link(engine, inspect)
+		if testbed.blobs != nil {
+			h.beacon = testbed.startBlobBeacon()
+		}
 		if testbed.engineRPCLinks {
 			h.toEngineRPC = testbed.link(h.engineURL(), nil)
 		}

@@ -23,6 +23,7 @@ const (
 	withdrawals  = "0x4200000000000000000000000000000000000016" // its storage root is in each block
 
 	gasLimit  = 60_000_000 // 14 large transactions: 1.4 MB, twice that as JSON, of which op-conductor takes 5 MB
+	l1ChainID = 900
 	l2ChainID = 901
 )
 
@@ -44,13 +45,14 @@ func genesisOf(config object, begin int64, extraData string, accounts object) ob
 }
 
 func l1Config() object {
-	return forks(object{"chainId": 900, "shanghaiTime": 0, "cancunTime": 0,
+	return forks(object{"chainId": l1ChainID, "shanghaiTime": 0, "cancunTime": 0,
 		"blobSchedule": object{"cancun": object{"target": 3, "max": 6, "baseFeeUpdateFraction": 3338477}}})
 }
 
 func l1Genesis(begin int64) object {
+	storeSigner := "0x600035" + "7f" + signerSlot[len("0x"):] + "55" // SSTORE(signerSlot, CALLDATALOAD(0))
 	return genesisOf(l1Config(), begin, "0x", object{
-		systemConfig: object{"balance": "0x1", "code": "0x00", "storage": object{signerSlot: word(signer)}}})
+		systemConfig: object{"balance": "0x1", "code": storeSigner, "storage": object{signerSlot: word(signer)}}})
 }
 
 func eip1559() object {
@@ -77,7 +79,7 @@ func (s Setup) rollupConfig(l1, l2 Block) object {
 				"eip1559Params": "0x000000fa00000006", "operatorFeeParams": word("0"), "minBaseFee": 0, "daFootprintGasScalar": 0},
 		},
 		"block_time": s.blockTime.Seconds(), "max_sequencer_drift": 600, "seq_window_size": s.window, "channel_timeout": 300,
-		"l1_chain_id": 900, "l2_chain_id": l2ChainID, "chain_op_config": eip1559(),
+		"l1_chain_id": l1ChainID, "l2_chain_id": l2ChainID, "chain_op_config": eip1559(),
 		"batch_inbox_address":       "0xff00000000000000000000000000000000000901",
 		"deposit_contract_address":  "0x0000000000000000000000000000000000000902",
 		"l1_system_config_address":  systemConfig,

@@ -30,6 +30,8 @@ type Host struct {
 	toNodeRPC      *Link    // of its conductor; nil unless the setup has nodeRPCLinks
 
 	signer *RemoteSigner // of its op-node; nil if that has the key itself
+	key    string        // with which its op-node signs; empty: signerKey
+	beacon *Beacon       // of its op-node; nil unless the setup has blobs
 
 	engine, node, conductor                            *Process
 	engineRPC, engineAuth, engineP2P, nodeRPC, nodeP2P int
@@ -74,7 +76,7 @@ func (h *Host) opNodeArguments(own string) []string {
 	const unusedBootNode = "enode://79be667ef9dcbbac55a06295ce870b07029bfcdb2dce28d959f2815b16f81798" +
 		"483ada7726a3c4655da4fbfc0e1108a8fd17b448a68554199c47d08ffb10d4b8@127.0.0.1:1"
 	arguments := []string{
-		"--l1=" + h.toL1.url, "--l1.beacon.ignore", "--l1.trustrpc", "--l1.http-poll-interval=1s", "--l1.epoch-poll-interval=5s",
+		"--l1=" + h.toL1.url, h.beaconArgument(), "--l1.trustrpc", "--l1.http-poll-interval=1s", "--l1.epoch-poll-interval=5s",
 		"--rollup.l1-chain-config=" + h.testbed.path("l1.json"), "--rollup.config=" + h.testbed.path("rollup.json"),
 		"--l2=" + h.toEngine.url, "--l2.jwt-secret=" + h.testbed.path("jwt"),
 		"--l2.enginekind=" + strings.TrimPrefix(h.testbed.engine, "op-"),
@@ -84,6 +86,9 @@ func (h *Host) opNodeArguments(own string) []string {
 		"--p2p.discovery.path=" + own + "/discovery", "--p2p.peerstore.path=" + own + "/peers",
 		"--syncmode.req-resp=false", // newer versions have no other way than the engine to fill a gap
 		"--metrics.enabled=false", "--log.format=logfmt"}
+	if h.testbed.readsKeyOften {
+		arguments = append(arguments, "--l1.runtime-config-reload-interval=2s")
+	}
 	if h.alone {
 		arguments = append(arguments, "--sequencer.enabled", "--sequencer.l1-confs=0")
 	} else if h.proxyURL != "" {

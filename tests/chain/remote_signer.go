@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"encoding/hex"
 	"encoding/json"
 	"math/big"
@@ -34,7 +35,7 @@ func (s *Testbed) startSigner() *RemoteSigner {
 // signerArguments returns the flags that tell op-node how to sign its blocks.
 func (h *Host) signerArguments() []string {
 	if h.signer == nil {
-		return []string{"--p2p.sequencer.key=" + signerKey}
+		return []string{"--p2p.sequencer.key=" + cmp.Or(h.key, signerKey)}
 	}
 	return []string{"--signer.endpoint=" + h.signer.url, "--signer.address=0x" + signer, "--signer.tls.enabled=false"}
 }

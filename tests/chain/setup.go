@@ -28,6 +28,8 @@ type Setup struct {
 	boosted        bool             // rollup-boost stands between each op-node and its engine
 	remoteSigners  bool             // each member's op-node has its blocks signed by a server
 	banning        bool             // op-node bans peers with a low score, as it does by default
+	readsKeyOften  bool             // op-node reads the sequencer key from L1 every 2 s
+	blobs          *Blobs           // nil: the batcher posts calldata
 	otherNode      string           // the program in place of op-node, or empty
 	beacon         *httptest.Server // of L1; only op-node runs without one
 
@@ -81,7 +83,7 @@ func withOutsider(s *Setup)       { s.outsider = true }
 func rewindingEngines(s *Setup)   { s.rewinding = true }
 func withRollupBoost(s *Setup)    { s.boosted = true }
 
-// builtInNetwork gives conductord the defaults of a profile with 2 s blocks. It only warns that the nodes have another chain.
+// builtInNetwork gives conductord the defaults of a profile with 2 s blocks. The nodes have another chain, so bootstrap needs --force.
 func builtInNetwork(s *Setup) { s.network = "op-sepolia" }
 
 // distantStandbys do not notice that L1 replaces its newest block.
