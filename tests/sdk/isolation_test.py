@@ -125,7 +125,7 @@ class Isolation(PluginHostsTest):
         self.assertIn("died of SIGKILL", self.problem(host, "plugin_crashed")["text"])
         self.await_runs(host)
         (self.libraries / "mine.so").unlink()
-        self.assertRegex(host.ctl("doctor", None).stdout, "file is missing.*mine.so")
+        self.assertRegex(host.ctl("doctor", None).stdout, "(?s)next start.*(mine.so|org.example.faulty)")
         self.assertRegex(host.ctl("plugin list").stdout, "org.example.faulty .*not found")
         self.reload(host, faulty("none", keys=QUICK), "is not installed")
         self.await_runs(host)

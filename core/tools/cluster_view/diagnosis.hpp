@@ -13,9 +13,6 @@ namespace conductor::cluster_view {
 
 /// A volume with less is almost full.
 inline constexpr std::uint64_t least_free_bytes = std::uint64_t{128} << 20U;
-inline constexpr const char* shared_node_remedy =
-    "Point node.rpc and execution.rpc of each member at its own node, and restart the conductor. If the nodes "
-    "do differ, give each its own peer-to-peer key.";
 
 /// What tells problems with one code apart.
 struct Particulars {

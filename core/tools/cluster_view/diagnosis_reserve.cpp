@@ -172,7 +172,11 @@ void check_shared_node(Diagnosis& d, const Member& member) {
     if (sharing.size() < 2 || sharing.front() != &member) return;
     d.add(Severity::warning, Code::shared_node, nullptr,
           names_of(sharing) + " lead to the same node, which has the peer id " + id + ".",
-          {Action::configure, ids_of(sharing), {}, shared_node_remedy});
+          {Action::configure,
+           ids_of(sharing),
+           {},
+           "Point node.rpc and execution.rpc of each member at its own node, and restart the conductor. If the "
+           "nodes do differ, give each its own peer-to-peer key."});
 }
 
 }  // namespace

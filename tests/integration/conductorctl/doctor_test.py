@@ -4,6 +4,7 @@ import contextlib
 import json
 import re
 import subprocess
+import time
 import unittest
 
 from rig.certificates import Authority
@@ -50,12 +51,30 @@ class DoctorTest(HostsTest):
         eventually(lambda: host.call("conductor_leader"))
         return host
 
-    def test_two_members_that_lead_to_one_node_are_an_error(self):
+    def test_two_members_that_lead_to_one_node_are_found(self):
         first, second, third = self.make_hosts().bootstrap().all
         third.stop()
         third.set(NODE_RPC=second.node_url)
         third.start()
-        self.await_findings(first.url, 3, "node  error: seq-2 and seq-3 lead to the same node")
+        self.await_findings(first.url, 3, "node  warning: seq-2, seq-3 lead to the same node")
+
+    def test_each_problem_of_status_appears_with_its_severity_also_if_no_member_can_be_examined(self):
+        hosts = self.make_hosts(node="base")
+        for host in hosts.all[1:]:
+            host.sim("nestedFork", int(time.time()) + 1800)
+        hosts.bootstrap()
+        hosts[1].ctl("transfer --to seq-1")
+        hosts[3].call("conductor_pause")
+        urls = {n: RpcProxy(self, hosts[n].url, conductor_diagnostics=UNKNOWN_METHOD).url for n in (1, 2, 3)}
+        cluster = f"-c {hosts.cluster_file(urls=urls)}"
+
+        def shown():
+            return json.loads(hosts.laptop.ctl(f"status {cluster} -o json", None).stdout)["problems"]
+        eventually(lambda: [(one["code"], one["severity"]) for one in shown()] == [("forks_differ", "critical"), ("paused", "warning")])
+        findings = json.loads(hosts.laptop.ctl(f"doctor {cluster} -o json", 3).stdout)["findings"]
+        self.assertEqual([(row["text"], row["result"]) for row in findings if row["fix"]][:2],
+                         [(one["text"], one["severity"].replace("critical", "error")) for one in shown()])
+        self.assertNotIn("could take over", json.dumps(findings))
 
     def test_a_cluster_passes_until_faults_are_planted(self):
         other_chain = self.make_hosts(1, genesis_seed=2)[1]
@@ -76,9 +95,9 @@ class DoctorTest(HostsTest):
         self.await_findings(first.url, 3,
                     r"ports seq-1 error: The Raft port of seq-3 .* -> Add 127\.[\d.]+ to raft.allow-cidr on seq-3",
                     "ports seq-3 error: seq-3 expects seq-1 .* seq-2 responds",
-                    "clock seq-3 error: .* is (29|30).* ahead", "clock seq-1 ok", "disk seq-3 .* -> .*storage.retain-bytes",
+                    "clock seq-3 warning: .* (29|30)", "clock seq-1 ok", "disk seq-3 .* -> .*storage.retain-bytes",
                     "settings  warning: raft.heartbeat-timeout differs: .* 7s on seq-3",
-                    "network seq-3 error: .* different genesis blocks", "network  error: The nodes differ in genesis_l2_hash")
+                    "network seq-3 warning: .* another chain .*genesis_l2_hash")
 
         second.kill()
         until(lambda: not first.call("conductor_leader"))
@@ -105,7 +124,7 @@ class DoctorTest(HostsTest):
         self.expect(r"certificates seq-1 warning: .*\(node.rpc of seq-1\) expires in [34] days",
                     r"certificates seq-1 error: .*\(execution.rpc of seq-1\) is not accepted: .*self-signed",
                     "certificates seq-1 ok: .*seen from here, expires in (89|90) days",
-                    "network seq-1 error: The node of seq-1 does not match op-sepolia: chain_id is 901, not 11155420",
+                    "network seq-1 warning: .* op-sepolia has the chain_id 11155420, and the node 901",
                     "network seq-1 error: The engine of seq-1 does not report its network", "disk seq-1 .*flushes 1 MiB .* -> .*SSD.*ReadWritePaths=")
         self.assertNotIn("secret", json.dumps(conductor.call("conductor_diagnostics")))
 

@@ -102,7 +102,7 @@ class BaseNode(HostsTest):
         hosts.bootstrap()
         hosts[3].await_log("forks.azul")
         findings = [row["text"] for row in json.loads(hosts[1].ctl("doctor -o json", 3).stdout)["findings"]]
-        self.assertIn(f"The nodes differ in forks.azul: not set on seq-3; {tomorrow} on seq-1, seq-2.", findings)
+        self.assertIn(f"forks.azul differs: not set on seq-3; {tomorrow} on seq-1, seq-2", "\n".join(findings))
         hosts[1].ctl(f"profile create ours {rollup} --to {hosts[1].folder}")
         self.assertIn(f"azul = {tomorrow}", (hosts[1].folder / "ours.toml").read_text())
 

@@ -120,7 +120,7 @@ class LocksTest(LockedTest):
         self.switch([first, second], "prefer", "off")
         self.request(first, "/metrics", tls=False, port=self.metrics_port)
         code, _ = self.doctor("locks  warning: tls.mode differs: off on seq-3; prefer on seq-1, seq-2. require locks out seq-3",
-                              r"locks seq-1 warning: The certificate of seq-1 \(tls.cert\) expires in 10 days",
+                              r"locks seq-1 warning: The certificate of seq-1, or that of its CA, expires in 10 days",
                               r"locks seq-2 warning: Every user .*member.key \(tls.key\)", r"locks seq-2 warning: Every user .*\(auth.file\)",
                               r"locks seq-1 warning: tls.mode=require on seq-1 would lock out: 127[.\d]+ on the metrics port",
                               "ports seq-1 ok", absent=["locks  ok: tls.mode=require", "cluster .* error: "])

@@ -266,7 +266,7 @@ void hash_doctor(World& world, const cluster_view::Cluster& cluster) {
     using ctl::doctor::Grade;
     std::map<std::string, ctl::doctor::MemberFacts> facts;
     for (const auto& member : cluster.members) facts[member.id] = {};
-    for (const auto& finding : ctl::doctor::examine(cluster, facts)) {
+    for (const auto& finding : ctl::doctor::examine(cluster, diagnose(cluster), facts)) {
         const auto* grade = finding.grade == Grade::error     ? "error"
                             : finding.grade == Grade::warning ? "warning"
                                                               : "-";

@@ -1,7 +1,6 @@
 #include "core/tools/conductorctl/doctor/checks.hpp"
 
 #include <algorithm>
-#include <array>
 #include <cstdlib>
 #include <set>
 
@@ -20,13 +19,34 @@ namespace conductor::conductorctl::doctor {
 
 namespace {
 
+using cluster_view::Code, cluster_view::least_free_bytes, cluster_view::Member, cluster_view::Problem;
 using cluster_view::differences, cluster_view::Groups, cluster_view::groups_text, cluster_view::ValuesByMember;
-using cluster_view::least_free_bytes, cluster_view::Member;
 
+// `status` has the limits at which a clock or a disk does harm. These two give an earlier hint.
 constexpr std::int64_t clock_warning_ms = 500;
-constexpr std::int64_t clock_error_ms = 2000;
 constexpr std::uint64_t flush_warning_ms = 100;
-constexpr std::uint64_t flush_error_ms = 500;
+
+/// The check under which a problem of `status` appears.
+std::string check_of(Code code) {
+    switch (code) {
+        case Code::wrong_chain:
+        case Code::chains_differ:
+        case Code::forks_differ:
+            return "network";
+        case Code::disk_full:
+        case Code::disk_slow:
+            return "disk";
+        case Code::certificate_expired:
+        case Code::certificate_expiring:
+            return "locks";
+        case Code::clock_skew:
+            return "clock";
+        case Code::shared_node:
+            return "node";
+        default:
+            return "cluster";
+    }
+}
 
 std::string string_of(const json::View& value) {
     return value.string().value_or("");
@@ -49,8 +69,9 @@ const cluster_view::Event* last_failed_start(const cluster_view::Report& report)
 
 class Examination {
 public:
-    Examination(const cluster_view::Cluster& cluster, const std::map<std::string, MemberFacts>& facts)
-        : cluster_{cluster}, facts_{facts} {}
+    Examination(const cluster_view::Cluster& cluster, const std::vector<Problem>& problems,
+                const std::map<std::string, MemberFacts>& facts)
+        : cluster_{cluster}, problems_{problems}, facts_{facts} {}
 
     std::vector<Finding> run() && {
         check_cluster();
@@ -70,16 +91,26 @@ public:
         for_each_member("network", "connections", &Examination::check_network);
         compare_networks();
         for (const auto& member : cluster_.members) check_node(member);
-        compare_nodes();
         for (auto& finding : examine_locks(cluster_, facts_)) findings_.push_back(std::move(finding));
         return std::move(findings_);
     }
 
 private:
-    void begin(const char* check, const std::string& member = {}) {
+    void begin(const std::string& check, const std::string& member = {}) {
         check_ = check;
         id_ = member;
-        found_ = false;
+        found_ = std::ranges::any_of(problems_, [&](const Problem& problem) {
+            return check_of(problem.code) == check && problem.member == member;
+        });
+    }
+    /// A measurement does not repeat it, so that one fault has one severity.
+    [[nodiscard]] bool status_has(Code code) const {
+        return std::ranges::any_of(
+            problems_, [&](const Problem& problem) { return problem.code == code && problem.member == id_; });
+    }
+    [[nodiscard]] bool status_faults_the_network() const {
+        return std::ranges::any_of(problems_,
+                                   [](const Problem& one) { return check_of(one.code) == "network"; });
     }
     void add(Grade grade, const std::string& sentence, const std::string& fix = {}) {
         using cluster_view::printable;
@@ -105,13 +136,8 @@ private:
     }
 
     void check_cluster() {
-        for (const auto& problem : folded(cluster_view::diagnose(cluster_))) {
-            using enum cluster_view::Code;
-            // The other checks have these with fresh measurements.
-            const std::array measured{wrong_chain, chains_differ, forks_differ,
-                                      shared_node, disk_full,     clock_skew};
-            if (!problem.stopped && std::ranges::count(measured, problem.code) > 0) continue;
-            begin("cluster", problem.member);
+        for (const auto& problem : folded(problems_)) {
+            begin(check_of(problem.code), problem.member);
             add(problem.critical ? Grade::error : Grade::warning, problem.text,
                 problem.needs_doctor
                     ? "Fix the other findings first. If there are none, read the daemon's journal: " +
@@ -256,8 +282,8 @@ private:
             }
             const auto distance = std::abs(clock->ms - reference.ms);
             const auto uncertainty = clock->uncertainty_ms + reference.uncertainty_ms;
-            if (distance - uncertainty > clock_warning_ms)
-                add(distance - uncertainty > clock_error_ms ? Grade::error : Grade::warning,
+            if (distance - uncertainty > clock_warning_ms && !status_has(Code::clock_skew))
+                add(Grade::warning,
                     "The clock of " + id_ + " is " + go_duration(std::chrono::milliseconds{distance}) +
                         (clock->ms > reference.ms ? " ahead" : " behind") +
                         ". Its health check misjudges the age of blocks.",
@@ -276,8 +302,8 @@ private:
         const auto retain = disk["retainBytes"].u64().value_or(0);
         // Between two snapshots the log grows beyond storage.retain-bytes.
         const auto growth = 2 * retain - std::min(2 * retain, disk["usedBytes"].u64().value_or(0));
-        if (available < growth + least_free_bytes)
-            add(available < least_free_bytes ? Grade::error : Grade::warning,
+        if (available < growth + least_free_bytes && !status_has(Code::disk_full))
+            add(Grade::warning,
                 "The disk of " + id_ + " has " + size_text(available) + " free, and its Raft log may need " +
                     size_text(growth + least_free_bytes) + " more.",
                 "Free space on the file system of raft.storage.dir, or lower storage.retain-bytes on " + id_ +
@@ -286,8 +312,8 @@ private:
         const auto ms = micros / 1000;
         const auto speed =
             "flushes 1 MiB in " + std::to_string(ms) + "." + std::to_string(micros / 100 % 10) + " ms";
-        if (ms > flush_warning_ms)
-            add(ms > flush_error_ms ? Grade::error : Grade::warning,
+        if (ms > flush_warning_ms && !status_has(Code::disk_slow))
+            add(Grade::warning,
                 "The disk of " + id_ + " " + speed + ". Each block waits for the flushes of a majority.",
                 "Put raft.storage.dir of " + id_ +
                     " on a local SSD that the execution client does not use. For a new directory DIR, " +
@@ -353,10 +379,11 @@ private:
         for (const auto& [id, facts] : facts_) {
             begin("settings", id);
             for (const auto& file : json::View::parse(facts.diagnostics)["libraries"]["missing"].elements())
-                add(Grade::warning,
-                    id + " runs a plugin whose file is missing, so its next start would fail: " +
-                        string_of(file),
-                    "On " + id + ", install the library again, or remove its instances and reload.");
+                if (!status_has(Code::plugin_missing))
+                    add(Grade::warning,
+                        id + " runs a plugin whose file is missing, so its next start would fail: " +
+                            string_of(file),
+                        "On " + id + ", install the library again, or remove its instances and reload.");
             if (!cluster_.find(id)->listed) continue;  // it may still need such an option
             for (const auto& option : json::View::parse(facts.diagnostics)["disk"]["emergency"].elements())
                 add(Grade::warning,
@@ -419,6 +446,7 @@ private:
         otherwise_ok("connects to no TLS server");
     }
 
+    // `status` compares all other facts, and the forks that are near.
     void check_side(const std::string& name, const char* option, const json::View& side,
                     const std::string& network) {
         const auto subject = "The " + name + " of " + id_;
@@ -428,18 +456,13 @@ private:
         std::vector<std::string> wrong;
         for (const auto& mismatch : side["mismatches"].elements()) {
             const auto fact = string_of(mismatch["fact"]);
-            wrong.insert(
-                fact == "chain_id" ? wrong.begin() : wrong.end(),
-                fact + " is " + string_of(mismatch["found"]) + ", not " + string_of(mismatch["expected"]));
-        }
-        if (const auto count = wrong.size(); count > 3) {
-            wrong.resize(2);
-            wrong.push_back(std::to_string(count - 2) + " more differences");
+            if (fact.starts_with("forks.") && !status_faults_the_network())
+                wrong.push_back(fact + " is " + string_of(mismatch["found"]) + ", not " +
+                                string_of(mismatch["expected"]));
         }
         if (!wrong.empty())
-            add(Grade::error, subject + " does not match " + network + ": " + text::join(wrong, "; ") + ".",
-                std::string{"Correct "} + option + " or the configured network on " + id_ +
-                    ". If only a fork time differs, update the older side.");
+            add(Grade::warning, subject + " does not match " + network + ": " + text::join(wrong, "; ") + ".",
+                "Update the side that has the older fork times on " + id_ + ".");
     }
 
     void check_network(const json::View& connections) {
@@ -451,24 +474,16 @@ private:
         const auto engine = connections["engine"];
         check_side("node", "node.rpc", node, network);
         check_side("engine", "execution.rpc", engine, network);
-        const auto compare = [this](const char* fact, const json::View& of_node, const json::View& of_engine) {
-            const auto first = text::lower(string_of(of_node));
-            const auto second = text::lower(string_of(of_engine));
-            if (first.empty() || second.empty() || first == second) return;
-            add(Grade::error,
-                "Node and engine of " + id_ + " have different " + fact + ": " + first + " and " + second + ".",
-                "Point node.rpc and execution.rpc on " + id_ + " at the two processes of one sequencer.");
-        };
-        compare("chain ids", node["facts"]["chain_id"], engine["facts"]["chain_id"]);
-        compare("genesis blocks", node["facts"]["genesis_l2_hash"], engine["genesisHash"]);
         for (const auto& [fact, value] : node["facts"].members()) chains_[id_][fact] = string_of(value);
         const config::Profile reported{chains_[id_].begin(), chains_[id_].end()};
         for (auto& [fact, value] : chains_[id_])
             if (fact.starts_with("forks.")) value = config::effective_fork_time(value, reported);
         // kona-node writes the name of a known chain in place of its id.
         if (const auto id = engine["facts"]["chain_id"].string()) chains_[id_].emplace("chain_id", *id);
+        const bool matches = !network.empty() && node["mismatches"].elements().empty() &&
+                             engine["mismatches"].elements().empty();
         otherwise_ok("node and engine are on chain " + chain_of(id_) +
-                     (network.empty() ? "" : " and match " + network));
+                     (matches ? " and match " + network : ""));
     }
 
     [[nodiscard]] std::string chain_of(const std::string& id) const {
@@ -479,29 +494,14 @@ private:
 
     void compare_networks() {
         begin("network");
-        const auto different = differences(chains_);
-        for (const auto& [fact, groups] : different)
-            if (fact == "chain_id" || !different.contains("chain_id"))
-                add(Grade::error, "The nodes differ in " + fact + ": " + groups_text(groups) + ".",
+        for (const auto& [fact, groups] : differences(chains_))
+            if (fact.starts_with("forks.") && !status_faults_the_network())
+                add(Grade::warning, "The nodes differ in " + fact + ": " + groups_text(groups) + ".",
                     "Give all nodes the same rollup configuration and version.");
         std::map<std::string, std::string> of_any_node;
         for (const auto& [id, facts] : chains_) of_any_node.insert(facts.begin(), facts.end());
         for (const auto& [fact, time] : of_any_node)
             if (fact.starts_with("forks.")) check_fork(fact.substr(fact.find('.') + 1), time);
-    }
-
-    // The conductor of a standby would stop the leader's sequencer as if it were its own.
-    void compare_nodes() {
-        begin("node");
-        Groups members;
-        for (const auto& [id, facts] : facts_)
-            members[string_of(json::View::parse(facts.diagnostics)["connections"]["node"]["peerId"])].push_back(
-                id);
-        for (const auto& [peer_id, ids] : members)
-            if (!peer_id.empty() && ids.size() > 1)
-                add(Grade::error,
-                    text::join(ids, " and ") + " lead to the same node, which has the peer id " + peer_id + ".",
-                    cluster_view::shared_node_remedy);
     }
 
     // If a fork has come and has broken something, `status` says so.
@@ -521,6 +521,7 @@ private:
     }
 
     const cluster_view::Cluster& cluster_;
+    const std::vector<Problem>& problems_;
     const std::map<std::string, MemberFacts>& facts_;
     ValuesByMember chains_;
     std::vector<Finding> findings_;
@@ -545,9 +546,9 @@ std::string why_skipped(const Member& member, const MemberFacts& facts) {
     return member.report ? "its version cannot report this" : "it does not respond";
 }
 
-std::vector<Finding> examine(const cluster_view::Cluster& cluster,
+std::vector<Finding> examine(const cluster_view::Cluster& cluster, const std::vector<Problem>& problems,
                              const std::map<std::string, MemberFacts>& facts) {
-    return Examination{cluster, facts}.run();
+    return Examination{cluster, problems, facts}.run();
 }
 
 }  // namespace conductor::conductorctl::doctor

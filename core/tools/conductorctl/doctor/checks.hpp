@@ -11,7 +11,7 @@
 #include "core/lib/base/expiry.hpp"
 #include "core/lib/base/json_view.hpp"
 #include "core/tools/cluster_view/certificate_check.hpp"
-#include "core/tools/cluster_view/cluster.hpp"
+#include "core/tools/cluster_view/diagnosis.hpp"
 #include "core/tools/cluster_view/progress.hpp"
 
 namespace conductor::conductorctl::doctor {
@@ -53,8 +53,9 @@ struct Finding {
 [[nodiscard]] std::vector<Finding> examine_locks(const cluster_view::Cluster& cluster,
                                                  const std::map<std::string, MemberFacts>& facts);
 
-/// `facts` has an entry for each member.
+/// Each of `problems`, which are those of `status`, becomes a finding. `facts` has an entry for each member.
 [[nodiscard]] std::vector<Finding> examine(const cluster_view::Cluster& cluster,
+                                           const std::vector<cluster_view::Problem>& problems,
                                            const std::map<std::string, MemberFacts>& facts);
 
 }  // namespace conductor::conductorctl::doctor

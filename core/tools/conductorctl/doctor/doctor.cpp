@@ -9,6 +9,7 @@
 #include "core/tools/conductorctl/cluster/session.hpp"
 #include "core/tools/conductorctl/commands.hpp"
 #include "core/tools/conductorctl/doctor/checks.hpp"
+#include "core/tools/conductorctl/show/status.hpp"
 
 namespace conductor::conductorctl::doctor {
 
@@ -144,7 +145,8 @@ int run_doctor(const Context& context) {
         session.connect();
     }
     const auto timeout = context.has("--timeout") ? context.duration("--timeout") : std::chrono::seconds{2};
-    const auto findings = doctor::examine(session.cluster(), doctor::collect(session, timeout));
+    const auto findings =
+        doctor::examine(session.cluster(), problems_of(session), doctor::collect(session, timeout));
     (context.json() ? doctor::print_as_json : doctor::print_as_text)(context, findings);
     if (session.cluster().leaders().empty() && session.cluster().first_locked() == nullptr)
         return exit_no_leader;

@@ -51,8 +51,8 @@ public:
             }
             show_ports(member.id);
             check_public_ports(member.id);
-            check_expiry(member.id, "certificate", "certificate", "tls.cert");
-            check_expiry(member.id, "authority", "CA", "tls.ca");
+            show_expiry(member.id, "certificate", "certificate");
+            show_expiry(member.id, "authority", "CA");
             check_files(member.id);
         }
         check_step("tlsMode", "tls.mode", "prefer", "require", &LockExamination::check_tls);
@@ -118,17 +118,14 @@ private:
         }
     }
 
-    void check_expiry(const std::string& id, const std::string& key, const std::string& what,
-                      const std::string& option) {
+    // `status` reports the one that expires soon.
+    void show_expiry(const std::string& id, const std::string& key, const std::string& what) {
         const auto seconds = locks(id)[key + "ExpiresInSeconds"].i64();
         if (!seconds) return;
         const std::chrono::seconds left{*seconds};
         const std::chrono::seconds lifetime{locks(id)[key + "LifetimeSeconds"].i64().value_or(INT64_MAX)};
-        const auto expires = " expires in " + time_left_text(left);
-        if (*seconds > 0 && !expires_soon(left, lifetime)) return add(id, Grade::ok, "its " + what + expires);
-        add(id, *seconds > 0 ? Grade::warning : Grade::error,
-            "The " + what + " of " + id + " (" + option + ")" + (*seconds > 0 ? expires : " has expired") + ".",
-            "Replace the file on " + id + " as security.md describes.");
+        if (!expires_soon(left, lifetime))
+            add(id, Grade::ok, "its " + what + " expires in " + time_left_text(left));
     }
 
     void check_files(const std::string& id) {
