@@ -216,6 +216,8 @@ void ControlRuntime::update_raft_gauges() {
     if (const auto& head = raft_node_->head().head()) chain.fsm_head = head->number.value();
     if (const auto head = member_.node().node_head()) chain.el_head = head->number.value();
     deps_.plugins.gauges().show(clock_.now(), chain);
+    // The alerts would take the head of another chain for this chain's highest one.
+    if (member_.has_foreign_node()) chain.el_head = chain.cl_head = std::nullopt;
     deps_.metrics.show(chain);
 }
 

@@ -2,9 +2,10 @@
 # ctest: COST 150
 import contextlib
 import json
+import re
 import unittest
 
-from rig.harness import RpcError, rpc
+from rig.harness import RpcError, fetch, rpc
 from rig.hosts import HostsTest, eventually
 
 COMMANDS = ("admin_startSequencer", "admin_stopSequencer", "admin_postUnsafePayload", "admin_overrideLeader")
@@ -181,8 +182,11 @@ class Neighbours(HostsTest):
         leader, wrong, _ = hosts.roles()
         wrong.stop()
         self.point(wrong, other)
+        metrics_port = self.port()
+        wrong.set(METRICS_ENABLED="true", METRICS_ADDR="127.0.0.1", METRICS_PORT=str(metrics_port))
         wrong.start()
         self.assert_stays(lambda: commands(other) == 0, 5)
+        self.assertEqual(set(re.findall(r'unsafe_head_number{source="(\w+)"', fetch(metrics_port, "/metrics"))), {"fsm", "raft"})
         with contextlib.suppress(RpcError):  # leadership may be back before the response
             leader.call("conductor_transferLeaderToServer", wrong.id, wrong.raft)
         eventually(lambda: "event=leader_gained" in wrong.log() and hosts.leader() is not wrong)
