@@ -149,6 +149,12 @@ struct Catalogue {
     Gauges problem{registry, "op_conductor_problem",
                    "1 for each problem that conductorctl status shows on this host, by code, severity and "
                    "member; absent while the diagnosis is outdated"};
+    Gauges alarm{
+        registry, "op_conductor_alarm",
+        "Seconds for which a problem that deserves attention has lasted, by code, severity, member and "
+        "halt; absent while the diagnosis is outdated"};
+    Gauges active_for{registry, "op_conductor_active_seconds",
+                      "Seconds for which each diagnosis has found the sequencer of this member active"};
     Gauges diagnosis{registry, "op_conductor_diagnosis",
                      "1 for the state of the diagnosis behind op_conductor_problem: complete if a leader has "
                      "responded, partial if none has, or outdated after 10 seconds"};

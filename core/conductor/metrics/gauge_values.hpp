@@ -60,6 +60,13 @@ struct OpenProblem {
     std::string member;
 };
 
+/// A problem that deserves attention.
+struct OpenAlarm {
+    OpenProblem problem;
+    std::string halt;  ///< empty, `no_leader` or `no_sequencer`
+    Duration age{};
+};
+
 /// What this member has found by asking all members.
 struct DiagnosisGauges {
     std::vector<OpenProblem> problems;
@@ -68,6 +75,8 @@ struct DiagnosisGauges {
     bool can_lead{false};                ///< this member
     std::function<bool()> is_current{};  ///< called by each scrape, on its thread
     int spare_voters{0};                 ///< see cluster_view::spare_voters()
+    std::vector<OpenAlarm> alarms{};
+    Duration active_for{};  ///< this member's sequencer, without a break
 };
 
 }  // namespace conductor::metrics

@@ -93,10 +93,21 @@ std::vector<prometheus::MetricFamily> Metrics::collect() {
     const std::lock_guard lock{diagnosis_mutex_};
     if (diagnosis_ && !diagnosis_->is_current()) diagnosis_.reset();
     const auto found = diagnosis_.value_or(DiagnosisGauges{});
+    const auto labels_of = [](const OpenProblem& one) {
+        return Labels{
+            {"code", one.code}, {"severity", one.critical ? "critical" : "warning"}, {"member", one.member}};
+    };
     Gauges::Values problems;
-    for (const auto& [code, critical, member] : found.problems)
-        problems[{{"code", code}, {"severity", critical ? "critical" : "warning"}, {"member", member}}] = 1;
+    for (const auto& one : found.problems) problems[labels_of(one)] = 1;
     problem.replace(std::move(problems));
+    Gauges::Values alarms;
+    for (const auto& one : found.alarms) {
+        auto labels = labels_of(one.problem);
+        labels.insert(labels.end(), {"halt", one.halt});
+        alarms[labels] = one.age;
+    }
+    alarm.replace(std::move(alarms));
+    active_for.set(found.active_for);
     Gauges::Values drained;
     for (const auto& member : found.in_maintenance) drained[{{"member", member}}] = 1;
     maintenance.replace(std::move(drained));

@@ -11,6 +11,11 @@ namespace {
 // The next survey begins within 6 s, and takes up to 4 s if members are silent.
 constexpr Duration diagnosis_lifetime = std::chrono::seconds{10};
 
+const char* label_of(cluster_view::Halt halt) {
+    if (halt == cluster_view::Halt::none) return "";
+    return halt == cluster_view::Halt::no_leader ? "no_leader" : "no_sequencer";
+}
+
 }  // namespace
 
 ProblemGauges::ProblemGauges(metrics::Metrics& metrics, std::string self)
@@ -29,6 +34,13 @@ void ProblemGauges::show(Instant asked_at, const cluster_view::Cluster& cluster,
                                    .spare_voters = spare_voters(cluster)};
     for (const auto& problem : problems)
         found.problems.push_back({std::string{name_of(problem.code)}, problem.critical, problem.member});
+    for (const auto& alarm : alarms_.look(asked_at, cluster, problems, found.in_maintenance))
+        found.alarms.push_back({{std::string{name_of(alarm.code)}, alarm.critical, alarm.member},
+                                label_of(alarm.halt),
+                                alarm.age});
+    const bool active = own != nullptr && own->report && own->report->sequencing == true;
+    active_since_ = active ? std::optional{active_since_.value_or(asked_at)} : std::nullopt;
+    found.active_for = asked_at - active_since_.value_or(asked_at);
     metrics_.show(std::move(found));
 }
 

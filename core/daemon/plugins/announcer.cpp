@@ -19,7 +19,7 @@ namespace {
 // An observer may move traffic to the new leader, so its events are held only briefly.
 constexpr auto election_wait = 50ms;
 constexpr auto correction_limit = 200ms;
-// Alerts wait much longer than observers do, and each survey costs every member a report.
+// While nothing changes. Alerts wait longer than observers do, and each survey costs every member a report.
 constexpr auto gauges_interval = 5s;
 constexpr std::size_t most_held = 32;
 constexpr std::size_t most_saved_bytes = std::size_t{60} << 10U;
@@ -121,7 +121,8 @@ asio::awaitable<void> Announcer::watch() {
         began = now();
         note_faults();
         renew_feeds();
-        if (feeds_.empty() && (!gauges_ || began - surveyed < gauges_interval)) continue;
+        if (feeds_.empty() && (!gauges_ || (gauges_->is_calm() && began - surveyed < gauges_interval)))
+            continue;
         surveyed = began;
         const auto cluster = co_await survey(1s);
         if (cluster.members.empty()) continue;

@@ -3,7 +3,7 @@
 //
 // To add a problem, give it a row, raise it in a part of the diagnosis (diagnosis_parts.hpp), and
 // list it in docs/troubleshooting.md#problems. tests/unit/cluster_view/catalogue_test.cpp demands all of that.
-// Its name becomes a label of the gauge `op_conductor_problem`.
+// Its name becomes a label of the gauges `op_conductor_problem` and `op_conductor_alarm`.
 #pragma once
 
 #include <array>
