@@ -20,7 +20,6 @@ class Bundled(AlertsTest):
             host.sim("lag", True)
             host.sim("fork", 2, 250)
         self.assert_fires(leader, "warning", "forked")
-        eventually(lambda: "NoStandby" in self.alerts(state=""))
 
     def test_neither_a_drained_restart_nor_a_partition_pages(self):
         hosts = self.prepare(3, block_ms=500, network=True).bootstrap()
@@ -39,8 +38,7 @@ class Bundled(AlertsTest):
         self.assert_fires(leader, "warning", "unreachable")
         self.assertEqual(self.alerts("critical"), [])
         leader.kill()
-        self.assert_fires(drained, "critical", "no_quorum")
-        eventually(lambda: "NoLeader" in self.alerts("critical"))  # it also waits for the end of the last complete diagnosis
+        self.assertEqual(self.assert_fires(drained, "critical", "no_quorum"), ["NoLeader"])
 
 
 if __name__ == "__main__":

@@ -23,7 +23,7 @@ class Dashboard(AlertsTest):
         """The panel's values by these labels, as Grafana would get them now."""
         self.asked.add(title)
         query = queries(title, "ours", f"{RATE_S}s")[0].replace("[1m]", f"[{RATE_S}s]")
-        query = query.replace("offset 30s", f"offset {RATE_S}s").replace("2 * clamp_min", f"{60 / RATE_S} * clamp_min")
+        query = query.replace("[30s]", f"[{RATE_S}s]")
         answer = json.loads(fetch(self.prometheus_port, "/api/v1/query?query=" + quote(query)))
         return {" ".join(series["metric"].get(label, "") for label in labels).strip(): float(series["value"][1]) for series in answer["data"]["result"]}
 
@@ -131,7 +131,7 @@ class Dashboard(AlertsTest):
         eventually(lambda: abs(self.shown("Blocks per minute")[""] - 60 / BLOCK_S) <= 20)
 
         block(*hosts.all)
-        eventually(lambda: self.alerts("critical") == ["NoActiveSequencer", "NoLeader"])
+        eventually(lambda: self.alerts("critical") == ["NoLeader"])
         hosts.heal()
         self.await_quiet()
 

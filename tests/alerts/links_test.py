@@ -10,18 +10,11 @@ LINKS = dict(re.findall(r"- alert: (\w+)\n(?:(?!- alert:).)*?manual: '(.*?)'", R
 SHIPPED = (ROOT / "tests/alerts/shipped_links.txt").read_text().split()
 # A phrase of each alert's remedy.
 REMEDIES = {
-    "AdviceCheckFails": "conductorctl health", "BlockHashWrong": "commit.check-hash=off", "BlocksNotStored": "publishes blocks without",
-    "BlocksNotPublished": "only by gossip",
-    "CertificateExpiresSoon": "secure init", "CertificateStopsMember": "Install renewed certificates", "ChainReorganised": "Compare its L1 endpoint",
-    "ClusterWarning": "Meaning and remedy", "CommitsSlow": "raise `raft.heartbeat-timeout`", "ConductorDown": "metrics port",
-    "ConductorNotReady": "Wait, or start op-node", "ConductorPausedForLong": "conductorctl resume", "CriticalProblem": "Meaning and remedy",
-    "DiagnosisOutdated": "restart the conductor", "LeaderForwardsNothing": "transfer leadership", "LeadershipCircles": "the error of a health check",
-    "LeadershipOverridden": "override off", "LockModesDiffer": "systemctl reload", "MemberUnreachable": "Raft port",
-    "NoActiveSequencer": "`NoLeader` fires too", "NoLeader": "run `status` on another host", "NoStandby": "conductorctl resume",
-    "ObserverLosesEvents": "Repair the receiver", "PausedLeaderNotSequencing": "resume --all", "PayloadLayoutUnknown": "Switch the nodes to JSON",
-    "PeerUnknown": "Correct `peers.rpc`", "PluginFails": "Correct or remove", "ReloadRefused": "Correct the file", "ReplicatedHeadLost": "reset-head",
-    "RestartPending": "systemctl restart", "SequencerStartWedged": "startObstacle", "SequencerUnhealthy": "conductorctl health",
-    "StorageAlmostFull": "enlarge the volume", "TwoActiveSequencers": "sequencer stop", "UnsafeHeadOld": "chain_stalled", "WitnessLeads": "conductorctl resume"}
+    "BlocksNotPublished": "only by gossip", "ChainReorganised": "Compare its L1 endpoint", "ClusterWarning": "Meaning and remedy",
+    "CommitsSlow": "raise `raft.heartbeat-timeout`", "ConductorDown": "metrics port", "ConductorsOutdated": "upgrade.md",
+    "CriticalProblem": "Meaning and remedy", "DiagnosisOutdated": "restart the conductor", "LeaderForwardsNothing": "transfer leadership",
+    "LockModesDiffer": "systemctl reload", "NoActiveSequencer": "the-leader-does-not-start-its-sequencer", "NoLeader": "run `status` on another host",
+    "ObserverLosesEvents": "Repair the receiver", "TwoActiveSequencers": "sequencer stop", "UnsafeHeadOld": "chain_stalled"}
 
 
 def section(link):

@@ -1,128 +1,139 @@
-"""With the manual's prometheus.yml and the packaged rules as they stand, a halt pages within a minute, and a failover does not.
-That also holds where Prometheus gets no stale marker. It prints the times."""
+"""A real Prometheus scrapes one real cluster through many jobs at once, with the packaged rules as they stand. It prints the times."""
 # ctest: STAGE slow
+import contextlib
+import http.client
+import http.server
 import json
-import random
-import signal
+import queue
+import threading
 import time
 import unittest
 from urllib.parse import quote
 
 from rig.dashboard import queries
 from rig.harness import fetch, until
-from rig.prometheus import AGENT, CONFIG, RULES, SCRAPE_S, AlertsTest
+from rig.prometheus import AGENT, INTERVALS_S, RULES, AlertsTest, allowed_s
 
-JOB = "our-chain"
-LIMIT_S = 60
+LATE_S = 40  # an agent holds its samples back for up to 5 s more
+LAGS_S = {f"{way}-{interval}": lag for interval in INTERVALS_S
+          for way, lag in (("direct", 0), ("agents", 5), ("late", LATE_S + 5), ("federation", interval))}
+
+
+def limit_of(job, agents_die=False):
+    way, interval = job.split("-")
+    return allowed_s(int(interval), LAGS_S[job], agents_die and way in ("agents", "late"))
+
+
+class SlowLink(http.server.BaseHTTPRequestHandler):
+    """Accepts each remote write at once, and queues it."""
+
+    def do_POST(self):
+        self.server.writes.put((time.monotonic() + LATE_S, dict(self.headers), self.rfile.read(int(self.headers["Content-Length"]))))
+        self.wfile.write(b"HTTP/1.0 204 No Content\r\n\r\n")
+
+
+def pass_on(writes, port):
+    while write := writes.get():
+        due, headers, body = write
+        time.sleep(max(due - time.monotonic(), 0))
+        for _ in range(60):  # Prometheus may be restarting
+            with contextlib.suppress(OSError), contextlib.closing(http.client.HTTPConnection("127.0.0.1", port, timeout=10)) as link:
+                link.request("POST", "/api/v1/write", body, headers)
+                with link.getresponse() as response:
+                    if response.status < 500:
+                        break
+            time.sleep(1)
 
 
 class PageTime(AlertsTest):
-    def scraper(self, hosts, **more):
-        targets = [f"{host.ip}:{self.metrics_port}" for host in hosts]
-        return json.dumps({"scrape_configs": [{"job_name": JOB, "scrape_interval": f"{SCRAPE_S}s", "static_configs": [{"targets": targets}]}], **more})
+    def jobs(self, way, hosts):
+        return [{"job_name": f"{way}-{interval}", "scrape_interval": f"{interval}s", "scrape_timeout": "4s",
+                 "static_configs": [{"targets": [f"{host.ip}:{self.metrics_port}" for host in hosts]}]} for interval in INTERVALS_S]
+
+    def start_slow_link(self):
+        server = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), SlowLink))
+        server.writes = queue.Queue()
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        threading.Thread(target=pass_on, args=(server.writes, self.prometheus_port), daemon=True).start()
+        self.addCleanup(server.shutdown)
+        return server.server_port
+
+    def start_agent(self, host):
+        writes = [{"url": f"http://127.0.0.1:{port}/api/v1/write", "write_relabel_configs": [{"source_labels": ["job"], "regex": f"{way}-.*", "action": "keep"}]}
+                  for way, port in (("agents", self.prometheus_port), ("late", self.slow_port))]
+        config = json.dumps({"scrape_configs": self.jobs("agents", [host]) + self.jobs("late", [host]), "remote_write": writes})
+        self.agents[host.id] = self.launch(f"agent-{host.id}", self.port(), config, AGENT)
 
     def start_central(self):
-        self.central = self.launch("prometheus", self.prometheus_port, self.config, "--web.enable-remote-write-receiver")
-
-    def watch(self, setup):
-        """Returns the leader and the two followers."""
-        hosts = self.prepare(3, block_ms=2000, patient=False).bootstrap()
-        self.prometheus_port, self.agents = self.port(), {}
-        if setup == "central":
-            self.config = CONFIG.replace("/usr/share/doc/conductord/examples", str(RULES.parent)).replace(":7300", f":{self.metrics_port}")
-            self.config = self.config.replace("10.0.0.", hosts.subnet)
-        elif setup == "agents":
-            self.config = json.dumps({"rule_files": [str(RULES)]})
-            receiver = {"url": f"http://127.0.0.1:{self.prometheus_port}/api/v1/write"}
-            self.agents = {host.id: self.launch(f"agent-{host.id}", self.port(), self.scraper([host], remote_write=[receiver]), AGENT) for host in hosts.all}
-        else:
-            port = self.port()
-            self.launch("federated", port, self.scraper(hosts.all))
-            self.config = json.dumps({"rule_files": [str(RULES)], "scrape_configs": [{
-                "job_name": "federate", "scrape_interval": f"{SCRAPE_S}s", "honor_labels": True, "metrics_path": "/federate",
-                "params": {"match[]": [f'{{job="{JOB}"}}']}, "static_configs": [{"targets": [f"127.0.0.1:{port}"]}]}]})
-        self.start_central()
-        self.await_targets(3)
-        self.assert_stays(lambda: not self.alerts("critical"), SCRAPE_S * (1 + random.random()))
-        return hosts.roles()
+        federation = [{"job_name": f"from-{interval}", "scrape_interval": f"{interval}s", "scrape_timeout": "4s", "honor_labels": True, "metrics_path": "/federate",
+                       "params": {"match[]": [f'{{job="federation-{interval}"}}']}, "static_configs": [{"targets": [f"127.0.0.1:{self.federated_port}"]}]}
+                      for interval in INTERVALS_S]
+        config = json.dumps({"rule_files": [str(RULES)], "scrape_configs": self.jobs("direct", self.hosts.all) + federation})
+        self.central = self.launch("prometheus", self.prometheus_port, config, "--web.enable-remote-write-receiver")
 
     def lose(self, *hosts):
         for host in hosts:
             host.kill()
-            if self.agents:
-                self.agents[host.id].child.kill()
+            self.agents[host.id].child.kill()
 
-    def ask(self, query):
-        return self.query(quote(query))
+    def bring_back(self, *hosts):
+        for host in hosts:
+            host.start()
+            self.start_agent(host)
 
-    def assert_pages(self):
-        alerts = until(lambda: self.alerts("critical"), 150)
-        took = time.time() - max(self.block_times())
-        print(f"{self._testMethodName}: {alerts} fired {took:.0f} s after the last block")
-        self.assertLess(took, LIMIT_S)
+    def pages(self, query='ALERTS{alertstate="firing", severity="critical"}'):
+        return {(alert["job"], alert["alertname"]) for alert in self.query(quote(query))}
 
-    def assert_no_page(self):
-        self.assert_stays(lambda: not self.alerts("critical"), LIMIT_S + SCRAPE_S)
-        self.assertEqual(self.ask('last_over_time(ALERTS{alertstate="firing", severity="critical"}[1h])'), [])
+    def watch(self, event, paged, agents_die=False):
+        """Each job must reach this state within its limit, and keep it until the slowest one has."""
+        began, took, faults = time.monotonic(), {}, set()
+        while (now := time.monotonic() - began) < max(limit_of(job, agents_die) for job in LAGS_S if job not in took or len(took) == len(LAGS_S)):
+            pages = self.pages()
+            faults |= {f"{job} fires {name}" for job, name in pages if name != "NoLeader"}
+            for job in LAGS_S:
+                if any(paging == job for paging, _ in pages) == paged:
+                    took.setdefault(job, round(now))
+                elif job in took or now > limit_of(job, agents_die):
+                    faults.add(f"{job} {'changes its mind' if job in took else 'is late'}")
+            if len(took) == len(LAGS_S) and now > max(took.values()) + 10:
+                break
+            time.sleep(1)
+        print(f"{event}: {dict(sorted(took.items()))}")
+        with self.subTest(event):
+            self.assertEqual((sorted(faults), sorted(took)), ([], sorted(LAGS_S)))
+
+    def test_only_a_halt_pages_and_only_while_it_lasts(self):
+        hosts = self.prepare(3, block_ms=2000).bootstrap()
+        self.prometheus_port, self.federated_port, self.agents = self.port(), self.port(), {}
+        self.slow_port = self.start_slow_link()
+        self.launch("federated", self.federated_port, json.dumps({"scrape_configs": self.jobs("federation", hosts.all)}))
+        self.start_central()
+        for host in hosts.all:
+            self.start_agent(host)
+        until(lambda: len(self.query(quote("count_over_time(op_conductor_up[5m]) > 1"))) == 3 * len(LAGS_S), 240, (OSError, ValueError))
+
+        for host in hosts.all:
+            host.ctl(f"transfer --to {host.id}")
+            time.sleep(10)
+        self.central.stop()
+        time.sleep(30)
+        self.start_central()
+        first = hosts.leader()
+        self.lose(first)
+        time.sleep(180)
+        with self.subTest("transfers, a restart of Prometheus, and a dead leader"):
+            self.assertEqual(self.pages('last_over_time(ALERTS{alertstate="firing", severity="critical"}[1h])'), set())
+            self.assertEqual({job: self.query(quote(queries("Leader", job, "1m")[0])) for job in LAGS_S}, dict.fromkeys(LAGS_S, [{"member": hosts.leader().id}]))
+
+        second = hosts.leader()
+        self.lose(second)
+        self.watch("two hosts die", True)
+        self.bring_back(first, second)
+        self.watch("they return", False)
+        self.lose(*hosts.all)
+        self.watch("all hosts die", True, agents_die=True)
         rules = json.loads(fetch(self.prometheus_port, "/api/v1/rules"))["data"]["groups"][0]["rules"]
         self.assertEqual([rule["name"] for rule in rules if rule["health"] != "ok"], [])
-
-    def restart_central(self, after_s):
-        self.central.stop()
-        time.sleep(after_s)
-        self.start_central()
-        until(lambda: self.query("up"), 90, (OSError, ValueError))
-
-    def assert_only_the_halt_pages(self, setup):
-        leader, *others = self.watch(setup)
-        self.lose(leader)
-        self.assert_no_page()
-        self.assertIn("ConductorDown", self.alerts("warning"))
-        self.lose(self.hosts.leader())
-        self.assert_pages()
-        self.assert_stays(lambda: self.alerts("critical"), SCRAPE_S)
-        self.assertEqual(self.ask(queries("Leader", JOB, "1m")[0]), [{"member": "No leader"}])
-        self.assertIn("no_quorum", [row.get("code") for row in self.ask(queries("Open problems", JOB, "1m")[0])])
-        for host in (leader, *others):
-            host.kill()
-            host.start()
-        until(lambda: not self.alerts("critical"), 150)
-
-    def test_a_majority_is_down(self):
-        self.lose(*self.watch("central")[:2])
-        self.assert_pages()
-
-    def test_no_node_builds_blocks(self):
-        for host in self.watch("central"):
-            host.sim("stall", True)
-        self.assert_pages()
-
-    def test_agents_die_with_their_hosts(self):
-        self.assert_only_the_halt_pages("agents")
-
-    def test_federation(self):
-        self.assert_only_the_halt_pages("federation")
-
-    def test_remote_write_pauses_and_prometheus_restarts(self):
-        self.watch("agents")
-        for sent, wait_s in ((signal.SIGSTOP, 15), (signal.SIGCONT, 30)):
-            for agent in self.agents.values():
-                agent.child.send_signal(sent)
-            time.sleep(wait_s)
-        self.restart_central(30)
-        self.assert_no_page()
-
-    def test_targets_vanish_while_prometheus_restarts(self):
-        leader, _, _ = self.watch("central")
-        self.central.stop()
-        self.lose(leader)
-        self.config = self.config.replace(f"{leader.ip}:", f"{self.hosts.leader().ip}:")
-        self.restart_central(30)
-        self.assert_no_page()
-        self.central.stop()
-        self.lose(self.hosts.leader())
-        self.restart_central(0)
-        self.assert_pages()
 
 
 if __name__ == "__main__":

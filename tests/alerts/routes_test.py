@@ -47,7 +47,7 @@ class Routes(AlertsTest):
             clusters[name] = self.prepare(3, block_ms=1000).bootstrap()
             jobs[name] = [{"targets": [f"{host.ip}:{self.metrics_port}"], "labels": labels | {"zone": host.id}} for host in clusters[name].all]
         self.scrape(jobs, 2, alerting={"alertmanagers": [{"static_configs": [{"targets": [self.start_alertmanager(routes)]}]}]})
-        halt = {"NoLeader", "NoActiveSequencer", "ConductorDown"}
+        halt = {"NoLeader", "ConductorDown"}
         for name, lost in (("main", 2), ("test", 3)):
             self.assertFalse(self.received(name) & halt)
             for host in clusters[name].all[:lost]:

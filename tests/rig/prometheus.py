@@ -1,7 +1,9 @@
-"""A real Prometheus with the packaged alert rules and the manual's intervals. A test shortens all their times by one factor."""
+"""A real Prometheus with the packaged alert rules and the manual's intervals. A test shortens them, and the waits of the warnings, by one factor."""
 import json
+import os
 import re
 import shutil
+from pathlib import Path
 from typing import Any
 
 from rig.case import Program
@@ -9,7 +11,7 @@ from rig.harness import ROOT, fetch, until
 from rig.hosts import Host, eventually
 from rig.plugin_hosts import PluginHostsTest
 
-RULES = ROOT / "packaging/dashboards/conductord.rules.yml"
+RULES = Path(os.environ.get("CONDUCTOR_RULES", ROOT / "packaging/dashboards/conductord.rules.yml"))
 CONFIG = (ROOT / "docs/monitoring.md").read_text().split("```yaml\n")[1].split("```")[0]
 
 
@@ -18,14 +20,19 @@ def seconds(key: str, text: str, default: int) -> int:
     return int(found[1]) * UNITS[found[2]] if found else default
 
 
-UNITS = {"s": 1, "m": 60, "h": 3600}
+UNITS = {"s": 1, "m": 60, "h": 3600, "d": 86400}
 # The defaults are those of Prometheus.
 SCRAPE_S = seconds("scrape_interval", CONFIG, 60)
 SCRAPE_TIMEOUT_S = seconds("scrape_timeout", CONFIG, 10)
 EVALUATION_S = seconds("interval", RULES.read_text(), seconds("evaluation_interval", CONFIG, 60))
+INTERVALS_S = (5, 15, 30, 60)
 AGENT = "--enable-feature=agent"
-# These two look back for minutes, so no repair ends them within a test.
-OF_THE_PAST = ("LeadershipCircles", "CommitsSlow")
+OF_THE_PAST = ("CommitsSlow",)  # it looks back for minutes, so no repair ends it within a test
+
+
+def allowed_s(interval_s: int, lag_s: int, agents_are_dead: bool = False) -> int:
+    """Until a page begins or ends."""
+    return max(2 * interval_s + lag_s + 35, 180 * agents_are_dead)
 
 
 class AlertsTest(PluginHostsTest):
@@ -36,8 +43,8 @@ class AlertsTest(PluginHostsTest):
     def scrape(self, jobs: dict[str, list[dict[str, Any]]], faster: int, **settings: Any) -> None:
         def short(time_s: int) -> str:
             return f"{1000 * time_s // faster}ms"
-        (self.work / "rules.yml").write_text(re.sub(r"(for: |interval: |offset |\[(?=\d+s))(\d+)([smh])",
-                                                    lambda wait: f"{wait[1]}{short(int(wait[2]) * UNITS[wait[3]])}", RULES.read_text()))
+        rules = re.sub(r"(for: |interval: )(\d+)([smh])", lambda wait: wait[1] + short(int(wait[2]) * UNITS[wait[3]]), RULES.read_text())
+        (self.work / "rules.yml").write_text(rules.replace("} > 60", f"}} > {60 / faster}").replace("[2m]", f"[{short(120)}]"))
         self.run_prometheus(json.dumps({
             "global": {"scrape_interval": short(SCRAPE_S), "scrape_timeout": short(SCRAPE_TIMEOUT_S), "evaluation_interval": short(EVALUATION_S)},
             "rule_files": ["rules.yml"], "scrape_configs": [{"job_name": job, "static_configs": groups} for job, groups in jobs.items()], **settings}),
@@ -80,7 +87,8 @@ class AlertsTest(PluginHostsTest):
     def try_single_faults(self) -> None:
         leader, first, second = self.hosts.roles()
         first.kill()
-        self.assertEqual(self.assert_fires(leader, "warning", "unreachable"), ["ConductorDown"])
+        self.assert_fires(leader, "warning", "unreachable")
+        eventually(lambda: self.alerts() == ["ConductorDown"])
         first.start()
         self.await_quiet()
 
@@ -88,7 +96,6 @@ class AlertsTest(PluginHostsTest):
         for host in (first, second):
             host.sim("program", "cl", "dead")
         self.assert_fires(leader, "warning", "unhealthy", "node_silent")
-        eventually(lambda: "NoStandby" in self.alerts(state=""))
         for host in (first, second):
             host.sim("program", "cl", "running")
         self.await_quiet()
@@ -101,7 +108,7 @@ class AlertsTest(PluginHostsTest):
 
         for host in self.hosts.all:
             host.sim("stall", True)
-        self.assertNotIn("CriticalProblem", self.assert_fires(leader, "critical", "chain_stalled"))
+        self.assertEqual(self.assert_fires(leader, "critical", "chain_stalled"), ["NoActiveSequencer"])
         for host in self.hosts.all:
             host.sim("stall", False)
         self.await_quiet()
