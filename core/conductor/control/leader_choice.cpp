@@ -90,7 +90,8 @@ LeaderChoice::Review LeaderChoice::review(const LeaderInputs& in, std::vector<Se
                                 .suspected_at = node.suspected() ? node.dead_at() : std::nullopt,
                                 .failing_since = failing_since_,
                                 .won_at = by_chance_ ? std::optional{elected_at_} : std::nullopt,
-                                .gossip_lost_in = in.watch.gossip_lost_in()};
+                                .gossip_lost_in = in.watch.gossip_lost_in(),
+                                .shares_round = in.watch.shares_round()};
         verdict_ = succession_.decide(in.now, facts);
     }
     return {.needs_reports = begins_to_fail, .timed_out = overdue == Overdue::commit};

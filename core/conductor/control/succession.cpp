@@ -111,9 +111,7 @@ bool is_earlier_in_round(const LeaderFacts& facts, const peer_status::Status& ot
 
 // Another try would cost the users of a sound leader a further turn without blocks.
 bool round_has_come_back(const LeaderFacts& facts) {
-    return facts.overdue == Overdue::gossip && facts.gossip_lost_in != Term{} &&
-           std::ranges::any_of(facts.peers.rows,
-                               [](const PeerEntry& row) { return row.status.gossip_lost_in != Term{}; });
+    return facts.overdue == Overdue::gossip && facts.shares_round;
 }
 
 // If every node is slow or lacks gossip, each member tries once. Of slow ones the last keeps producing. If this

@@ -58,7 +58,8 @@ void silent_fault(World& world, Twists& twists) {
     mend(hosts);
 }
 
-// L1 is down, or no block reaches any node. Without gossip each other member may try once.
+// L1 is down, or no block reaches any node. Without gossip each other member may try once, and the first one
+// then leads again.
 void common_stall(World& world, Twists&) {
     choose_block_timeout(world);
     const auto hosts = found_cluster(world, NodeKind::op_node);
@@ -69,7 +70,7 @@ void common_stall(World& world, Twists&) {
         host->node.gossips = !only_gossip;
     }
     world.actors.sleep(world.random.between(20s, 55s));
-    require(!only_gossip || starts_of(hosts) <= before + 2,
+    require(!only_gossip || starts_of(hosts) <= before + 3,
             "bounded work: leadership circles although blocks come");
     if (!only_gossip && world.one_in(2)) {
         any_of(hosts).node.stalled = false;

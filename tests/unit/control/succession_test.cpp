@@ -19,7 +19,8 @@ struct Incumbent {
                                                .overdue = overdue,
                                                .tries_unknown = tries_unknown,
                                                .failed = failed,
-                                               .gossip_lost_in = gossip_lost_in});
+                                               .gossip_lost_in = gossip_lost_in,
+                                               .shares_round = shares_round});
     }
 
     Instant now{start_of_time};
@@ -30,6 +31,7 @@ struct Incumbent {
     bool tries_unknown{false};
     std::vector<ServerId> failed;
     Term gossip_lost_in;
+    bool shares_round{false};
 };
 
 Successors one_by_one(const std::vector<ServerId>& ids) {
@@ -186,12 +188,14 @@ TEST_CASE("a round without gossip ends on the member with which it began", "[con
     leader.overdue = Overdue::gossip;
     CHECK(leader.after().successors == one_by_one({peer_b, peer_c}));
     leader.gossip_lost_in = Term{7};
+    leader.shares_round = true;
     CHECK(leader.after().successors == one_by_one({peer_b}));
     leader.gossip_lost_in = Term{5};
     CHECK(leader.after().motive == Motive::none);
     leader.view.rows[1] = peer(peer_c);  // its conductor has restarted
     CHECK(leader.after().motive == Motive::none);
-    leader.view.rows[0] = lost_peer(peer_b);  // no other member has tried
+    leader.view.rows[0] = lost_peer(peer_b);
+    leader.shares_round = false;  // no other member has tried
     CHECK(leader.after().successors == one_by_one({peer_c}));
 }
 
