@@ -175,7 +175,11 @@ void block_invalidated(World& world, Twists& twists) {
     const auto late_seal = [&] {
         auto& leader = sequencer_of(hosts);
         if (leader.node.head().number >= event.old_head->number) return;
+        // If only the question for the parent fails, nothing but the log's memory refuses the block.
+        leader.node.engine.errs = true;
         leader.node.seal_late(*event.old_head);
+        world.actors.sleep(world.random.between(0ms, 2ms));
+        leader.node.engine.errs = false;
         world.actors.sleep(100ms);
         require(!leader.chain.last_published()->orphaned,
                 "reset: a block of the abandoned branch is acknowledged");
