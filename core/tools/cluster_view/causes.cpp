@@ -30,7 +30,8 @@ bool mentions(const Problem& problem, const std::string& id) {
 }
 
 bool explains(const Cluster& cluster, const Problem& cause, const Problem& problem) {
-    if (problem.critical) return false;
+    // A certificate that is about to expire is critical for days, and has no effect yet.
+    if (problem.critical || cause.code == Code::certificate_expiring) return false;
     const auto effect = kind_of(problem.code).effect;
     const auto& subject = problem.particulars.subject;
     const bool own = cause.member == problem.member;

@@ -209,6 +209,10 @@ TEST_CASE("a second fault is no effect of the first", "[cluster_view][catalogue]
     SECTION("a member dies beside another one's expired certificate") {
         trio.expired("prefer").silent("c");
     }
+    SECTION("a node falls behind while a certificate is about to expire") {
+        trio['b'].tls = {ReportedTlsMode{"require"}, 9, true, true};
+        trio['c'].head = Block{50, "0x05"};
+    }
     SECTION("a second link breaks") {
         trio['b'].peers.unknown = {"a", "c"};
     }
