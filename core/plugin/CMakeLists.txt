@@ -12,7 +12,7 @@ conductor_module(plugin
 target_compile_definitions(conductor_plugin PRIVATE BOOST_DLL_USE_STD_FS)
 
 # HTTP for plugins. A separate library, so that code which only inspects plugins does not need Asio.
-conductor_module(plugin_http SOURCES services/blocking_http.cpp LINK conductor_base conductor_http conductor_sdk)
+conductor_module(plugin_http SOURCES services/blocking_http.cpp services/http_target.cpp LINK conductor_base conductor_config conductor_plugin conductor_http conductor_sdk)
 
 # The rights of a plugin that runs outside a daemon.
 conductor_module(plugin_rights SOURCES process/account.cpp process/rehearsal.cpp process/withheld_variables.cpp

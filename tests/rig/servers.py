@@ -16,11 +16,13 @@ class Server(http.server.ThreadingHTTPServer):
     """`answer` is an HTTP status, an object to send as JSON, bytes to send in place of HTTP, or None to stay silent.
     It can also be a function that makes one of these from the request."""
 
-    def __init__(self, case, answer=200, port=0, address="127.0.0.1"):
-        super().__init__((address, port), Handler)
+    def __init__(self, case, answer=200, port=0, address="127.0.0.1", handler=None, tls=None):
+        super().__init__((address, port), handler or Handler)
+        if tls:
+            self.socket = tls.wrap_socket(self.socket, server_side=True)
         self.answer, self.requests, self.over = answer, [], threading.Event()
         self.delay, self.times, self.paths = 0, [], []
-        self.url = f"http://{address}:{self.server_port}"
+        self.url = f"http{'s' if tls else ''}://{address}:{self.server_port}"
         threading.Thread(target=self.serve_forever, daemon=True).start()
         for step in (self.server_close, self.shutdown, self.over.set):
             case.addCleanup(step)

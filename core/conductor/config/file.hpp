@@ -41,6 +41,8 @@ struct Endpoint {
     std::string ca;
     std::string token_file;
     Place place;
+    std::string cert{};
+    std::string key{};
 };
 
 /// The RPC endpoint of another conductor.

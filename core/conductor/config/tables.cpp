@@ -203,6 +203,9 @@ void read_endpoints(FileContents& into, const TomlNode& node) {
         Endpoint endpoint{entry.key, reader.url(), {}, {}, {}, entry.key_place};
         endpoint.timeout = reader.duration("timeout");
         endpoint.ca = reader.text("ca", false);
+        endpoint.cert = reader.text("cert", false);
+        endpoint.key = reader.text("key", false);
+        if (endpoint.cert.empty() && !endpoint.key.empty()) reader.report(entry.key_place, "key needs cert");
         endpoint.token_file = reader.text("token_file", false);
         reader.finish();
         if (const auto earlier = std::ranges::find(into.endpoints, endpoint.name, &Endpoint::name);

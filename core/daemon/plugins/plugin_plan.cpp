@@ -371,7 +371,8 @@ std::set<std::string> moved_endpoints(const PluginPlan& previous, const PluginPl
     std::set<std::string> out;
     for (const auto& [name, after] : updated.endpoints) {
         const auto& before = previous.endpoints.contains(name) ? previous.endpoints.at(name) : after;
-        if (before.url != after.url || before.timeout != after.timeout || before.ca != after.ca)
+        if (before.url != after.url || before.timeout != after.timeout || before.ca != after.ca ||
+            before.cert != after.cert || before.key != after.key)
             out.insert(name);
     }
     return out;

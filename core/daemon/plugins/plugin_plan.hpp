@@ -85,7 +85,7 @@ enum class Difference : std::uint8_t {
 };
 [[nodiscard]] Difference difference_of(const ResolvedPlugin& previous, const ResolvedPlugin& updated);
 
-/// The endpoints that `previous` has too, and whose URL, timeout or authority has changed.
+/// The endpoints that `previous` has too, and whose URL, timeout or TLS files have changed.
 [[nodiscard]] std::set<std::string> moved_endpoints(const PluginPlan& previous, const PluginPlan& updated);
 
 /// The fixed instances that were added or removed, those that use a fixed endpoint that has moved, and the ids

@@ -77,6 +77,7 @@ TableValues table_values(const PluginPlan& plan) {
         out["endpoints." + name + ".url"] = {masked_url(endpoint.url)};
         if (endpoint.timeout) out["endpoints." + name + ".timeout"] = {go_duration(*endpoint.timeout)};
         if (!endpoint.ca.empty()) out["endpoints." + name + ".ca"] = {endpoint.ca};
+        if (!endpoint.cert.empty()) out["endpoints." + name + ".cert"] = {endpoint.cert};
     }
     return out;
 }

@@ -20,7 +20,9 @@ struct Endpoint {
 };
 
 /// Parses an http or https URL. For https it loads the authorities from the file `ca`, or the system's if `ca`
-/// is empty. Fails with the errors of read_url() and TlsTrust::make().
-[[nodiscard]] Result<Endpoint, ErrorText> read_endpoint(const std::string& url, const std::string& ca);
+/// is empty, and the client certificate. Fails with the errors of read_url() and TlsTrust::make().
+[[nodiscard]] Result<Endpoint, ErrorText> read_endpoint(const std::string& url, const std::string& ca,
+                                                        const std::string& cert = {},
+                                                        const std::string& key = {});
 
 }  // namespace conductor::http

@@ -76,9 +76,6 @@ Result<void, ErrorText> present(SSL_CTX* ssl, const PemFile& cert, const PemFile
         return tls::file_error(
             key, "the key does not match the first certificate in " + cert.option + " " + cert.path);
     }
-    if (tls::expiry_of(own) <= std::chrono::system_clock::now())
-        return tls::file_error(cert, "the certificate has expired: it was valid until " +
-                                         tls::time_text(::X509_get0_notAfter(own)));
     bool usable = ::SSL_CTX_use_certificate(ssl, own) == 1 && ::SSL_CTX_use_PrivateKey(ssl, secret->get()) == 1;
     for (std::size_t i = 1; usable && i < chain->size(); ++i)
         usable = ::SSL_CTX_ctrl(ssl, SSL_CTRL_CHAIN_CERT, 1, (*chain)[i].get()) == 1;
@@ -115,13 +112,16 @@ TlsTrust::~TlsTrust() {
     ::SSL_CTX_free(context_);
 }
 
-Result<std::shared_ptr<const TlsTrust>, ErrorText> TlsTrust::make(const std::string& ca_file) {
+Result<std::shared_ptr<const TlsTrust>, ErrorText> TlsTrust::make(const std::string& ca_file,
+                                                                  const std::string& cert_file,
+                                                                  const std::string& key_file) {
     // Loading the system's authorities takes about 60 ms, and about six components need them, so they are
     // cached.
     static std::mutex cache_mutex;
     static std::weak_ptr<const TlsTrust> system_trust;
     std::unique_lock lock{cache_mutex, std::defer_lock};
-    if (ca_file.empty()) {
+    const bool shared = ca_file.empty() && cert_file.empty();
+    if (shared) {
         lock.lock();
         if (auto known = system_trust.lock()) return known;
     }
@@ -136,7 +136,12 @@ Result<std::shared_ptr<const TlsTrust>, ErrorText> TlsTrust::make(const std::str
         return ErrorText{"ca " + masked_path(ca_file) +
                          " cannot be read or holds no certificate: " + tls::take_openssl_error()};
     }
-    if (ca_file.empty()) system_trust = trust;
+    if (shared) system_trust = trust;
+    if (cert_file.empty()) return trust;
+    const PemFile cert{cert_file, "cert"};
+    const auto presented =
+        present(ssl, cert, key_file.empty() ? cert : PemFile{key_file, "key"}, trust->skipped_);
+    if (!presented) return presented.error();
     return trust;
 }
 
@@ -153,6 +158,10 @@ Result<std::shared_ptr<const TlsTrust>, ErrorText> TlsTrust::load(const PemFile&
             return tls::file_error(ca, tls::take_openssl_error());
     if (cert.path.empty() && key.path.empty()) return trust;
     if (const auto presented = present(ssl, cert, key, trust->skipped_); !presented) return presented.error();
+    if (auto* const own = ::SSL_CTX_get0_certificate(ssl);
+        tls::expiry_of(own) <= std::chrono::system_clock::now())
+        return tls::file_error(cert, "the certificate has expired: it was valid until " +
+                                         tls::time_text(::X509_get0_notAfter(own)));
     return trust;
 }
 

@@ -26,7 +26,10 @@ class TlsTrust {
 public:
     /// Trusts only the certificates in the PEM file, or the system's if `ca_file` is empty. The system's are
     /// loaded once and shared. Fails if the file is unreadable or contains no certificate.
-    [[nodiscard]] static Result<std::shared_ptr<const TlsTrust>, ErrorText> make(const std::string& ca_file);
+    /// It presents the certificate in `cert_file`, if any, whose key may be in the same file. Only the server
+    /// judges whether that has expired, because a renewal may be about to arrive.
+    [[nodiscard]] static Result<std::shared_ptr<const TlsTrust>, ErrorText> make(
+        const std::string& ca_file, const std::string& cert_file = {}, const std::string& key_file = {});
     /// Trusts only the authorities in `ca`, and presents `cert`. The paths of `cert` and `key` may both be
     /// empty. Fails if a file is unreadable, if the key does not match, or if `cert` has expired.
     [[nodiscard]] static Result<std::shared_ptr<const TlsTrust>, ErrorText> load(const PemFile& ca,

@@ -6,21 +6,22 @@ namespace conductor::opstack {
 
 namespace {
 
-std::string ca_of(std::string_view endpoint, const config::PluginTables& plugins) {
+Result<http::Endpoint, ErrorText> with_tls_of(std::string_view endpoint, const std::string& url,
+                                              const config::PluginTables& plugins) {
+    if (url.empty()) return ErrorText{"it is not set"};
     const auto named = std::ranges::find(plugins.endpoints, endpoint, &config::Endpoint::name);
-    return named == plugins.endpoints.end() ? std::string{} : named->ca;
+    if (named == plugins.endpoints.end()) return http::read_endpoint(url, "");
+    return http::read_endpoint(url, named->ca, named->cert, named->key);
 }
 
 }  // namespace
 
 Result<http::Endpoint, ErrorText> consensus_node(const config::Settings& settings) {
-    if (settings.node.url.empty()) return ErrorText{"it is not set"};
-    return http::read_endpoint(settings.node.url, ca_of("node", settings.plugins));
+    return with_tls_of("node", settings.node.url, settings.plugins);
 }
 
 Result<http::Endpoint, ErrorText> execution_node(const config::Settings& settings) {
-    if (settings.execution.url.empty()) return ErrorText{"it is not set"};
-    return http::read_endpoint(settings.execution.url, ca_of("execution", settings.plugins));
+    return with_tls_of("execution", settings.execution.url, settings.plugins);
 }
 
 Result<rpc::NodeUpstream::Nodes, ErrorText> proxied_nodes(const config::Settings& settings) {

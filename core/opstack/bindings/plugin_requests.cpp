@@ -136,7 +136,12 @@ plugin::HttpEndpoints endpoints_of_flags(const config::Settings& settings) {
 }
 
 Result<plugin::HttpEndpoint, ErrorText> endpoint_of(const config::Endpoint& table) {
-    plugin::HttpEndpoint endpoint{.url = table.url, .timeout = table.timeout, .ca = table.ca};
+    plugin::HttpEndpoint endpoint{.url = table.url,
+                                  .timeout = table.timeout,
+                                  .ca = table.ca,
+                                  .cert = table.cert,
+                                  .key = table.key,
+                                  .token_file = table.token_file};
     if (table.token_file.empty()) return endpoint;
     const auto token = config::read_token(table.token_file);
     if (token.empty())

@@ -7,7 +7,7 @@ namespace conductor::plugin::isolation {
 namespace {
 
 auto fields(HttpEndpoint& x) {
-    return std::tie(x.url, x.timeout, x.fields, x.ca);
+    return std::tie(x.url, x.timeout, x.fields, x.ca, x.cert, x.key, x.token_file);
 }
 auto fields(Surroundings& x) {
     return std::tie(x.role, x.endpoints);

@@ -276,6 +276,11 @@ void add_secrets_of_option(Secrets& secrets, const config::TomlEntry& option) {
     for (const auto value : values) add_urls(secrets, value);
 }
 
+// Secrets are masked in the driver's texts too, and the daemon recognises a node's errors by their words.
+bool is_maskable(std::string_view secret) {
+    return secret.size() >= shortest_named_secret && !is_lower_case_word(secret);
+}
+
 Secrets configured_secrets(const config::Settings& settings, const config::Environment& variables) {
     Secrets secrets;
     for (const auto& option : config::options())
@@ -296,10 +301,7 @@ Secrets configured_secrets(const config::Settings& settings, const config::Envir
         for (const auto& instance : *list) add_instance(secrets, instance, variables);
     if (tables.driver) add_instance(secrets, *tables.driver, variables);
     if (tables.transfer) add_instance(secrets, *tables.transfer, variables);
-    // These are masked in the driver's texts too, and the daemon recognises a node's errors by their words.
-    std::erase_if(secrets, [](const std::string& secret) {
-        return secret.size() < shortest_named_secret || is_lower_case_word(secret);
-    });
+    std::erase_if(secrets, std::not_fn(is_maskable));
     return secrets;
 }
 

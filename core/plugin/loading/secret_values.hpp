@@ -21,4 +21,7 @@ void add_secrets_of_option(std::vector<std::string>& secrets, const config::Toml
 [[nodiscard]] std::vector<std::string> configured_secrets(
     const config::Settings& settings, const config::Environment& variables = config::process_environment());
 
+/// False for a value that could be a part of an ordinary text.
+[[nodiscard]] bool is_maskable(std::string_view secret);
+
 }  // namespace conductor::plugin

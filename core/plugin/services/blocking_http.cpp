@@ -24,9 +24,10 @@
 #include "core/lib/base/json_write.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/lib/http/client.hpp"
-#include "core/lib/http/endpoint.hpp"
 #include "core/lib/http/url_secrets.hpp"
 #include "core/lib/resources/resources.hpp"
+#include "core/plugin/loading/secret_values.hpp"
+#include "core/plugin/services/http_target.hpp"
 
 namespace conductor::plugin {
 
@@ -94,16 +95,6 @@ Woken wait(int done, int cancel_fd, SteadyTime deadline) {
     }
 }
 
-struct HttpTarget {
-    HttpEndpoint endpoint;
-    std::shared_ptr<const TlsTrust> trust;  ///< null for http://
-    http::Url secrets;                      ///< the URL, with the credentials that are sent
-};
-
-Result<http::Url, ErrorText> url_of(const std::string& text) {
-    return http::is_tls_url(text) ? http::read_tls_url(text) : http::read_url(text);
-}
-
 // People paste URLs with a last slash, a key in the query, or a fragment.
 std::string url_with_path(std::string_view url, std::string_view path) {
     const auto split_query = [](std::string_view text) {
@@ -127,24 +118,6 @@ std::chrono::seconds retry_pause(const std::string& field) {
         is_date ? std::difftime(::timegm(&date), std::time(nullptr)) : std::strtod(field.c_str(), nullptr);
     return std::chrono::ceil<std::chrono::seconds>(
         std::chrono::duration<double>{seconds > 0 ? std::min(seconds, longest_s) : 0});
-}
-
-Result<HttpTarget, ErrorText> target_of(const std::string& name, const HttpEndpoint& endpoint) {
-    const auto table = "endpoints." + name;
-    if (const auto url = url_of(endpoint.url); !url) return ErrorText{table + ".url: " + url.error().text};
-    const auto invalid = std::ranges::find_if(endpoint.fields, [](const auto& field) {
-        return std::ranges::any_of(field.second, [](unsigned char c) { return c < ' '; });
-    });
-    if (invalid != endpoint.fields.end())
-        return ErrorText{table + ": " + invalid->first + " contains a control character"};
-    const auto parsed = http::read_endpoint(endpoint.url, endpoint.ca);
-    if (!parsed) return ErrorText{table + ": " + parsed.error().text};
-    if (!parsed->trust && !endpoint.ca.empty())
-        return ErrorText{table + ".ca: the url is http, so there is no certificate to verify"};
-    auto secrets = parsed->url;
-    for (const auto& [field, value] : endpoint.fields)
-        if (field == "Authorization") secrets.authorization = value;
-    return HttpTarget{endpoint, parsed->trust, secrets};
 }
 
 // Cleans what a plugin may quote in an error. A result must reach the plugin unchanged, also beside an error in
@@ -179,10 +152,18 @@ struct BlockingHttp::Worker {
     Worker(const Worker&) = delete;
     Worker& operator=(const Worker&) = delete;
 
-    [[nodiscard]] std::optional<HttpTarget> target(std::string_view name) {
-        const std::lock_guard lock{mutex};
-        const auto found = targets.find(name);
-        return found == targets.end() ? std::nullopt : std::optional{found->second};
+    /// Takes renewed files first. It reads them on the caller's thread, so that they delay no other plugin.
+    [[nodiscard]] std::shared_ptr<const HttpTarget> target(std::string_view name) {
+        std::unique_lock lock{mutex};
+        const auto found = targets.find(name);  // no entry is ever erased
+        if (found == targets.end()) return nullptr;
+        auto known = found->second;
+        lock.unlock();
+        auto renewed = renewed_target(found->first, *known);
+        if (!renewed) return known;
+        lock.lock();
+        if (found->second == known) found->second = std::make_shared<const HttpTarget>(std::move(*renewed));
+        return found->second;
     }
 
     /// Runs the request on the I/O thread and waits until it completes, is cancelled or times out.
@@ -216,7 +197,7 @@ struct BlockingHttp::Worker {
     }
 
     std::mutex mutex;  // guards `targets`, which a reload changes while plugins send requests
-    std::map<std::string, HttpTarget, std::less<>> targets;
+    std::map<std::string, std::shared_ptr<const HttpTarget>, std::less<>> targets;
     std::atomic<std::size_t> under_way{0};
     std::atomic<std::uint64_t> renewals{0};
     asio::io_context context{1};
@@ -258,7 +239,8 @@ Result<void, ErrorText> BlockingHttp::renew(const HttpEndpoints& endpoints, cons
     }
     const std::lock_guard lock{worker_->mutex};
     for (const auto& [name, target] : targets)
-        if (!kept.contains(name)) worker_->targets.insert_or_assign(name, target);
+        if (!kept.contains(name))
+            worker_->targets.insert_or_assign(name, std::make_shared<const HttpTarget>(target));
     ++worker_->renewals;
     return {};
 }
@@ -266,7 +248,15 @@ Result<void, ErrorText> BlockingHttp::renew(const HttpEndpoints& endpoints, cons
 HttpEndpoints BlockingHttp::endpoints() const {
     HttpEndpoints out;
     const std::lock_guard lock{worker_->mutex};
-    for (const auto& [name, target] : worker_->targets) out.emplace(name, target.endpoint);
+    for (const auto& [name, target] : worker_->targets) out.emplace(name, target->endpoint);
+    return out;
+}
+
+std::vector<std::string> BlockingHttp::tokens() const {
+    std::vector<std::string> out;
+    const std::lock_guard lock{worker_->mutex};
+    for (const auto& [name, target] : worker_->targets)
+        if (is_maskable(target->token)) out.push_back(target->token);
     return out;
 }
 

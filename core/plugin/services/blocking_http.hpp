@@ -18,7 +18,7 @@ class BlockingHttp final : public PluginHttp {
 public:
     static constexpr std::size_t max_under_way = 64;
 
-    /// Fails with an error that names the endpoint if its URL, headers or CA file are invalid.
+    /// Fails with an error that names the endpoint if its URL, headers or TLS files are invalid.
     [[nodiscard]] static Result<std::shared_ptr<BlockingHttp>, ErrorText> make(const HttpEndpoints& endpoints);
     /// Why make() would fail with this endpoint; empty if it would not.
     [[nodiscard]] static std::string fault_of(const std::string& name, const HttpEndpoint& endpoint);
@@ -31,6 +31,7 @@ public:
                                                 const std::set<std::string>& kept = {});
 
     [[nodiscard]] HttpEndpoints endpoints() const override;
+    [[nodiscard]] std::vector<std::string> tokens() const override;
     [[nodiscard]] std::uint64_t renewals() const override;
     Result<HttpReply, HttpError> post(const HttpCall& call) override;
     Result<HttpReply, HttpError> get(const HttpCall& call) override;

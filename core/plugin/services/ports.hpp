@@ -64,7 +64,10 @@ struct HttpEndpoint {
     /// Of each request. Without it the deadline of the plugin's call applies, and outside of a call 5 s.
     std::optional<std::chrono::nanoseconds> timeout{};
     std::vector<std::pair<std::string, std::string>> fields{};  ///< HTTP headers; never logged
-    std::string ca{};  ///< PEM file of the trusted CAs for https; empty: the system's CAs
+    std::string ca{};          ///< PEM file of the trusted CAs for https; empty: the system's CAs
+    std::string cert{};        ///< PEM file of the client certificate
+    std::string key{};         ///< PEM file of its key; empty: the file of `cert`
+    std::string token_file{};  ///< the source of the header `Authorization`
 };
 using HttpEndpoints = std::map<std::string, HttpEndpoint, std::less<>>;
 
@@ -102,6 +105,8 @@ class PluginHttp {
 public:
     virtual ~PluginHttp() = default;
     [[nodiscard]] virtual HttpEndpoints endpoints() const { return {}; }
+    /// The bearer tokens that are in use, which may be newer than the configuration.
+    [[nodiscard]] virtual std::vector<std::string> tokens() const { return {}; }
     /// Grows whenever the endpoints may have changed.
     [[nodiscard]] virtual std::uint64_t renewals() const { return 0; }
     virtual Result<HttpReply, HttpError> post(const HttpCall&) {

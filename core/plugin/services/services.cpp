@@ -217,6 +217,7 @@ std::string HostServices::clean(std::string_view text) const {
     if (text.empty()) return {};
     auto secrets = *ports_.secrets->get();
     secrets.insert(secrets.end(), options_.secrets.begin(), options_.secrets.end());
+    std::ranges::copy(ports_.http->tokens(), std::back_inserter(secrets));
     return with_masked_urls(sanitize_text(text, secrets));
 }
 

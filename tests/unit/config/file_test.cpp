@@ -206,7 +206,7 @@ on_unknown = "healthy"
           "c.toml:4:1: health \"a\": the name is taken, see c.toml:1:1");
     CHECK(problem_in("[endpoints.x]\nurl=\"http://u\"\nurll=\"u\"\n") ==
           "c.toml:3:1: endpoint \"x\": unknown option \"urll\"; did you mean \"url\"? it accepts: url, "
-          "timeout, ca, "
+          "timeout, ca, cert, key, "
           "token_file");
     CHECK(problem_in("[endpoints]\nx = 1\n") == "c.toml:2:5: endpoints.x: expected a table, got an integer");
 }
