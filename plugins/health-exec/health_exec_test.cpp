@@ -64,9 +64,9 @@ TEST_CASE("other exit codes, a signal and a missing program give an unknown resu
     auto finding = Program{"echo usage; exit 64"}.judge();
     CHECK(check_failed(finding));
     CHECK(finding.detail.find("exited with 64, expected 0 to 3: usage") != std::string::npos);
-    finding = Program{"kill -9 $$"}.judge();
+    finding = Program{"echo out of memory >&2; kill -9 $$"}.judge();
     CHECK(check_failed(finding));
-    CHECK(finding.detail.find("was ended by signal 9") != std::string::npos);
+    CHECK(finding.detail.find("was ended by signal 9: out of memory") != std::string::npos);
     Program gone{"exit 0"};
     fs::remove(gone.file);
     finding = gone.judge();

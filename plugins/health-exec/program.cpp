@@ -115,11 +115,13 @@ Program::Exit Program::run(const conductor_call& call, const std::vector<std::st
     command.insert(command.end(), more.begin(), more.end());
     const auto end =
         run_child({command, environment_, kill_at(call.deadline_ns, host_.monotonic_ns()), call.cancel_fd});
+    const auto output = trimmed(end.output);
     switch (end.how) {
         case ChildResult::How::exited:
-            return {end.code, trimmed(end.output)};
+            return {end.code, output};
         case ChildResult::How::signalled:
-            throw Failure(CONDUCTOR_REMOTE_ERROR, path() + " was ended by signal " + std::to_string(end.code));
+            throw Failure(CONDUCTOR_REMOTE_ERROR, path() + " was ended by signal " + std::to_string(end.code) +
+                                                      (output.empty() ? "" : ": " + output));
         case ChildResult::How::timed_out:
             throw Failure(CONDUCTOR_TIMED_OUT, path() + " did not end in time and was killed");
         case ChildResult::How::cancelled:
