@@ -15,10 +15,19 @@ import (
 // also works for a call without a descriptor.
 const cancellationInterval = 5 * time.Millisecond
 
+// The daemon discards a result that comes after the call's deadline. So the context ends earlier, as the requests of an
+// endpoint do, and a check can still report that its server does not respond.
+const longestMargin = 50 * time.Millisecond
+
 // run runs method in a goroutine, while the daemon's thread watches for the cancellation. Only that thread touches
 // call, as the interface demands for its sink.
 func (h *host) run(name string, call *C.conductor_call, method func(context.Context) error) C.conductor_status {
-	ctx, cancel := context.WithTimeout(context.Background(), time.Duration(C.bridge_time_left(call)))
+	left := time.Duration(C.bridge_time_left(call))
+	margin := left / 10
+	if margin > longestMargin {
+		margin = longestMargin
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), left-margin)
 	defer cancel()
 
 	result, why := status(C.CONDUCTOR_INTERNAL), ""

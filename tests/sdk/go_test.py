@@ -191,6 +191,11 @@ class Go(PluginHostsTest):
         self.reload(host, lab("wait", keys='timeout = "200ms"'))
         eventually(lambda: re.search('lab waited.*err="context deadline exceeded"', host.log()))
 
+    def test_a_verdict_at_the_end_of_the_context_counts(self):
+        host = self.host_with(self.lab)
+        self.reload(host, lab("give-up", keys='timeout = "1s"'))
+        self.assertEqual(self.await_report(host, "the server does not respond")["verdict"], "unhealthy")
+
     def test_an_ended_call_or_instance_gives_an_error(self):
         host, server = self.host_with(self.lab), Server(self, result(1))
         tables = endpoint("server", server) + lab("options", name="keeps-the-process")

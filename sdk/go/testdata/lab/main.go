@@ -14,7 +14,7 @@ import (
 type Lab struct {
 	conductor.Check `conductor-check:"org.example.lab-go 1.0" reasons:"lab.seen,lab.other" interval:"100ms"`
 
-	Mode   string             `option:"mode,live" default:"options" choices:"options|nil|panic|goexit|rpc|http|short|wait|outlive|bad-start|failed-start"`
+	Mode   string             `option:"mode,live" default:"options" choices:"options|nil|panic|goexit|rpc|http|short|wait|give-up|outlive|bad-start|failed-start"`
 	Flag   bool               `option:"flag" default:"true"`
 	Count  int                `option:"count" default:"3" min:"1" max:"9"`
 	Ratio  float64            `option:"ratio" default:"0.5"`
@@ -90,6 +90,9 @@ func (c *Lab) Judge(ctx context.Context) (conductor.Finding, error) {
 		<-ctx.Done()
 		c.Log(conductor.LevelInfo, "lab waited", "err", ctx.Err())
 		return conductor.Finding{}, ctx.Err()
+	case "give-up":
+		<-ctx.Done()
+		return conductor.Unhealthy("lab.other", "the server does not respond"), nil
 	case "outlive":
 		return c.outlive(ctx)
 	}
