@@ -41,6 +41,8 @@ class Packages(PluginHostsTest):
     def test_the_package_of_a_check_works_with_the_files_of_each_network(self):
         deb, rpm = self.packages_of(OF_SOURCE, {"wallet.cpp": TUTORIALS["wallet"][0].encode(), "wallet.toml": TUTORIALS["wallet"][1].encode()})
         self.assertEqual(output("rpm", "-qpl", rpm), "/usr/lib/conductord/plugins/wallet.so\n")
+        size, = output("rpm", "-qp", "--queryformat", "[%{FILESIZES} ]", rpm).split()
+        self.assertRegex(output("dpkg-deb", "--contents", deb), rf" {size} .*/wallet.so", "the rpm has lost the debug information")
         host = self.prepare(1, PEERS_RPC="")[1]
         run("dpkg-deb", "--extract", deb, self.work / "root")
         self.install(self.work / "root/usr/lib/conductord/plugins/wallet.so")
