@@ -9,9 +9,9 @@ groups:
       # The conductors in each job that has had a conductord within a day. If the job has lost all targets, the last ones stay.
       - record: instance:op_conductor_target
         expr: >-
-          group without () ((last_over_time(op_conductor_member_info[23h]) or on (job, instance) last_over_time(op_conductor_up[23h]))
-          and ignoring (member) up and on (job) last_over_time(op_conductor_member_info[23h])
-          or on (job) last_over_time(op_conductor_member_info[23h]))
+          group without () (up + on (job, instance) group_left (member) topk by (job, instance) (1, op_conductor_member_info
+          or on (job, instance) last_over_time(op_conductor_member_info[23h]) or on (job, instance) last_over_time(op_conductor_up[23h]))
+          and on (job) last_over_time(op_conductor_member_info[23h]) or on (job) last_over_time(op_conductor_member_info[23h]))
       # Each cluster, with those of these labels that all its targets share. To keep another one, replace a name in the whole file.
       - record: job:op_conductor_cluster
         expr: >-

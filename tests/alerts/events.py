@@ -34,7 +34,7 @@ def page(member: str, now: int, leader: str | None = "a", since: int = -1000, la
                         "raft_term": 2000 + since, "unsafe_head_age_seconds": now - newest * BLOCK_S,
                         "spare_voters": -1 if not leader else 0 if any(one.since + SURVEY_S <= now < one.until for one in problems) else 1}.items():
         put(name, int(value))
-    put("member_info", 1, member=f"seq-{member}")
+    put("member_info", 1, member=f"seq-{member}", network="our-chain")
     put("diagnosis", 1, state="complete" if leader else "partial")
     for source in ("raft", "node"):
         put("unsafe_head_number", 150_000_000 + newest, source=source)

@@ -145,7 +145,8 @@ struct Catalogue {
                     "1 if the last result of a health check was healthy or degraded"};
     Gauges check_degraded{registry, "op_conductor_health_check_degraded",
                           "1 if the last result of a health check was degraded"};
-    Gauges member_info{registry, "op_conductor_member_info", "Always 1; the label has the id of this member"};
+    Gauges member_info{registry, "op_conductor_member_info",
+                       "Always 1; the labels have the id of this member and the option network"};
     Gauges problem{registry, "op_conductor_problem",
                    "1 for each problem that conductorctl status shows on this host, by code, severity and "
                    "member; absent while the diagnosis is outdated"};

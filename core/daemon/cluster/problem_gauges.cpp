@@ -18,9 +18,9 @@ const char* label_of(cluster_view::Halt halt) {
 
 }  // namespace
 
-ProblemGauges::ProblemGauges(metrics::Metrics& metrics, std::string self)
+ProblemGauges::ProblemGauges(metrics::Metrics& metrics, std::string self, const std::string& network)
     : metrics_{metrics}, self_{std::move(self)} {
-    metrics_.member_info.set({{"member", self_}}, 1);
+    metrics_.member_info.set({{"member", self_}, {"network", network}}, 1);
 }
 
 void ProblemGauges::show(Instant asked_at, const cluster_view::Cluster& cluster,

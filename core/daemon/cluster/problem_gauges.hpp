@@ -11,7 +11,7 @@ namespace conductor::daemon {
 class ProblemGauges {
 public:
     /// `metrics` outlives this object.
-    ProblemGauges(metrics::Metrics& metrics, std::string self);
+    ProblemGauges(metrics::Metrics& metrics, std::string self, const std::string& network);
 
     /// `asked_at` is when the survey began.
     void show(Instant asked_at, const cluster_view::Cluster& cluster,

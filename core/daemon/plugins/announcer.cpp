@@ -46,7 +46,7 @@ Announcer::Announcer(Dependencies deps)
     : deps_{std::move(deps)}, saved_{deps_.saved.read(member::saved_name::problems).value_or("[]")} {
     deps_.history.on_event([this] { asio::post(deps_.core, [this] { take_events(); }); });
     if (deps_.settings.values.flag("metrics.enabled"))
-        gauges_.emplace(deps_.metrics, deps_.settings.raft.server_id);
+        gauges_.emplace(deps_.metrics, deps_.settings.raft.server_id, deps_.settings.values.text("network"));
     tasks_.spawn(deps_.core, watch());
 }
 
