@@ -7,10 +7,9 @@
 #include <cstdlib>
 #include <string>
 
-namespace conductor::config {
+#include "core/conductor/config/packaged_chain.hpp"
 
-inline constexpr const char* packaged_storage = "/var/lib/conductord";
-inline constexpr const char* packaged_configuration = "/etc/conductord/";
+namespace conductor::config {
 
 /// The image and podman set the first variable. A file such as /.dockerenv would mislead in a container that
 /// runs systemd, whose services inherit neither variable.
@@ -49,7 +48,7 @@ struct Remedies {
     std::string read_log;
 };
 
-[[nodiscard]] inline Remedies remedies() {
+[[nodiscard]] inline Remedies remedies(const PackagedChain& chain = {}) {
     if (in_container())
         return {.sudo = "",
                 .beside_daemon = "in a container with the member's variables and volumes",
@@ -61,10 +60,10 @@ struct Remedies {
     return {.sudo = "sudo ",
             .beside_daemon = "with sudo on the member's host",
             .as_root = "with sudo",
-            .start = "sudo systemctl start conductord",
-            .stop = "sudo systemctl stop conductord",
-            .reload = "sudo systemctl reload conductord",
-            .read_log = "journalctl -u conductord"};
+            .start = "sudo systemctl start " + chain.unit(),
+            .stop = "sudo systemctl stop " + chain.unit(),
+            .reload = "sudo systemctl reload " + chain.unit(),
+            .read_log = "journalctl -u " + chain.unit()};
 }
 
 }  // namespace conductor::config

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <iostream>
 
+#include "core/conductor/config/packaged_chain.hpp"
 #include "core/lib/base/go_duration.hpp"
 #include "core/lib/base/go_text.hpp"
 #include "core/lib/base/masked_url.hpp"
@@ -47,12 +48,21 @@ config::LocalDaemon Context::local_daemon() const {
     return real_surroundings()->local_daemon(*this);
 }
 
+config::PackagedChain Context::packaged_chain() const {
+    return config::PackagedChain::of_file(value("--env-file"));
+}
+
+std::string Context::network_line(const std::string& known) const {
+    const auto name = known.empty() ? value("--network") : known;
+    return name.empty() ? "" : "Network: " + cluster_view::printable(name) + '\n';
+}
+
 void Context::warn(const std::string& text) const {
     if (warned.insert(text).second) err << "conductorctl: warning: " << cluster_view::printable(text) << '\n';
 }
 
-void Context::repeat_in_fixes(const std::string& option, const std::vector<std::string>& typed) {
-    for (const auto& word : typed) {
+void Context::repeat_in_fixes(const std::string& option, const std::vector<std::string>& words) {
+    for (const auto& word : words) {
         auto urls = option == "--rpc" ? urls_in_list(word) : std::vector{word};
         for (auto& url : urls) url = option == "--rpc" ? masked_url(url) : masked_urls(url);
         address_options += " " + option + " " + cluster_view::shell_word(text::join(urls, ","));
@@ -81,7 +91,7 @@ int Context::report(const CommandError& error) const {
     return error.code;
 }
 
-bool Context::confirm(const std::string& plan) const {
+bool Context::confirm(const std::string& plan, const std::string& network) const {
     if (has("--yes") || ::isatty(STDIN_FILENO) != 1) return false;
     // Ansible leaves a terminal on standard input, but captures all output.
     const bool sees_errors = ::isatty(STDERR_FILENO) == 1;
@@ -90,7 +100,7 @@ bool Context::confirm(const std::string& plan) const {
             "cannot ask for confirmation, because no output goes to a terminal; nothing was changed",
             "Repeat the command with --yes."};
     out.flush();
-    (sees_errors ? err : out) << plan << "Proceed? [y/N] " << std::flush;
+    (sees_errors ? err : out) << plan << network_line(network) << "Proceed? [y/N] " << std::flush;
     std::string line;
     std::getline(std::cin, line);
     const auto word = text::lower(text::trim(line));

@@ -16,7 +16,8 @@
 
 namespace conductor::config {
 struct LocalDaemon;
-}
+struct PackagedChain;
+}  // namespace conductor::config
 
 namespace conductor::conductorctl {
 
@@ -55,9 +56,11 @@ struct Context {
     std::string address_options{};        ///< ` --rpc URL` and the like, as the user typed them
     Surroundings* surroundings{nullptr};  ///< null: the real clock, network and host
     mutable std::set<std::string> warned{};
+    std::set<std::string, std::less<>> typed{};  ///< the `values` that come from no variable and no default
 
     [[nodiscard]] bool json() const { return format == Format::json; }
     [[nodiscard]] bool has(std::string_view name) const { return values.contains(name); }
+    [[nodiscard]] bool is_typed(std::string_view name) const { return typed.contains(name); }
     /// Empty if it was not given.
     [[nodiscard]] std::string value(std::string_view name) const;
     [[nodiscard]] std::vector<std::string> list(std::string_view name) const;
@@ -69,8 +72,13 @@ struct Context {
     /// The configuration of the daemon on this host, as far as it can be read. Throws if a file that the user
     /// has named cannot be read: the command would otherwise reach another daemon.
     [[nodiscard]] config::LocalDaemon local_daemon() const;
+    /// The systemd unit of that daemon, and its directories.
+    [[nodiscard]] config::PackagedChain packaged_chain() const;
+    /// The line that names the network above a plan and an outcome. Without `known` it has the name of
+    /// `--network`, and without both it is empty.
+    [[nodiscard]] std::string network_line(const std::string& known) const;
 
-    void repeat_in_fixes(const std::string& option, const std::vector<std::string>& typed);
+    void repeat_in_fixes(const std::string& option, const std::vector<std::string>& words);
     /// Appends `address_options` to each command in `fix`, so that it can be pasted. A command ends at a
     /// semicolon or at the end of the text.
     [[nodiscard]] std::string ready_to_paste(std::string fix) const;
@@ -80,7 +88,7 @@ struct Context {
     [[nodiscard]] int report(const CommandError& error) const;
     /// If standard input is a terminal and `--yes` is absent: prints `plan`, asks, throws unless the user
     /// agrees, and returns true. It throws at once if the question would reach no terminal.
-    bool confirm(const std::string& plan) const;
+    bool confirm(const std::string& plan, const std::string& network) const;
 };
 
 /// `90s`, `1h30m`, or a number of seconds; from 10 ms to a year.

@@ -13,6 +13,7 @@
 #include "core/lib/base/json_write.hpp"
 #include "core/lib/base/masked_url.hpp"
 #include "core/tools/conductorctl/cli/command_table.hpp"
+#include "core/tools/conductorctl/cluster/selection.hpp"
 
 #ifndef CONDUCTOR_VERSION
 #error "CONDUCTOR_VERSION comes from the build"
@@ -74,10 +75,11 @@ void read_values(const CLI::App& app, const std::vector<Parameter>& parameters, 
     for (const auto& parameter : parameters) {
         auto values = app.get_option(declared_name(parameter))->results();
         auto source = parameter.name;
+        if (!values.empty()) context.typed.insert(parameter.name);
         if (const auto set = variable(parameter.variable); values.empty() && !set.empty()) {
             values = {set};
             source = parameter.variable;
-        } else if (!values.empty() && !parameter.variable.empty()) {
+        } else if (!values.empty() && (!parameter.variable.empty() || parameter.name == "--config")) {
             context.repeat_in_fixes(parameter.name, values);
         }
         if (values.empty() && !parameter.default_value.empty()) values = {parameter.default_value};
@@ -219,6 +221,9 @@ int run_command_line(Context& context, std::vector<std::string> words) {
     }
     check_no_flag_is_a_value(context, *command, words);
     read_values(*chosen, command->all_parameters(), context);
+    if (context.has("CLUSTER_FILE") && !context.is_typed("--cluster"))
+        context.repeat_in_fixes("--cluster", context.list("CLUSTER_FILE"));
+    select_chain(context);
     return command->run(context);
 }
 
@@ -244,7 +249,11 @@ int run_program(std::vector<std::string> words) {
         return run_command_line(context, std::move(words));
     } catch (const CommandError& error) {
         if (context.json())
-            context.out << json::Object{}.add("error", error.what()).add("fix", error.fix).text() << '\n';
+            context.out << json::Object{}
+                               .add("error", error.what())
+                               .add("fix", context.ready_to_paste(error.fix))
+                               .text()
+                        << '\n';
         return context.report(error);
     }
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/conductor/config/packaged_chain.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/lib/base/text_file.hpp"
 
@@ -100,6 +101,14 @@ LocalDaemon find_local_daemon(Environment environment, const Files& files, const
         read_env_file(env_file, content->text, deps.environment, out.problems);
     else if (files.exists(env_file))
         out.problems.push_back("open " + env_file + ": " + content.error().text);
+    // The defaults of the unit, which apply unless the file sets these variables.
+    const auto toml = (std::filesystem::path{env_file}.parent_path() / "conductord.toml").string();
+    if (env_file != packaged_env_file && files.exists(toml))
+        deps.environment.emplace("OP_CONDUCTOR_CONFIG", toml);
+    if (const auto chain = PackagedChain::of_file(env_file); !chain.instance.empty()) {
+        deps.environment.emplace("OP_CONDUCTOR_CONFIG", toml);
+        deps.environment.emplace("OP_CONDUCTOR_RAFT_STORAGE_DIR", chain.storage());
+    }
     out.settings = load_unchecked(deps, out.problems);
     out.variables = deps.environment;
 

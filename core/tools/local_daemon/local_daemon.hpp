@@ -21,6 +21,7 @@ struct LocalDaemon {
 };
 
 /// A variable in `environment` takes precedence over the same one in `env_file`, which may be absent.
+/// Unless a variable names the TOML file, it is the `conductord.toml` beside `env_file`, or else the default.
 [[nodiscard]] LocalDaemon find_local_daemon(Environment environment, const Files& files,
                                             const std::string& env_file = packaged_env_file);
 

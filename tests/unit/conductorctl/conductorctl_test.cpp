@@ -54,7 +54,7 @@ TEST_CASE("plugin list takes the state from a daemon that answers", "[ctl]") {
     const CannedDaemon daemon{
         R"("result":[{"instance":"sync","id":"io.conductord.op-node-sync","kind":"k","version":"1","abi":"0.1","path":"","state":"healthy, 3 ms"},)"
         R"({"instance":"a","id":"io.conductord.op-node-peers","state":"healthy"},{"instance":"b","id":"io.conductord.op-node-peers","state":"busy"}])"};
-    const auto run = conductorctl({"plugin", "list"}, {{"CONDUCTORCTL_RPC", daemon.url()}});
+    const auto run = conductorctl({"--rpc", daemon.url(), "plugin", "list"});
     CHECK(run.code == 0);
     CHECK(line_of(run, "io.conductord.op-node-sync ").find("healthy, 3 ms; the file has ") !=
           std::string::npos);

@@ -20,7 +20,7 @@ ToolRun conductorctl(std::vector<std::string> words, const std::map<std::string,
     const TempDir work{"conductorctl"};
     const HeldPort closed;
     const auto absent = [&](const std::string& flag) { return std::ranges::find(words, flag) == words.end(); };
-    if (absent("--rpc") && !environment.contains("CONDUCTORCTL_RPC"))
+    if (absent("--rpc"))
         words.insert(words.begin(), {"--rpc", "http://127.0.0.1:" + std::to_string(closed.number())});
     if (absent("--config")) words.insert(words.begin(), {"--config", "/dev/null"});
     words.insert(words.begin(), {"--env-file", "/dev/null"});

@@ -69,19 +69,22 @@ int Change::run(const std::function<void(Change&)>& planner) {
     accept_configuration();
     std::string notes;
     for (const auto& line : notes_) notes += "Note: " + cluster_view::printable(line) + '\n';
+    const auto network = session.network();
+    const auto network_line = context.network_line(network);
     if (steps_.empty()) {
-        print(member_table(context, cluster()) + '\n' + notes +
+        print(member_table(context, cluster()) + '\n' + notes + network_line +
               "Nothing to do: " + context.ready_to_paste(goal_) + '\n');
         print_json("unchanged");
         return exit_ok;
     }
-    print("Before:\n" + member_table(context, cluster()) + "\nPlan:\n" + planned + notes + '\n');
+    print("Before:\n" + member_table(context, cluster()) + '\n' + network_line + "Plan:\n" + planned + notes +
+          '\n');
     if (context.has("--dry-run")) {
         print("Dry run: nothing was changed.\n");
         print_json("planned");
         return exit_ok;
     }
-    if (context.confirm(context.json() ? planned + notes : "")) {
+    if (context.confirm(context.json() ? planned + notes : "", network)) {
         session.connect();
         if (cluster().version != version_ || listed_servers() != expected_)
             throw concurrent_change(versions(version_, cluster().version));
@@ -103,7 +106,7 @@ int Change::run(const std::function<void(Change&)>& planner) {
         print_json("failed", &*failure);
         return context.report(*failure);
     }
-    print(context.paint("Done:", Color::green) + " " + context.ready_to_paste(goal_) + '\n');
+    print(network_line + context.paint("Done:", Color::green) + " " + context.ready_to_paste(goal_) + '\n');
     print_json("done");
     return exit_ok;
 }
@@ -216,7 +219,8 @@ void Change::print_json(const std::string& result, const CommandError* error) co
     out.add("command", context.command).add("result", result).add("goal", goal_);
     out.add("steps", steps).add("notes", notes_).raw("before", before_);
     out.raw("after", result == "planned" ? "null" : status_json(session));
-    if (error != nullptr) out.add("error", error->what()).add("fix", error->fix);
+    out.add("network", unless_empty(session.network()));
+    if (error != nullptr) out.add("error", error->what()).add("fix", context.ready_to_paste(error->fix));
     context.out << out.text() << '\n';
 }
 

@@ -66,7 +66,8 @@ LocalDirectory::LocalDirectory(const Context& context, const config::LocalDaemon
       path{directory_in(given, context, local)},
       id{context.has("--id") ? context.value("--id") : path.filename().string()},
       writes_{writes},
-      when_to_stop_{std::move(when_to_stop)} {
+      when_to_stop_{std::move(when_to_stop)},
+      stop_command_{config::remedies(context.packaged_chain()).stop} {
     become_owner_of(path);
     if (!belongs_to_op_conductor()) require_owner_of(path);
     // Half a conversion looks like a store that has lost files, or beside which op-conductor has voted.
@@ -99,11 +100,10 @@ chain_log::DataDirectory LocalDirectory::open() {
 
 void LocalDirectory::require(const Result<void, storage::StoreError>& result) const {
     if (result) return;
-    throw CommandError{
-        result.error().text,
-        result.error().code == storage::StoreErrc::locked
-            ? when_to_stop_ + ", stop conductord first: " + config::remedies().stop
-            : "Remove the cause, and repeat the command " + config::remedies().beside_daemon + "."};
+    throw CommandError{result.error().text, result.error().code == storage::StoreErrc::locked
+                                                ? when_to_stop_ + ", stop conductord first: " + stop_command_
+                                                : "Remove the cause, and repeat the command " +
+                                                      config::remedies().beside_daemon + "."};
 }
 
 }  // namespace conductor::conductorctl

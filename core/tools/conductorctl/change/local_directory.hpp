@@ -39,6 +39,7 @@ public:
 private:
     bool writes_;
     std::string when_to_stop_;
+    std::string stop_command_;
     storage::PosixFiles real_;
     storage::TrialFiles trial_{real_};
 };

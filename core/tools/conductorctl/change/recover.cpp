@@ -142,21 +142,25 @@ json::Object describe_recovery(const Context& context, const chain_log::Director
         .add("fence", fence);
 }
 
-std::string steps_after_recovery(const std::filesystem::path& directory, bool unreadable) {
+std::string steps_after_recovery(const Context& context, const std::filesystem::path& directory,
+                                 bool unreadable) {
     const std::string restart = "  (restart the node)\n";
-    const auto tool = "  " + config::remedies().sudo + "conductorctl ";
-    auto out = "  " + config::remedies().start + "\n";
+    const auto remedies = config::remedies(context.packaged_chain());
+    const auto tool = [&](const std::string& words) {
+        return "  " + remedies.sudo + context.ready_to_paste("conductorctl " + words);
+    };
+    auto out = "  " + remedies.start + "\n";
     if (unreadable)
         out.insert(0, "  (set OP_CONDUCTOR_STORAGE_GIVE_UP_UNREADABLE=true, and remove it after the start)\n");
     std::error_code ignored;
     if (std::filesystem::exists(directory / "override", ignored)) {
-        out += restart + tool + "override off\n" + tool + "undrain\n";
+        out += restart + tool("override off") + '\n' + tool("undrain") + '\n';
     } else if (std::filesystem::exists(directory / "override-ended", ignored)) {
-        out += restart + tool + "undrain\n";
+        out += restart + tool("undrain") + '\n';
     } else if (std::filesystem::exists(directory / "paused", ignored)) {
-        out += tool + "resume\n";
+        out += tool("resume") + '\n';
     }
-    return out + tool + "member add ID RAFT_ADDRESS    (for each new, empty member)";
+    return out + tool("member add ID RAFT_ADDRESS") + "    (for each new, empty member)";
 }
 
 }  // namespace
@@ -188,7 +192,9 @@ int recover(const Context& context) {
 
     auto summary = describe_recovery(context, contents, id, address, others);
     const auto finish = [&](const char* result, const std::string& message) {
-        context.out << (context.json() ? summary.add("result", result).text() : message) << '\n';
+        context.out << (context.json() ? summary.add("result", result).text()
+                                       : context.network_line(local.settings.values.text("network")) + message)
+                    << '\n';
         return exit_ok;
     };
     // After a crash within make_sole_voter() the vote may still be held; that counts as damage.
@@ -212,7 +218,7 @@ int recover(const Context& context) {
     if (const auto written = directory.make_sole_voter(ServerId{id}, address); !written)
         throw CommandError{written.error().text, "The command can be repeated."};
     return finish("done", "Done: " + id + " is the only voter and has kept its whole Raft log. Next:\n" +
-                              steps_after_recovery(path, contents.unreadable));
+                              steps_after_recovery(context, path, contents.unreadable));
 }
 
 }  // namespace conductor::conductorctl

@@ -21,7 +21,7 @@ void print_instances(const Context& context, const std::string& title, const Res
     context.out << title << ":\n" << table.text(context.color) << '\n';
 }
 
-std::string reload_outcomes(const json::View& result) {
+std::string reload_outcomes(const std::string& network_line, const json::View& result) {
     if (!result.is_object())
         throw CommandError{"the response is not a list of instances: " + std::string{result.raw()}};
     Table table{{"instance", "outcome"}};
@@ -37,8 +37,8 @@ std::string reload_outcomes(const json::View& result) {
         }
     }
     if (!result["kept"].elements().empty()) return table.text() + '\n';
-    return changed ? table.text() + "\nDone: the configuration was read again.\n"
-                   : "Done: the configuration is unchanged.\n";
+    return changed ? table.text() + '\n' + network_line + "Done: the configuration was read again.\n"
+                   : network_line + "Done: the configuration is unchanged.\n";
 }
 
 Session reload_session(const Context& context) {
@@ -68,20 +68,24 @@ int reload(const Context& context) {
     const auto before = session.call(daemon, "conductor_plugins");
     if (!before) throw failure(before);
     print_instances(context, "Before", before);
+    auto network = session.option_of(daemon, "network");
+    if (network.empty()) network = session.network();
+    const auto network_line = context.network_line(network);
     const auto plan = "Plan: reload the configuration of " + daemon.shown() + ".\n";
     if (context.has("--dry-run")) {
         // Like conductor_reload, this method exists only with rpc.enable-admin.
         if (const auto admin = session.call(daemon, "conductor_effectiveConfig"); !admin) throw failure(admin);
         context.out << (context.json() ? "{\"result\":\"planned\"}\n"
-                                       : plan + "Dry run: nothing was changed.\n");
+                                       : network_line + plan + "Dry run: nothing was changed.\n");
         return exit_ok;
     }
     // A script that captures the output is not asked, even if it was started from a terminal.
-    if (context.terminal) context.confirm(plan);
+    if (context.terminal) context.confirm(plan, network);
     const auto result = session.call(daemon, "conductor_reload", "[]", Session::change_timeout);
     if (!result) throw failure(result);
     print_instances(context, "After", session.call(daemon, "conductor_plugins"));
-    context.out << (context.json() ? *result + '\n' : reload_outcomes(json::View::parse(*result)));
+    context.out << (context.json() ? *result + '\n'
+                                   : reload_outcomes(network_line, json::View::parse(*result)));
     std::vector<std::string> kept;
     for (const auto& name : json::View::parse(*result)["kept"].elements())
         kept.push_back(name.string().value_or(""));

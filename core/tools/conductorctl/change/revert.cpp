@@ -132,8 +132,9 @@ std::vector<std::string> forgotten_facts(chain_log::DataDirectory& directory, co
 }  // namespace
 
 int revert(const Context& context) {
-    LocalDirectory local{context, context.local_daemon(), !context.has("--dry-run"),
-                         "If conductorctl status shows no problem"};
+    const auto daemon = context.local_daemon();
+    const auto& network = daemon.settings.values.text("network");
+    LocalDirectory local{context, daemon, !context.has("--dry-run"), "If conductorctl status shows no problem"};
     const auto& path = local.path;
     const auto& id = local.id;
     std::vector<std::string> forgets;
@@ -154,20 +155,20 @@ int revert(const Context& context) {
     forgets = forgotten_facts(directory, path, id);
     local.require(takeover::check_space(local.files(), path, takeover::space_to_revert(directory.store())));
     const auto& contents = directory.contents();
-    auto plan = "Plan: give " + path.string() + " to op-conductor, with term " +
+    auto plan = context.network_line(network) + "Plan: give " + path.string() + " to op-conductor, with term " +
                 std::to_string(contents.term.value()) + " and the Raft log up to entry " +
                 std::to_string(contents.last.index.value()) + ".\n";
     for (const auto& fact : forgets)
         plan += "Note: op-conductor will forget " + cluster_view::printable(fact) + ".\n";
     if (!context.json()) context.out << plan << std::flush;
     if (context.has("--dry-run")) return finish("planned", "Dry run: nothing was changed.");
-    context.confirm(context.json() ? plan : "");
+    context.confirm(context.json() ? plan : "", network);
 
     const auto* self = find_server(contents.configuration, ServerId{id});
     takeover::Reversion reversion{path, self != nullptr ? self->address : id};
     for (const auto& fact : saved_facts) reversion.own_files.emplace_back(fact.file);
     local.require(takeover::revert(local.files(), directory.store(), reversion));
-    return finish("done", "Done: op-conductor can start as " + id +
+    return finish("done", context.network_line(network) + "Done: op-conductor can start as " + id +
                               ". A start of conductord would take the directory over again.");
 }
 

@@ -37,7 +37,8 @@ std::vector<Command> inspect_commands() {
         {"status",
          show_status,
          "Show every member, the problems and their fixes",
-         "Exits with 0 if there is no problem, 3 if there is one, and 4 if no member leads.",
+         "Exits with 0 if there is no problem, 3 if there is one, and 4 if no member leads. With a cluster "
+         "file of several networks, prints one line for each, and exits with the worst code.",
          {flag_option("--watch", "Redraw until interrupted.", "-w"),
           {"--interval", Value::duration, "TIME", "Time between two redraws.", Count::optional, "1s"}}},
         {"health",
@@ -392,7 +393,8 @@ const std::vector<Parameter>& global_options() {
          Count::any, "", "CONDUCTORCTL_RPC"},
         {"--cluster", Value::file, "FILE", "A cluster file, such as op-conductor-ops' config.toml.",
          Count::optional, "", "CONDUCTORCTL_CLUSTER", "-c"},
-        {"--network", Value::text, "NAME", "The network to use if the cluster file has several.",
+        {"--network", Value::text, "NAME",
+         "The chain: a network of the cluster file, or the service conductord@NAME on this host.",
          Count::optional, "", "CONDUCTORCTL_NETWORK"},
         {"--cert", Value::file, "FILE",
          "PEM file of the CA certificates for https and for the members' TLS. Replaces cert_path and the local "
@@ -409,7 +411,7 @@ const std::vector<Parameter>& global_options() {
          "Time for a member to respond. Default: 2s for its status, 5s otherwise."},
         {"--output", Value::choice, "table|json", "The output format.", Count::optional, "table", "", "-o"},
         {"--config", Value::file, "FILE",
-         "The local daemon's TOML file. Default: /etc/conductord/conductord.toml."},
+         "The local daemon's TOML file. Default: conductord.toml beside --env-file."},
         {"--env-file", Value::file, "FILE", "The local daemon's environment variables.", Count::optional,
          "/etc/conductord/conductord.env", "CONDUCTORCTL_ENV_FILE"},
         {"--directory", Value::file, "DIR", "Search this directory for plugins first. May be repeated.",

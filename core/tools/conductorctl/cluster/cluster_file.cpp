@@ -1,7 +1,6 @@
 #include "core/tools/conductorctl/cluster/cluster_file.hpp"
 
 #include <algorithm>
-#include <cstdlib>
 #include <filesystem>
 
 #include "core/conductor/config/load.hpp"
@@ -14,6 +13,7 @@
 #include "core/lib/base/text.hpp"
 #include "core/lib/base/url.hpp"
 #include "core/lib/raft/transport/dial.hpp"
+#include "core/tools/conductorctl/cluster/selection.hpp"
 
 namespace conductor::conductorctl {
 namespace {
@@ -56,16 +56,6 @@ void check_keys(const Context& context, const TomlTable& table, const std::vecto
             throw file_error(entry, "unknown key; did you mean " + go_quote(*near) + "?");
         context.warn(place_of(entry) + ": unknown key, ignored");
     }
-}
-
-std::string chosen_path(const Context& context) {
-    for (const auto* name : {"CLUSTER_FILE", "--cluster"}) {
-        if (!context.has(name)) continue;
-        if (context.value(name).empty()) throw CommandError{std::string{name} + " is empty", {}, exit_usage};
-        return context.value(name);
-    }
-    const char* of_ops = std::getenv("CONDUCTOR_CONFIG");
-    return of_ops == nullptr || context.has("--rpc") ? "" : of_ops;
 }
 
 TomlTable parse_cluster_file(const Context& context, const std::string& path) {
@@ -176,15 +166,13 @@ const FileMember* ClusterFile::find(const std::string& id) const {
 }
 
 ClusterFile read_cluster_file(const Context& context) {
-    ClusterFile file{chosen_path(context), context.value("--cert")};
-    if (file.path.empty()) {
-        if (!context.has("--network")) return file;
-        throw CommandError{"--network needs a cluster file", "Add --cluster FILE.", exit_usage};
-    }
+    ClusterFile file{cluster_file_path(context), context.value("--cert")};
+    if (file.path.empty()) return file;
     const auto root = parse_cluster_file(context, file.path);
     if (const auto pem = string_at(root, "cert_path"); file.certificates.empty() && !pem.empty())
         file.certificates = (std::filesystem::path{file.path}.parent_path() / pem).lexically_normal();
     for (const auto& network : networks_in(context, root)) file.networks.push_back(network.name);
+    file.network = file.networks.size() == 1 ? file.networks.front() : context.value("--network");
     for (const auto& id : ids_of_network(context, root, file.path, context.value("--network"))) {
         const auto& entry = *sequencer_tables(root).find(id);
         auto member = read_file_member(context, entry, file.certificates);
@@ -203,7 +191,7 @@ ClusterFile read_cluster_file(const Context& context) {
 }
 
 std::vector<FileNetwork> read_networks(const Context& context) {
-    const auto path = chosen_path(context);
+    const auto path = cluster_file_path(context);
     if (path.empty())
         throw CommandError{"no cluster file is given", "conductorctl networks --cluster FILE", exit_usage};
     return networks_in(context, parse_cluster_file(context, path));

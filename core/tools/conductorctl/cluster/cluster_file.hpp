@@ -27,6 +27,7 @@ struct ClusterFile {
     std::string certificates{};         ///< PEM file of the trusted authorities; empty: the system's
     std::vector<FileMember> members{};  ///< of the chosen network
     std::vector<std::string> networks{};
+    std::string network{};  ///< the chosen one; empty if the file names none
 
     [[nodiscard]] const FileMember* find(const std::string& id) const;
 };

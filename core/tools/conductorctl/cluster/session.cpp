@@ -126,6 +126,17 @@ void Session::read_local_daemon() {
     if (!local.problems.empty()) address_hint_ += " Not read: " + text::join(local.problems, "; ");
 }
 
+std::string Session::network() const {
+    for (auto name : {cluster().network(), file_.network, context_.packaged_chain().instance})
+        if (!name.empty()) return name;
+    for (const auto& member : cluster().members) {
+        const auto& report = member.report;
+        if (report && !report->foreign_node && report->node_chain && !report->node_chain->chain_id.empty())
+            return "chain id " + report->node_chain->chain_id;
+    }
+    return {};
+}
+
 void Session::include(const Contact& wanted) {
     const auto same = std::ranges::find_if(given_, [&](const Contact& other) {
         return other.conductor.url == wanted.conductor.url || (!wanted.id.empty() && other.id == wanted.id);
@@ -329,6 +340,11 @@ Response Session::call(const http::Endpoint& endpoint, const std::string& method
     return call_all({http::RpcCall{endpoint, method, params}}, at_least).front();
 }
 
+std::string Session::option_of(const http::Endpoint& conductor, std::string_view name) {
+    const auto options = call(conductor, "conductor_config");
+    return options ? json::View::parse(*options)["options"][name]["value"].string().value_or("") : "";
+}
+
 std::string Session::doubt_about(const std::string& id) {
     leave_shared_addresses();
     const auto found = probe(contact(id));
@@ -423,8 +439,9 @@ CommandError Session::explain(const http::Endpoint& endpoint, const std::string&
         return CommandError{prefix + "this is op-conductor, which has no " + method};
     return CommandError{
         prefix + "the daemon does not serve " + method,
-        (context_.command == "reload" ? "Send it SIGHUP. Where it runs: " + config::remedies().reload + ". Or: "
-                                      : "") +
+        (context_.command == "reload"
+             ? "Send it SIGHUP. Where it runs: " + config::remedies(context_.packaged_chain()).reload + ". Or: "
+             : "") +
             "Set OP_CONDUCTOR_RPC_ENABLE_ADMIN=true on this member and restart it."};
 }
 

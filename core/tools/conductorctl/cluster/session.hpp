@@ -51,6 +51,10 @@ public:
     [[nodiscard]] const Cluster& cluster() const { return survey_.cluster; }
     [[nodiscard]] const ClusterFile& file() const { return file_; }
     [[nodiscard]] const Credentials& credentials() const { return credentials_; }
+    [[nodiscard]] const Context& context() const { return context_; }
+    /// The name that the members or the cluster file give the chain, or else its chain id. Empty if all are
+    /// unknown.
+    [[nodiscard]] std::string network() const;
 
     /// Throws for an unknown id and names the nearest one.
     [[nodiscard]] const Member& member(const std::string& id) const;
@@ -83,6 +87,8 @@ public:
     std::string command(const std::string& id, const std::string& method, const std::string& params = "[]");
     /// As command(), but returns the failure of the call itself.
     Response try_command(const std::string& id, const std::string& method, const std::string& params = "[]");
+    /// The value of one of that conductor's options; empty if it does not tell.
+    [[nodiscard]] std::string option_of(const http::Endpoint& conductor, std::string_view name);
     /// Calls the member's op-node, through its conductor or directly.
     Response call_node(const std::string& id, const std::string& method, const std::string& hash = {});
     /// Whether the conductor would pass this tool's `admin_overrideLeader` on. True if it cannot tell.

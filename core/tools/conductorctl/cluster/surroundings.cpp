@@ -9,6 +9,7 @@
 #include <thread>
 
 #include "core/conductor/config/load.hpp"
+#include "core/conductor/config/packaged_chain.hpp"
 #include "core/lib/base/masked_url.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/lib/raft/transport/dial.hpp"
@@ -71,6 +72,10 @@ public:
 
     [[nodiscard]] config::LocalDaemon local_daemon(const Context& context) const override {
         auto environment = config::process_environment();
+        // The shell's variables may be those of another chain.
+        if (context.is_typed("--env-file"))
+            std::erase_if(environment,
+                          [](const auto& variable) { return variable.first.starts_with("OP_CONDUCTOR_"); });
         if (context.has("--config")) environment["OP_CONDUCTOR_CONFIG"] = context.value("--config");
         if (const auto problem = named_file_problem(context); !problem.empty())
             throw CommandError{problem, {}, exit_usage};
@@ -94,9 +99,13 @@ std::string named_file_problem(const Context& context) {
         const auto path = context.value(option);
         if (path.empty() || path == config::packaged_env_file) continue;
         // Not read here, because a pipe can be read only once.
-        if (::access(path.c_str(), R_OK) != 0)
-            return text::concat(option, " ", masked_urls(path), ": ",
-                                text::lower(std::generic_category().message(errno)));
+        if (::access(path.c_str(), R_OK) != 0) {
+            const auto cause = text::lower(std::generic_category().message(errno));
+            if (path == config::PackagedChain{context.value("--network")}.env_file())
+                return text::concat("--network needs a cluster file, or the chain's ", masked_urls(path), ": ",
+                                    cause);
+            return text::concat(option, " ", masked_urls(path), ": ", cause);
+        }
         if (std::error_code ignored; std::filesystem::is_directory(path, ignored))
             return text::concat(option, " ", path, ": is a directory");
     }

@@ -70,8 +70,8 @@ const cluster_view::Event* last_failed_start(const cluster_view::Report& report)
 class Examination {
 public:
     Examination(const cluster_view::Cluster& cluster, const std::vector<Problem>& problems,
-                const std::map<std::string, MemberFacts>& facts)
-        : cluster_{cluster}, problems_{problems}, facts_{facts} {}
+                const std::map<std::string, MemberFacts>& facts, const config::PackagedChain& chain)
+        : cluster_{cluster}, problems_{problems}, facts_{facts}, read_log_{config::remedies(chain).read_log} {}
 
     std::vector<Finding> run() && {
         check_cluster();
@@ -140,8 +140,7 @@ private:
             begin(check_of(problem.code), problem.member);
             add(problem.critical ? Grade::error : Grade::warning, problem.text,
                 problem.needs_doctor
-                    ? "Fix the other findings first. If there are none, read the daemon's journal: " +
-                          config::remedies().read_log
+                    ? "Fix the other findings first. If there are none, read the daemon's journal: " + read_log_
                     : problem.fix);
         }
         for (const auto& [id, facts] : facts_) {
@@ -523,6 +522,7 @@ private:
     const cluster_view::Cluster& cluster_;
     const std::vector<Problem>& problems_;
     const std::map<std::string, MemberFacts>& facts_;
+    std::string read_log_;
     ValuesByMember chains_;
     std::vector<Finding> findings_;
     // The check that is running, its member, and whether it has a finding yet.
@@ -547,8 +547,9 @@ std::string why_skipped(const Member& member, const MemberFacts& facts) {
 }
 
 std::vector<Finding> examine(const cluster_view::Cluster& cluster, const std::vector<Problem>& problems,
-                             const std::map<std::string, MemberFacts>& facts) {
-    return Examination{cluster, problems, facts}.run();
+                             const std::map<std::string, MemberFacts>& facts,
+                             const config::PackagedChain& chain) {
+    return Examination{cluster, problems, facts, chain}.run();
 }
 
 }  // namespace conductor::conductorctl::doctor

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "core/conductor/config/packaged_chain.hpp"
 #include "core/lib/base/expiry.hpp"
 #include "core/lib/base/json_view.hpp"
 #include "core/tools/cluster_view/certificate_check.hpp"
@@ -56,6 +57,7 @@ struct Finding {
 /// Each of `problems`, which are those of `status`, becomes a finding. `facts` has an entry for each member.
 [[nodiscard]] std::vector<Finding> examine(const cluster_view::Cluster& cluster,
                                            const std::vector<cluster_view::Problem>& problems,
-                                           const std::map<std::string, MemberFacts>& facts);
+                                           const std::map<std::string, MemberFacts>& facts,
+                                           const config::PackagedChain& chain = {});
 
 }  // namespace conductor::conductorctl::doctor

@@ -101,7 +101,7 @@ void print_as_json(const Context& context, const std::vector<Finding>& findings)
         entry.add("check", finding.check)
             .add("member", finding.member)
             .add("result", grade_name(finding.grade));
-        list.add(entry.add("text", finding.text).add("fix", finding.fix));
+        list.add(entry.add("text", finding.text).add("fix", context.ready_to_paste(finding.fix)));
     }
     context.out
         << json::Object{}.add("ok", std::ranges::none_of(findings, is_problem)).add("findings", list).text()
@@ -119,7 +119,7 @@ void print_as_text(const Context& context, const std::vector<Finding>& findings)
             const auto mark = "[" + std::to_string(++count) + "]";
             detail = "see " + mark;
             problems += context.paint(mark, color) + " " + wrapped(finding.text, 4, context.line_width()) +
-                        "\n    Fix: " + finding.fix + "\n";
+                        "\n    Fix: " + context.ready_to_paste(finding.fix) + "\n";
         }
         table.add(
             {finding.check, finding.member.empty() ? "all" : finding.member, grade_name(finding.grade), detail},
@@ -145,8 +145,8 @@ int run_doctor(const Context& context) {
         session.connect();
     }
     const auto timeout = context.has("--timeout") ? context.duration("--timeout") : std::chrono::seconds{2};
-    const auto findings =
-        doctor::examine(session.cluster(), problems_of(session), doctor::collect(session, timeout));
+    const auto findings = doctor::examine(session.cluster(), problems_of(session),
+                                          doctor::collect(session, timeout), context.packaged_chain());
     (context.json() ? doctor::print_as_json : doctor::print_as_text)(context, findings);
     if (session.cluster().leaders().empty() && session.cluster().first_locked() == nullptr)
         return exit_no_leader;

@@ -94,7 +94,8 @@ TrialResult try_driver(const Trial& trial) {
         check_no_cluster_runs(trial.context);
         const bool agreed = trial.context.confirm(
             "This starts and stops the sequencer. The node builds and publishes blocks that no cluster "
-            "stores.\n");
+            "stores.\n",
+            settings.values.text("network"));
         if (!agreed && !trial.context.has("--yes"))
             throw CommandError{
                 "a rehearsal makes the node publish blocks, so it needs a terminal or --yes", {}, exit_usage};

@@ -24,18 +24,35 @@ namespace {
 /// Each is also the NAME of its line in auth.file. So the certificate named `operator` has that role.
 constexpr std::array token_roles{"node", "batcher", "monitor", "member", "operator"};
 
-constexpr auto host_settings =
-    R"(# Belongs into /etc/conductord/conf.d/. Apply a change with SIGHUP, or: systemctl reload conductord
-[tls]
-mode = "prefer"
-ca = "/etc/conductord/security/ca.pem"
-cert = "/etc/conductord/security/member.pem"
-key = "/etc/conductord/security/member.key"
+/// Where the chain's files are on the members' hosts.
+struct Destination {
+    std::string directory;  ///< with a last slash
+    std::string unit;
+};
 
-[auth]
-mode = "warn"
-file = "/etc/conductord/security/auth"
-)";
+// A laptop has no files of the chain, so a running member says which instance it is.
+std::string config_of_members(Session& session) {
+    for (const auto& member : session.cluster().members)
+        if (member.conductord && member.takes_calls() && !member.foreign)
+            return session.option_of(session.contact(member.id).conductor, "config");
+    return {};
+}
+
+Destination destination_of(const Context& context, const std::string& reported_config) {
+    auto chain = config::PackagedChain::of_file(reported_config);
+    if (chain.instance.empty()) chain = context.packaged_chain();
+    if (chain.instance.empty() && (context.is_typed("--env-file") || context.has("--config")))
+        if (const auto own = context.local_daemon().settings.values.text("config"); !own.empty())
+            return {std::filesystem::absolute(own).lexically_normal().remove_filename(), chain.unit()};
+    return {chain.configuration(), chain.unit()};
+}
+
+std::string host_settings(const Destination& to) {
+    const auto file = [&](const char* name) { return json::quote(to.directory + "security/" + name); };
+    return "# Belongs into " + to.directory + "conf.d/. Apply a change with SIGHUP, or: systemctl reload " +
+           to.unit + "\n[tls]\nmode = \"prefer\"\nca = " + file("ca.pem") + "\ncert = " + file("member.pem") +
+           "\nkey = " + file("member.key") + "\n\n[auth]\nmode = \"warn\"\nfile = " + file("auth") + '\n';
+}
 
 using HostsById = std::map<std::string, std::set<std::string>>;
 
@@ -52,8 +69,7 @@ HostsById members_of_arguments(const Context& context) {
     return out;
 }
 
-HostsById members_of_cluster(const Context& context) {
-    Session session{context};
+HostsById members_of_cluster(const Context& context, Session& session) {
     session.include_local_peers();
     HostsById out;
     std::vector<std::string> errors;
@@ -78,8 +94,8 @@ HostsById members_of_cluster(const Context& context) {
                     hosts.insert(listed->url.host);
         }
     }
-    if (const auto local = context.local_daemon(); !context.has("--rpc") && session.file().path.empty())
-        for (const auto& peer : local.settings.peers.rpc)
+    if (!context.has("--rpc") && session.file().path.empty())
+        for (const auto local = context.local_daemon(); const auto& peer : local.settings.peers.rpc)
             if (const auto listed = http::read_endpoint(peer.url, ""); listed && out.contains(peer.id))
                 out[peer.id].insert(listed->url.host);
     if (out.empty() || (session.cluster().voters() == 0 && !errors.empty()))
@@ -102,10 +118,9 @@ void add_recorded_hosts(const std::filesystem::path& folder, const std::string& 
         if (const auto host = text::trim(line, " \t\r"); !host.empty()) hosts.emplace(host);
 }
 
-std::vector<Holder> wanted_members(const Context& context) {
+std::vector<Holder> wanted_members(const Context& context, HostsById members) {
     std::vector<Holder> out;
-    for (auto& [id, hosts] :
-         context.has("ID=HOST") ? members_of_arguments(context) : members_of_cluster(context)) {
+    for (auto& [id, hosts] : members) {
         for (const auto* folder : {"DIR", "--replaces"})
             if (context.has(folder)) add_recorded_hosts(context.value(folder), id, hosts);
         hosts.insert({"localhost", "127.0.0.1", "::1"});
@@ -138,7 +153,8 @@ struct Predecessor {
 
 class Init {
 public:
-    Init(const std::string& path, std::optional<Predecessor> old) : folder_{path}, old_{std::move(old)} {}
+    Init(const std::string& path, std::optional<Predecessor> old, Destination to)
+        : folder_{path}, old_{std::move(old)}, to_{std::move(to)} {}
 
     void provide_all(const std::vector<Holder>& members) {
         provide_tokens();
@@ -157,6 +173,7 @@ public:
     }
 
     [[nodiscard]] const std::vector<std::string>& written() const { return folder_.written(); }
+    [[nodiscard]] const Destination& destination() const { return to_; }
     /// Existing files that no longer fit.
     [[nodiscard]] const std::vector<std::string>& outdated() const { return outdated_; }
 
@@ -201,11 +218,12 @@ private:
             provide_copy(host + "ca-both.pem", read_whole_file(folder_.path("ca-both.pem")).text,
                          "ca-both.pem");
         provide_copy(host + "auth", credentials_, "tokens");
-        folder_.provide(host + "security.toml", [] { return host_settings; });
+        folder_.provide(host + "security.toml", [this] { return host_settings(to_); });
     }
 
     PrivateFolder folder_;
     std::optional<Predecessor> old_;
+    Destination to_;
     Pem authority_;
     std::string credentials_;
     std::vector<std::string> outdated_;
@@ -229,20 +247,18 @@ std::string install_advice(const std::filesystem::path& hosts, const std::vector
     for (const auto* name : {"ca.pem", "member.pem", "member.key", "auth"})
         if (was_written(name)) files += text::concat(" ", name);
     if (files.empty()) return "No host needs a new file.\n";
+    const auto security = cluster_view::shell_word(init.destination().directory + "security");
+    const auto settings = cluster_view::shell_word(init.destination().directory + "conf.d");
     if (config::in_container())
-        return "Mount each member's directory at /etc/conductord/security, readable by the container's user. "
-               "Put its security.toml into /etc/conductord/conf.d unless one is there, and run in the "
-               "container: " +
-               config::remedies().reload + "\n";
+        return "Mount each member's directory at " + security +
+               ", readable by the container's user. Put its security.toml into " + settings +
+               " unless one is there, and run in the container: " + config::remedies().reload + "\n";
+    const std::string install = " sudo install -D -m 640 -g conductord -t ";
     auto advice =
-        "Copy each written directory to its host, and run in it:\n"
-        "  sudo install -D -m 640 -g conductord -t /etc/conductord/security" +
-        files + "\n";
+        "Copy each written directory to its host, and run in it:\n " + install + security + files + "\n";
     if (was_written("security.toml"))
-        return advice +
-               "  sudo test -e /etc/conductord/conf.d/security.toml ||"
-               " sudo install -D -m 640 -g conductord -t /etc/conductord/conf.d security.toml\n"
-               "  sudo systemctl reload conductord\n";
+        return advice + "  sudo test -e " + settings + "/security.toml ||" + install + settings +
+               " security.toml\n  sudo systemctl reload " + init.destination().unit + "\n";
     if (was_written("auth"))
         advice +=
             "That withdraws a renewed token at once. If clients still use it, first add only its new line.\n";
@@ -293,10 +309,14 @@ int secure_init(const Context& context) {
     if (context.value("DIR").find('=') != std::string::npos)
         throw CommandError{"the directory must come before ID=HOST", "conductorctl secure init --help",
                            exit_usage};
-    const auto members = secure::wanted_members(context);
+    std::optional<Session> session;
+    if (!context.has("ID=HOST")) session.emplace(context);
+    const auto members = secure::wanted_members(context, session ? secure::members_of_cluster(context, *session)
+                                                                 : secure::members_of_arguments(context));
+    auto destination = secure::destination_of(context, session ? secure::config_of_members(*session) : "");
     std::optional<secure::Predecessor> old;
     if (context.has("--replaces")) old.emplace(context.value("--replaces"));
-    secure::Init init{context.value("DIR"), std::move(old)};
+    secure::Init init{context.value("DIR"), std::move(old), std::move(destination)};
     init.provide_all(members);
     secure::print_outcome(context, members, init);
     return init.outdated().empty() ? exit_ok : exit_degraded;

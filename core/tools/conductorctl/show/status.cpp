@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <functional>
 #include <ostream>
 #include <set>
 #include <thread>
@@ -12,6 +13,7 @@
 #include "core/tools/cluster_view/progress.hpp"
 #include "core/tools/cluster_view/status_table.hpp"
 #include "core/tools/conductorctl/commands.hpp"
+#include "core/tools/conductorctl/show/overview.hpp"
 
 namespace conductor::conductorctl {
 namespace {
@@ -58,7 +60,7 @@ const char* severity_of(const Problem& problem) {
 }
 
 // Each member keeps its own entry, because scripts look for it.
-json::Object problem_json(const Problem& problem, const std::vector<Problem>& all) {
+json::Object problem_json(const Context& context, const Problem& problem, const std::vector<Problem>& all) {
     std::vector<std::string> members;
     for (const auto* alike : alike_of(problem, all))
         if (!alike->member.empty()) members.push_back(alike->member);
@@ -68,22 +70,13 @@ json::Object problem_json(const Problem& problem, const std::vector<Problem>& al
         .add("code", name_of(problem.code))
         .add("member", unless_empty(problem.member))
         .add("text", problem.text)
-        .add("fix", problem.fix)
+        .add("fix", context.ready_to_paste(problem.fix))
         .add("advice", json::Object{}
                            .add("action", name_of(advice.action))
                            .add("members", advice.members)
                            .add("command", advice.command))
         .add("members", members)
         .add("effectOf", unless_empty(std::string{problem.effect_of ? name_of(*problem.effect_of) : ""}));
-}
-
-int status_code(const Session& session) {
-    const auto problems = problems_of(session);
-    const bool out_of_sight =
-        std::ranges::count(problems, cluster_view::Code::leader_unreachable, &Problem::code) > 0;
-    if (session.cluster().leaders().empty() && !out_of_sight && session.cluster().first_locked() == nullptr)
-        return exit_no_leader;
-    return problems.empty() ? exit_ok : exit_degraded;
 }
 
 // That is no problem, because the chain is sound meanwhile.
@@ -134,14 +127,13 @@ std::string status_text(const Context& context, const Session& session) {
 }
 
 // Ends by a signal, or when the reader closes the pipe. No terminal mode is changed, so none must be restored.
-int watch_status(const Context& context, Session& session) {
+int watch_status(const Context& context, const std::function<std::string()>& fresh_text) {
     const bool redraw = context.terminal && !context.json();
     if (redraw) context.out << "\x1b[2J";
     while (context.out) {
         const auto next = std::chrono::steady_clock::now() + context.duration("--interval");
-        session.refresh();
+        auto frame = fresh_text();
         const auto time = std::chrono::floor<std::chrono::milliseconds>(wall_clock().time_since_epoch());
-        auto frame = status_text(context, session);
         if (!context.json())
             frame.insert(0, cluster_view::utc_text(time.count()).substr(0, 19) + " UTC\n\n").append("\n");
         if (redraw) {
@@ -236,12 +228,21 @@ std::string problem_list(const Context& context, const std::vector<Problem>& pro
     return out;
 }
 
+int status_code(const Session& session) {
+    const auto problems = problems_of(session);
+    const bool out_of_sight =
+        std::ranges::count(problems, cluster_view::Code::leader_unreachable, &Problem::code) > 0;
+    if (session.cluster().leaders().empty() && !out_of_sight && session.cluster().first_locked() == nullptr)
+        return exit_no_leader;
+    return problems.empty() ? exit_ok : exit_degraded;
+}
+
 std::string status_json(const Session& session) {
     const auto& cluster = session.cluster();
     json::Array members, problems;
     for (const auto& member : cluster.members) members.add(member_json(cluster, member));
     const auto found = problems_of(session);
-    for (const auto& problem : found) problems.add(problem_json(problem, found));
+    for (const auto& problem : found) problems.add(problem_json(session.context(), problem, found));
     using cluster_view::ChainState;
     const std::map<ChainState, std::string> chains{{ChainState::running, "running"},
                                                    {ChainState::unpublished, "running"},
@@ -266,8 +267,18 @@ std::string status_json(const Session& session) {
 }
 
 int show_status(const Context& context) {
+    if (auto overview = Overview::of_several_networks(context)) {
+        if (context.has("--watch")) return watch_status(context, [&] { return overview->survey().text; });
+        const auto outcome = overview->survey();
+        context.out << outcome.text;
+        return outcome.code;
+    }
     Session session{context};
-    if (context.has("--watch")) return watch_status(context, session);
+    if (context.has("--watch"))
+        return watch_status(context, [&] {
+            session.refresh();
+            return status_text(context, session);
+        });
     try {
         session.connect();
     } catch (const CommandError&) {

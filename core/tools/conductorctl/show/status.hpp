@@ -14,6 +14,8 @@ namespace conductor::conductorctl {
 [[nodiscard]] std::string member_table(const Context& context, const Cluster& cluster);
 [[nodiscard]] std::string problem_list(const Context& context,
                                        const std::vector<cluster_view::Problem>& problems);
+/// The exit code of `status`.
+[[nodiscard]] int status_code(const Session& session);
 /// The shape is documented in docs/formats/conductorctl.md#json.
 [[nodiscard]] std::string status_json(const Session& session);
 
