@@ -13,14 +13,27 @@ foreach(program conductord conductorctl)
     BUILD_WITH_INSTALL_RPATH ON INSTALL_RPATH_USE_LINK_PATH ON)
 endforeach()
 
+# The unit of a further chain is the plain unit with directories of its own. Its runtime directory is not below
+# that of the plain unit, which systemd deletes at each stop. Both of its files must exist, so that a mistyped name starts nothing.
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS systemd/conductord.service)
+file(READ systemd/conductord.service unit)
+string(REGEX REPLACE "(Description=[^\n]*)" "\\1 (%i)" unit "${unit}")
+string(REGEX REPLACE "(STORAGE_DIR=/var/lib/conductord|StateDirectory=conductord)" "\\1/%i" unit "${unit}")
+string(REPLACE "RuntimeDirectory=conductord" "RuntimeDirectory=conductord-%i" unit "${unit}")
+string(REPLACE "EnvironmentFile=-/etc/conductord/"
+  "Environment=OP_CONDUCTOR_CONFIG=/etc/conductord/%i/conductord.toml\nEnvironmentFile=/etc/conductord/%i/" unit "${unit}")
+string(REPLACE "systemctl edit conductord" "systemctl edit conductord@NAME" unit "${unit}")
+file(GENERATE OUTPUT "${CMAKE_CURRENT_BINARY_DIR}/conductord@.service" CONTENT "${unit}")
+
 install(TARGETS conductord RUNTIME DESTINATION bin COMPONENT daemon)
-install(FILES systemd/conductord.service DESTINATION lib/systemd/system COMPONENT daemon)
+install(FILES systemd/conductord.service "${CMAKE_CURRENT_BINARY_DIR}/conductord@.service" DESTINATION lib/systemd/system COMPONENT daemon)
 install(PROGRAMS systemd/reload container/entrypoint DESTINATION share/conductord COMPONENT daemon)
 install(FILES systemd/conductord.conf DESTINATION lib/sysusers.d COMPONENT daemon)
 install(FILES systemd/10-conductord.conf DESTINATION lib/sysctl.d COMPONENT daemon)
 install(FILES systemd/needrestart.conf DESTINATION etc/needrestart/conf.d RENAME conductord.conf COMPONENT daemon)
 install(FILES man/conductord.8 DESTINATION share/man/man8 COMPONENT daemon)
 install(FILES etc/conductord.env etc/conductord.toml DESTINATION etc/conductord COMPONENT daemon)
+install(FILES etc/conductord.env etc/conductord.toml DESTINATION share/conductord COMPONENT daemon)  # for further chains
 install(FILES ../config/conductord.example.toml ../config/haproxy.cfg ../config/proxyd.toml ../config/our-chain.toml
   ../config/compose.yaml dashboards/conductord.json dashboards/conductord.rules.yml
   DESTINATION share/doc/conductord/examples COMPONENT daemon)
