@@ -23,8 +23,26 @@ THIN = {"1.3MB-10Mbit": (1_300_000, {"mbit": 10, "shared": False}), "500KB-10Mbi
         "500KB-0.1%": (500_000, {"loss": 0.001}), "500KB-1%": (500_000, {"loss": 0.01}), "100KB-1%": (100_000, {"loss": 0.01}),
         "10KB-3%": (10_000, {"loss": 0.03}), "10KB-10%": (10_000, {"loss": 0.1}),
         **{f"100KB-{ms}ms": (100_000, {"round_trip": ms / 1000}) for ms in (300, 400, 500)}}
-# What a connection goes through: the sizes of the blocks before the measurement, and in it.
-HISTORIES = {"clean": ([10_000] * 8, [1_000_000] * 5), "outage": ([10_000] * 8, [1_000_000] * 5), "0.1%": ([500_000] * 30, [500_000] * 30)}
+
+
+class History(NamedTuple):
+    """What a connection goes through: the sizes of the blocks before the measurement and in it, and the links."""
+    before: list[int]
+    measured: list[int]
+    loss: float = 0
+    period: float = 2
+    one_down: bool = False
+    mbit: float = UPLINK_MBIT
+
+
+def steady(size: int, loss: float, count: int = 40, period: float = 2, one_down: bool = False, mbit: float = UPLINK_MBIT) -> History:
+    return History([size] * (count // 2), [size] * count, loss, period, one_down, mbit)
+
+
+HISTORIES = {"clean": History([10_000] * 8, [1_000_000] * 5), "outage": History([10_000] * 8, [1_000_000] * 5),
+             "0.1%": steady(500_000, 0.001), "1%": steady(500_000, 0.01), "0.1%-one-down": steady(500_000, 0.001, one_down=True),
+             "0.1%-200ms": steady(100_000, 0.001, 400, 0.2), "0.3%-150KB": steady(150_000, 0.003), "0.05%-1.5MB": steady(1_500_000, 0.0005),
+             "10Mbit": steady(500_000, 0, mbit=10)}
 TLS, WE_LEAD, THEY_LEAD = "tls", "we-lead", "they-lead"
 VARIANTS = ("plain", TLS, WE_LEAD, THEY_LEAD)
 STANDBYS = ("all-up", "one-down")
@@ -61,7 +79,9 @@ DEFAULT = ("commit/*/2s/*/plain", "commit/*/250ms/50KB/plain", "commit/*/250ms/1
            "outage/70ms/150ms/*/plain", "outage/2ms/300ms/*/plain", "outage/30ms/280ms/*/plain", "outage/150ms/200ms/*/plain",
            "outage/70ms/150ms/all-up/*", "loss/70ms/1%/*/plain", "loss/70ms/0.1%/one-down/plain", "loss/150ms/1%/one-down/plain",
            "failover/*/plain", "failover/70ms/*", "idle/2ms/plain", "idle/70ms/plain", "idle/70ms/tls",
-           "thin/2ms/1.3MB-10Mbit/plain", "thin/70ms/500KB-1%/plain", "old/70ms/*/plain")
+           "thin/2ms/1.3MB-10Mbit/plain", "thin/70ms/500KB-1%/plain", "old/70ms/cubic/*/plain",
+           "old/70ms/bbr/clean/plain", "old/70ms/bbr/outage/plain", "old/70ms/bbr/0.1%/plain", "old/150ms/cubic/0.1%/plain",
+           "old/70ms/cubic/0.1%/tls", "old/70ms/cubic/0.1%/we-lead")
 
 
 def flush_s(size: int) -> float:
@@ -84,6 +104,8 @@ def limit(cell: Cell) -> str:
     """The physical limit of a commit, or the goal for another figure."""
     if cell.part == "commit":
         return f"{1000 * commit_limit_s(cell, statistics.median_low(SIZES[cell.detail])):.0f}"
+    if cell.part == "old" and HISTORIES[cell.detail].mbit == UPLINK_MBIT:
+        return f"{1000 * commit_limit_s(cell, HISTORIES[cell.detail].measured[0]):.0f}"
     return {"failover": f"{0.8 + 6 * cell.round_trip_ms / 1000:.2f}", "idle": "2.5"}.get(cell.part, "")
 
 
@@ -126,20 +148,25 @@ def old(cluster: Regions, cells: list[Cell], _scale: float) -> Results:
     cluster.router.use_congestion_control(cell.setting)
     cluster.accept_old_blocks()
     cluster.found()
-    if cell.detail == "0.1%":
-        cluster.links.set(loss=0.001)
-    before, measured = HISTORIES[cell.detail]
+    history, sent = HISTORIES[cell.detail], 0
+    cluster.links.set(loss=history.loss, mbit=history.mbit, shared=history.mbit == UPLINK_MBIT)
+    if history.one_down:
+        cluster.silence(cluster[3])
     client, times, due = Committer(cluster[1]), [], time.monotonic() + random.uniform(1, 3)
-    for number, size in enumerate(before + measured):
+    elections = cluster.elections()
+    cluster.links.count(cluster[1], cluster[2])
+    for number, size in enumerate(history.before + history.measured):
         sleep_until(due)
         if cell.detail == "outage" and number == 2:
             cluster.links.outage(cluster[1], 0.15)
         times.append(1000 * client.commit(size))
-        due = max(due + 2, time.monotonic())
-    if math.inf in times:
-        raise NoResult("a commit has failed")
-    times = times[len(before):]
-    yield cell, Result(f"{statistics.median(times):.0f} ({max(times):.0f}), {sum(took > 1000 for took in times)} of {len(times)}", times)
+        sent += size
+        due = max(due + history.period, time.monotonic())
+    if math.inf in times or cluster.elections() > elections:
+        raise NoResult("a commit has failed, or the leader has changed")
+    time.sleep(1)
+    times, traffic = times[len(history.before):], cluster.links.count(cluster[1], cluster[2]).bytes / sent
+    yield cell, Result(f"{statistics.median(times):.0f} ({max(times):.0f}), {sum(took > 1000 for took in times)} of {len(times)}, {traffic:.2f}", times)
 
 
 def start_chain(cluster: Regions, cell: Cell) -> None:
@@ -238,7 +265,7 @@ PARTS = {
     "failover": (failover, "median (longest) gap in s after the leader's host goes silent, and elections of more than one term"),
     "idle": (idle, "an idle leader's share of a core in %"),
     "thin": (thin, "blocks of 2 s that were published, and elections"),
-    "old": (old, "median (longest) commit in ms on an old connection, and commits beyond op-node's timeout of 1 s"),
+    "old": (old, "median (longest) commit in ms on an old connection, commits beyond op-node's timeout of 1 s, and the traffic per byte of the blocks"),
 }
 
 
@@ -255,7 +282,7 @@ def cost(cell: Cell, scale: float) -> tuple[float, float]:
         period = PERIODS[cell.setting]
         return sum(commit_counts(cell, scale)) * period, statistics.fmean(SIZES[cell.detail]) / 1e6 / period
     if cell.part == "old":
-        before, measured = HISTORIES[cell.detail]
-        return 2 * len(before + measured), measured[0] / 1e6 / 2
+        history = HISTORIES[cell.detail]
+        return history.period * len(history.before + history.measured), history.measured[0] / 1e6 / history.period
     block_s, size = blocks_of(cell)
     return scale * {"outage": 45, "loss": 95, "failover": 70, "idle": 25, "thin": 35}[cell.part], 6 * size / 1e6 / block_s  # nodes hash and gossip

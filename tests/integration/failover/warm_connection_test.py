@@ -24,6 +24,29 @@ class WarmConnection(HostsTest):
             flights.append(min(links.count(leader, standby).most_in_flight for standby in standbys))
         self.assert_one_chain()
 
+    def test_a_window_that_a_loss_has_narrowed_is_soon_wide_again(self):
+        """CUBIC alone would need minutes."""
+        hosts = self.make_hosts(network=True, block_ms=2000, node_flags=[f"--payload-bytes={BLOCK_BYTES}"], LOG_FORMAT="logfmt")
+        links = Links(hosts, round_trip=0.1)
+        hosts.bootstrap()
+        leader, *standbys = hosts.roles()
+        earlier, elections = [len(host.log()) for host in hosts.all], self.elections_won()
+        links.set(loss=0.02)
+        for _ in range(2):
+            self.await_block_from(leader)
+        links.set(loss=0)
+        flights = [0]
+        while flights[-1] < 0.9 * BLOCK_PACKETS:
+            self.assertLess(len(flights), 20, f"of a block's {BLOCK_PACKETS} packets, only {flights} were on the way at once")
+            for standby in standbys:
+                links.count(leader, standby)
+            self.await_block_from(leader)
+            flights.append(max(links.count(leader, standby).most_in_flight for standby in standbys))
+        self.assertEqual(self.elections_won(), elections)
+        for host, start in zip(hosts.all, earlier, strict=True):
+            self.assertNotRegex(host.log()[start:], "lvl=(warn|error).*event=(raft|peer|tls)")
+        self.assert_one_chain()
+
 
 if __name__ == "__main__":
     unittest.main()

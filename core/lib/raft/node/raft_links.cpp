@@ -162,6 +162,7 @@ void RaftLinks::link_to(const ServerId& id, const std::string& address) {
     peer.link =
         std::make_unique<transport::PeerLink>(core_.get_executor(), self_, consensus::Sender{id, address},
                                               options_.connections, link_events(id), options_.tls);
+    peer.link->replace_bulk_by(loss_rule_);
 }
 
 void RaftLinks::set_members(const consensus::Configuration& members) {

@@ -127,6 +127,7 @@ private:
     Reporter full_reporter_;
     Admission admits_;
     consensus::Configuration members_;
+    std::shared_ptr<transport::LossRule> loss_rule_{std::make_shared<transport::LossRule>()};
     std::map<ServerId, Peer> peers_;
     std::uint64_t last_removal_{0};
     bool stopped_{false};

@@ -41,6 +41,8 @@ public:
     /// Applies to the next dial. An open connection stays until it breaks or returns an error.
     void set_address(std::string address);
     [[nodiscard]] const std::string& address() const noexcept { return peer_.address; }
+    /// The links of one member share the rule.
+    void replace_bulk_by(std::shared_ptr<LossRule> rule) { bulk_.replace_by(std::move(rule)); }
     /// Closes the connection that carries appends.
     void reopen_bulk() { bulk_.reopen(); }
     [[nodiscard]] bool bulk_advances() { return bulk_.advances(); }

@@ -3,6 +3,7 @@
 #include <sys/ioctl.h>
 
 #include <algorithm>
+#include <array>
 #include <boost/asio/as_tuple.hpp>
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/use_awaitable.hpp>
@@ -12,6 +13,7 @@
 
 #include "core/lib/base/stall.hpp"
 #include "core/lib/raft/transport/receive_buffer.hpp"
+#include "core/lib/raft/transport/send_window.hpp"
 #include "core/lib/raft/wire/protocol.hpp"
 #include "core/lib/runtime/clock.hpp"
 
@@ -27,7 +29,7 @@ namespace {
 constexpr std::size_t bytes_per_ms = 1000;
 constexpr int packet_bytes = 1500;
 
-/// The connection that will replace one whose TLS settings are outdated.
+/// The connection that will replace one that is slowed, or whose TLS settings are outdated.
 struct Successor {
     std::optional<Dialled> line;
     bool settled{false};  ///< the dial has ended; `line` is empty if it has failed
@@ -106,6 +108,9 @@ struct RpcConnection::Connection : std::enable_shared_from_this<Connection> {
     bool hung_up{false};        // by the peer
     bool wrong_peer{false};     // the last response was an error or came from another member
     bool has_responded{false};  // has carried a response, so a break may be just a restart of the peer
+    bool slowed{false};         // by packet loss
+    bool on_short_link{false};
+    bool splits_small_requests{false};
     std::string why;
 };
 
@@ -204,6 +209,7 @@ asio::awaitable<void> RpcConnection::work() {
         if (address != peer_.address) continue;  // changed during the dial
         connection_ = std::make_shared<Connection>(std::move(*line), address);
         connection_->has_responded = opened_ahead || queue_.empty();  // it may be stale at its first request
+        if (loss_rule_) loss_rule_->opened(peer_.id, now());
         tasks_.spawn(executor_, read(connection_));
         co_await write(connection_);
         if (connection_->successor && address == peer_.address) next = std::move(connection_->successor->line);
@@ -212,28 +218,45 @@ asio::awaitable<void> RpcConnection::work() {
     }
 }
 
+// Requests go on while the successor is dialled. A reload renews the connections to all followers at once, and
+// a pause of three round trips could cost the leader its lease.
+bool RpcConnection::is_to_be_left(Connection& connection) {
+    const bool outdated = dialler_.is_outdated(connection.line);
+    auto& successor = connection.successor;
+    if (!outdated) open_ahead_ = false;
+    if (outdated && !dialler_.tls_works()) return true;
+    // A slow connection is better than none.
+    if (successor && successor->settled && !successor->line) connection.slowed = false;
+    if (!outdated && !connection.slowed) {
+        successor = nullptr;
+        return false;
+    }
+    if (!successor) {
+        successor = std::make_shared<Successor>();
+        tasks_.spawn(executor_, dial_successor(successor, dialler_, options_.dial_limit, wake_));
+    }
+    return successor->settled;
+}
+
+// Call it for a response to the oldest request.
+void RpcConnection::judge_speed(Connection& connection) {
+    if (!loss_rule_ || connection.slowed || connection.on_short_link) return;
+    const auto socket = connection.line.stream.socket().native_handle();
+    const auto& request = connection.in_flight.front();
+    const auto window = send_window_of(socket);
+    connection.on_short_link = !window.is_long();
+    connection.splits_small_requests = window.is_long() && uses_bbr(socket);
+    connection.slowed = loss_rule_->replaces(peer_.id, {request.size, now() - request.sent_at, window}, now());
+}
+
 // Returns when the connection is no longer of use.
 asio::awaitable<void> RpcConnection::write(std::shared_ptr<Connection> connection) {
     while (!connection->closed) {
         // The process at the old address may return errors, or respond as another member, forever.
         const bool moved = connection->wrong_peer && connection->address != peer_.address;
         if (moved && connection->in_flight.empty()) co_return connection->close("its address has changed");
-        bool outdated = dialler_.is_outdated(connection->line);
-        auto& successor = connection->successor;
-        if (!outdated) {
-            open_ahead_ = false;
-            successor = nullptr;
-        } else if (dialler_.tls_works()) {
-            // Requests go on during the handshake. A reload renews the connections to all followers at once,
-            // and a pause of three round trips could cost the leader its lease.
-            if (!successor) {
-                successor = std::make_shared<Successor>();
-                tasks_.spawn(executor_, dial_successor(successor, dialler_, options_.dial_limit, wake_));
-            }
-            outdated = successor->settled;
-        }
-        if (outdated && connection->in_flight.empty())
-            co_return connection->close("the TLS settings have changed");
+        const bool outdated = is_to_be_left(*connection);
+        if (outdated && connection->in_flight.empty()) co_return connection->close("it has been replaced");
         if (queue_.empty() || moved || outdated || connection->in_flight.size() >= options_.in_flight) {
             co_await sleep();
             continue;
@@ -249,6 +272,7 @@ asio::awaitable<void> RpcConnection::write(std::shared_ptr<Connection> connectio
         queue_.pop_front();
         queued_bytes_ -= outgoing.size;
         outgoing.sent = Sent::perhaps;  // also during a retry
+        outgoing.sent_at = now();
         if (connection->in_flight.size() == 1) connection->expect_answer_within(options_.answer_limit);
 
         std::vector<asio::const_buffer> buffers;
@@ -256,6 +280,12 @@ asio::awaitable<void> RpcConnection::write(std::shared_ptr<Connection> connectio
         for (const auto& piece : outgoing.bytes) buffers.emplace_back(piece.data(), piece.size());
         // An early response may destroy the request while it is still being written.
         const auto kept = outgoing.bytes;
+        // BBR pauses every 10 s to measure the round trip, and a single small packet gives it no measurement.
+        // With two, that pause falls between the blocks instead of into the next one.
+        if (connection->splits_small_requests && outgoing.size < packet_bytes) {
+            const std::array<asio::const_buffer, 1> first_byte{asio::buffer(buffers.front(), 1)};
+            if (co_await connection->line.stream.write(first_byte)) buffers.front() += 1;
+        }
         const auto written = co_await connection->line.stream.write(buffers);
         if (written || connection->closed) continue;
         connection->close_after(written.error());
@@ -299,6 +329,7 @@ void RpcConnection::take_answers(Connection& connection) {
         auto report = events_.on_report && !refused ? wire::report_in((*framed)->message) : std::nullopt;
         connection.received.drop((*framed)->consumed);
         const auto exchange = connection.in_flight.front().exchange;
+        judge_speed(connection);
         connection.in_flight.pop_front();
         connection.has_responded = true;
         connection.worked_at = now();

@@ -18,6 +18,7 @@
 
 #include "core/lib/raft/consensus/message.hpp"
 #include "core/lib/raft/transport/dialler.hpp"
+#include "core/lib/raft/transport/loss_rule.hpp"
 #include "core/lib/raft/wire/message.hpp"
 #include "core/lib/runtime/task_group.hpp"
 
@@ -69,6 +70,7 @@ struct OutgoingRequest {
     bool repeatable{true};
     std::optional<Instant> send_before;  ///< later it fails unsent
     Sent sent{Sent::never};
+    Instant sent_at{};
 };
 
 class RpcConnection {
@@ -101,6 +103,8 @@ public:
     void on_broken(std::function<void()> broke) { broke_ = std::move(broke); }
     /// `timed_out` runs when the peer has not responded in time, and gets the beginning of that wait.
     void on_timeout(std::function<void(Instant)> timed_out) { timed_out_ = std::move(timed_out); }
+    /// Replaces the connection, between two requests, whenever this rule says so.
+    void replace_by(std::shared_ptr<LossRule> rule) { loss_rule_ = std::move(rule); }
 
 private:
     struct Connection;
@@ -109,6 +113,8 @@ private:
     boost::asio::awaitable<void> read(std::shared_ptr<Connection> connection);
     boost::asio::awaitable<void> sleep();
     void take_answers(Connection& connection);
+    void judge_speed(Connection& connection);
+    [[nodiscard]] bool is_to_be_left(Connection& connection);
     void settle(Connection& connection);
 
     boost::asio::any_io_executor executor_;
@@ -119,6 +125,7 @@ private:
     LinkEvents events_;
     std::function<void()> broke_;
     std::function<void(Instant)> timed_out_;
+    std::shared_ptr<LossRule> loss_rule_;
     std::deque<OutgoingRequest> queue_;
     std::size_t queued_bytes_{0};
     bool open_ahead_{false};
