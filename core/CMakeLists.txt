@@ -83,7 +83,7 @@ endfunction()
 foreach(module IN ITEMS
     lib/base lib/resources lib/runtime lib/tls lib/auth lib/http lib/process_metrics
     lib/raft/consensus lib/raft/wire lib/raft/storage lib/raft/takeover lib/raft/transport lib/raft/node
-    conductor/metrics conductor/config conductor/payload conductor/peer_status conductor/control
+    conductor/metrics config conductor/payload conductor/peer_status conductor/control
     conductor/report conductor/member conductor/chain_log conductor/rpc
     plugin opstack/relay opstack/proxy opstack/bindings
     tools/cluster_view tools/diagnostics tools/local_daemon tools/conductorctl daemon)

@@ -12,13 +12,13 @@
 #include <optional>
 #include <string>
 
-#include "core/conductor/config/settings.hpp"
 #include "core/conductor/metrics/metrics.hpp"
 #include "core/conductor/rpc/commit_handler.hpp"
 #include "core/conductor/rpc/methods.hpp"
 #include "core/conductor/rpc/metrics_observer.hpp"
 #include "core/conductor/rpc/metrics_route.hpp"
 #include "core/conductor/rpc/routes.hpp"
+#include "core/config/settings.hpp"
 #include "core/daemon/cluster/hash_check.hpp"
 #include "core/daemon/cluster/payload_watch.hpp"
 #include "core/daemon/cluster/raft_node_gate.hpp"

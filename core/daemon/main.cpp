@@ -10,7 +10,7 @@
 #include <cstdio>
 #include <memory>
 
-#include "core/conductor/config/load.hpp"
+#include "core/config/load.hpp"
 #include "core/daemon/daemon.hpp"
 #include "core/daemon/startup/host_checks.hpp"
 #include "core/lib/base/text.hpp"

@@ -121,7 +121,7 @@ TEST_CASE("a module of core includes only the modules of its row in core/README.
 
 TEST_CASE("no layer of core includes a higher one", "[architecture]") {
     const auto order = layers();
-    REQUIRE(order.size() == 6);
+    REQUIRE(order.size() == 7);
     std::vector<std::string> wrong;
     for (const auto& file : sources_under({"core"})) {
         const auto own = std::ranges::find(order, layer_of(module_of(file.path)));
@@ -144,7 +144,7 @@ TEST_CASE("only opstack and tools name a method of the node", "[architecture]") 
         const auto layer = layer_of(module_of(file.path));
         // The option tables explain op-conductor's flags, and hold the default of `proxy.methods`.
         const bool may_name =
-            layer == "opstack" || layer == "tools" || file.path.starts_with("core/conductor/config/options_");
+            layer == "opstack" || layer == "tools" || file.path.starts_with("core/config/options_");
         for (const auto& line : file.lines) {
             if (line.find('"') == std::string::npos || !conductor::pattern::has_match(line, method)) continue;
             if (may_name) {

@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "core/conductor/config/load.hpp"
+#include "core/config/load.hpp"
 #include "core/lib/base/check.hpp"
 
 using namespace conductor;

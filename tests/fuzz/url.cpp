@@ -3,7 +3,7 @@
 // of the path or the query either.
 #include "core/lib/http/url.hpp"
 
-#include "core/conductor/config/addresses.hpp"
+#include "core/config/addresses.hpp"
 #include "core/lib/base/check.hpp"
 #include "core/lib/base/masked_url.hpp"
 #include "core/lib/base/text.hpp"

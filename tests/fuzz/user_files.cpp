@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "core/conductor/config/rollup_config.hpp"
+#include "core/config/rollup_config.hpp"
 #include "core/lib/base/check.hpp"
 #include "core/lib/base/json_view.hpp"
 #include "core/lib/base/text_file.hpp"

@@ -7,7 +7,7 @@
 #include <boost/asio/io_context.hpp>
 #include <vector>
 
-#include "core/conductor/config/settings.hpp"
+#include "core/config/settings.hpp"
 #include "core/lib/raft/consensus/types.hpp"
 #include "core/lib/raft/transport/allow_list.hpp"
 #include "core/lib/runtime/task_group.hpp"

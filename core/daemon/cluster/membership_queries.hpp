@@ -7,9 +7,9 @@
 #include <functional>
 #include <optional>
 
-#include "core/conductor/config/settings.hpp"
 #include "core/conductor/member/membership_ports.hpp"
 #include "core/conductor/peer_status/membership_query.hpp"
+#include "core/config/settings.hpp"
 #include "core/daemon/cluster/raft_port.hpp"
 
 namespace conductor::daemon {

@@ -4,8 +4,8 @@
 
 #include <boost/asio/post.hpp>
 
-#include "core/conductor/config/load.hpp"
 #include "core/conductor/peer_status/status_json.hpp"
+#include "core/config/load.hpp"
 #include "core/lib/base/go_text.hpp"
 #include "core/lib/base/masked_url.hpp"
 #include "core/lib/http/endpoint.hpp"

@@ -9,9 +9,9 @@
 #include <string>
 #include <vector>
 
-#include "core/conductor/config/settings.hpp"
 #include "core/conductor/member/ports.hpp"
 #include "core/conductor/peer_status/poller.hpp"
+#include "core/config/settings.hpp"
 #include "core/daemon/cluster/allow_check.hpp"
 #include "core/daemon/cluster/membership_queries.hpp"
 #include "core/lib/raft/node/raft_links.hpp"

@@ -5,7 +5,7 @@
 #include <boost/asio/awaitable.hpp>
 #include <string>
 
-#include "core/conductor/config/settings.hpp"
+#include "core/config/settings.hpp"
 #include "core/lib/base/result.hpp"
 #include "core/lib/raft/node/raft_links.hpp"
 

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include <boost/asio/post.hpp>
-#include "core/conductor/config/raw_value.hpp"
+#include "core/config/raw_value.hpp"
 #include "core/daemon/control/control_runtime.hpp"
 #include "core/daemon/plugins/table_values.hpp"
 #include "core/lib/base/go_duration.hpp"

@@ -9,10 +9,10 @@
 #include <string>
 
 #include "core/conductor/chain_log/chain_log.hpp"
-#include "core/conductor/config/settings.hpp"
 #include "core/conductor/control/status_provider.hpp"
 #include "core/conductor/member/member.hpp"
 #include "core/conductor/metrics/metrics.hpp"
+#include "core/config/settings.hpp"
 #include "core/daemon/cluster/cluster_admin.hpp"
 #include "core/daemon/cluster/disk_watch.hpp"
 #include "core/daemon/cluster/link_watch.hpp"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/conductor/config/derived_limits.hpp"
+#include "core/config/derived_limits.hpp"
 #include "core/opstack/bindings/plugin_requests.hpp"
 
 namespace conductor::daemon {

@@ -1,10 +1,10 @@
 // Builds the settings of the control loop from the configuration. Pure.
 #pragma once
 
-#include "core/conductor/config/settings.hpp"
 #include "core/conductor/control/health_scheduler.hpp"
 #include "core/conductor/control/policy.hpp"
 #include "core/conductor/member/member.hpp"
+#include "core/config/settings.hpp"
 #include "core/opstack/bindings/chain_facts.hpp"
 
 namespace conductor::daemon {

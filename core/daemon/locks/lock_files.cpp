@@ -4,7 +4,7 @@
 #include <array>
 #include <utility>
 
-#include "core/conductor/config/load.hpp"
+#include "core/config/load.hpp"
 #include "core/lib/base/go_text.hpp"
 #include "core/lib/base/masked_path.hpp"
 #include "core/lib/base/text.hpp"

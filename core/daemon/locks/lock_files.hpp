@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "core/conductor/config/resolved.hpp"
+#include "core/config/resolved.hpp"
 #include "core/lib/auth/policy.hpp"
 #include "core/lib/base/result.hpp"
 #include "core/lib/tls/policy.hpp"

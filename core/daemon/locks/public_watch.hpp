@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "core/conductor/config/settings.hpp"
 #include "core/conductor/control/interfaces.hpp"
+#include "core/config/settings.hpp"
 #include "core/lib/runtime/known_names.hpp"
 #include "core/lib/runtime/public_access.hpp"
 #include "core/lib/runtime/task_group.hpp"

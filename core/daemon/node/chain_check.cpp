@@ -4,9 +4,9 @@
 #include <utility>
 #include <vector>
 
-#include "core/conductor/config/derived_limits.hpp"
-#include "core/conductor/config/rollup_config.hpp"
-#include "core/conductor/config/rollup_keys.hpp"
+#include "core/config/derived_limits.hpp"
+#include "core/config/rollup_config.hpp"
+#include "core/config/rollup_keys.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/lib/runtime/logging.hpp"
 

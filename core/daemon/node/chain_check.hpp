@@ -6,9 +6,9 @@
 #include <map>
 #include <string>
 
-#include "core/conductor/config/settings.hpp"
 #include "core/conductor/member/ports.hpp"
 #include "core/conductor/report/report.hpp"
+#include "core/config/settings.hpp"
 #include "core/opstack/bindings/chain_facts.hpp"
 #include "core/opstack/bindings/node_calls.hpp"
 

@@ -1,8 +1,8 @@
 // Derives the schedule and the thresholds of a health check from its `[[health]]` table. Pure.
 #pragma once
 
-#include "core/conductor/config/settings.hpp"
 #include "core/conductor/control/health_scheduler.hpp"
+#include "core/config/settings.hpp"
 #include "core/plugin/loading/registry.hpp"
 
 namespace conductor::daemon {

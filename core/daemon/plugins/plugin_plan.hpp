@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "core/conductor/config/settings.hpp"
 #include "core/conductor/control/health_scheduler.hpp"
+#include "core/config/settings.hpp"
 #include "core/opstack/bindings/plugin_requests.hpp"
 #include "core/plugin/loading/registry.hpp"
 #include "core/plugin/process/crash.hpp"

@@ -10,8 +10,8 @@
 #include <thread>
 #include <vector>
 
-#include "core/conductor/config/settings.hpp"
 #include "core/conductor/control/reload.hpp"
+#include "core/config/settings.hpp"
 #include "core/daemon/locks/lock_files.hpp"
 #include "core/daemon/plugins/plugin_manager.hpp"
 

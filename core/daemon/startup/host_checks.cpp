@@ -7,8 +7,8 @@
 #include <cstdio>
 #include <filesystem>
 
-#include "core/conductor/config/remedies.hpp"
-#include "core/conductor/config/validate.hpp"
+#include "core/config/remedies.hpp"
+#include "core/config/validate.hpp"
 #include "core/daemon/cluster/peer_watch.hpp"
 #include "core/daemon/cluster/raft_port.hpp"
 #include "core/daemon/locks/lock_files.hpp"

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "core/conductor/config/settings.hpp"
+#include "core/config/settings.hpp"
 
 namespace conductor::daemon {
 

@@ -4,8 +4,8 @@
 #include <string>
 
 #include "core/conductor/chain_log/chain_log.hpp"
-#include "core/conductor/config/settings.hpp"
 #include "core/conductor/rpc/routes.hpp"
+#include "core/config/settings.hpp"
 #include "core/daemon/startup/descriptor_plan.hpp"
 #include "core/lib/http/server.hpp"
 #include "core/lib/raft/node/raft_links.hpp"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <boost/asio/post.hpp>
 
-#include "core/conductor/config/remedies.hpp"
+#include "core/config/remedies.hpp"
 #include "core/daemon/startup/storage_remedy.hpp"
 #include "core/lib/raft/storage/directory.hpp"
 #include "core/lib/raft/storage/identity_file.hpp"

@@ -8,7 +8,7 @@
 #include <cstring>
 #include <filesystem>
 
-#include "core/conductor/config/remedies.hpp"
+#include "core/config/remedies.hpp"
 #include "core/daemon/startup/storage_remedy.hpp"
 #include "core/lib/raft/storage/directory.hpp"
 #include "core/lib/raft/storage/posix_files.hpp"

@@ -5,9 +5,9 @@
 #include <optional>
 #include <utility>
 
-#include "core/conductor/config/derived_limits.hpp"
-#include "core/conductor/config/rollup_config.hpp"
-#include "core/conductor/config/rollup_keys.hpp"
+#include "core/config/derived_limits.hpp"
+#include "core/config/rollup_config.hpp"
+#include "core/config/rollup_keys.hpp"
 #include "core/lib/base/json_view.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/plugin/common/text.hpp"

@@ -3,7 +3,7 @@
 
 #include <memory>
 
-#include "core/conductor/config/settings.hpp"
+#include "core/config/settings.hpp"
 #include "core/lib/auth/caller_book.hpp"
 #include "core/lib/base/result.hpp"
 #include "core/opstack/relay/relay.hpp"

@@ -9,8 +9,8 @@
 #include <optional>
 #include <string>
 
-#include "core/conductor/config/settings.hpp"
 #include "core/conductor/rpc/methods.hpp"
+#include "core/config/settings.hpp"
 #include "core/lib/http/jsonrpc_client.hpp"
 #include "core/lib/runtime/task_group.hpp"
 #include "core/opstack/bindings/chain_facts.hpp"

@@ -1,7 +1,7 @@
 // The endpoints of this member's op-node and execution client, from the configuration.
 #pragma once
 
-#include "core/conductor/config/settings.hpp"
+#include "core/config/settings.hpp"
 #include "core/opstack/proxy/node_upstream.hpp"
 
 namespace conductor::opstack {

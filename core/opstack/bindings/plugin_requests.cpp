@@ -7,8 +7,8 @@
 #include <cstdint>
 #include <utility>
 
-#include "core/conductor/config/load.hpp"
-#include "core/conductor/config/validate.hpp"
+#include "core/config/load.hpp"
+#include "core/config/validate.hpp"
 #include "core/lib/base/go_duration.hpp"
 
 namespace conductor::opstack {

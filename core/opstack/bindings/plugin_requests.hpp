@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "core/conductor/config/settings.hpp"
+#include "core/config/settings.hpp"
 #include "core/lib/base/result.hpp"
 #include "core/plugin/loading/options.hpp"
 #include "core/plugin/services/blocking_http.hpp"

@@ -9,8 +9,8 @@
 #include <optional>
 #include <system_error>
 
-#include "core/conductor/config/go_values.hpp"
-#include "core/conductor/config/tables.hpp"
+#include "core/config/go_values.hpp"
+#include "core/config/tables.hpp"
 #include "core/lib/base/go_duration.hpp"
 #include "core/lib/base/masked_url.hpp"
 #include "core/lib/base/text.hpp"

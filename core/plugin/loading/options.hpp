@@ -9,8 +9,8 @@
 #include <variant>
 #include <vector>
 
-#include "core/conductor/config/load.hpp"
-#include "core/conductor/config/toml.hpp"
+#include "core/config/load.hpp"
+#include "core/config/toml.hpp"
 #include "core/lib/base/result.hpp"
 #include "core/plugin/loading/descriptor.hpp"
 

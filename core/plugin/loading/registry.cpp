@@ -7,7 +7,7 @@
 #include <system_error>
 #include <thread>
 
-#include "core/conductor/config/tables.hpp"
+#include "core/config/tables.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/plugin/common/text.hpp"
 

@@ -12,7 +12,7 @@
 #include <string_view>
 #include <vector>
 
-#include "core/conductor/config/resolved.hpp"
+#include "core/config/resolved.hpp"
 #include "core/lib/base/result.hpp"
 #include "core/plugin/loading/library.hpp"
 #include "core/plugin/loading/note.hpp"

@@ -5,7 +5,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "core/conductor/config/options.hpp"
+#include "core/config/options.hpp"
 #include "core/lib/base/masked_url.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/lib/base/url.hpp"

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "core/conductor/config/load.hpp"
+#include "core/config/load.hpp"
 
 namespace conductor::plugin {
 

@@ -8,8 +8,8 @@
 #include <cstdlib>
 #include <utility>
 
-#include "core/conductor/config/load.hpp"
-#include "core/conductor/config/remedies.hpp"
+#include "core/config/load.hpp"
+#include "core/config/remedies.hpp"
 #include "core/plugin/process/withheld_variables.hpp"
 
 namespace conductor::plugin {

@@ -7,8 +7,8 @@
 #include <set>
 #include <string>
 
-#include "core/conductor/config/file.hpp"
-#include "core/conductor/config/resolved.hpp"
+#include "core/config/file.hpp"
+#include "core/config/resolved.hpp"
 #include "core/plugin/process/account.hpp"
 
 namespace conductor::plugin {

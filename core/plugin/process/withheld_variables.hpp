@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "core/conductor/config/file.hpp"
+#include "core/config/file.hpp"
 
 namespace conductor::plugin {
 

@@ -10,9 +10,9 @@
 #include <optional>
 #include <utility>
 
-#include "core/conductor/config/derived_limits.hpp"
-#include "core/conductor/config/rollup_config.hpp"
-#include "core/conductor/config/rollup_keys.hpp"
+#include "core/config/derived_limits.hpp"
+#include "core/config/rollup_config.hpp"
+#include "core/config/rollup_keys.hpp"
 #include "core/lib/base/near_name.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/plugin/kinds/network_profile.hpp"

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "core/conductor/config/toml.hpp"
+#include "core/config/toml.hpp"
 #include "core/plugin/loading/registry.hpp"
 #include "core/plugin/profiles/profile_text.hpp"
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "core/conductor/config/file.hpp"
+#include "core/config/file.hpp"
 #include "core/plugin/loading/registry.hpp"
 #include "core/plugin/profiles/network_lookup.hpp"
 

@@ -6,12 +6,12 @@
 #include <optional>
 #include <vector>
 
-#include "core/conductor/config/go_values.hpp"
-#include "core/conductor/config/options.hpp"
-#include "core/conductor/config/rollup_config.hpp"
-#include "core/conductor/config/rollup_keys.hpp"
-#include "core/conductor/config/tables.hpp"
-#include "core/conductor/config/toml.hpp"
+#include "core/config/go_values.hpp"
+#include "core/config/options.hpp"
+#include "core/config/rollup_config.hpp"
+#include "core/config/rollup_keys.hpp"
+#include "core/config/tables.hpp"
+#include "core/config/toml.hpp"
 #include "core/lib/base/text.hpp"
 
 namespace conductor::plugin {

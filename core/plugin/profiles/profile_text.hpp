@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "core/conductor/config/load.hpp"
+#include "core/config/load.hpp"
 #include "core/lib/base/result.hpp"
 
 namespace conductor::plugin {

@@ -4,7 +4,7 @@
 #include <functional>
 #include <utility>
 
-#include "core/conductor/config/load.hpp"
+#include "core/config/load.hpp"
 #include "core/lib/http/endpoint.hpp"
 
 namespace conductor::plugin {

@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <iostream>
 
-#include "core/conductor/config/packaged_chain.hpp"
+#include "core/config/packaged_chain.hpp"
 #include "core/lib/base/go_duration.hpp"
 #include "core/lib/base/go_text.hpp"
 #include "core/lib/base/masked_url.hpp"

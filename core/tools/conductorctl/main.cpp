@@ -9,7 +9,7 @@
 #include <sstream>
 #include <utility>
 
-#include "core/conductor/config/raw_value.hpp"
+#include "core/config/raw_value.hpp"
 #include "core/lib/base/json_write.hpp"
 #include "core/lib/base/masked_url.hpp"
 #include "core/tools/conductorctl/cli/command_table.hpp"

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "core/conductor/config/resolved.hpp"
+#include "core/config/resolved.hpp"
 
 namespace conductor::diagnostics {
 

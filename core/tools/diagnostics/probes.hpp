@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "core/conductor/config/settings.hpp"
 #include "core/conductor/peer_status/address_book.hpp"
+#include "core/config/settings.hpp"
 #include "core/lib/auth/caller_book.hpp"
 #include "core/opstack/bindings/chain_facts.hpp"
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "core/conductor/config/packaged_chain.hpp"
+#include "core/config/packaged_chain.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/lib/base/text_file.hpp"
 

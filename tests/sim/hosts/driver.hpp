@@ -1,8 +1,8 @@
 // A member's port to its simulated node, and its health checks.
 #pragma once
 
-#include "core/conductor/config/settings.hpp"
 #include "core/conductor/member/ports.hpp"
+#include "core/config/settings.hpp"
 #include "process.hpp"
 #include "raft_loop.hpp"
 

@@ -1,8 +1,8 @@
 #include <catch2/catch.hpp>
 #include <fstream>
 
-#include "core/conductor/config/file.hpp"
-#include "core/conductor/config/resolved.hpp"
+#include "core/config/file.hpp"
+#include "core/config/resolved.hpp"
 #include "tests/support/checkout.hpp"
 
 using namespace conductor::config;

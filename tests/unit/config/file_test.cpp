@@ -1,8 +1,8 @@
-#include "core/conductor/config/file.hpp"
+#include "core/config/file.hpp"
 
 #include <catch2/catch.hpp>
 
-#include "core/conductor/config/addresses.hpp"
+#include "core/config/addresses.hpp"
 #include "tests/unit/config/support.hpp"
 
 using namespace conductor;

@@ -1,8 +1,8 @@
-#include "core/conductor/config/flags.hpp"
+#include "core/config/flags.hpp"
 
 #include <catch2/catch.hpp>
 
-#include "core/conductor/config/environment.hpp"
+#include "core/config/environment.hpp"
 
 using namespace conductor::config;
 using namespace std::chrono_literals;

@@ -1,4 +1,4 @@
-#include "core/conductor/config/go_values.hpp"
+#include "core/config/go_values.hpp"
 
 #include <catch2/catch.hpp>
 #include <limits>

@@ -1,11 +1,11 @@
-#include "core/conductor/config/help.hpp"
+#include "core/config/help.hpp"
 
 #include <catch2/catch.hpp>
 #include <fstream>
 #include <map>
 #include <sstream>
 
-#include "core/conductor/config/options.hpp"
+#include "core/config/options.hpp"
 #include "tests/support/checkout.hpp"
 
 using namespace conductor::config;

@@ -1,4 +1,4 @@
-#include "core/conductor/config/load.hpp"
+#include "core/config/load.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -8,8 +8,8 @@
 #include <iterator>
 #include <map>
 
-#include "core/conductor/config/help.hpp"
-#include "core/conductor/config/options.hpp"
+#include "core/config/help.hpp"
+#include "core/config/options.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/tools/local_daemon/local_daemon.hpp"
 #include "tests/support/checkout.hpp"

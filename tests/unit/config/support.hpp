@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "core/conductor/config/load.hpp"
+#include "core/config/load.hpp"
 
 // Result::value() calls these, so a test that expects a value fails with the text of the error.
 namespace conductor {

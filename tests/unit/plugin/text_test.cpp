@@ -3,7 +3,7 @@
 #include <catch2/catch.hpp>
 #include <vector>
 
-#include "core/conductor/config/tables.hpp"
+#include "core/config/tables.hpp"
 
 using namespace conductor::plugin;
 

@@ -3,7 +3,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "core/conductor/config/remedies.hpp"
+#include "core/config/remedies.hpp"
 #include "core/lib/raft/storage/directory.hpp"
 #include "core/lib/raft/storage/volume.hpp"
 #include "core/lib/raft/takeover/takeover.hpp"

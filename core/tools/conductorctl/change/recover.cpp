@@ -5,7 +5,7 @@
 #include <ostream>
 
 #include "core/conductor/chain_log/data_directory.hpp"
-#include "core/conductor/config/remedies.hpp"
+#include "core/config/remedies.hpp"
 #include "core/lib/base/json_view.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/tools/cluster_view/member_query.hpp"

@@ -5,8 +5,8 @@
 #include <set>
 
 #include "core/conductor/chain_log/data_directory.hpp"
-#include "core/conductor/config/remedies.hpp"
 #include "core/conductor/member/saved_state.hpp"
+#include "core/config/remedies.hpp"
 #include "core/lib/base/json_write.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/lib/raft/consensus/membership.hpp"

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <filesystem>
 
-#include "core/conductor/config/load.hpp"
-#include "core/conductor/config/raw_value.hpp"
-#include "core/conductor/config/toml.hpp"
+#include "core/config/load.hpp"
+#include "core/config/raw_value.hpp"
+#include "core/config/toml.hpp"
 #include "core/lib/base/go_text.hpp"
 #include "core/lib/base/masked_url.hpp"
 #include "core/lib/base/near_name.hpp"

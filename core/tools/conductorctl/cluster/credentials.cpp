@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <optional>
 
-#include "core/conductor/config/load.hpp"
-#include "core/conductor/config/remedies.hpp"
+#include "core/config/load.hpp"
+#include "core/config/remedies.hpp"
 #include "core/lib/auth/policy.hpp"
 #include "core/lib/base/masked_path.hpp"
 #include "core/lib/base/text.hpp"

@@ -3,7 +3,7 @@
 #include <cstdlib>
 #include <filesystem>
 
-#include "core/conductor/config/packaged_chain.hpp"
+#include "core/config/packaged_chain.hpp"
 
 namespace conductor::conductorctl {
 namespace {

@@ -4,8 +4,8 @@
 #include <cstdlib>
 #include <utility>
 
-#include "core/conductor/config/load.hpp"
-#include "core/conductor/config/remedies.hpp"
+#include "core/config/load.hpp"
+#include "core/config/remedies.hpp"
 #include "core/lib/base/go_text.hpp"
 #include "core/lib/base/json_view.hpp"
 #include "core/lib/base/masked_url.hpp"

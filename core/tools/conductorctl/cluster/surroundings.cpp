@@ -8,8 +8,8 @@
 #include <filesystem>
 #include <thread>
 
-#include "core/conductor/config/load.hpp"
-#include "core/conductor/config/packaged_chain.hpp"
+#include "core/config/load.hpp"
+#include "core/config/packaged_chain.hpp"
 #include "core/lib/base/masked_url.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/lib/raft/transport/dial.hpp"

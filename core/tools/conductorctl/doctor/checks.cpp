@@ -4,9 +4,9 @@
 #include <cstdlib>
 #include <set>
 
-#include "core/conductor/config/derived_limits.hpp"
-#include "core/conductor/config/remedies.hpp"
-#include "core/conductor/config/rollup_config.hpp"
+#include "core/config/derived_limits.hpp"
+#include "core/config/remedies.hpp"
+#include "core/config/rollup_config.hpp"
 #include "core/lib/base/go_duration.hpp"
 #include "core/lib/base/json_view.hpp"
 #include "core/lib/base/text.hpp"

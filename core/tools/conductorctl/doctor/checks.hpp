@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "core/conductor/config/packaged_chain.hpp"
+#include "core/config/packaged_chain.hpp"
 #include "core/lib/base/expiry.hpp"
 #include "core/lib/base/json_view.hpp"
 #include "core/tools/cluster_view/certificate_check.hpp"

@@ -4,7 +4,7 @@
 #include <ostream>
 #include <system_error>
 
-#include "core/conductor/config/tables.hpp"
+#include "core/config/tables.hpp"
 #include "core/plugin/common/text.hpp"
 #include "core/tools/local_daemon/local_daemon.hpp"
 

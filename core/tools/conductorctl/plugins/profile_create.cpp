@@ -6,9 +6,9 @@
 #include <fstream>
 #include <ostream>
 
-#include "core/conductor/config/remedies.hpp"
-#include "core/conductor/config/rollup_config.hpp"
-#include "core/conductor/config/rollup_keys.hpp"
+#include "core/config/remedies.hpp"
+#include "core/config/rollup_config.hpp"
+#include "core/config/rollup_keys.hpp"
 #include "core/lib/base/go_text.hpp"
 #include "core/lib/base/json_view.hpp"
 #include "core/lib/base/json_write.hpp"

@@ -3,7 +3,7 @@
 #include <ostream>
 #include <set>
 
-#include "core/conductor/config/options.hpp"
+#include "core/config/options.hpp"
 #include "core/lib/base/go_text.hpp"
 #include "core/lib/base/json_write.hpp"
 #include "core/lib/base/text.hpp"

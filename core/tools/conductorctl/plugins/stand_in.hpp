@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-#include "core/conductor/config/settings.hpp"
+#include "core/config/settings.hpp"
 #include "core/lib/base/ordinal.hpp"
 
 namespace conductor::conductorctl {

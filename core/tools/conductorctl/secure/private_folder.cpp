@@ -9,7 +9,7 @@
 #include <cstdio>
 #include <system_error>
 
-#include "core/conductor/config/load.hpp"
+#include "core/config/load.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/tools/cluster_view/cluster.hpp"
 #include "core/tools/conductorctl/context.hpp"

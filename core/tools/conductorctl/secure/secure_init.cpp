@@ -7,8 +7,8 @@
 #include <ostream>
 #include <set>
 
-#include "core/conductor/config/load.hpp"
-#include "core/conductor/config/remedies.hpp"
+#include "core/config/load.hpp"
+#include "core/config/remedies.hpp"
 #include "core/lib/base/go_text.hpp"
 #include "core/lib/base/masked_url.hpp"
 #include "core/lib/base/text.hpp"
