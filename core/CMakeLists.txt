@@ -82,7 +82,7 @@ endfunction()
 
 foreach(module IN ITEMS
     lib/base lib/resources lib/runtime lib/tls lib/auth lib/http lib/process_metrics
-    lib/raft/consensus lib/raft/wire lib/raft/storage lib/raft/takeover lib/raft/transport lib/raft/node
+    raft/consensus raft/wire raft/storage raft/takeover raft/transport raft/node
     conductor/metrics config conductor/payload conductor/peer_status conductor/control
     conductor/report conductor/member conductor/chain_log conductor/rpc
     plugin opstack/relay opstack/proxy opstack/bindings

@@ -37,11 +37,11 @@
 #include "core/daemon/startup/service_manager.hpp"
 #include "core/daemon/startup/store_opener.hpp"
 #include "core/lib/http/server.hpp"
-#include "core/lib/raft/storage/posix_files.hpp"
 #include "core/lib/runtime/io_threads.hpp"
 #include "core/opstack/bindings/flashblocks.hpp"
 #include "core/opstack/bindings/node_admin.hpp"
 #include "core/opstack/proxy/node_upstream.hpp"
+#include "core/raft/storage/posix_files.hpp"
 #include "core/tools/cluster_view/live_page.hpp"
 
 namespace conductor::diagnostics {

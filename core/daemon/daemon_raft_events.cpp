@@ -2,8 +2,8 @@
 #include <boost/asio/post.hpp>
 
 #include "core/daemon/daemon.hpp"
-#include "core/lib/raft/consensus/describe.hpp"
 #include "core/lib/runtime/logging.hpp"
+#include "core/raft/consensus/describe.hpp"
 
 namespace conductor::daemon {
 

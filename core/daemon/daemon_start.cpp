@@ -11,9 +11,9 @@
 #include "core/daemon/daemon.hpp"
 #include "core/daemon/startup/part_options.hpp"
 #include "core/daemon/startup/takeover_check.hpp"
-#include "core/lib/raft/takeover/takeover.hpp"
 #include "core/lib/runtime/deadline.hpp"
 #include "core/lib/runtime/logging.hpp"
+#include "core/raft/takeover/takeover.hpp"
 #include "core/tools/diagnostics/diagnostics.hpp"
 
 namespace conductor::daemon {

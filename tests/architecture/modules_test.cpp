@@ -57,11 +57,10 @@ std::vector<std::string> layers() {
     return found;
 }
 
-// "core/lib/raft/wire/entry.hpp" is of lib/raft/wire, "core/daemon/node/node_port.hpp" of daemon. Empty outside
+// "core/raft/wire/entry.hpp" is of raft/wire, "core/daemon/node/node_port.hpp" of daemon. Empty outside
 // of core.
 std::string module_of(const std::string& path) {
-    const auto found =
-        conductor::pattern::matches(path, "^core/(lib/raft/[a-z_]+|daemon|[a-z_]+/[a-z_]+|[a-z_]+)/");
+    const auto found = conductor::pattern::matches(path, "^core/(daemon|[a-z_]+/[a-z_]+|[a-z_]+)/");
     return found.empty() ? std::string{} : found.front().group;
 }
 
@@ -121,7 +120,7 @@ TEST_CASE("a module of core includes only the modules of its row in core/README.
 
 TEST_CASE("no layer of core includes a higher one", "[architecture]") {
     const auto order = layers();
-    REQUIRE(order.size() == 7);
+    REQUIRE(order.size() == 8);
     std::vector<std::string> wrong;
     for (const auto& file : sources_under({"core"})) {
         const auto own = std::ranges::find(order, layer_of(module_of(file.path)));

@@ -7,7 +7,7 @@
 namespace conductor::architecture {
 
 struct SourceFile {
-    std::string path;  ///< as seen from the top: "core/lib/raft/consensus/raft.hpp"
+    std::string path;  ///< as seen from the top: "core/raft/consensus/raft.hpp"
     std::vector<std::string> lines;
 };
 

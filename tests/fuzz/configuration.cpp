@@ -1,5 +1,5 @@
 // Decoding a Raft configuration must stay within the resource limits, and the result must survive a round trip.
-#include "core/lib/raft/wire/entry.hpp"
+#include "core/raft/wire/entry.hpp"
 #include "tests/fuzz/bounds.hpp"
 
 using namespace conductor;

@@ -4,9 +4,9 @@
 #include <cstring>
 
 #include "core/lib/base/check.hpp"
-#include "core/lib/raft/takeover/bolt_writer.hpp"
-#include "core/lib/raft/takeover/go_store.hpp"
-#include "core/lib/raft/takeover/ownership.hpp"
+#include "core/raft/takeover/bolt_writer.hpp"
+#include "core/raft/takeover/go_store.hpp"
+#include "core/raft/takeover/ownership.hpp"
 #include "tests/support/crash_files.hpp"
 
 using namespace conductor;

@@ -1,6 +1,6 @@
 // Decoding a stored log entry must stay within the resource limits. The entry and its timestamp must survive a
 // round trip.
-#include "core/lib/raft/wire/entry.hpp"
+#include "core/raft/wire/entry.hpp"
 #include "tests/fuzz/bounds.hpp"
 
 using namespace conductor;

@@ -1,6 +1,6 @@
 // Decodes the input as Raft requests and as responses, whole and in pieces. Decoding must stay within the
 // resource limits, and each message must survive a round trip.
-#include "core/lib/raft/wire/protocol.hpp"
+#include "core/raft/wire/protocol.hpp"
 #include "tests/fuzz/bounds.hpp"
 
 using namespace conductor;

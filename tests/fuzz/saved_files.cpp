@@ -4,7 +4,7 @@
 #include "core/conductor/member/saved_state.hpp"
 #include "core/conductor/peer_status/status_json.hpp"
 #include "core/lib/base/check.hpp"
-#include "core/lib/raft/storage/identity_file.hpp"
+#include "core/raft/storage/identity_file.hpp"
 #include "tests/support/crash_files.hpp"
 
 using namespace conductor;

@@ -4,7 +4,7 @@
 #include <map>
 
 #include "core/lib/base/check.hpp"
-#include "core/lib/raft/storage/log_store.hpp"
+#include "core/raft/storage/log_store.hpp"
 #include "tests/support/crash_files.hpp"
 
 using namespace conductor;

@@ -1,6 +1,6 @@
 // Reads arbitrary bytes as a vote file. Reading must not change the file, and an accepted state must survive
 // being written again.
-#include "core/lib/raft/storage/vote_file.hpp"
+#include "core/raft/storage/vote_file.hpp"
 #include "core/lib/base/check.hpp"
 #include "tests/support/crash_files.hpp"
 

@@ -6,7 +6,7 @@
 #include <fstream>
 #include <thread>
 
-#include "core/lib/raft/storage/record.hpp"
+#include "core/raft/storage/record.hpp"
 #include "tests/integration/committing_cluster.hpp"
 #include "tests/support/checkout.hpp"
 #include "tests/support/steady.hpp"

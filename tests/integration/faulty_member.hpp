@@ -9,7 +9,7 @@
 #include <thread>
 #include <vector>
 
-#include "core/lib/raft/wire/protocol.hpp"
+#include "core/raft/wire/protocol.hpp"
 
 namespace conductor::test {
 

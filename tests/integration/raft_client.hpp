@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "core/lib/raft/wire/protocol.hpp"
+#include "core/raft/wire/protocol.hpp"
 
 namespace conductor::test {
 

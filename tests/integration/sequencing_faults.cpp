@@ -4,8 +4,8 @@
 #include <catch2/catch.hpp>
 #include <thread>
 
-#include "core/lib/raft/storage/log_store.hpp"
-#include "core/lib/raft/storage/posix_files.hpp"
+#include "core/raft/storage/log_store.hpp"
+#include "core/raft/storage/posix_files.hpp"
 #include "tests/integration/recorded_hosts.hpp"
 #include "tests/integration/sequencing.hpp"
 #include "tests/support/steady.hpp"

@@ -3,8 +3,8 @@
 #include <catch2/catch.hpp>
 #include <thread>
 
-#include "core/lib/raft/storage/log_store.hpp"
-#include "core/lib/raft/storage/posix_files.hpp"
+#include "core/raft/storage/log_store.hpp"
+#include "core/raft/storage/posix_files.hpp"
 #include "tests/integration/sequencing.hpp"
 
 using namespace conductor;

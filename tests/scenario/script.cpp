@@ -7,7 +7,7 @@
 #include <sstream>
 #include <vector>
 
-#include "core/lib/raft/consensus/membership.hpp"
+#include "core/raft/consensus/membership.hpp"
 #include "scripted_cluster.hpp"
 
 namespace conductor::scenario {

@@ -2,8 +2,8 @@
 
 #include <sstream>
 
-#include "core/lib/raft/storage/log_store.hpp"
-#include "core/lib/raft/storage/posix_files.hpp"
+#include "core/raft/storage/log_store.hpp"
+#include "core/raft/storage/posix_files.hpp"
 #include "tests/support/simnode_process.hpp"
 
 namespace conductor::test {

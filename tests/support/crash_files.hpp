@@ -13,7 +13,7 @@
 #include <variant>
 #include <vector>
 
-#include "core/lib/raft/storage/file.hpp"
+#include "core/raft/storage/file.hpp"
 
 namespace conductor::test {
 

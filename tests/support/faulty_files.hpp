@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/lib/raft/storage/file.hpp"
+#include "core/raft/storage/file.hpp"
 
 namespace conductor::test {
 

@@ -4,7 +4,7 @@
 #include <ostream>
 #include <variant>
 
-#include "core/lib/raft/consensus/describe.hpp"
+#include "core/raft/consensus/describe.hpp"
 
 namespace conductor::consensus {
 

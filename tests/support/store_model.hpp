@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "core/lib/raft/storage/log_store.hpp"
+#include "core/raft/storage/log_store.hpp"
 
 namespace conductor::test {
 

@@ -10,7 +10,7 @@
 
 #include "core/conductor/chain_log/head_state.hpp"
 #include "core/conductor/control/interfaces.hpp"
-#include "core/lib/raft/node/node_loop.hpp"
+#include "core/raft/node/node_loop.hpp"
 
 namespace conductor::chain_log {
 

@@ -1,7 +1,7 @@
 #include "core/conductor/chain_log/data_directory.hpp"
 
-#include "core/lib/raft/consensus/sole_survivor.hpp"
-#include "core/lib/raft/storage/identity_file.hpp"
+#include "core/raft/consensus/sole_survivor.hpp"
+#include "core/raft/storage/identity_file.hpp"
 
 namespace conductor::chain_log {
 

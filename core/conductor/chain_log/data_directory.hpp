@@ -7,9 +7,9 @@
 #include <string>
 
 #include "core/conductor/chain_log/head_state.hpp"
-#include "core/lib/raft/consensus/cluster_id.hpp"
-#include "core/lib/raft/storage/file.hpp"
-#include "core/lib/raft/storage/log_store.hpp"
+#include "core/raft/consensus/cluster_id.hpp"
+#include "core/raft/storage/file.hpp"
+#include "core/raft/storage/log_store.hpp"
 
 namespace conductor::chain_log {
 

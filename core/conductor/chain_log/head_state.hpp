@@ -11,7 +11,7 @@
 
 #include "core/conductor/control/ancestry.hpp"
 #include "core/conductor/payload/unsafe_head.hpp"
-#include "core/lib/raft/node/state_machine.hpp"
+#include "core/raft/node/state_machine.hpp"
 
 namespace conductor::chain_log {
 

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "core/conductor/chain_log/head_state.hpp"
-#include "core/lib/raft/consensus/raft.hpp"
+#include "core/raft/consensus/raft.hpp"
 
 namespace conductor::chain_log {
 

@@ -6,7 +6,7 @@
 #include <cstdint>
 
 #include "core/lib/base/clock.hpp"
-#include "core/lib/raft/consensus/random.hpp"
+#include "core/raft/consensus/random.hpp"
 
 namespace conductor::control {
 

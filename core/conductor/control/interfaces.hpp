@@ -14,7 +14,7 @@
 #include "core/lib/base/bytes.hpp"
 #include "core/lib/base/ordinal.hpp"
 #include "core/lib/base/result.hpp"
-#include "core/lib/raft/consensus/types.hpp"
+#include "core/raft/consensus/types.hpp"
 
 namespace conductor::control {
 

@@ -2,7 +2,7 @@
 // (docs/design/identity.md#a-bootstrap-member-that-lost-its-data).
 #include "core/conductor/member/member.hpp"
 #include "core/conductor/member/saved_state.hpp"
-#include "core/lib/raft/consensus/describe.hpp"
+#include "core/raft/consensus/describe.hpp"
 
 namespace conductor::member {
 

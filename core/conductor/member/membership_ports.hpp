@@ -11,8 +11,8 @@
 
 #include "core/conductor/control/describe.hpp"
 #include "core/conductor/peer_status/membership_answer.hpp"
-#include "core/lib/raft/consensus/cluster_id.hpp"
-#include "core/lib/raft/consensus/raft.hpp"
+#include "core/raft/consensus/cluster_id.hpp"
+#include "core/raft/consensus/raft.hpp"
 
 namespace conductor::member {
 

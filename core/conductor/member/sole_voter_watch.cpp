@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "core/lib/raft/consensus/membership.hpp"
+#include "core/raft/consensus/membership.hpp"
 
 namespace conductor::member {
 

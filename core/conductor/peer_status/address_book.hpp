@@ -14,8 +14,8 @@
 #include "core/conductor/peer_status/table.hpp"
 #include "core/lib/http/jsonrpc_client.hpp"
 #include "core/lib/http/url.hpp"
-#include "core/lib/raft/consensus/types.hpp"
 #include "core/lib/tls/session.hpp"
+#include "core/raft/consensus/types.hpp"
 
 namespace conductor::peer_status {
 

@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "core/daemon/startup/part_options.hpp"
-#include "core/lib/raft/transport/dial.hpp"
 #include "core/lib/runtime/logging.hpp"
 #include "core/lib/runtime/resolver.hpp"
+#include "core/raft/transport/dial.hpp"
 
 namespace conductor::daemon {
 

@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "core/config/settings.hpp"
-#include "core/lib/raft/consensus/types.hpp"
-#include "core/lib/raft/transport/allow_list.hpp"
 #include "core/lib/runtime/task_group.hpp"
+#include "core/raft/consensus/types.hpp"
+#include "core/raft/transport/allow_list.hpp"
 
 namespace conductor::daemon {
 

@@ -9,13 +9,13 @@
 
 #include "core/conductor/rpc/pending.hpp"
 #include "core/lib/base/text.hpp"
-#include "core/lib/raft/transport/dial.hpp"
-#include "core/lib/raft/transport/dial_errors.hpp"
 #include "core/lib/runtime/clock.hpp"
 #include "core/lib/runtime/deadline.hpp"
 #include "core/lib/runtime/logging.hpp"
 #include "core/lib/runtime/loopback.hpp"
 #include "core/lib/runtime/resolver.hpp"
+#include "core/raft/transport/dial.hpp"
+#include "core/raft/transport/dial_errors.hpp"
 
 namespace conductor::daemon {
 

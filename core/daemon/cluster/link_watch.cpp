@@ -2,11 +2,11 @@
 
 #include <algorithm>
 
-#include "core/lib/raft/transport/dial.hpp"
 #include "core/lib/runtime/clock.hpp"
 #include "core/lib/runtime/deadline.hpp"
 #include "core/lib/runtime/loopback.hpp"
 #include "core/lib/runtime/resolver.hpp"
+#include "core/raft/transport/dial.hpp"
 
 namespace conductor::daemon {
 

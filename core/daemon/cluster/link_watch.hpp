@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "core/lib/base/clock.hpp"
-#include "core/lib/raft/consensus/types.hpp"
 #include "core/lib/runtime/task_group.hpp"
+#include "core/raft/consensus/types.hpp"
 
 namespace conductor::daemon {
 

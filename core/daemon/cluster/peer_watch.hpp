@@ -14,8 +14,8 @@
 #include "core/config/settings.hpp"
 #include "core/daemon/cluster/allow_check.hpp"
 #include "core/daemon/cluster/membership_queries.hpp"
-#include "core/lib/raft/node/raft_links.hpp"
 #include "core/lib/runtime/logging.hpp"
+#include "core/raft/node/raft_links.hpp"
 
 namespace conductor::daemon {
 

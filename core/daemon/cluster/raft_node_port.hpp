@@ -5,7 +5,7 @@
 
 #include "core/conductor/member/ports.hpp"
 #include "core/daemon/cluster/cluster_port.hpp"
-#include "core/lib/raft/node/identity_guard.hpp"
+#include "core/raft/node/identity_guard.hpp"
 
 namespace conductor::daemon {
 

@@ -3,13 +3,13 @@
 #include <boost/asio/ip/host_name.hpp>
 #include <boost/asio/ip/tcp.hpp>
 
-#include "core/lib/raft/transport/dial.hpp"
-#include "core/lib/raft/transport/dial_errors.hpp"
 #include "core/lib/runtime/deadline.hpp"
 #include "core/lib/runtime/errno_text.hpp"
 #include "core/lib/runtime/listener.hpp"
 #include "core/lib/runtime/logging.hpp"
 #include "core/lib/runtime/resolver.hpp"
+#include "core/raft/transport/dial.hpp"
+#include "core/raft/transport/dial_errors.hpp"
 
 namespace conductor::daemon {
 

@@ -7,7 +7,7 @@
 
 #include "core/config/settings.hpp"
 #include "core/lib/base/result.hpp"
-#include "core/lib/raft/node/raft_links.hpp"
+#include "core/raft/node/raft_links.hpp"
 
 namespace conductor::daemon {
 

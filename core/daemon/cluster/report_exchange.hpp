@@ -9,7 +9,7 @@
 #include "core/conductor/report/report.hpp"
 #include "core/daemon/control/asio_loop.hpp"
 #include "core/lib/auth/policy.hpp"
-#include "core/lib/raft/node/raft_links.hpp"
+#include "core/raft/node/raft_links.hpp"
 
 namespace conductor::daemon {
 

@@ -8,7 +8,7 @@
 #include <string>
 
 #include "core/conductor/member/ports.hpp"
-#include "core/lib/raft/storage/file.hpp"
+#include "core/raft/storage/file.hpp"
 
 namespace conductor::daemon {
 

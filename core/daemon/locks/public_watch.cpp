@@ -6,11 +6,11 @@
 #include <utility>
 
 #include "core/lib/http/url.hpp"
-#include "core/lib/raft/transport/dial.hpp"
 #include "core/lib/runtime/clock.hpp"
 #include "core/lib/runtime/deadline.hpp"
 #include "core/lib/runtime/listener.hpp"
 #include "core/lib/runtime/resolver.hpp"
+#include "core/raft/transport/dial.hpp"
 
 namespace conductor::daemon {
 

@@ -16,12 +16,12 @@
 #include "core/daemon/startup/part_options.hpp"
 #include "core/daemon/startup/takeover_check.hpp"
 #include "core/lib/base/text.hpp"
-#include "core/lib/raft/transport/dial.hpp"
-#include "core/lib/raft/transport/dial_errors.hpp"
 #include "core/opstack/bindings/flashblocks.hpp"
 #include "core/opstack/bindings/node_endpoints.hpp"
 #include "core/opstack/proxy/proxy.hpp"
 #include "core/plugin/process/rehearsal.hpp"
+#include "core/raft/transport/dial.hpp"
+#include "core/raft/transport/dial_errors.hpp"
 
 namespace conductor::daemon {
 

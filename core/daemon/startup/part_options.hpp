@@ -8,8 +8,8 @@
 #include "core/config/settings.hpp"
 #include "core/daemon/startup/descriptor_plan.hpp"
 #include "core/lib/http/server.hpp"
-#include "core/lib/raft/node/raft_links.hpp"
-#include "core/lib/raft/storage/log_store.hpp"
+#include "core/raft/node/raft_links.hpp"
+#include "core/raft/storage/log_store.hpp"
 
 namespace conductor::daemon {
 

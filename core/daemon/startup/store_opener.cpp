@@ -5,14 +5,14 @@
 
 #include "core/config/remedies.hpp"
 #include "core/daemon/startup/storage_remedy.hpp"
-#include "core/lib/raft/storage/directory.hpp"
-#include "core/lib/raft/storage/identity_file.hpp"
-#include "core/lib/raft/storage/volume.hpp"
-#include "core/lib/raft/storage/vote_file.hpp"
-#include "core/lib/raft/takeover/takeover.hpp"
 #include "core/lib/resources/needed_thread.hpp"
 #include "core/lib/runtime/clock.hpp"
 #include "core/lib/runtime/logging.hpp"
+#include "core/raft/storage/directory.hpp"
+#include "core/raft/storage/identity_file.hpp"
+#include "core/raft/storage/volume.hpp"
+#include "core/raft/storage/vote_file.hpp"
+#include "core/raft/takeover/takeover.hpp"
 
 namespace conductor::daemon {
 

@@ -14,8 +14,8 @@
 #include <vector>
 
 #include "core/lib/base/clock.hpp"
-#include "core/lib/raft/consensus/cluster_id.hpp"
-#include "core/lib/raft/storage/log_store.hpp"
+#include "core/raft/consensus/cluster_id.hpp"
+#include "core/raft/storage/log_store.hpp"
 
 namespace conductor::daemon {
 

@@ -10,11 +10,11 @@
 
 #include "core/config/remedies.hpp"
 #include "core/daemon/startup/storage_remedy.hpp"
-#include "core/lib/raft/storage/directory.hpp"
-#include "core/lib/raft/storage/posix_files.hpp"
-#include "core/lib/raft/storage/volume.hpp"
-#include "core/lib/raft/takeover/ownership.hpp"
 #include "core/plugin/process/account.hpp"
+#include "core/raft/storage/directory.hpp"
+#include "core/raft/storage/posix_files.hpp"
+#include "core/raft/storage/volume.hpp"
+#include "core/raft/takeover/ownership.hpp"
 
 namespace conductor::daemon {
 

@@ -8,11 +8,11 @@
 #include <boost/asio/as_tuple.hpp>
 #include <utility>
 
-#include "core/lib/raft/wire/message.hpp"
 #include "core/lib/runtime/clock.hpp"
 #include "core/lib/runtime/deadline.hpp"
 #include "core/lib/runtime/task_group.hpp"
 #include "core/lib/tls/stream.hpp"
+#include "core/raft/wire/message.hpp"
 
 namespace conductor::diagnostics {
 

@@ -3,9 +3,9 @@
 #include <array>
 #include <utility>
 
-#include "core/lib/raft/transport/dial.hpp"
 #include "core/lib/runtime/deadline.hpp"
 #include "core/lib/tls/stream.hpp"
+#include "core/raft/transport/dial.hpp"
 
 namespace conductor::diagnostics {
 

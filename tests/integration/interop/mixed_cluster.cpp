@@ -6,8 +6,8 @@
 #include <stdexcept>
 
 #include "core/lib/base/hex.hpp"
-#include "core/lib/raft/storage/log_store.hpp"
-#include "core/lib/raft/storage/posix_files.hpp"
+#include "core/raft/storage/log_store.hpp"
+#include "core/raft/storage/posix_files.hpp"
 #include "tests/support/patient.hpp"
 
 namespace conductor::test {

@@ -6,7 +6,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "core/lib/raft/wire/protocol.hpp"
+#include "core/raft/wire/protocol.hpp"
 #include "tests/integration/interop/mixed_cluster.hpp"
 #include "tests/integration/interop/needs_go.hpp"
 #include "tests/support/steady.hpp"

@@ -3,7 +3,7 @@
 #include <boost/asio/executor_work_guard.hpp>
 #include <catch2/catch.hpp>
 
-#include "core/lib/raft/storage/posix_files.hpp"
+#include "core/raft/storage/posix_files.hpp"
 #include "tests/support/daemon_process.hpp"
 #include "tests/unit/raft/storage/store_fixture.hpp"
 

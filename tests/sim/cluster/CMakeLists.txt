@@ -4,7 +4,7 @@ add_compile_options($<$<CONFIG:RelWithDebInfo>:-O2>)
 set(CMAKE_POSITION_INDEPENDENT_CODE OFF)  # no shared library uses this code, so calls can be inlined
 include(mutations/plant.cmake)
 include(mutations/faults.cmake)
-planted_library(sim_planted MODULES lib/raft/consensus lib/raft/storage conductor/control
+planted_library(sim_planted MODULES raft/consensus raft/storage conductor/control
   LINK conductor_base conductor_resources conductor_wire conductor_peer_status ${CONDUCTOR_LEVELDB} Threads::Threads)
 
 # The cluster itself, which tests/scenario drives with scripts.

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "core/conductor/payload/layout.hpp"
-#include "core/lib/raft/consensus/random.hpp"
+#include "core/raft/consensus/random.hpp"
 
 namespace conductor::sim {
 

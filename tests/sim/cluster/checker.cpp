@@ -1,7 +1,7 @@
 #include "checker.hpp"
 
 #include "block.hpp"
-#include "core/lib/raft/consensus/describe.hpp"
+#include "core/raft/consensus/describe.hpp"
 #include "trace.hpp"
 
 namespace conductor::sim {

@@ -12,7 +12,7 @@
 #include <unordered_set>
 #include <vector>
 
-#include "core/lib/raft/consensus/raft.hpp"
+#include "core/raft/consensus/raft.hpp"
 
 namespace conductor::sim {
 

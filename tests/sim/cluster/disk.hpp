@@ -10,8 +10,8 @@
 #include <span>
 #include <vector>
 
-#include "core/lib/raft/consensus/raft.hpp"
-#include "core/lib/raft/consensus/random.hpp"
+#include "core/raft/consensus/raft.hpp"
+#include "core/raft/consensus/random.hpp"
 
 namespace conductor::sim {
 

@@ -2,7 +2,7 @@
 // unchanged.
 #include <algorithm>
 
-#include "core/lib/raft/consensus/membership.hpp"
+#include "core/raft/consensus/membership.hpp"
 #include "world.hpp"
 
 namespace conductor::sim {

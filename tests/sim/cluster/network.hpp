@@ -12,8 +12,8 @@
 #include <utility>
 #include <vector>
 
-#include "core/lib/raft/consensus/raft.hpp"
-#include "core/lib/raft/consensus/random.hpp"
+#include "core/raft/consensus/raft.hpp"
+#include "core/raft/consensus/random.hpp"
 #include "schedule.hpp"
 
 namespace conductor::sim {

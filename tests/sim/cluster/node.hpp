@@ -16,7 +16,7 @@
 #include "core/conductor/chain_log/head_state.hpp"
 #include "core/conductor/control/action.hpp"
 #include "core/conductor/payload/unsafe_head.hpp"
-#include "core/lib/raft/consensus/membership.hpp"
+#include "core/raft/consensus/membership.hpp"
 #include "disk.hpp"
 #include "network.hpp"
 #include "node_clock.hpp"

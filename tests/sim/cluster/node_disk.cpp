@@ -2,7 +2,7 @@
 // ends the process.
 #include <algorithm>
 
-#include "core/lib/raft/consensus/disk_stall.hpp"
+#include "core/raft/consensus/disk_stall.hpp"
 #include "node.hpp"
 
 namespace conductor::sim {

@@ -3,7 +3,7 @@
 #include <array>
 #include <sstream>
 
-#include "core/lib/raft/consensus/random.hpp"
+#include "core/raft/consensus/random.hpp"
 
 namespace conductor::sim {
 

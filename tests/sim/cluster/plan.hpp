@@ -10,7 +10,7 @@
 #include <string_view>
 #include <utility>
 
-#include "core/lib/raft/consensus/raft.hpp"
+#include "core/raft/consensus/raft.hpp"
 
 namespace conductor::sim {
 

@@ -5,7 +5,7 @@
 #include <cerrno>
 #include <random>
 
-#include "core/lib/raft/wire/entry.hpp"
+#include "core/raft/wire/entry.hpp"
 #include "trace.hpp"
 
 namespace conductor::sim {

@@ -5,7 +5,7 @@
 #include <memory>
 #include <string>
 
-#include "core/lib/raft/storage/log_store.hpp"
+#include "core/raft/storage/log_store.hpp"
 #include "disk.hpp"
 #include "tests/support/crash_files.hpp"
 #include "tests/support/faulty_files.hpp"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <sstream>
 
-#include "core/lib/raft/consensus/membership.hpp"
+#include "core/raft/consensus/membership.hpp"
 #include "real_disk.hpp"
 
 namespace conductor::sim {

@@ -4,8 +4,8 @@
 #include "core/lib/base/json_write.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/lib/http/addressee.hpp"
-#include "core/lib/raft/consensus/describe.hpp"
 #include "core/opstack/bindings/node_call_facts.hpp"
+#include "core/raft/consensus/describe.hpp"
 
 namespace conductor::sim::hosts {
 

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "core/lib/raft/consensus/cluster_id.hpp"
-#include "core/lib/raft/consensus/types.hpp"
+#include "core/raft/consensus/cluster_id.hpp"
+#include "core/raft/consensus/types.hpp"
 
 namespace conductor::sim::hosts {
 

@@ -67,18 +67,18 @@ plant(fork_several_founders tools/conductorctl/change/bootstrap.cpp
 plant(fork_several_founders conductor/member/rejoin.cpp
   [[        if (!response.founding ||]] [[        if (PLANTED || !response.founding ||]])
 
-plant(fork_directory_of_another_member lib/raft/consensus/cluster_id.cpp
+plant(fork_directory_of_another_member raft/consensus/cluster_id.cpp
   [[    if (stored.member == self) return]] [[    if (PLANTED || stored.member == self) return]])
 
-plant(recover_keeps_the_cluster_id lib/raft/consensus/sole_survivor.cpp
+plant(recover_keeps_the_cluster_id raft/consensus/sole_survivor.cpp
   [[    writes.entry.position =]]
   [[    if (PLANTED) writes.identity = survivor.identity;
     writes.entry.position =]])
-plant(follows_another_cluster lib/raft/consensus/admission.cpp
+plant(follows_another_cluster raft/consensus/admission.cpp
   [[    const auto& own = identity_.cluster;]]
   [[    if (PLANTED) return false;
     const auto& own = identity_.cluster;]])
-plant(follows_another_cluster lib/raft/consensus/admission.cpp
+plant(follows_another_cluster raft/consensus/admission.cpp
   [[    if (auto refusal = wrong_responder(addressee, from)) return refusal;]]
   [[    if (PLANTED) return std::nullopt;
     if (auto refusal = wrong_responder(addressee, from)) return refusal;]])
@@ -160,7 +160,7 @@ plant(stuck_standbys_look_like_lost_gossip conductor/control/succession.cpp
   [[rank.continuation == Continuation::ready && no_worse]] [[(PLANTED || rank.continuation == Continuation::ready) && no_worse]])
 plant(priority_is_ignored conductor/peer_status/ranking.cpp
   [[status.priority};]] [[PLANTED ? 0 : status.priority};]])
-plant(stall_causes_an_election lib/raft/consensus/raft.cpp
+plant(stall_causes_an_election raft/consensus/raft.cpp
   [[    if (!shows_stall(now, due)) return;]] [[    if (PLANTED || !shows_stall(now, due)) return;]])
 plant(turns_never_grow conductor/control/block_watch.cpp
   [[    const bool tries_long = ]] [[    const bool tries_long = !PLANTED && ]])

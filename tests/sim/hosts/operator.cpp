@@ -5,7 +5,7 @@
 
 #include "conductor.hpp"
 #include "core/lib/base/text.hpp"
-#include "core/lib/raft/consensus/sole_survivor.hpp"
+#include "core/raft/consensus/sole_survivor.hpp"
 #include "core/tools/cluster_view/status_page.hpp"
 #include "core/tools/conductorctl/cli/command_table.hpp"
 #include "core/tools/conductorctl/doctor/checks.hpp"

@@ -2,7 +2,7 @@
 
 #include "conductor.hpp"
 #include "core/conductor/chain_log/repeated_head.hpp"
-#include "core/lib/raft/consensus/describe.hpp"
+#include "core/raft/consensus/describe.hpp"
 #include "tests/sim/cluster/mutations/planted.hpp"
 
 namespace conductor::sim::hosts {

@@ -1,5 +1,5 @@
 // Runs the real Raft, its admission rule and the replicated head over the simulated network and disk. It does
-// the work of core/lib/raft/node, and decides nothing.
+// the work of core/raft/node, and decides nothing.
 #pragma once
 
 #include <deque>
@@ -8,7 +8,7 @@
 
 #include "core/conductor/chain_log/head_state.hpp"
 #include "core/conductor/member/ports.hpp"
-#include "core/lib/raft/consensus/admission.hpp"
+#include "core/raft/consensus/admission.hpp"
 #include "process.hpp"
 
 namespace conductor::sim::hosts {

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "core/conductor/member/member.hpp"
-#include "core/lib/raft/consensus/raft.hpp"
+#include "core/raft/consensus/raft.hpp"
 #include "core/tools/local_daemon/local_daemon.hpp"
 
 namespace conductor::sim::hosts {

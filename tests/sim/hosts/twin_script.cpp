@@ -3,7 +3,7 @@
 #include <array>
 
 #include "core/lib/base/go_duration.hpp"
-#include "core/lib/raft/consensus/random.hpp"
+#include "core/raft/consensus/random.hpp"
 
 namespace conductor::sim::hosts {
 

@@ -11,7 +11,7 @@
 
 #include "actors.hpp"
 #include "chain.hpp"
-#include "core/lib/raft/consensus/random.hpp"
+#include "core/raft/consensus/random.hpp"
 #include "data_directory.hpp"
 #include "liveness_judge.hpp"
 #include "node.hpp"

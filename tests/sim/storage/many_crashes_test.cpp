@@ -10,7 +10,7 @@
 #include <cstdlib>
 #include <set>
 
-#include "core/lib/raft/storage/segment_scan.hpp"
+#include "core/raft/storage/segment_scan.hpp"
 #include "tests/sim/storage/crash_run.hpp"
 #include "tests/support/faulty_files.hpp"
 

@@ -1,7 +1,7 @@
 #include "core/conductor/chain_log/data_directory.hpp"
 
-#include "core/lib/raft/consensus/raft.hpp"
-#include "core/lib/raft/storage/identity_file.hpp"
+#include "core/raft/consensus/raft.hpp"
+#include "core/raft/storage/identity_file.hpp"
 #include "tests/unit/chain_log/small_block.hpp"
 #include "tests/unit/raft/storage/store_fixture.hpp"
 

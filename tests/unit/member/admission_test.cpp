@@ -1,5 +1,5 @@
 // Which requests and answers reach Raft, and how a cluster comes to have exactly one id.
-#include "core/lib/raft/consensus/admission.hpp"
+#include "core/raft/consensus/admission.hpp"
 
 #include "tests/unit/raft/consensus/fixtures.hpp"
 

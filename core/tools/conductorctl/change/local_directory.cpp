@@ -4,10 +4,10 @@
 #include <unistd.h>
 
 #include "core/config/remedies.hpp"
-#include "core/lib/raft/storage/directory.hpp"
-#include "core/lib/raft/storage/volume.hpp"
-#include "core/lib/raft/takeover/takeover.hpp"
 #include "core/plugin/process/account.hpp"
+#include "core/raft/storage/directory.hpp"
+#include "core/raft/storage/volume.hpp"
+#include "core/raft/takeover/takeover.hpp"
 
 namespace conductor::conductorctl {
 namespace {

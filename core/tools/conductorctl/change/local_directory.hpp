@@ -4,8 +4,8 @@
 #include <filesystem>
 
 #include "core/conductor/chain_log/data_directory.hpp"
-#include "core/lib/raft/storage/posix_files.hpp"
-#include "core/lib/raft/storage/trial_files.hpp"
+#include "core/raft/storage/posix_files.hpp"
+#include "core/raft/storage/trial_files.hpp"
 #include "core/tools/conductorctl/context.hpp"
 #include "core/tools/local_daemon/local_daemon.hpp"
 

@@ -12,7 +12,7 @@
 #include "core/lib/base/stray_syntax.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/lib/base/url.hpp"
-#include "core/lib/raft/transport/dial.hpp"
+#include "core/raft/transport/dial.hpp"
 #include "core/tools/conductorctl/cluster/selection.hpp"
 
 namespace conductor::conductorctl {

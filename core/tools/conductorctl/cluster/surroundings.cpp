@@ -12,8 +12,8 @@
 #include "core/config/packaged_chain.hpp"
 #include "core/lib/base/masked_url.hpp"
 #include "core/lib/base/text.hpp"
-#include "core/lib/raft/transport/dial.hpp"
 #include "core/lib/runtime/clock.hpp"
+#include "core/raft/transport/dial.hpp"
 #include "core/tools/local_daemon/local_daemon.hpp"
 
 namespace conductor::conductorctl {

@@ -12,7 +12,7 @@
 #include "core/lib/base/go_text.hpp"
 #include "core/lib/base/masked_url.hpp"
 #include "core/lib/base/text.hpp"
-#include "core/lib/raft/transport/dial.hpp"
+#include "core/raft/transport/dial.hpp"
 #include "core/tools/conductorctl/cluster/session.hpp"
 #include "core/tools/conductorctl/commands.hpp"
 #include "core/tools/conductorctl/secure/private_folder.hpp"

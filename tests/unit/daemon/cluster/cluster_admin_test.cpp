@@ -6,8 +6,8 @@
 
 #include "core/daemon/cluster/raft_node_port.hpp"
 #include "core/daemon/control/asio_loop.hpp"
-#include "core/lib/raft/transport/dial_errors.hpp"
 #include "core/lib/runtime/logging.hpp"
+#include "core/raft/transport/dial_errors.hpp"
 #include "tests/unit/raft/node/one_node.hpp"
 #include "tests/unit/raft/node/scripted_cluster.hpp"
 

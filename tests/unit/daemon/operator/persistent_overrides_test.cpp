@@ -11,9 +11,9 @@
 #include "core/daemon/control/asio_loop.hpp"
 #include "core/daemon/control/control_log.hpp"
 #include "core/daemon/control/state_files.hpp"
-#include "core/lib/raft/storage/posix_files.hpp"
 #include "core/lib/runtime/clock.hpp"
 #include "core/lib/runtime/logging.hpp"
+#include "core/raft/storage/posix_files.hpp"
 #include "tests/support/faulty_files.hpp"
 
 using namespace conductor;

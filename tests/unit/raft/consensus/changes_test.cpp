@@ -1,7 +1,7 @@
 // Membership changes and leadership transfers.
 #include <algorithm>
 
-#include "core/lib/raft/consensus/membership.hpp"
+#include "core/raft/consensus/membership.hpp"
 #include "leader_fixture.hpp"
 
 using namespace conductor;

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/lib/raft/consensus/raft.hpp"
+#include "core/raft/consensus/raft.hpp"
 #include "tests/support/raft_text.hpp"
 
 namespace conductor::consensus::test {

@@ -1,9 +1,9 @@
 // The parts around the state machine: majorities, log metadata, membership, vote rules and texts.
 #include <sstream>
 
-#include "core/lib/raft/consensus/log.hpp"
-#include "core/lib/raft/consensus/membership.hpp"
-#include "core/lib/raft/consensus/quorum.hpp"
+#include "core/raft/consensus/log.hpp"
+#include "core/raft/consensus/membership.hpp"
+#include "core/raft/consensus/quorum.hpp"
 #include "fixtures.hpp"
 
 using namespace conductor;

@@ -2,7 +2,7 @@
 // violation.
 #include <optional>
 
-#include "core/lib/raft/consensus/random.hpp"
+#include "core/raft/consensus/random.hpp"
 #include "fixtures.hpp"
 
 using namespace conductor;

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "core/conductor/chain_log/chain_log.hpp"
-#include "core/lib/raft/node/raft_links.hpp"
+#include "core/raft/node/raft_links.hpp"
 #include "tests/unit/raft/node/one_node.hpp"
 #include "tests/unit/raft/node/run_until.hpp"
 

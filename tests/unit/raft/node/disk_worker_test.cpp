@@ -1,4 +1,4 @@
-#include "core/lib/raft/node/disk_worker.hpp"
+#include "core/raft/node/disk_worker.hpp"
 
 #include <catch2/catch.hpp>
 #include <future>

@@ -1,4 +1,4 @@
-#include "core/lib/raft/node/entry_cache.hpp"
+#include "core/raft/node/entry_cache.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,5 +1,5 @@
 // A leader counts as gone only after two refused connections with no message in between.
-#include "core/lib/raft/node/leader_watch.hpp"
+#include "core/raft/node/leader_watch.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/ip/tcp.hpp>

@@ -8,7 +8,7 @@
 #include <mutex>
 #include <set>
 
-#include "core/lib/raft/storage/log_store.hpp"
+#include "core/raft/storage/log_store.hpp"
 
 namespace conductor::test {
 

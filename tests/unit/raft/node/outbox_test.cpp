@@ -1,4 +1,4 @@
-#include "core/lib/raft/node/outbox.hpp"
+#include "core/raft/node/outbox.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -5,8 +5,8 @@
 
 #include <catch2/catch.hpp>
 
-#include "core/lib/raft/wire/message.hpp"
-#include "core/lib/raft/wire/protocol.hpp"
+#include "core/raft/wire/message.hpp"
+#include "core/raft/wire/protocol.hpp"
 #include "tests/unit/raft/node/cluster.hpp"
 #include "tests/unit/raft/wire/recordings.hpp"
 

@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "core/lib/raft/node/links.hpp"
+#include "core/raft/node/links.hpp"
 
 namespace conductor::raft_node::test {
 

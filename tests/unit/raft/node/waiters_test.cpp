@@ -1,5 +1,5 @@
 // Which caller gets which result when an entry is applied.
-#include "core/lib/raft/node/waiters.hpp"
+#include "core/raft/node/waiters.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,7 +1,7 @@
 // Recovery from flipped bits and torn writes.
-#include "core/lib/raft/storage/crc32c.hpp"
-#include "core/lib/raft/storage/little_endian.hpp"
-#include "core/lib/raft/storage/record.hpp"
+#include "core/raft/storage/crc32c.hpp"
+#include "core/raft/storage/little_endian.hpp"
+#include "core/raft/storage/record.hpp"
 #include "tests/support/faulty_files.hpp"
 #include "tests/unit/raft/storage/store_fixture.hpp"
 

@@ -1,7 +1,7 @@
 #include <catch2/catch.hpp>
 #include <random>
 
-#include "core/lib/raft/storage/crc32c.hpp"
+#include "core/raft/storage/crc32c.hpp"
 
 using namespace conductor;
 using storage::crc32c;

@@ -10,7 +10,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "core/lib/raft/storage/posix_files.hpp"
+#include "core/raft/storage/posix_files.hpp"
 #include "tests/unit/raft/storage/store_fixture.hpp"
 
 using namespace conductor;

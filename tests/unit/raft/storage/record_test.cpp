@@ -1,8 +1,8 @@
 #include <catch2/catch.hpp>
 
-#include "core/lib/raft/storage/leveldb_index.hpp"
-#include "core/lib/raft/storage/record.hpp"
-#include "core/lib/raft/storage/segment_name.hpp"
+#include "core/raft/storage/leveldb_index.hpp"
+#include "core/raft/storage/record.hpp"
+#include "core/raft/storage/segment_name.hpp"
 
 using namespace conductor;
 using namespace conductor::storage;

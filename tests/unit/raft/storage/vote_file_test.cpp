@@ -1,7 +1,7 @@
 #include <catch2/catch.hpp>
 
-#include "core/lib/raft/storage/crc32c.hpp"
-#include "core/lib/raft/storage/little_endian.hpp"
+#include "core/raft/storage/crc32c.hpp"
+#include "core/raft/storage/little_endian.hpp"
 #include "tests/support/faulty_files.hpp"
 #include "tests/unit/raft/storage/store_fixture.hpp"
 

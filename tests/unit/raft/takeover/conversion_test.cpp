@@ -2,9 +2,9 @@
 #include <catch2/catch.hpp>
 #include <cerrno>
 
-#include "core/lib/raft/storage/trial_files.hpp"
-#include "core/lib/raft/takeover/go_store.hpp"
-#include "core/lib/raft/takeover/ownership.hpp"
+#include "core/raft/storage/trial_files.hpp"
+#include "core/raft/takeover/go_store.hpp"
+#include "core/raft/takeover/ownership.hpp"
 #include "tests/support/crash_files.hpp"
 #include "tests/support/faulty_files.hpp"
 

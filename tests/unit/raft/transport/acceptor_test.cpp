@@ -2,9 +2,9 @@
 #include <catch2/catch.hpp>
 
 #include "core/lib/base/hex.hpp"
-#include "core/lib/raft/transport/acceptor.hpp"
-#include "core/lib/raft/wire/message.hpp"
 #include "core/lib/runtime/logging.hpp"
+#include "core/raft/transport/acceptor.hpp"
+#include "core/raft/wire/message.hpp"
 #include "tests/unit/raft/transport/fixtures.hpp"
 #include "tests/unit/raft/wire/recordings.hpp"
 

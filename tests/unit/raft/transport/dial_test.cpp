@@ -1,8 +1,8 @@
 #include <boost/asio/io_context.hpp>
 #include <catch2/catch.hpp>
 
-#include "core/lib/raft/transport/dial.hpp"
 #include "core/lib/runtime/clock.hpp"
+#include "core/raft/transport/dial.hpp"
 #include "tests/support/port.hpp"
 #include "tests/unit/http/peer.hpp"
 #include "tests/unit/http/run.hpp"

@@ -15,7 +15,7 @@
 #include <thread>
 #include <vector>
 
-#include "core/lib/raft/transport/acceptor.hpp"
+#include "core/raft/transport/acceptor.hpp"
 
 namespace conductor::test {
 

@@ -1,7 +1,7 @@
 #include <catch2/catch.hpp>
 
-#include "core/lib/raft/transport/handshake_pace.hpp"
-#include "core/lib/raft/transport/identified_peers.hpp"
+#include "core/raft/transport/handshake_pace.hpp"
+#include "core/raft/transport/identified_peers.hpp"
 
 using namespace conductor;
 using namespace std::chrono_literals;

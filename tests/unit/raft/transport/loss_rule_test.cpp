@@ -1,4 +1,4 @@
-#include "core/lib/raft/transport/loss_rule.hpp"
+#include "core/raft/transport/loss_rule.hpp"
 
 #include <catch2/catch.hpp>
 
@@ -23,7 +23,8 @@ SendWindow after_loss(std::size_t packets) {
 }
 
 struct LeaderLinks {
-    bool responds(const char* follower, const SendWindow& window, Duration took = 80ms, std::size_t bytes = block_bytes) {
+    bool responds(const char* follower, const SendWindow& window, Duration took = 80ms,
+                  std::size_t bytes = block_bytes) {
         const bool replaced = rule.replaces(ServerId{follower}, {bytes, took, window}, now);
         if (replaced) rule.opened(ServerId{follower}, now);
         return replaced;
@@ -50,9 +51,15 @@ TEST_CASE("only a loss that narrows the window of a long link leads to a replace
     auto window = after_loss(40);
     CHECK(LeaderLinks{}.responds("a", window));
     CHECK_FALSE(LeaderLinks{}.responds("a", after_loss(480)));
-    SECTION("slow start has ended without a loss") { window.has_resent = false; }
-    SECTION("one data centre") { window.round_trip = window.shortest_round_trip = 2ms; }
-    SECTION("the window fills a queue") { window.round_trip = 150ms; }
+    SECTION("slow start has ended without a loss") {
+        window.has_resent = false;
+    }
+    SECTION("one data centre") {
+        window.round_trip = window.shortest_round_trip = 2ms;
+    }
+    SECTION("the window fills a queue") {
+        window.round_trip = 150ms;
+    }
     CHECK_FALSE(LeaderLinks{}.responds("a", window));
 }
 
@@ -64,7 +71,8 @@ TEST_CASE("an outage between small blocks is healed before a large one comes", "
     }
 }
 
-TEST_CASE("two followers take turns, and a single one keeps a window that is nearly wide enough", "[transport]") {
+TEST_CASE("two followers take turns, and a single one keeps a window that is nearly wide enough",
+          "[transport]") {
     CHECK_FALSE(LeaderLinks{}.responds("a", after_loss(240)));
 
     LeaderLinks links;

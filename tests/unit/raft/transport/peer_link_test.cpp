@@ -5,9 +5,9 @@
 #include <catch2/catch.hpp>
 #include <set>
 
-#include "core/lib/raft/transport/dial.hpp"
-#include "core/lib/raft/transport/peer_link.hpp"
-#include "core/lib/raft/transport/receive_buffer.hpp"
+#include "core/raft/transport/dial.hpp"
+#include "core/raft/transport/peer_link.hpp"
+#include "core/raft/transport/receive_buffer.hpp"
 #include "tests/support/certificates.hpp"
 #include "tests/unit/raft/transport/fixtures.hpp"
 #include "tests/unit/raft/wire/recordings.hpp"

@@ -1,8 +1,8 @@
 #include <catch2/catch.hpp>
 
 #include "core/lib/base/hex.hpp"
-#include "core/lib/raft/wire/entry.hpp"
-#include "core/lib/raft/wire/msgpack.hpp"
+#include "core/raft/wire/entry.hpp"
+#include "core/raft/wire/msgpack.hpp"
 #include "tests/unit/raft/wire/recordings.hpp"
 
 using namespace conductor;

@@ -3,8 +3,8 @@
 #include <set>
 
 #include "core/lib/base/hex.hpp"
-#include "core/lib/raft/wire/message.hpp"
-#include "core/lib/raft/wire/protocol.hpp"
+#include "core/raft/wire/message.hpp"
+#include "core/raft/wire/protocol.hpp"
 #include "tests/unit/raft/wire/recordings.hpp"
 
 using namespace conductor;

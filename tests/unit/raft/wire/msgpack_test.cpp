@@ -1,7 +1,7 @@
 #include <catch2/catch.hpp>
 
 #include "core/lib/base/hex.hpp"
-#include "core/lib/raft/wire/msgpack.hpp"
+#include "core/raft/wire/msgpack.hpp"
 #include "tests/unit/raft/wire/recordings.hpp"
 
 using namespace conductor;

@@ -1,7 +1,7 @@
 #include <catch2/catch.hpp>
 
 #include "core/lib/base/hex.hpp"
-#include "core/lib/raft/wire/protocol.hpp"
+#include "core/raft/wire/protocol.hpp"
 #include "tests/unit/raft/wire/recordings.hpp"
 
 using namespace conductor;
