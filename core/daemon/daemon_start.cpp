@@ -270,11 +270,6 @@ asio::awaitable<Result<RaftAddress, ErrorText>> Daemon::ask_members_and_open_raf
 // Runs under the directory's lock, and before the control loop acts.
 void Daemon::restore_member() {
     control_->member().restore();
-    // Versions up to 0.3 paused a member whose gate had crashed, and a pause outlasts an upgrade.
-    const auto& pause = control_->member().orders().orders().state().paused;
-    if (pause && pause->reason == "a gate health check is disabled")
-        logging::warn("starting paused: an earlier version has disabled a required health check",
-                      {{"event", "paused_without_gate"}});
 }
 
 void Daemon::create_identity(const storage::LogStore& store, chain_log::Events& events) {

@@ -153,9 +153,6 @@ std::optional<Report> report_in(const json::View& in) {
     const auto lacks_id = [](const auto& one) { return one.id.empty(); };
     if (!reader.complete() || lacks_id(report) || std::ranges::any_of(report.servers, lacks_id))
         return std::nullopt;
-    for (auto& check : report.checks)
-        if (check.cause.empty()) check.cause = check.name;  // older versions name no cause
-    if (!reader.at("addressMoved").boolean()) read_sentences_of_0_1(report);
     read_sentences(report);
     return report;
 }

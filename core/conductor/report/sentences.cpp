@@ -1,10 +1,8 @@
-// Released versions of conductorctl search for the same words, so our own sentences must keep them.
-// tests/integration/conductorctl/sentences_test.py joins their writers to this reader.
+// During an upgrade, tools and members of two releases read each other, so our own sentences must keep these
+// words. tests/integration/conductorctl/sentences_test.py joins their writers to this reader.
 #include "core/conductor/report/sentences.hpp"
 
 #include <algorithm>
-
-#include "core/lib/base/text.hpp"
 
 namespace conductor::report {
 
@@ -38,22 +36,6 @@ void read_sentences(Report& report) {
         end_of_cause == std::string::npos ? "read the log of the node" : blocker.text.substr(end_of_cause + 2);
 }
 
-// Its `startError` ends with ` (code)` or ` (code: id id)`.
-void read_sentences_of_0_1(Report& report) {
-    report.address_moved = report.not_ready.text.starts_with("listed as ");
-    report.vote_held = report.not_ready.text == "vote is held";
-    report.start.blocker.reset();
-    const std::string_view error = report.start.error;
-    if (error.empty()) return;
-    auto& blocker = report.start.blocker.emplace();
-    const auto open = error.rfind(" (");
-    if (open == std::string_view::npos || !error.ends_with(')')) return;
-    const auto words = text::split(error.substr(open + 2, error.size() - open - 3), ' ');
-    if (words.empty()) return;
-    blocker.reason = read_start_reason(text::trim(words.front(), ":"));
-    if (blocker.reason != StartReason::unknown) blocker.members.assign(words.begin() + 1, words.end());
-}
-
 ErrorFacts read_error(std::string_view text) {
     return {.already_started = has(text, "already"),
             .already_stopped = has(text, "not running"),
@@ -69,10 +51,6 @@ ErrorFacts read_error(std::string_view text) {
             .wrong_name = has(text, "mismatch"),
             .unverified = has(text, "failed to verify certificate"),
             .file_closed = text.ends_with("permission denied")};
-}
-
-bool declines_node_call(std::string_view error, const std::string& method) {
-    return error.starts_with(method + " needs");
 }
 
 bool is_override_in_place_of_id(std::string_view leader_id) {

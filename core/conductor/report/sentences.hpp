@@ -12,8 +12,6 @@ inline constexpr const char* conductor_not_enabled = "starting: its node has no 
 
 /// Sets the fields that have no key.
 void read_sentences(Report& report);
-/// Sets the fields for which version 0.1 has no key either.
-void read_sentences_of_0_1(Report& report);
 
 /// What the text of an error or of a warning says.
 struct ErrorFacts {
@@ -37,8 +35,6 @@ struct ErrorFacts {
     bool file_closed{false};
 };
 [[nodiscard]] ErrorFacts read_error(std::string_view text);
-/// Version 0.1 declines `conductor_callNode` with a sentence alone.
-[[nodiscard]] bool declines_node_call(std::string_view error, const std::string& method);
 /// Under an override, op-conductor gives a sentence in place of the leader's id.
 [[nodiscard]] bool is_override_in_place_of_id(std::string_view leader_id);
 

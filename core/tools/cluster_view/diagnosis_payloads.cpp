@@ -14,10 +14,6 @@ bool drops_unknown_keys(const Member& member) {
     return !member.report->payloads.keeps_unknown_keys.has_value();
 }
 
-std::string program_of(const Member& member) {
-    return member.conductord ? "conductord " + member.report->version : "op-conductor";
-}
-
 void check_layouts(Diagnosis& d) {
     const auto refusing =
         d.select([](const Report& report) { return !report.payloads.unknown_layout.empty(); });
@@ -43,12 +39,13 @@ void check_hashes(Diagnosis& d) {
         "If a hard fork has changed the rule of the hash, install a conductord that knows the fork, or "
         "set commit.check-hash=off. Otherwise the sequencer's node damages its blocks, so repair it."};
     if (d.leader != nullptr && drops_unknown_keys(*d.leader))
-        advice = {Action::configure,
-                  {d.leader->id},
-                  {},
-                  "The leader " + d.leader->id + " runs " + program_of(*d.leader) +
-                      ", which drops the new fields of a hard fork. Upgrade it. Until then: " +
-                      command_for("transfer --to", finding.front()->id)};
+        advice = {
+            Action::configure,
+            {d.leader->id},
+            {},
+            "The leader " + d.leader->id +
+                " runs op-conductor, which drops the new fields of a hard fork. Upgrade it. Until then: " +
+                command_for("transfer --to", finding.front()->id)};
     d.add(Severity::critical, Code::wrong_hash, nullptr,
           "The hash of a block does not match its contents. If a standby needs that block from the Raft log, "
           "its node will reject it, and the failover may stop the chain. " +
@@ -78,10 +75,9 @@ void check_unknown_keys(Diagnosis& d) {
             continue;
         if (drops_unknown_keys(*member))
             d.add(Severity::warning, Code::new_fields_missing, member,
-                  member->id + fields + ", because it runs " + program_of(*member) +
-                      ". As leader it would store blocks without them.",
-                  configure_on(member->id, "install conductord 0.6 or later."),
-                  {.causes = {program_of(*member)}});
+                  member->id + fields +
+                      ", because it runs op-conductor. As leader it would store blocks without them.",
+                  configure_on(member->id, "install conductord."), {.causes = {"op-conductor"}});
         else
             d.add(Severity::warning, Code::new_fields_missing, member,
                   member->id + fields +

@@ -120,10 +120,8 @@ void check_builder(Diagnosis& d) {
                {leader.id},
                {},
                "Start the builder of " + leader.id + ", or correct rollupboost.ws-url there."});
-    // Version 0.1 does not report its builder, nor its block timeout.
-    if (leader.report->has_builder || !leader.report->settings.contains("control.block-timeout") ||
-        leader.report->paused)
-        return;
+    // op-conductor does not report whether it has a builder.
+    if (leader.report->has_builder || !leader.conductord || leader.report->paused) return;
     for (const auto* other : d.responding)
         if (other->report->has_builder && other->report->health == Health::healthy &&
             !why_not_leader(d.cluster, *other))

@@ -298,12 +298,7 @@ std::vector<Problem> ProblemFeed::note_sightings(Instant now, const Cluster& clu
         unnotified.push_back(problem);
     }
     for (auto& alert : state_.open) {
-        // Version 0.5 has other keys for plugins and links, and an upgrade must not end those problems.
-        const auto is_renamed = [&](const Problem& problem) {
-            return alert.group_key.empty() && !problem.particulars.subject.empty() &&
-                   name_of(problem.code) == alert.code;
-        };
-        alert.seen = unchanged.contains(alert.key) || std::ranges::any_of(problems, is_renamed);
+        alert.seen = unchanged.contains(alert.key);
         auto& seen = sightings_[alert.key];
         if (alert.seen) seen.last_as_notified = now;
         const bool has_restarted = seen.last == Instant{};

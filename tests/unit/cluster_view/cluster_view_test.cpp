@@ -234,23 +234,10 @@ TEST_CASE("a value of a later version is unknown, and is passed on", "[cluster_v
                Catch::Contains(R"("health":"warming")") && Catch::Contains(R"("kind":"moved")"));
 }
 
-TEST_CASE("the reasons of a member of version 0.1 are read from its sentences", "[cluster_view]") {
-    const auto read = [](const std::string& fields) {
-        return read_report(R"({"id":"a","leader":true,"paused":false,)" + fields + "}").value();
-    };
-    CHECK(read(R"("notReady":"listed as a:1, advertises a:2")").address_moved);
-    CHECK_FALSE(read(R"("notReady":"vote is held")").address_moved);
-    CHECK_FALSE(read(R"("startError":"")").start.blocker);
-    CHECK(read(R"x("startError":"unsafe head mismatch (fork)")x").start.blocker ==
-          StartBlocker{StartReason::fork});
-    CHECK(read(R"x("startError":"a (b): b c (peer_overridden: b c)")x").start.blocker ==
-          StartBlocker{StartReason::peer_overridden, {"b", "c"}});
-    CHECK(read(R"x("startError":"odd ()")x").start.blocker == StartBlocker{});
-    // With the codes present, the sentences do not count.
-    const auto later = read(R"x("notReady":"listed as x","addressMoved":false,"startError":"x (fork)",)x"
-                            R"("startObstacle":{"reason":"a_later_code","members":["b"]})");
-    CHECK_FALSE(later.address_moved);
-    CHECK(later.start.blocker == StartBlocker{StartReason::unknown, {"b"}});
+TEST_CASE("a reason that a later version adds is unknown, and keeps its members", "[cluster_view]") {
+    const auto later = read_report(
+        R"({"id":"a","leader":true,"paused":false,"startObstacle":{"reason":"a_later_code","members":["b"]}})");
+    CHECK(later.value().start.blocker == StartBlocker{StartReason::unknown, {"b"}});
 }
 
 TEST_CASE("the status page escapes every text of a member", "[cluster_view]") {

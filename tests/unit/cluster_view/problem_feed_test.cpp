@@ -292,16 +292,6 @@ TEST_CASE("a conductor outside the cluster speaks only of itself", "[cluster_vie
     CHECK(all.last.problem.member == "a");
 }
 
-TEST_CASE("an upgrade from version 0.5 does not end the problem of a plugin", "[cluster_view][feed]") {
-    Feeds all;
-    const auto saved = read_observers(
-        R"([{"name":"chat","open":[{"key":"advice_failing/mine/","code":"advice_failing","member":"b"}]}])");
-    all.feeds.at("a") = {"a", saved.at(0)};
-    CHECK(all.run(20, {{.code = Code::advice_failing, .member = "b", .particulars = {"mine"}}}) ==
-          "a+advice_failing ");
-    CHECK(all.run(7, {}) == "a-advice_failing a-advice_failing ");
-}
-
 TEST_CASE("the election and the short stop at the end of an override are not told", "[cluster_view][feed]") {
     Feeds all;
     const Problem election{.critical = true, .code = Code::no_leader};

@@ -161,7 +161,7 @@ TEST_CASE_METHOD(Scripted, "reset-head asks op-node before it says that there is
     CHECK_THAT(be_refused("reset-head", forced),
                Contains("has gone back to block 96") && Contains("--to b") && Contains("reset-head 0x60"));
     b.fork.follows_reorganisations = c.fork.follows_reorganisations = false;
-    CHECK_THAT(be_refused("reset-head", forced), Contains("conductord 0.3"));
+    CHECK_THAT(be_refused("reset-head", forced), Contains("the function reorganisation"));
 }
 
 TEST_CASE_METHOD(Scripted, "derived blocks do not show that a reset has helped", "[reset_head]") {

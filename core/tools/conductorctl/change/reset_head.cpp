@@ -70,7 +70,7 @@ std::string fix_by_another_leader(const Cluster& cluster, const std::string& id)
             return "Let " + other.id + " do it: conductorctl pause --all; " +
                    command_for("transfer --force --to", other.id) + "; " +
                    command_for("reset-head", other.report->head->hash) + "; conductorctl resume --all";
-    return "Run conductord 0.3 or later, with a driver that has the function reorganisation, on " + id +
+    return "Run conductord with a driver that has the function reorganisation on " + id +
            ". Then look again: conductorctl status";
 }
 

@@ -352,7 +352,7 @@ std::string Session::doubt_about(const std::string& id) {
     return is_of_other_cluster(*found.report, cluster_id_) ? "it belongs to another cluster" : "";
 }
 
-// The address may lead elsewhere between the proof and the call. conductord then refuses the call; version 0.1
+// The address may lead elsewhere between the proof and the call. conductord then refuses the call; op-conductor
 // ignores the addressee.
 http::Endpoint Session::addressed_to(const std::string& id) const {
     auto endpoint = contact(id).conductor;
@@ -397,8 +397,7 @@ Response Session::call_node(const std::string& id, const std::string& method, co
         const auto params = hash.empty() ? params_of(method) : params_of(method, hash);
         auto response = reads ? call(addressed_to(id), "conductor_callNode", params)
                               : try_command(id, "conductor_callNode", params);
-        const bool declined = !response && (response.error().data == json::quote("declined") ||
-                                            report::declines_node_call(response.error().message, method));
+        const bool declined = !response && response.error().data == json::quote("declined");
         if (!declined || !target.node) return response;
     }
     if (!target.node)

@@ -183,11 +183,9 @@ private:
 
     // Nothing shows that such a member could follow, so the step is not declared safe.
     void report_unknown(const Member& member, const std::string& step) {
-        const bool old_conductord = diagnostics(member.id).is_object() && !locks(member.id).exists();
-        if (member.report && (!member.conductord || old_conductord))
+        if (member.report && !member.conductord)
             return add(member.id, Grade::warning,
-                       member.id + " runs " + (member.conductord ? "an older conductord" : "op-conductor") +
-                           ", which " + step + " locks out.",
+                       member.id + " runs op-conductor, which " + step + " locks out.",
                        "Upgrade " + member.id + " first.");
         add(member.id, Grade::warning, "It is unknown whether " + step + " locks out " + member.id + ".",
             "Fix the other findings of " + member.id + ", and run the command again.");

@@ -67,8 +67,8 @@ AskedOptions ask_for_options(Session& session, const std::vector<Member>& member
                 add_options(out.groups, member.id, json::View::parse(*response)[part]);
             ++out.answered;
         } else {
-            out.errors[member.id] = is_unknown_method(response) ? "only conductord 0.3 and later reports them"
-                                                                : response.error().message;
+            out.errors[member.id] =
+                is_unknown_method(response) ? "only conductord reports them" : response.error().message;
         }
     }
     return out;
