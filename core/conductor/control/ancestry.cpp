@@ -8,8 +8,8 @@ using peer_status::Tristate;
 
 namespace {
 
-// A node that went back for another reason confirms nothing. Neither does version 0.3, which names no first
-// block and takes a node that is behind for one that has left.
+// A node that went back for another reason confirms nothing. Neither does a report without the first dropped
+// block, because that node may only be behind.
 bool confirms(const peer_status::Status& status, const Head& first, const Head& replicated) {
     if (!status.left || !status.first_left) return false;
     if (status.left != replicated && status.left->number >= replicated.number) return false;  // before a reset

@@ -21,8 +21,8 @@ Protections protections_for(const NodeTraits& node, const ProtectionChoices& cho
     return out;
 }
 
-// A stall of the leader's conductor that moves leadership refuses the commit in progress. op-conductor and
-// versions up to 0.6 do not tell which node they have, so the follower's own node stands in for theirs.
+// A stall of the leader's conductor that moves leadership refuses the commit in progress. op-conductor does not
+// tell which node it has, so the follower's own node stands in for that one.
 bool is_patient_with_leader(const Protections& own, bool leader_guards, const ProtectionChoices& chosen) {
     return (leader_guards || own.guards_commits) && !chosen.demands_fast_failover;
 }

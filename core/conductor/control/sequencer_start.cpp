@@ -316,7 +316,7 @@ StartAction SequencerStart::fetch_head() {
 // A commit that failed when the majority was lost stays in the log, and is committed when the majority returns.
 // By then an overridden sequencer may have replaced that block. All voters must agree on the new head, because
 // this node alone could belong to another chain. Without an override the replicated blocks were published, and
-// only an operator may discard them. An older version cannot tell whether it was overridden.
+// only an operator may discard them. op-conductor cannot tell whether it was overridden.
 bool SequencerStart::override_replaced_head(const StartInputs& inputs) const {
     const auto& rows = inputs.peers.rows;
     const auto overridden = [](const peer_status::PeerEntry& row) {

@@ -6,7 +6,7 @@ namespace conductor::peer_status {
 
 namespace {
 
-// op-conductor and older versions report only their health. op-conductor is unhealthy on every stalled chain,
+// op-conductor reports only its health. It is unhealthy on every stalled chain,
 // so that tells nothing about its node.
 Continuation presumed_continuation(const Status& status, bool passes) {
     if (passes) return Continuation::ready;

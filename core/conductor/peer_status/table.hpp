@@ -66,6 +66,7 @@ struct SeenOverride {
 };
 
 /// The result of one poll. Facts that the member does not report stay unknown.
+/// A member that does not tell a fact, such as op-conductor, has its default.
 struct Status {
     ServerId id;  ///< as the member reports it; empty for an op-conductor
     Protocol protocol{Protocol::unknown};
@@ -100,22 +101,20 @@ struct Status {
     std::optional<Duration> gossip_missing{};
     std::vector<ServerId> successors{};  ///< the other members that could take over from it, as far as it knows
     /// With `left`: the first stored block that the node has dropped. The hash is zero if the log ends there,
-    /// so that the first one may be lower. Version 0.3 does not send it.
+    /// so that the first one may be lower.
     std::optional<Head> first_left{};
-    /// The age of the last question that both programs of its node have answered. Versions up to 0.4 do not
-    /// tell.
+    /// The age of the last question that both programs of its node have answered.
     std::optional<Duration> node_seen{};
-    /// For so long its `priority` moves no leader, because it has failed as one. Versions up to 0.3 do not
-    /// tell.
+    /// For so long its `priority` moves no leader, because it has failed as one.
     std::optional<Duration> relapse_wait{};
     std::string
         rpc_address{};  ///< `host:port` at which its RPC server listens; only in a report by the Raft port
-    std::optional<Head> genesis{};          ///< block 0 of its node; versions up to 0.5 do not tell
+    std::optional<Head> genesis{};          ///< block 0 of its node
     bool abandoned{false};                  ///< its node is on a branch that a reset has given up
-    bool guards_commits{false};             ///< as control::Protections; versions up to 0.6 do not tell
-    bool drained{false};                    ///< an operator may stop it; versions up to 0.6 do not tell
+    bool guards_commits{false};             ///< as control::Protections
+    bool drained{false};                    ///< an operator may stop it
     std::string peer_id{};                  ///< of its node, in the nodes' gossip network
-    std::optional<std::int64_t> unix_ms{};  ///< its wall clock; versions up to 0.11 do not tell
+    std::optional<std::int64_t> unix_ms{};  ///< its wall clock
     ChainIdentity chain{};                  ///< of its node
     Term gossip_lost_in{};                  ///< as control::GossipRound::joined_in()
     friend bool operator==(const Status&, const Status&) = default;

@@ -38,7 +38,7 @@ peer_status::Status status_of(const Facts& facts) {
     if (facts.compat_go || facts.witness) out.builder = Tristate::unknown;
     // Such a member outranks no healthy leader. It can still replace one that fails.
     if (out.health == Health::healthy && facts.unproven_gate) out.health = Health::degraded;
-    // "Unhealthy" means "cannot lead" to every transfer strategy, and to members of older versions.
+    // "Unhealthy" means "cannot lead" to every transfer strategy.
     if (out.witness || facts.foreign_node || out.forked == Tristate::yes || out.offers_rival == Tristate::yes)
         out.health = Health::unhealthy;
     return out;

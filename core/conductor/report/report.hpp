@@ -159,7 +159,7 @@ struct Alert {
     std::int64_t notified_ms{1};        ///< unix time, or just after the last end of this key if that is later
     bool seen{true};                    ///< as it was notified, by this member's latest diagnosis
     std::vector<std::string> causes{};  ///< digests, in ascending order
-    std::string group_key{};            ///< a digest, equal in the problems of one post; empty from version 0.5
+    std::string group_key{};            ///< a digest, equal in the problems of one post
     bool filtered{false};  ///< an observer has passed over its beginning or its end, so a reader may lack that
     void fields(auto& f) {
         f("key", key)("code", code)("member", member)("text", text)("fix", fix)("critical", critical);
@@ -203,7 +203,7 @@ struct OverrideState {
     bool ending{false};  ///< it has expired or was ended, and the node has not confirmed its stop yet
     bool ended{false};   ///< and no resume has followed. op-node keeps its own override until it restarts
     /// The highest block that its node has had under the override, which no log has. It stays after the end of
-    /// the override, until the next resume. Versions up to 0.9 do not tell.
+    /// the override, until the next resume.
     std::optional<Block> head{};
     friend bool operator==(const OverrideState&, const OverrideState&) = default;
 };
@@ -247,7 +247,7 @@ struct Rank {
 
 struct Payloads {
     std::vector<std::string> unknown_keys{};  ///< of the replicated head, as far as it has them in memory
-    /// It could give such keys of that block to its node. Versions up to 0.5 do not tell, and drop them.
+    /// It could give such keys of that block to its node. op-conductor does not tell, and drops them.
     std::optional<bool> keeps_unknown_keys{};
     std::string unknown_layout{};  ///< why it could not decode a payload; no block was stored since
     std::string wrong_hash{};      ///< of the last payload that it has checked, although all keys are known
@@ -271,7 +271,7 @@ struct Peers {
     std::vector<std::string> awaited{};
     std::vector<std::string> overridden{};  ///< it has seen their override, and they have not denied it since
     std::map<std::string, std::string> configured{};  ///< the URLs of `peers.rpc`, masked
-    /// They were drained when it last heard from them. Versions up to 0.6 do not tell.
+    /// They were drained when it last heard from them.
     std::optional<std::vector<std::string>> drained{};
     std::vector<std::string> linked{};  ///< its node is known to have a connection to theirs
     std::map<std::string, std::int64_t> clock_behind_ms{};  ///< at least, if that is more than 2 s
@@ -326,7 +326,7 @@ struct Report {
     std::optional<Pause> pause{};
     bool overridden{false};
     OverrideState own_override{};
-    std::optional<peer_status::NodeTraits> node{};  ///< empty until its driver tells; versions up to 0.6 do not
+    std::optional<peer_status::NodeTraits> node{};  ///< empty until its driver tells
     bool guards_commits{false};                     ///< as control::Protections
     std::optional<bool> sequencing{};
     FailedStart start{};
@@ -334,7 +334,7 @@ struct Report {
     bool publishes_unstored{false};  ///< this leader's node makes blocks and does not commit them
     std::optional<Block> head{};     ///< newest block of its node
     std::optional<Block> stored_head{};  ///< the replicated head, as far as it has applied the log
-    std::optional<LogEnd> log_end{};     ///< only while it knows no leader; versions up to 0.8 do not tell
+    std::optional<LogEnd> log_end{};     ///< only while it knows no leader
     NodeBlocker node_blocker{};
     std::string wrong_chain{};  ///< the fact by which its node is on another chain than the configured one
     std::optional<peer_status::ChainIdentity> node_chain{};

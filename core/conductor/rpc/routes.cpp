@@ -167,7 +167,7 @@ http::HttpResponse Routes::probe(const http::RequestHead& head) const {
         const bool leader = takes_traffic();
         return json_response(leader ? 200 : 503, leader ? "{\"leader\":true}\n" : "{\"leader\":false}\n");
     }
-    // A parameter and not a path, so that an older version answers the same probe with its plain readiness.
+    // A parameter and not a path, because it only narrows the same probe.
     auto why = head.query == "caught-up" && options_.not_caught_up ? options_.not_caught_up()
                                                                    : parts_.cluster.not_ready();
     if (parts_.control.stopped()) why = "stopped";

@@ -84,7 +84,7 @@ void PeerWatch::poll(const control::MembershipView& membership) {
     allowed_.set_members(membership.servers);
 }
 
-// A conductord reports only to the members that it lists. op-conductor and older versions refuse the question.
+// A conductord reports only to the members that it lists. op-conductor refuses the question.
 void PeerWatch::ask_host_of(const consensus::Sender& candidate, Answered done) {
     if (links_ == nullptr) return;
     links_->ask_stranger(

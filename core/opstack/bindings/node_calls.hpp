@@ -1,6 +1,6 @@
 // The calls to this member's node that do not come from the control loop: status queries and an operator's
 // commands. All go through the sequencer driver. If the driver lacks an optional function, op-node's method is
-// tried at `node.rpc`, because drivers of ABI 0.1 rely on that. Core thread, unless stated otherwise.
+// tried at `node.rpc`, as plugin.h promises every driver. Core thread, unless stated otherwise.
 #pragma once
 
 #include <boost/asio/any_io_executor.hpp>

@@ -49,12 +49,12 @@ public:
     /// Returns the JSON envelope. The caller must verify its block hash.
     void payload_at(BlockNumber number, Limit limit, Done<std::string> done);
     void has_override_conductor(Limit limit, Done<bool> done);
-    /// These three fail with the status UNSUPPORTED if the driver lacks them, as one of ABI 0.1 does.
+    /// These three fail with the status UNSUPPORTED if the driver lacks them.
     void override_conductor(Limit limit, Done<control::Done> done);
     void chain_facts(Limit limit, Done<std::string> done);
     void node_status(Limit limit, Done<std::string> done);
     /// `newest` is what unsafe_head() has just returned. Fails with the status UNSUPPORTED if the driver lacks
-    /// the function, as one of ABI 0.1 or 0.2 does.
+    /// the function.
     void reorganisation(const Block& newest, Limit limit, Done<Reorganisation> done);
     /// Fails with the status UNSUPPORTED if the driver lacks that table.
     void node_traits(Limit limit, Done<control::NodeTraits> done);

@@ -76,7 +76,7 @@ using Message = std::variant<AppendRequest, AppendReply, VoteRequest, VoteReply,
 struct Sender {
     ServerId id;
     std::string address;
-    /// The sender's mark, for Admission. No value: op-conductor and conductord 0.1, which know no cluster ids.
+    /// The sender's mark, for Admission. No value: op-conductor, which knows no cluster ids.
     std::optional<ClusterId> cluster{};
 };
 

@@ -112,7 +112,7 @@ void tidy(FileSystem& files, const std::string& directory) {
         std::erase(names, "lock");
         if (!names.empty()) move_all(files, names, folder, directory);
         // An op-conductor may have opened the old log and be waiting for its lock. It fails on this second
-        // file. Until now that file has kept versions up to 0.8 from opening half a store.
+        // file.
         put_notice(files, directory, storage::go_vote_file);
     }
     remove_tree(files, folder);

@@ -17,8 +17,8 @@ namespace {
 
 constexpr const char* wrong_protocol = "operation not supported with current protocol version";
 
-// hashicorp/raft and older members answer a version that they do not know with an error, before they look at
-// the request. An unknown type byte would cost the connection, and an error in their log.
+// hashicorp/raft answers a version that it does not know with an error, before it looks at
+// the request. An unknown type byte would cost the connection, and an error in its log.
 constexpr std::int64_t report_version = 1001;
 constexpr std::int64_t full_report_version = 1002;
 

@@ -104,7 +104,8 @@ bool Cluster::forked(const Member& member) const {
     const auto& report = *member.report;
     if (rivals_override(*this, report)) return true;
     if (override_left_the_log(*this)) return false;
-    // The leader's log is the newest. A member that is cut off judges by an old one, and 0.1 does not judge.
+    // The leader's log is the newest. A member that is cut off judges by an old one, and op-conductor does not
+    // judge.
     const auto* leading = leader();
     const auto& best = leading != nullptr ? *leading->report : report;
     for (const auto& block :

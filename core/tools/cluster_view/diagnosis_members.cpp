@@ -262,7 +262,7 @@ void check_pause(Diagnosis& d, const Member& member, const Report& report) {
         return;
     const bool leads = &member == d.leader;
     const auto details = pause_details(report);
-    // With compat=go, and before version 0.3, resuming an unhealthy leader stops its sequencer.
+    // With compat=go, as with op-conductor, resuming an unhealthy leader stops its sequencer.
     d.add(Severity::warning, Code::paused, &member,
           member.id +
               (leads ? " is paused. If its sequencer fails, it does not transfer leadership."

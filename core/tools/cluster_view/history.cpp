@@ -134,7 +134,7 @@ std::optional<Event> corrected(const Cluster& cluster, Event event) {
         if (transfer != nullptr) event.planned = transfer->planned;
         return event;
     }
-    // A follower takes a transfer for a loss if it has missed the vote request, or if it is older than 0.9.
+    // A follower takes a transfer for a loss if it has missed the vote request.
     // The old and the next leader know better.
     const auto elections = elections_of(cluster);
     const bool under_way =

@@ -12,7 +12,8 @@ namespace {
 
 // A leader follows a reorganisation within this time, and a repair from the log moves its node as often.
 constexpr std::int64_t reaction_ms = 3000;
-// A leader of version 0.2 gives gossip `control.catchup-timeout`, which is 36 s, before it posts a long gap.
+// A leader that tells no rank, as with compat=go, gives gossip `control.catchup-timeout`, which is 36 s, before
+// it posts a long gap.
 constexpr std::int64_t long_repair_ms = 45'000;
 // Posts fail while op-node resets. By this time it has done so, or its driver names the obstacle.
 constexpr std::int64_t node_reset_ms = 25'000;
@@ -100,7 +101,7 @@ bool is_being_repaired(const Report& report) {
            report.head_age_ms.value_or(reaction_ms) < reaction_ms;
 }
 
-// An older member has no code for this refusal.
+// A member whose driver lacks `reorganisation` has no code for this refusal.
 bool disowns_head(const Report& report) {
     if (reason_of(report) == StartReason::left) return true;
     return !report.fork.follows_reorganisations && reason_of(report) == StartReason::start_failed &&
@@ -116,8 +117,8 @@ bool keeps_head(const Cluster& cluster, const Member& member) {
     if (report.fork.left || report.fork.offers_conflict || disowns_head(report)) return false;
     if (report.head != stored)
         return report.head->number > stored.number && report.fork.branch != Branch::forked;
-    // An older member reports the head of its engine, which stays when the node goes back. Only a start shows
-    // that.
+    // A member whose driver lacks `reorganisation` reports the head of its engine, which stays when the node
+    // goes back. Only a start shows that.
     return report.fork.follows_reorganisations || !member.conductord || !has_had_its_turn(cluster, member);
 }
 

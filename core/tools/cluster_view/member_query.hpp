@@ -11,7 +11,7 @@ namespace conductor::cluster_view {
 boost::asio::awaitable<void> query_member(http::Client& client, const Contact& contact, Duration timeout,
                                           Member& member);
 
-/// The reports that this member can get through Raft, and its own. Empty if it fails, or is an older version.
+/// The reports that this member can get through Raft, and its own. Empty if it fails, or is an op-conductor.
 boost::asio::awaitable<std::vector<Report>> query_cluster(http::Client& client, const Contact& contact,
                                                           Duration timeout);
 

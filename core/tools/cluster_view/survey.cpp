@@ -129,8 +129,8 @@ bool may_be_relayed(const Member& member) {
     return member.listed && !member.report && !member.locked() && !member.foreign;
 }
 
-// Version 0.4 gives no full report through Raft. Such a member looks dead from another host, and the advice for
-// a lost majority would fork the chain.
+// A member gives no report through Raft to a caller whose token it does not know. With a private RPC port it
+// looks dead from another host, and the advice for a lost majority would fork the chain.
 void explain_loopback(Cluster& cluster) {
     for (auto& member : cluster.members) {
         const auto knows_why = [&](const Member& other) {

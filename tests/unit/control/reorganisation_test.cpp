@@ -53,7 +53,7 @@ TEST_CASE("a second opinion concerns the same first block", "[control][reorganis
     };
     CHECK_FALSE(confirmed_by(block(3)));
     CHECK_FALSE(confirmed_by(block(9)));
-    CHECK_FALSE(confirmed_by(std::nullopt));  // version 0.3
+    CHECK_FALSE(confirmed_by(std::nullopt));
     CHECK(confirmed_by(Head{BlockNumber{9}, {}}));
     CHECK_FALSE(confirmed_by(Head{BlockNumber{7}, {}}));
 }

@@ -305,7 +305,7 @@ void plan_override_on(Change& change) {
                                        params_of(json::Object{}.add("reason", override_pause)));
             } catch (const CommandError&) {
                 change.session.command(id,
-                                       "conductor_pause");  // op-conductor and conductord 0.1 take no reason
+                                       "conductor_pause");  // op-conductor takes no reason
             }
         });
     change.step("override leadership on the conductor of " + id + period,

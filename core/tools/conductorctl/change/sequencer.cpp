@@ -84,7 +84,7 @@ std::string try_start(Change& change, const std::string& id, std::uint64_t least
     if (!hash || head["number"].u64().value_or(least) < least)
         return "the node of " + id + " has not found its head yet";
     auto started = change.session.call_node(id, "admin_startSequencer", *hash);
-    // Only a node that is called past a driver rejects the hash: that of op-conductor or conductord 0.1.
+    // Only a node that is called past a driver rejects the hash: that of op-conductor.
     if (!started && started.error().code == invalid_params_code)
         started = change.session.call_node(id, "admin_startSequencer");
     if (!started && report::read_error(started.error().message).already_started) return {};

@@ -357,7 +357,7 @@ private:
         if (!compared.empty()) otherwise_ok("equal on " + text::join(compared));
     }
 
-    // An older member, and a driver without traits, have nothing to tell.
+    // op-conductor, and a driver without traits, have nothing to tell.
     void check_node(const Member& member) {
         if (!member.report || !member.report->node) return;
         begin("node", member.id);
