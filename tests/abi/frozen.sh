@@ -1,5 +1,5 @@
 #!/bin/sh
-# Checks that the frozen headers of each ABI version still compile to their recorded layout, and that the
+# Checks that the frozen headers still compile to their recorded layout, and that the
 # current headers have the layout of their version, keep every older member in its place, and that the packages
 # provide every version.
 # usage: frozen.sh SDK_DIRECTORY SIZES_C
@@ -18,16 +18,17 @@ for frozen in "$sdk"/abi/[0-9]*.[0-9]*; do
     echo "these members of $version have moved or are gone"
     exit 1
   fi
-  if [ "$version" != "$today" ]; then
-    if ! grep -q "provides=.*@ABI_MAJOR@ (= $version)" "$sdk/../packaging/packages.sh" ||
-      ! grep -qx "Provides: conductord-plugin-abi-@ABI_MAJOR@ = $version" "$sdk/../packaging/rpm/conductord.spec.in"; then
-      echo "the deb and the rpm of the daemon must both provide ABI $version"
-      exit 1
-    fi
-  else
+  if [ "$version" = "$today" ]; then
     diff -u "$frozen/sizes.txt" "$sdk/abi/sizes.txt" || { echo "the layout has changed: raise the minor above $today"; exit 1; }
     found=1
   fi
 done
 [ $found = 1 ] || { echo "ABI $today has no frozen headers in sdk/abi/$today"; exit 1; }
 grep -q "^$today  " "$sdk/abi/CHANGES" || { echo "ABI $today has no line in sdk/abi/CHANGES"; exit 1; }
+for version in $(sed -n 's/^\([0-9][0-9.]*\)  .*/\1/p' "$sdk/abi/CHANGES" | grep -vxF "$today"); do
+  if ! grep -q "provides=.*@ABI_MAJOR@ (= $version)" "$sdk/../packaging/packages.sh" ||
+    ! grep -qx "Provides: conductord-plugin-abi-@ABI_MAJOR@ = $version" "$sdk/../packaging/rpm/conductord.spec.in"; then
+    echo "the deb and the rpm of the daemon must both provide ABI $version"
+    exit 1
+  fi
+done

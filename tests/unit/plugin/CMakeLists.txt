@@ -21,11 +21,10 @@ target_compile_definitions(test_plugin PRIVATE CONDUCTOR_TEST_PLUGINS="${CONDUCT
 
 test_library(sample SOURCES libraries/sample.cpp)
 test_library(memory SOURCES libraries/memory.c)
-# The same source with the frozen headers, to test binary compatibility.
+# The same source with the frozen headers and the shortest table, to test binary compatibility.
 test_library(memory-frozen SOURCES libraries/memory.c)
-target_include_directories(memory-frozen BEFORE PRIVATE ${PROJECT_SOURCE_DIR}/sdk/abi/0.1)
-test_library(memory-frozen-0.2 SOURCES libraries/memory.c)
-target_include_directories(memory-frozen-0.2 BEFORE PRIVATE ${PROJECT_SOURCE_DIR}/sdk/abi/0.2)
+target_include_directories(memory-frozen BEFORE PRIVATE ${PROJECT_SOURCE_DIR}/sdk/abi/0.3)
+target_compile_definitions(memory-frozen PRIVATE FIRST_ABI)
 test_library(hangs SOURCES libraries/hangs.cpp)
 test_library(crash-in-constructor SOURCES libraries/crash_in_constructor.cpp)
 foreach(variant IN ITEMS other_abi other_minor bad_magic short_entry unlike_note short_table no_table no_symbol

@@ -68,7 +68,7 @@ TransferMember member(const std::string& id, Health health = Health::healthy, Tr
 }  // namespace
 
 TEST_CASE("a driver in plain C starts, stops and reports its head", "[plugin][driver]") {
-    const std::string library = GENERATE("memory", "memory-frozen", "memory-frozen-0.2");
+    const std::string library = GENERATE("memory", "memory-frozen");
     MemoryDriver memory{library};
     const auto head = memory.ask<Block>(&SequencerDriver::unsafe_head);
     REQUIRE(head);
@@ -136,8 +136,7 @@ TEST_CASE("a head may be the newest block, but not above it", "[plugin][driver]"
 }
 
 TEST_CASE("a driver that is older than ABI 0.3 cannot recognise a reorganisation", "[plugin][driver]") {
-    const std::string library = GENERATE("memory-frozen", "memory-frozen-0.2");
-    MemoryDriver memory{library};
+    MemoryDriver memory{"memory-frozen"};
     const auto found = memory.reorganisation(memory.block(10));
     REQUIRE_FALSE(found);
     CHECK(found.error().status == CONDUCTOR_UNSUPPORTED);

@@ -2,9 +2,20 @@
  * that skips members known to be unfit. */
 #include <conductor/services.h>
 #include <poll.h>
+#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#ifdef FIRST_ABI
+#define ABI "abi=0.1"
+#define MINOR 1
+#define DRIVER_SIZE (offsetof(conductor_sequencer_driver, payload_at) + sizeof(void*))
+#else
+#define ABI "abi=0.3"
+#define MINOR CONDUCTOR_ABI_MINOR
+#define DRIVER_SIZE sizeof(conductor_sequencer_driver)
+#endif
 
 typedef struct memory {
     conductor_plugin table;
@@ -94,7 +105,6 @@ static conductor_status payload_at(void* self, const conductor_call* call, uint6
                               (unsigned long long)number);
     return envelope.append(envelope.self, t) == 1 ? CONDUCTOR_OK : CONDUCTOR_TRUNCATED;
 }
-#if CONDUCTOR_ABI_MINOR >= 3
 /* The node builds on block 7 and has derived block 5, also if that does not fit `newest`. It has neither for a
  * block that it does not know. */
 static conductor_status reorganisation(void* self, const conductor_call* call, const conductor_block* newest,
@@ -107,11 +117,8 @@ static conductor_status reorganisation(void* self, const conductor_call* call, c
     out->settled = block(5);
     return CONDUCTOR_OK;
 }
-#endif
-static const conductor_sequencer_driver driver = {.size = sizeof driver,
-#if CONDUCTOR_ABI_MINOR >= 3
+static const conductor_sequencer_driver driver = {.size = DRIVER_SIZE,
                                                   .reorganisation = reorganisation,
-#endif
                                                   .start_sequencer = start_sequencer,
                                                   .stop_sequencer = stop_sequencer,
                                                   .active = active,
@@ -177,13 +184,6 @@ static conductor_status create(const char* id, const conductor_host* host, const
     *out = &m->table;
     return CONDUCTOR_OK;
 }
-#if CONDUCTOR_ABI_MINOR == 1
-#define ABI "abi=0.1"
-#elif CONDUCTOR_ABI_MINOR == 2
-#define ABI "abi=0.2"
-#else
-#define ABI "abi=0.3"
-#endif
 #define NOTE(variable, kind, id)                                                         \
     __attribute__((used, section(".note.conductord"), aligned(4))) static const struct { \
         uint32_t name_size, text_size, type;                                             \
@@ -193,11 +193,5 @@ NOTE(driver_note, CONDUCTOR_SEQUENCER_DRIVER, "org.example.memory-driver");
 NOTE(transfer_note, CONDUCTOR_LEADER_TRANSFER, "org.example.next-fit");
 
 extern __attribute__((visibility("default"))) const conductor_entry conductor_plugin_v1;
-const conductor_entry conductor_plugin_v1 = {sizeof(conductor_entry),
-                                             CONDUCTOR_ABI_MAGIC,
-                                             CONDUCTOR_ABI_MAJOR,
-                                             CONDUCTOR_ABI_MINOR,
-                                             0,
-                                             0,
-                                             describe,
-                                             create};
+const conductor_entry conductor_plugin_v1 = {
+    sizeof(conductor_entry), CONDUCTOR_ABI_MAGIC, CONDUCTOR_ABI_MAJOR, MINOR, 0, 0, describe, create};
