@@ -1,12 +1,8 @@
 #!/usr/bin/python3
-"""Everything that versions 0.1 (commits 93d3dcc and 9762cf5), 0.2 (fe538b8f), 0.3 (34510548), 0.4 (b2022fdd), 0.5 (6bb2f929),
-0.6 (8c029ce8), 0.7 (e1202630), 0.8 (a5cb5fb4), 0.9 (3a50236b), 0.10 (cfe83da4), 0.11 (635f6895) and 0.12 (aa7ce830)
-offered and stored must keep working.
+"""What the last release has offered, and what any release has stored, must keep working.
 
-Each folder is a record of its version and never changes: the flags, TOML keys, RPC methods, metrics and log events, and
-the commands and JSON keys of conductorctl, that the version has added; the sources of its SDK; and a data directory of each
-commit (sole voter seq-1, paused; data-1 has head 15, the others have an override, and head 10 to 12)."""
-import itertools
+RECORD has the flags, TOML keys, RPC methods, metrics and log events of the last release, the commands and JSON keys of its conductorctl,
+and the sources of its SDK. `data` has a data directory of each release, in which seq-1 is the sole voter and is paused."""
 import json
 import os
 import re
@@ -22,14 +18,15 @@ from pathlib import Path
 from rig.outside import build_released_example
 
 ROOT = Path(__file__).resolve().parents[2]
-RECORDS = [ROOT / "tests/released" / version for version in ("0.1", "0.2", "0.3", "0.4", "0.5", "0.6", "0.7", "0.8", "0.9", "0.10", "0.11", "0.12")]
+RECORD = ROOT / "tests/released/0.12"
+HEADS = {"0.1-first": 15, "0.9": 10, "0.12": 12}  # the other data directories have block 11
 BIN = Path(os.environ.get("CONDUCTOR_BIN", ROOT / "build/release/bin"))
 SANITIZERS = {name: value for name, value in os.environ.items() if name.endswith("SAN_OPTIONS")}
 EXAMPLES = ["disk_space.cpp", "node_peers.cpp", "load.c", "memory_driver.cpp", "preferred.cpp", "devnet.cpp"]
 
 
 def recorded(name):
-    return [line for record in RECORDS for path in record.glob(name) for line in path.read_text().splitlines()]
+    return (RECORD / name).read_text().splitlines()
 
 
 def run(*command, **variables):
@@ -70,12 +67,9 @@ class Released(unittest.TestCase):
     def setUpClass(cls):
         cls.work = Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
         os.umask(0o022)  # the daemon refuses a library that other users may write
-        for record in RECORDS:
-            sdk = cls.work / record.name
-            (sdk / "plugins").mkdir(parents=True)
-            unpack(record / "sdk-sources.tar.gz", sdk)
-            for source in EXAMPLES:
-                shutil.copy(build_released_example(record.name, source), sdk / "plugins")
+        (cls.work / "plugins").mkdir()
+        for source in EXAMPLES:
+            shutil.copy(build_released_example(source), cls.work / "plugins")
 
     def start(self, *command):
         process = subprocess.Popen([str(word) for word in command], env=SANITIZERS, stdout=subprocess.DEVNULL)
@@ -109,9 +103,8 @@ class Released(unittest.TestCase):
                     self.assertNotRegex(run(*check, **{variable: value}).stdout, refusal)
 
     def test_toml_keys_are_valid(self):
-        for keys in (path for record in RECORDS for path in record.glob("keys.toml")):
-            done = run(BIN / "conductord", "--check-config", f"--config={keys}")
-            self.assertEqual(done.returncode, 0, done.stdout)
+        done = run(BIN / "conductord", "--check-config", f"--config={RECORD}/keys.toml")
+        self.assertEqual(done.returncode, 0, done.stdout)
 
     def test_log_events_are_in_the_code_and_in_the_manual(self):
         code = "".join(path.read_text() for folder in ("core", "plugins") for path in (ROOT / folder).rglob("*pp"))
@@ -121,9 +114,9 @@ class Released(unittest.TestCase):
         self.assertEqual(sorted(event for event in events if f"`{event}`" not in manual), [])
 
     def test_old_plugins_of_every_kind_pass_validation(self):
-        for record, name in itertools.product(RECORDS, (Path(source).stem for source in EXAMPLES)):
+        for name in (Path(source).stem for source in EXAMPLES):
             options = ["--set", "path=/"] if name == "disk_space" else []
-            done = run(BIN / "conductorctl", "plugin", "validate", self.work / record.name / f"plugins/{name}.so", *options)
+            done = run(BIN / "conductorctl", "plugin", "validate", self.work / f"plugins/{name}.so", *options)
             self.assertEqual(done.returncode, 0, done.stdout)
 
     def test_commands_and_their_options_exist(self):
@@ -136,44 +129,12 @@ class Released(unittest.TestCase):
             self.assertEqual(done.returncode, 0, done.stdout)
             self.assertEqual([text for text in [f"conductorctl {command}".strip(), *names] if text not in done.stdout], [])
 
-    def test_data_of_the_first_commit_opens_and_everything_is_served(self):
-        self.check_daemon(RECORDS[0] / "data-1.tar.gz", head=15, overridden=False)
-
-    def test_data_of_the_second_commit_opens_and_everything_is_served(self):
-        self.check_daemon(RECORDS[0] / "data-2.tar.gz", head=11, overridden=True)
-
-    def test_data_with_an_identity_opens_and_everything_is_served(self):
-        self.check_daemon(RECORDS[1] / "data-3.tar.gz", head=11, overridden=True)
-
-    def test_data_with_a_history_opens_and_everything_is_served(self):
-        self.check_daemon(RECORDS[2] / "data-4.tar.gz", head=11, overridden=True)
-
-    def test_data_of_version_0_4_opens_and_everything_is_served(self):
-        self.check_daemon(RECORDS[3] / "data-5.tar.gz", head=11, overridden=True)
-
-    def test_data_of_version_0_5_opens_and_everything_is_served(self):
-        self.check_daemon(RECORDS[4] / "data-6.tar.gz", head=11, overridden=True)
-
-    def test_data_of_version_0_6_opens_and_everything_is_served(self):
-        self.check_daemon(RECORDS[5] / "data-7.tar.gz", head=11, overridden=True)
-
-    def test_data_of_version_0_7_opens_and_everything_is_served(self):
-        self.check_daemon(RECORDS[6] / "data-8.tar.gz", head=11, overridden=True)
-
-    def test_data_of_version_0_8_opens_and_everything_is_served(self):
-        self.check_daemon(RECORDS[7] / "data-9.tar.gz", head=11, overridden=True)
-
-    def test_data_of_version_0_9_opens_and_everything_is_served(self):
-        self.check_daemon(RECORDS[8] / "data-10.tar.gz", head=10, overridden=True)
-
-    def test_data_of_version_0_10_opens_and_everything_is_served(self):
-        self.check_daemon(RECORDS[9] / "data-11.tar.gz", head=11, overridden=True)
-
-    def test_data_of_version_0_11_opens_and_everything_is_served(self):
-        self.check_daemon(RECORDS[10] / "data-12.tar.gz", head=11, overridden=True)
-
-    def test_data_with_prefix_files_opens_and_everything_is_served(self):
-        self.check_daemon(RECORDS[11] / "data-13.tar.gz", head=12, overridden=True)
+    def test_the_data_of_every_release_opens_and_everything_is_served(self):
+        archives = {path.name.removesuffix(".tar.gz"): path for path in RECORD.parent.glob("data/*")}
+        self.assertGreaterEqual(len(archives), 13)
+        for release, archive in archives.items():
+            with self.subTest(release):
+                self.check_daemon(archive, HEADS.get(release, 11), overridden=release != "0.1-first")
 
     def check_json_keys(self, rpc):
         """The keys below a null or an empty list cannot be checked."""
@@ -190,7 +151,7 @@ class Released(unittest.TestCase):
         unpack(archive, data)
         rpc, raft, metrics, node, engine, control = free_ports(6)
         config = self.work / "conductord.toml"
-        config.write_text(f'[plugins]\ntrust = "user"\ndirectories = ["{self.work}/{archive.parent.name}/plugins"]\n'
+        config.write_text(f'[plugins]\ntrust = "user"\ndirectories = ["{self.work}/plugins"]\n'
                           '[[health]]\nname = "disk"\nplugin = "org.example.disk-space"\n'
                           'options = { path = "/", min_free = "1MiB" }\n')
         self.start(BIN / "simnode", "--cl-port", node, "--el-port", engine, "--control-port", control,

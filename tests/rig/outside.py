@@ -51,9 +51,9 @@ def compile_plugins(folder, examples, own):
     return prefix / "lib/conductord/plugins"
 
 
-def build_released_example(version, source):
-    """Builds an example with the SDK of a released version, and returns the library."""
-    archive, library = ROOT / "tests/released" / version / "sdk-sources.tar.gz", f"{Path(source).stem}.so"
+def build_released_example(source):
+    """Builds an example with the SDK of the last release, and returns the library."""
+    archive, library = ROOT / "tests/released/0.12/sdk-sources.tar.gz", f"{Path(source).stem}.so"
 
     def build(folder):
         run("tar", "xf", archive, cwd=folder)

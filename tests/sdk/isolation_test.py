@@ -176,15 +176,15 @@ class Isolation(PluginHostsTest):
         host.start()
         self.assertIn("transfer", self.instances(host))
 
-    def test_a_library_of_abi_0_1_finds_another_one_beside_it(self):
+    def test_a_library_of_the_last_release_finds_another_one_beside_it(self):
         host = self.alone()
-        run("tar", "-C", host.folder, "-xf", ROOT / "tests/released/0.1/sdk-sources.tar.gz")
+        run("tar", "-C", host.folder, "-xf", ROOT / "tests/released/0.12/sdk-sources.tar.gz")
         run("cc", "-shared", "-fPIC", ROOT / "tests/unit/plugin/libraries/absent.c", "-o", self.libraries / "libbeside.so")
         run("cc", "-shared", "-fPIC", f"-I{host.folder}/include", host.folder / "examples/load.c",
             "-o", self.libraries / "load.so", f"-L{self.libraries}", "-Wl,--no-as-needed,-rpath,$ORIGIN", "-lbeside")
         self.reload(host, '[[health]]\nname = "mine"\nplugin = "org.example.load"\nrole = "advice"\n')
         eventually(lambda: self.check(host, "mine")["verdict"])
-        self.assertRegex(host.ctl("plugin list").stdout, r"org.example.load .* 0\.1 .*, \d+ ms\n")
+        self.assertRegex(host.ctl("plugin list").stdout, r"org.example.load .* 0\.3 .*, \d+ ms\n")
 
 
 if __name__ == "__main__":

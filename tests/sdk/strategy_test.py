@@ -10,7 +10,7 @@ from rig.plugin_hosts import PluginHostsTest
 class Omission(PluginHostsTest):
     @classmethod
     def setUpClass(cls):
-        cls.library = build_released_example("0.1", "preferred.cpp")
+        cls.library = build_released_example("preferred.cpp")
 
     def test_the_omitted_member_leads_only_if_no_other_can(self):
         hosts = self.prepare(3, '[transfer]\nplugin = "org.example.preferred"\noptions = { order = ["seq-1", "seq-3"] }\n')

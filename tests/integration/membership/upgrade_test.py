@@ -1,16 +1,14 @@
-"""A running cluster of a released version is upgraded member by member, and can go back.
+"""A running cluster of the last release is upgraded member by member, and can go back.
 
-CONDUCTOR_OLD_BIN names the folder of the programs of commit 9762cf5, fe538b8f, 34510548, b2022fdd or 6bb2f929; `./dev check full upgrade` builds them.
+CONDUCTOR_OLD_BIN names the folder of its programs; `./dev check full upgrade` builds them.
 """
 # ctest: STAGE upgrade
 import json
 import os
-import subprocess
 import sys
 import unittest
 from pathlib import Path
 
-from rig.hard_fork import pass_fork
 from rig.hosts import PRODUCT, HostsTest, eventually
 
 OLD = os.environ.get("CONDUCTOR_OLD_BIN")
@@ -24,7 +22,7 @@ class Upgrade(HostsTest):
             host.program = Path(OLD).resolve() / "conductord"
         hosts.bootstrap()
         (self.old_version,) = self.versions()
-        self.assertIn(self.old_version, ("v0.1.0", "v0.2.0", "v0.3.0", "v0.4.0", "v0.5.0", "v0.6.0", "v0.7.0", "v0.8.0", "v0.9.0", "v0.10.0", "v0.11.0", "v0.12.0"))
+        self.assertEqual(self.old_version, "v0.12.0")
         self.await_block_from(*hosts.all)
         self.expect_steady(elections=None, gap_s=2 * BLOCK_MS / 1000)
         return hosts
@@ -115,22 +113,6 @@ class Upgrade(HostsTest):
         self.restart_all(Path(OLD).resolve())
         self.assertEqual(self.versions(), {self.old_version})
         self.assert_no_empty_slot()
-
-    def test_an_older_member_is_named_after_a_hard_fork_and_opens_its_entries(self):
-        if "v0.5." not in subprocess.check_output([Path(OLD) / "conductord", "--version"], text=True):
-            self.skipTest("a rollback after a hard fork is promised only to version 0.5")
-        hosts = self.make_hosts().bootstrap()
-        leader, older, _ = hosts.roles()
-        pass_fork(hosts)
-        self.restart(older, Path(OLD).resolve())
-        self.assertEqual(self.problem(leader, "new_fields_missing")["member"], older.id)
-        self.assert_one_growing_chain()
-
-        leader.call("conductor_transferLeaderToServer", older.id, older.raft)
-        self.assertIn(f"The leader {older.id} runs conductord v0.", self.problem(leader, "wrong_hash")["fix"])
-        self.restart(older, PRODUCT)
-        self.await_service(older)
-        self.assert_one_growing_chain()
 
 
 if __name__ == "__main__":

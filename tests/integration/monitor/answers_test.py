@@ -1,6 +1,6 @@
-"""`conductor_peerStatus` and `conductor_status` keep every key and meaning of version 0.3.
+"""`conductor_peerStatus` and `conductor_status` keep every key and meaning that the fixture has.
 
-With `--record` and that version in CONDUCTOR_PRODUCT_BIN, this script writes the fixture.
+With `--record` and the last release in CONDUCTOR_PRODUCT_BIN, this script writes the fixture.
 """
 import json
 import sys
@@ -10,7 +10,7 @@ import unittest
 from rig.harness import ROOT
 from rig.hosts import HostsTest, eventually
 
-FIXTURE = ROOT / "tests/released/0.3/answers.json"
+FIXTURE = ROOT / "tests/released/0.12/answers.json"
 RECORDS = "--record" in sys.argv
 AS_RECORDED = {"RAFT_HEARTBEAT_TIMEOUT": "5s", "RAFT_ELECTION_TIMEOUT": "5s", "RAFT_LEASE_TIMEOUT": "5s"}  # the answers name the lease
 # Only the type of these is compared.
