@@ -95,21 +95,8 @@ class Rendering(unittest.TestCase):
         self.assertEqual(limits({"options": {"NETWORK": "ours", "CONTROL_BLOCK_TIMEOUT": None}}),
                          {"NETWORK": "ours", "HEALTHCHECK_UNSAFE_INTERVAL": "12"})
 
-    def test_an_upgrade_runs_no_bootstrap_with_an_image_that_would_undo_a_pause(self):
-        for tag, runs in (("0.9.0", False), ("v0.10.0", False), ("0.11.0", True), ("1.10.0", True)):
-            self.assertEqual("component: bootstrap" in run("helm", "template", "seq", CHART, "--is-upgrade", f"--set=image=ours:{tag}"), runs)
-
-    def test_without_helm_an_old_image_forms_only_a_new_cluster(self):
-        folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        (folder / "conductorctl").write_text('#!/bin/sh\nif [ "$1" = status ]; then echo "$STATUS"; else echo "ran $*"; fi\n')
-        (folder / "conductorctl").chmod(0o755)
-        for tag in ("0.9.0", "v0.10.0", "0.10"):
-            command = job_pod({"image": f"ours:{tag}", "locks": {"secret": "locks"}}, "bootstrap")["containers"][0]["command"]
-            self.assertEqual(command[0], "/bin/bash")
-            for roles, wanted in ((["outside"] * 3, "^ran bootstrap --wait=10m --rpc=http://seq-0.* --token-file="),
-                                  (["leader", "follower", "outside"], "^The cluster has been formed before")):
-                status = json.dumps([{"role": role} for role in roles], separators=(",", ":"))
-                self.assertRegex(run(*command, env={"PATH": f"{folder}:{PATH}", "STATUS": status}), wanted)
+    def test_an_upgrade_runs_the_bootstrap_whatever_the_tag_of_the_image_is(self):
+        self.assertIn("component: bootstrap", run("helm", "template", "seq", CHART, "--is-upgrade", "--set=image=ours:0.5"))
 
     def test_the_hook_needs_no_secret(self):
         """Argo CD also runs it before the first installation."""
