@@ -1,6 +1,6 @@
 #include <sstream>
 
-#include "core/conductor/report/sentences.hpp"
+#include "core/tools/cluster_view/sentences.hpp"
 #include "tests/unit/plugins/recorded.hpp"
 
 using namespace conductor::plugin;
@@ -181,7 +181,7 @@ TEST_CASE("an old head does not hide the silence of L1", "[plugins][health-op-no
     CHECK_THAT(finding.detail, Catch::Contains("no L1 block"));
     conductor::report::Report read{
         .checks = {{.verdict = conductor::report::Verdict::unhealthy, .reason = finding.detail}}};
-    read_sentences(read);
+    conductor::cluster_view::read_sentences(read);
     CHECK(read.lacks_l1);
 }
 

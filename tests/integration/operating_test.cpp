@@ -16,7 +16,7 @@ namespace {
 const Variables frequent_checks{{"OP_CONDUCTOR_HEALTHCHECK_INTERVAL", "100ms"}};
 
 report::Report report_of(ConductorDaemon& daemon) {
-    return report::read_report(result_of(rpc_call(*daemon.client(), "conductor_status")))
+    return report::report_from_json(result_of(rpc_call(*daemon.client(), "conductor_status")))
         .value_or(report::Report{});
 }
 

@@ -1,6 +1,6 @@
 #include "core/conductor/member/readiness.hpp"
 
-#include "core/conductor/report/sentences.hpp"
+#include "core/conductor/report/report.hpp"
 
 namespace conductor::member {
 

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 
-#include "core/conductor/report/sentences.hpp"
 #include "core/lib/base/json_view.hpp"
 #include "core/lib/base/json_write.hpp"
 #include "core/lib/base/text.hpp"
@@ -153,7 +152,6 @@ std::optional<Report> report_in(const json::View& in) {
     const auto lacks_id = [](const auto& one) { return one.id.empty(); };
     if (!reader.complete() || lacks_id(report) || std::ranges::any_of(report.servers, lacks_id))
         return std::nullopt;
-    read_sentences(report);
     return report;
 }
 
@@ -186,11 +184,11 @@ std::string to_json(const Report& report) {
     return Writer::write(copy);
 }
 
-std::optional<Report> read_report(std::string_view text) {
+std::optional<Report> report_from_json(std::string_view text) {
     return report_in(json::View::parse(text));
 }
 
-std::vector<Report> read_reports(std::string_view text) {
+std::vector<Report> reports_from_json(std::string_view text) {
     std::vector<Report> reports;
     for (const auto& element : json::View::parse(text).elements())
         if (auto report = report_in(element)) reports.push_back(*std::move(report));

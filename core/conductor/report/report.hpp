@@ -3,7 +3,8 @@
 // op-conductor can tell only some of these facts. Pure; any thread.
 //
 // Each JSON object has one list of its keys, `fields()`, which drives both the writer and the reader
-// (report.cpp). A field that no list names is a fact that the reader takes from a sentence (sentences.hpp).
+// (report.cpp). A field that no list names is a fact that the reader takes from a sentence
+// (cluster_view/sentences.hpp).
 #pragma once
 
 #include <map>
@@ -19,6 +20,8 @@ namespace conductor::report {
 
 /// The reason of the pause with which a member founds a cluster. Released tools and charts read it too.
 inline constexpr const char* founding_pause = "it has founded the cluster";
+/// The value of `Unready::text` while the node says that it uses no conductor.
+inline constexpr const char* conductor_not_enabled = "starting: its node has no conductor enabled";
 /// The reason of the pause of a member that `bootstrap` has begun to add starts with this.
 inline constexpr std::string_view joining_pause{"bootstrap is adding it"};
 
@@ -444,8 +447,8 @@ struct Report {
 
 [[nodiscard]] std::string to_json(const Report& report);
 /// Empty unless `text` is a report. Unknown keys are ignored, because a later version may add some.
-[[nodiscard]] std::optional<Report> read_report(std::string_view text);
+[[nodiscard]] std::optional<Report> report_from_json(std::string_view text);
 /// The reports in a JSON array.
-[[nodiscard]] std::vector<Report> read_reports(std::string_view text);
+[[nodiscard]] std::vector<Report> reports_from_json(std::string_view text);
 
 }  // namespace conductor::report

@@ -1,6 +1,6 @@
 #include "core/daemon/node/node_probe.hpp"
 
-#include "core/conductor/report/sentences.hpp"
+#include "core/conductor/report/report.hpp"
 #include "core/lib/base/check.hpp"
 #include "core/lib/runtime/logging.hpp"
 

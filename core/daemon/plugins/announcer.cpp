@@ -32,7 +32,7 @@ asio::awaitable<void> survey_into(http::Client& client, cluster_view::SurveyPlan
                                   rpc::Pending<cluster_view::Cluster> result) {
     cluster_view::Cluster cluster;
     try {
-        auto reports = report::read_reports(gathered);
+        auto reports = cluster_view::read_reports(gathered);
         cluster = co_await survey_from_within(client, std::move(plan), std::move(reports));
     } catch (const std::exception& error) {
         cluster_view::log_failed_diagnosis(error);

@@ -1,11 +1,9 @@
 // The reports of all members at one moment, and the questions that tools ask about them. Pure; any thread.
 #pragma once
 
-#include "core/conductor/report/sentences.hpp"
+#include "core/tools/cluster_view/sentences.hpp"
 
 namespace conductor::cluster_view {
-
-using namespace report;  // a cluster consists of reports
 
 /// Why a member has no report.
 enum class NoReport : std::uint8_t {

@@ -1,4 +1,4 @@
-"""Joins each sentence that we write to the advice that core/conductor/report/sentences.cpp derives from it.
+"""Joins each sentence that we write to the advice that core/tools/cluster_view/sentences.cpp derives from it.
 
 Released versions of conductorctl search for the same words. A test that fails here has found a rewording that changes their advice.
 The sentence about L1 takes minutes, so the test of the plugin health-op-node joins it.

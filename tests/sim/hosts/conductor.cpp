@@ -2,8 +2,8 @@
 
 #include <sstream>
 
-#include "core/conductor/report/sentences.hpp"
 #include "core/lib/base/go_duration.hpp"
+#include "core/tools/cluster_view/sentences.hpp"
 #include "tests/sim/cluster/loop_hash.hpp"
 
 namespace conductor::sim::hosts {
@@ -125,7 +125,8 @@ void Conductor::report(const Respond<report::Report>& respond) {
         if (const auto interval = its_world.unsafe_interval)
             state.settings["healthcheck.unsafe-interval"] = go_duration(*interval);
         if (its_world.hashes_texts) its_world.hash_text(to_json(state));
-        read_sentences(state);  // as the receiver's reader would; the simulated network parses nothing
+        cluster_view::read_sentences(
+            state);  // as the receiver's reader would; the simulated network parses nothing
         respond(std::move(state));
     });
 }

@@ -351,7 +351,7 @@ void Change::edit_configuration(Edit edit, const std::string& id, const std::str
         session.command(leader(), methods.at(edit),
                         address.empty() ? params_of(id, version_) : params_of(id, address, version_));
     } catch (const CommandError& error) {
-        if (const auto detail = report::read_error(error.what()).newer_configuration; !detail.empty())
+        if (const auto detail = cluster_view::read_error(error.what()).newer_configuration; !detail.empty())
             throw concurrent_change(std::string{detail});
         throw;
     }

@@ -337,7 +337,7 @@ void transfer_leadership(Change& change, const std::string& target) {
     try {
         change.session.command(from, "conductor_transferLeaderToServer", params);
     } catch (const CommandError& error) {
-        const auto refusal = report::read_error(error.what());
+        const auto refusal = cluster_view::read_error(error.what());
         if (refusal.lost_race)
             throw CommandError{"another transfer or an election came first (" + std::string{error.what()} + ")",
                                "conductorctl log"};

@@ -41,7 +41,7 @@ Response send_stop(Change& change, const std::string& id) {
         !member.listed || !member.report || member.report->sequencing != true)
         check_own_chain(change, id);
     auto stopped = change.session.call_node(id, "admin_stopSequencer");
-    if (stopped || report::read_error(stopped.error().message).already_stopped) return stopped;
+    if (stopped || cluster_view::read_error(stopped.error().message).already_stopped) return stopped;
     // A node that cannot stop, as behind a signer that hangs, passes its health checks.
     throw CommandError{passing_error(change, id, stopped), "Restart " + change.cluster().node_name({id}) +
                                                                " on " + id + " with its sequencer stopped."};
@@ -87,7 +87,7 @@ std::string try_start(Change& change, const std::string& id, std::uint64_t least
     // Only a node that is called past a driver rejects the hash: that of op-conductor.
     if (!started && started.error().code == invalid_params_code)
         started = change.session.call_node(id, "admin_startSequencer");
-    if (!started && report::read_error(started.error().message).already_started) return {};
+    if (!started && cluster_view::read_error(started.error().message).already_started) return {};
     // A single start may only have been slow, and a node refuses every start until it has found its head.
     if (!started && cluster_view::names_a_block(*hash) && ++failures > 1) change.fails_to_start = id;
     return passing_error(change, id, started);

@@ -165,7 +165,7 @@ std::shared_ptr<const TlsTrust> Credentials::trust_for_discovered(std::shared_pt
 }
 
 std::string Credentials::hint(std::string_view error) const {
-    const auto facts = report::read_error(error);
+    const auto facts = cluster_view::read_error(error);
     if (facts.ours_refused)
         return "Give --client-cert a current certificate from the cluster's CA. On a member's host, renew "
                "tls.cert.";

@@ -83,7 +83,7 @@ public:
                                                context.value("--env-file"));
         // The packaged files are closed to ordinary users. An error names them if no conductor responds.
         for (const auto& problem : local.problems)
-            if (!report::read_error(problem).file_closed) context.warn(problem);
+            if (!cluster_view::read_error(problem).file_closed) context.warn(problem);
         return local;
     }
 

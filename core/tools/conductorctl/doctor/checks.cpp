@@ -241,10 +241,10 @@ private:
             add(Grade::error,
                 id_ + " is locked out of the " + (string_of(link["port"]) == "raft" ? "Raft" : "RPC") +
                     " port of " + other + " at " + address + ": " + detail,
-                report::read_error(detail).any_expired ? cluster_view::expiry_remedy
-                                                       : "Go back to tls.mode=prefer and auth.mode=warn "
-                                                         "on both and reload, until the check `locks` "
-                                                         "finds nothing.");
+                cluster_view::read_error(detail).any_expired ? cluster_view::expiry_remedy
+                                                             : "Go back to tls.mode=prefer and auth.mode=warn "
+                                                               "on both and reload, until the check `locks` "
+                                                               "finds nothing.");
         } else if (result == "closed") {
             add(Grade::error,
                 "The Raft port of " + other + " (" + address + ") closes connections from " + id_ + ".",

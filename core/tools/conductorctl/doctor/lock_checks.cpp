@@ -136,7 +136,7 @@ private:
                 "Give the file to the daemon's group, and run chmod 0640 on it. If the host has other users, "
                 "replace the secret.");
         for (const auto& warning : locks(id)["warnings"].elements())
-            if (const auto text = warning.string().value_or(""); !report::read_error(text).open_secret)
+            if (const auto text = warning.string().value_or(""); !cluster_view::read_error(text).open_secret)
                 add(id, Grade::warning, text + ".", "Correct the file on " + id + ".");
     }
 

@@ -5,13 +5,15 @@
 
 #include "core/conductor/report/report.hpp"
 
-namespace conductor::report {
+namespace conductor::cluster_view {
 
-/// The value of `Unready::text` while the node says that it uses no conductor.
-inline constexpr const char* conductor_not_enabled = "starting: its node has no conductor enabled";
+using namespace report;  // a cluster consists of reports
 
 /// Sets the fields that have no key.
 void read_sentences(Report& report);
+/// As report_from_json() and reports_from_json(), with those fields.
+[[nodiscard]] std::optional<Report> read_report(std::string_view text);
+[[nodiscard]] std::vector<Report> read_reports(std::string_view text);
 
 /// What the text of an error or of a warning says.
 struct ErrorFacts {
@@ -38,4 +40,4 @@ struct ErrorFacts {
 /// Under an override, op-conductor gives a sentence in place of the leader's id.
 [[nodiscard]] bool is_override_in_place_of_id(std::string_view leader_id);
 
-}  // namespace conductor::report
+}  // namespace conductor::cluster_view

@@ -1,10 +1,10 @@
 // During an upgrade, tools and members of two releases read each other, so our own sentences must keep these
 // words. tests/integration/conductorctl/sentences_test.py joins their writers to this reader.
-#include "core/conductor/report/sentences.hpp"
+#include "core/tools/cluster_view/sentences.hpp"
 
 #include <algorithm>
 
-namespace conductor::report {
+namespace conductor::cluster_view {
 
 namespace {
 
@@ -36,6 +36,18 @@ void read_sentences(Report& report) {
         end_of_cause == std::string::npos ? "read the log of the node" : blocker.text.substr(end_of_cause + 2);
 }
 
+std::optional<Report> read_report(std::string_view text) {
+    auto report = report_from_json(text);
+    if (report) read_sentences(*report);
+    return report;
+}
+
+std::vector<Report> read_reports(std::string_view text) {
+    auto reports = reports_from_json(text);
+    std::ranges::for_each(reports, read_sentences);
+    return reports;
+}
+
 ErrorFacts read_error(std::string_view text) {
     return {.already_started = has(text, "already"),
             .already_stopped = has(text, "not running"),
@@ -57,4 +69,4 @@ bool is_override_in_place_of_id(std::string_view leader_id) {
     return leader_id == "N/A (Leader overridden)";
 }
 
-}  // namespace conductor::report
+}  // namespace conductor::cluster_view
