@@ -158,6 +158,27 @@ TEST_CASE("only opstack and tools name a method of the node", "[architecture]") 
     CHECK(allowed > 5);
 }
 
+TEST_CASE("the minimal core names op-node, libp2p and rollup.json only in comments", "[architecture]") {
+    std::vector<std::string> wrong;
+    std::size_t comments = 0;
+    for (const auto& file : sources_under({"core/raft", "core/conductor"}))
+        for (const auto& line : file.lines) {
+            const auto names = [](const std::string& text) {
+                return conductor::pattern::has_match(
+                    text, R"((^|[^A-Za-z])[Oo]p[-_]?[Nn]ode|[a-z]OpNode|libp2p|rollup\.json)");
+            };
+            if (line.find("ode") == std::string::npos && line.find("p2p") == std::string::npos &&
+                line.find(".json") == std::string::npos)
+                continue;
+            if (names(line.substr(0, line.find("// ")).substr(0, line.find("///"))))
+                wrong.push_back(file.path + ": " + line);
+            comments += names(line) ? 1U : 0U;
+        }
+    CAPTURE(wrong);
+    CHECK(wrong.empty());
+    CHECK(comments > 5);
+}
+
 TEST_CASE("pure modules include no header for sockets, files, threads or logs", "[architecture]") {
     const auto known = modules();
     std::vector<std::string> wrong;

@@ -56,7 +56,7 @@ enum class Milestone : std::uint8_t {
 /// One log line. `event` is its stable key (docs/log-events.md), or empty.
 struct Line {
     Level level{Level::info};
-    const char* message{""};
+    std::string message{};
     const char* event{""};
     std::vector<LogField> fields{};
     Milestone milestone{Milestone::none};

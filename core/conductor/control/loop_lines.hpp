@@ -35,9 +35,8 @@ inline Line entering_line(const LoopState& state) {
 
 /// Empty for a call that changes nothing in the node.
 inline std::optional<Line> call_line(const Task& task, const PolicySettings& settings, const LoopState& state) {
-    const auto* posting =
-        settings.start.names_op_node ? "posting unsafe head to op-node" : "posting a block to the node";
-    if (std::holds_alternative<PostPayload>(task)) return Line{Level::debug, posting};
+    if (std::holds_alternative<PostPayload>(task))
+        return Line{Level::debug, "posting unsafe head to " + settings.start.node_name};
     const bool starts = std::holds_alternative<StartSequencer>(task);
     if (!starts && !std::holds_alternative<StopSequencer>(task)) return std::nullopt;
     return Line{Level::info,

@@ -161,7 +161,7 @@ Orders::Effects Orders::node_probed(const OrderFacts& facts, std::optional<Opera
     // the next leader would start a second sequencer.
     if (overridden && !state_.overridden) {
         out_.emplace_back(Reply{
-            *request, "cannot resume because op-node still has its override or did not respond; restart it"});
+            *request, "cannot resume because the node still has its override or did not respond; restart it"});
     } else {
         resume_loop(*request);
     }

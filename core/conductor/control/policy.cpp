@@ -157,9 +157,6 @@ void Policy::on(const NodeSeen& event) {
 
 void Policy::on(const NodeDescribed& event) {
     s_.protections = protections_for(event.traits, settings_.protection);
-    if (event.traits.name != "op-node") return;
-    settings_.start.names_op_node = true;
-    if (term_) term_->start.name_op_node();
 }
 
 void Policy::on(const NodeReady& event) {

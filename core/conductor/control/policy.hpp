@@ -143,8 +143,6 @@ public:
     [[nodiscard]] std::optional<Duration> seal_wait(Instant now) const {
         return commit_wait() ? control::seal_wait(now, watch_) : std::nullopt;
     }
-    /// See StartSettings.
-    [[nodiscard]] bool names_op_node() const { return settings_.start.names_op_node; }
     [[nodiscard]] bool witness() const { return settings_.witness; }
     [[nodiscard]] const Situation& situation() const { return s_; }
     /// The failure of the last start; empty if it succeeded or there was none in this term.

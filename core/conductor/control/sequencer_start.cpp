@@ -160,9 +160,7 @@ StartAction SequencerStart::compare(const StartInputs& inputs) {
 
     if (head.hash == node_.hash) return start(inputs, head);
     lines_.push_back({Level::warn,
-                      settings_.names_op_node
-                          ? "latest unsafe block in consensus is not the same as the one in op-node"
-                          : "the node is not at the replicated head",
+                      "latest unsafe block in consensus is not the same as the one in " + settings_.node_name,
                       "head_mismatch",
                       {{"consensus_hash", to_hex(head.hash)},
                        {"consensus_num", head.number.value()},
@@ -234,8 +232,7 @@ StartAction SequencerStart::post_next(BlockNumber number) {
 StartAction SequencerStart::posted(Instant now, const Answer& answer, const StartInputs& inputs) {
     if (const auto* failed = failure_in(answer)) {
         lines_.push_back({Level::error,
-                          settings_.names_op_node ? "failed to post unsafe head payload envelope to op-node"
-                                                  : "failed to post a block to the node",
+                          "failed to post unsafe head payload envelope to " + settings_.node_name,
                           "post_failed",
                           {{"err", failed->text}}});
         if (failed->kind == FailureKind::corrupt)

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -19,10 +20,10 @@
 namespace conductor::control {
 
 struct StartSettings {
-    bool repairs{true};          ///< false: repair only a gap of one block, as op-conductor does
-    bool posts_gaps{true};       ///< false: only that limit applies, and the other repairs stay
-    bool waits_for_peers{true};  ///< false under `compat=go`: no report holds back or allows a start
-    bool names_op_node{true};    ///< false: the node is another one, so op-conductor's log lines do not fit
+    bool repairs{true};                 ///< false: repair only a gap of one block, as op-conductor does
+    bool posts_gaps{true};              ///< false: only that limit applies, and the other repairs stay
+    bool waits_for_peers{true};         ///< false under `compat=go`: no report holds back or allows a start
+    std::string node_name{"the node"};  ///< in the log lines that op-conductor has too
     Duration insert_limit{std::chrono::seconds{2}};  ///< for a posted payload to become the node's head
     /// For the other members to report that their nodes have left the replicated head too.
     Duration second_opinion_limit{std::chrono::seconds{1}};
@@ -105,9 +106,7 @@ struct StartInputs {
 /// One object serves one term.
 class SequencerStart {
 public:
-    explicit SequencerStart(StartSettings settings) : settings_{settings} {}
-
-    void name_op_node() { settings_.names_op_node = true; }
+    explicit SequencerStart(StartSettings settings) : settings_{std::move(settings)} {}
 
     /// Begins a new attempt and discards a running one.
     [[nodiscard]] StartStep begin(const StartInputs& inputs);

@@ -131,9 +131,9 @@ struct Catalogue {
                 "consensus client"};
     Gauges unsafe_age{
         registry, "op_conductor_unsafe_head_age_seconds",
-        "Age in seconds of op-node's unsafe head at the last health check; absent after 10 s without a value"};
+        "Age in seconds of the node's unsafe head at the last health check; absent after 10 s without a value"};
     Gauges safe_age{registry, "op_conductor_safe_head_age_seconds",
-                    "Age in seconds of op-node's safe head at the last health check; absent unless the safe "
+                    "Age in seconds of the node's safe head at the last health check; absent unless the safe "
                     "head is checked"};
     Gauges peers_connected{
         registry, "op_conductor_peers_connected",

@@ -7,6 +7,7 @@
 #include "core/daemon/control/control_settings.hpp"
 #include "core/lib/runtime/clock.hpp"
 #include "core/lib/runtime/logging.hpp"
+#include "core/opstack/bindings/plugin_requests.hpp"
 
 namespace conductor::daemon {
 
@@ -154,7 +155,7 @@ void ControlRuntime::probe_node(std::function<void(std::string)> done) {
         },
         [this, done = std::move(done)](const NodeProbe::Outcome& outcome) {
             if (!outcome.error.empty()) return done("failed to initialize sequencer control: " + outcome.error);
-            if (outcome.method_missing && member_.loop().policy().names_op_node())
+            if (outcome.method_missing && opstack::drives_op_node(settings_))
                 logging::warn(
                     "Warning: conductorEnabled method not found, please upgrade your op-node to the latest "
                     "version, continuing...");

@@ -51,7 +51,8 @@ control::PolicySettings policy_settings(const config::Settings& settings, std::u
     out.strategy_binds = settings.plugins.transfer.has_value();
     out.depth = values.count("unsafe-repair-depth");
     out.depth_by_block_time = !values.given("unsafe-repair-depth") && !settings.compat_go;
-    out.start.names_op_node = !settings.plugins.driver;  // a replacement of op-conductor keeps its log lines
+    if (opstack::drives_op_node(settings))
+        out.start.node_name = "op-node";  // keeps the log lines of op-conductor
     // op-conductor repairs only a gap of one block. A greater depth enables our repairs under compat=go too.
     out.start.posts_gaps = out.depth > 1;
     out.start.repairs = out.start.repairs || out.start.posts_gaps;

@@ -164,6 +164,10 @@ Result<plugin::HttpEndpoints, Problems> endpoints_of(const config::Settings& set
     return endpoints;
 }
 
+bool drives_op_node(const config::Settings& settings) {
+    return !settings.plugins.driver || settings.plugins.driver->plugin == driver_id;
+}
+
 bool is_op_conductor_check(std::string_view id) {
     return id == sync_id || id == peers_id || id == el_peers_id || id == builder_id;
 }

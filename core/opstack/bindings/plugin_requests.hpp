@@ -52,4 +52,7 @@ struct PluginRequest {
 /// A gate checks this member's rollup-boost and its builder.
 [[nodiscard]] bool checks_builder(const config::Settings& settings);
 
+/// The driver is the bundled one for op-node.
+[[nodiscard]] bool drives_op_node(const config::Settings& settings);
+
 }  // namespace conductor::opstack

@@ -91,7 +91,7 @@ class Expiry(OrdersTest):
         eventually(lambda: not overridden(survivor))
         self.assert_one_growing_chain()
 
-        self.assert_prints(survivor.ctl("undrain", 1), "op-node still has its override")
+        self.assert_prints(survivor.ctl("undrain", 1), "the node still has its override")
         survivor.restart_node()
         survivor.ctl("undrain")
 

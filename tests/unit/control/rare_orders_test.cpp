@@ -144,14 +144,14 @@ TEST_CASE("a first block beside a voter that is ahead needs the same hash, a wai
 
 TEST_CASE("a leader gives way if the payload is corrupt, or cannot be read from its node", "[control]") {
     auto other_node = settings();
-    other_node.start.names_op_node = false;
+    other_node.start.node_name = "kona-node";
     PolicyDriver leader{other_node};
     leader.send(HeadMoved{block(10)});
     leader.lead();
     leader.confirm(block(10));
     SECTION("corrupt") {
         leader.answer("head", HeadIs{block(9)});
-        CHECK(leader.line("posting a block to the node"));
+        CHECK(leader.line("posting unsafe head to kona-node"));
         leader.fail("post", FailureKind::corrupt);
         CHECK(leader.policy.head_refusal().value().why == StartRefusal::payload_corrupt);
     }

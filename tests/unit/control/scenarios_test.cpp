@@ -91,7 +91,7 @@ TEST_CASE(
     loop.confirm(block(10));
     loop.answer("head", HeadIs{block(9)});
     loop.fail("post");
-    CHECK(loop.line("failed to post unsafe head payload envelope to op-node") != nullptr);
+    CHECK(loop.line("failed to post unsafe head payload envelope to the node") != nullptr);
     CHECK(loop.in_flight.empty());
     loop.pass(50ms);
     loop.confirm(block(10));
@@ -105,7 +105,7 @@ TEST_CASE(
     CHECK(std::get<StartSequencer>(loop.pending("start").task).head == block(10).hash);
     loop.answer("start", Done{});
     CHECK(loop.loop_state() == LoopState{true, true, true});
-    CHECK(loop.field("latest unsafe block in consensus is not the same as the one in op-node", "node_num") ==
+    CHECK(loop.field("latest unsafe block in consensus is not the same as the one in the node", "node_num") ==
           "9");
 }
 
