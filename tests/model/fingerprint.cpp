@@ -38,7 +38,7 @@ std::string Policy::fingerprint(Instant now) const {
                             s_.prev.healthy,
                             s_.prev.active,
                             s_.paused,
-                            s_.ready,
+                            s_.ready(),
                             s_.stopping,
                             s_.sibling,
                             shutdown_.finished,

@@ -70,7 +70,8 @@ public:
     void founded() { enqueue(Founded{}); }
     void started_by_hand() { enqueue(StartedByHand{}); }
     /// op-node has confirmed that it uses a conductor, and the store is open.
-    void node_ready(bool uses_conductor = true) { enqueue(NodeReady{uses_conductor}); }
+    void node_ready() { enqueue(NodeReady{}); }
+    void node_lacks_conductor() { enqueue(NodeLacksConductor{}); }
     /// Stops the sequencer and transfers leadership if needed (docs/design/control-loop.md#shutdown).
     /// `finished` is called within `shutdown_limit`.
     void shut_down(std::function<void()> finished);

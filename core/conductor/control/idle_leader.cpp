@@ -31,7 +31,7 @@ bool IdleLeader::should_give_way(const LeaderInputs& in) const {
     if (s.founder) return false;
     // An operator may be running its sequencer by hand.
     const auto active = s.sequencer.active();
-    const bool stopped = active == Active::no || s.keeps_off || (!s.ready && active != Active::yes);
+    const bool stopped = active == Active::no || s.keeps_off || (!s.ready() && active != Active::yes);
     return ((s.lacks_conductor || s.keeps_off) && !s.paused) ||
            (in.settings.yield_when_idle && idle_since_election_ && stopped);
 }

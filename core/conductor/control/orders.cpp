@@ -29,7 +29,7 @@ OrderFacts order_facts(Instant now, OrderRecord::Wall wall, const Situation& sit
                        const std::optional<peer_status::Head>& stored_head, bool publishes_unstored) {
     OrderFacts facts{now, wall, situation.leads, situation.paused, situation.sequencing()};
     facts.publishes_unstored = publishes_unstored;
-    facts.node_met = situation.ready || situation.sequencer.active() != Active::unknown;
+    facts.node_met = situation.ready() || situation.sequencer.active() != Active::unknown;
     // kona-node moves its head before it commits.
     facts.commits = facts.leads && !facts.paused && facts.sequencing && !publishes_unstored && node_head &&
                     stored_head && node_head->number <= stored_head->number.next();
@@ -336,9 +336,11 @@ void Orders::remind(const OrderFacts& facts) {
               "leadership is still overridden by an operator",
               "override_stands",
               {age_field(facts, *state_.overridden), {"by", state_.overridden->by}}};
-    if (expires_ && *expires_ > facts.now)
-        line.fields.push_back(
-            {"ends_in", go_duration(std::chrono::ceil<std::chrono::seconds>(*expires_ - facts.now))});
+    if (expires_ && *expires_ > facts.now) {
+        const LogField rest{"ends_in",
+                            go_duration(std::chrono::ceil<std::chrono::seconds>(*expires_ - facts.now))};
+        line.fields.push_back(rest);
+    }
     out_.emplace_back(std::move(line));
 }
 

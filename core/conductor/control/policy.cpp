@@ -15,7 +15,7 @@ Policy::Policy(PolicySettings settings, Instant now) : settings_{std::move(setti
     s_.protections = protections_for({}, settings_.protection);
     s_.grace_from = now;
     s_.paused = settings_.paused;
-    s_.ready = settings_.ready;
+    s_.confirmed = settings_.ready;
     s_.sequencer = SequencerState{settings_.active};
     // As in op-conductor, the initial state is follower and healthy.
     s_.prev = {false, true, settings_.active == Active::yes};
@@ -159,10 +159,14 @@ void Policy::on(const NodeDescribed& event) {
     s_.protections = protections_for(event.traits, settings_.protection);
 }
 
-void Policy::on(const NodeReady& event) {
-    s_.lacks_conductor = !event.uses_conductor;
-    if (s_.lacks_conductor) return;
-    s_.ready = true;
+void Policy::on(const NodeLacksConductor&) {
+    s_.lacks_conductor = true;
+}
+
+void Policy::on(const NodeReady&) {
+    s_.confirmed = true;
+    s_.lacks_conductor = false;
+    s_.leaves_stopped = false;
     s_.grace_from = now_;
     s_.sequencer.node_became_ready();
     retries_.reset();
@@ -388,7 +392,7 @@ std::optional<Instant> Policy::next_deadline() const {
 void Policy::advance() {
     if (shutdown_.finished) return;
     // Such a node must not be started. But if it has come back sequencing, only this loop can stop it.
-    if (s_.lacks_conductor && runs<NoAction>()) s_.ready = s_.sequencer.active() == Active::yes;
+    if (s_.lacks_conductor && runs<NoAction>()) s_.leaves_stopped = s_.sequencer.active() != Active::yes;
     if (runs<NoAction>() && !s_.stopping) s_.keeps_off = s_.node_chain == NodeChain::foreign && !s_.owes_stop();
     watch_.expect(now_, term_ && expects_blocks(leader_inputs()));
     // During shutdown only a failed stop is retried.

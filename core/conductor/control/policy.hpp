@@ -48,11 +48,10 @@ struct HeadMoved {
     Head head;
     std::uint64_t timestamp_s{0};
 };  ///< the replicated head, as applied here
-/// op-node has confirmed that it uses a conductor, and the store is open. The policy may act from now on.
-struct NodeReady {
-    bool uses_conductor{true};  ///< false: it has restarted without one
-};
-struct SiblingRefused {};  ///< this leader refused a conflicting payload at the head
+/// The node has confirmed that it uses a conductor, and the store is open. The policy may act from now on.
+struct NodeReady {};
+struct NodeLacksConductor {};  ///< it has restarted without one
+struct SiblingRefused {};      ///< this leader refused a conflicting payload at the head
 struct NodeJudged {
     Standing standing;
 };
@@ -89,10 +88,11 @@ struct Answered {
     Call call;
     Answer answer;
 };
-using Event = std::variant<Tick, RoleChanged, HealthReported, PeersSeen, HeadMoved, NodeReady, SiblingRefused,
-                           NodeJudged, NodeSeen, NodeDescribed, MembershipChanged, StartedByHand, Founded,
-                           OverrideSet, PauseRequest, ResumeRequest, WaivePeerCheckRequest, TransferRequest,
-                           StopRequest, Answered, ChainJudged, NodeCommanded>;
+using Event =
+    std::variant<Tick, RoleChanged, HealthReported, PeersSeen, HeadMoved, NodeReady, NodeLacksConductor,
+                 SiblingRefused, NodeJudged, NodeSeen, NodeDescribed, MembershipChanged, StartedByHand, Founded,
+                 OverrideSet, PauseRequest, ResumeRequest, WaivePeerCheckRequest, TransferRequest, StopRequest,
+                 Answered, ChainJudged, NodeCommanded>;
 
 // ---- decisions ---------------------------------------------------------------------------------------------
 
@@ -204,6 +204,7 @@ private:
     void on(const PeersSeen& event);
     void on(const HeadMoved& event);
     void on(const NodeReady& event);
+    void on(const NodeLacksConductor& event);
     void on(const SiblingRefused&);
     void on(const NodeJudged& event);
     void on(const NodeSeen& event);

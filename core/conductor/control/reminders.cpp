@@ -145,7 +145,7 @@ std::vector<Line> Reminders::check(Instant now, const Situation& situation, cons
 // ahead only if it adds two more blocks while the replicated head stays the same.
 void Reminders::compare_heads(const Situation& situation, const ReminderFacts& facts) {
     const bool stored_moved = std::exchange(stored_head_, facts.stored_head) != facts.stored_head;
-    const bool sequences = situation.leads && situation.ready && situation.sequencing();
+    const bool sequences = situation.leads && situation.ready() && situation.sequencing();
     const bool not_ahead = facts.node_head && stored_head_ && facts.node_head->number <= stored_head_->number;
     if (stored_moved || !sequences || not_ahead) {
         ahead_from_.reset();

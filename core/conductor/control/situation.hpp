@@ -34,8 +34,9 @@ struct Situation {
     peer_status::View peers;
 
     // The node.
-    bool ready{true};             ///< op-node uses a conductor, and the store is open
+    bool confirmed{true};         ///< the node has used a conductor, and the store is open
     bool lacks_conductor{false};  ///< it used one, and now says that it does not
+    bool leaves_stopped{false};   ///< such a node does not sequence, so the loop has nothing to do
     Instant grace_from{};         ///< start of the startup grace period
     HealthStatus health;
     bool health_is_new{false};  ///< the present step has brought the result of a round of checks
@@ -60,7 +61,8 @@ struct Situation {
     bool has_successor{false};  ///< this leader should transfer leadership now
     bool may_hand_over{true};   ///< the rate limit allows that now
 
-    [[nodiscard]] bool paused_or_not_ready() const { return paused || !ready || keeps_off; }
+    [[nodiscard]] bool ready() const { return confirmed && !leaves_stopped; }
+    [[nodiscard]] bool paused_or_not_ready() const { return paused || !ready() || keeps_off; }
     /// This member leads, and neither its operator nor its start keeps it from acting as leader.
     [[nodiscard]] bool acts_as_leader() const { return leads && !paused_or_not_ready(); }
     /// The node has confirmed that it sequences, and still responds.
@@ -74,7 +76,7 @@ struct Situation {
     /// The node keeps offering a conflicting block, and only its restart ends that.
     [[nodiscard]] bool stuck() const { return protections.guards_commits && node.offers_rival; }
     /// A node that is not ready may have no conductor, so its commits tell nothing.
-    [[nodiscard]] bool spares_polls() const { return protections.spares_polls && ready; }
+    [[nodiscard]] bool spares_polls() const { return protections.spares_polls && ready(); }
 
     /// As leader, this member would make the log follow L1.
     [[nodiscard]] bool overrules_log() const {

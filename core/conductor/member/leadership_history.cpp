@@ -25,7 +25,7 @@ std::string reason_to_give_up(const control::Situation& situation, const std::st
     if (situation.stopping) return "the conductor is shutting down";
     if (!situation.leads) return "it is not the leader";
     if (situation.paused) return "it is paused";
-    if (!situation.ready) return "it is not ready";
+    if (!situation.ready()) return "it is not ready";
     return situation.health.healthy ? last_fault : health_reason(situation.health);
 }
 

@@ -68,9 +68,9 @@ void Member::watch_conductor_flag() {
 void Member::node_uses_conductor(bool uses) {
     if (uses != readiness_.node_lacks_conductor()) return;
     readiness_.set_node_lacks_conductor(!uses);
-    loop_.node_ready(uses);
-    if (!uses)
-        write_log({control::Level::warn, "the node no longer uses its conductor", "conductor_not_enabled"});
+    if (uses) return loop_.node_ready();
+    loop_.node_lacks_conductor();
+    write_log({control::Level::warn, "the node no longer uses its conductor", "conductor_not_enabled"});
 }
 
 }  // namespace conductor::member

@@ -89,7 +89,7 @@ inline void hash_step(Instant now, const control::Policy& policy, const control:
     const auto& situation = policy.situation();
     hash.add(situation.leads, situation.term, situation.hears_leader, situation.sequencer.active(),
              situation.sequencer.silent(), situation.sequencer.started_by(), situation.prev, situation.paused,
-             situation.ready, situation.overridden, situation.stopping, situation.health.healthy);
+             situation.ready(), situation.overridden, situation.stopping, situation.health.healthy);
     hash.add(policy.start_refusal(), policy.head_refusal(), policy.start_wedged(now), situation.overrules_log(),
              policy.awaits_end_of_override(), policy.stop_in_flight(), policy.stops_node(),
              policy.commit_wait(), policy.seal_wait(now));

@@ -101,7 +101,9 @@ void produce_again(Change& change, const std::string& id, const std::string& rea
 
 void hand_chain_over(Change& change, const std::string& id, const std::string& next) {
     std::string reason;
+    bool retry_is_futile = false;
     for (int attempt = 1;; ++attempt) {
+        const bool is_last = attempt == handover_attempts || retry_is_futile;
         const auto last = stop_sequencer(change, id);
         change.session.refresh();
         change.settle([&] {
@@ -110,17 +112,17 @@ void hand_chain_over(Change& change, const std::string& id, const std::string& n
         });
         if (reason.empty()) return;
         // A retry undoes nothing, so `--force` acts only after the last one.
-        if (change.forced() && attempt >= handover_attempts) return change.refuse(reason, {});
+        if (change.forced() && is_last) return change.refuse(reason, {});
         const auto stopped_at = reported_head(change.session.member(id));
         // A node fetches the blocks that it has missed when a newer one arrives.
         try {
             produce_again(change, id, reason);
         } catch (const CommandError&) {
             if (!change.forced()) throw;
-            attempt = handover_attempts;  // the start may yet have taken effect, so the stop is repeated
+            retry_is_futile = true;  // the start may yet have taken effect, so the stop is repeated
             continue;
         }
-        if (attempt == handover_attempts || (!stopped_at && !change.forced())) break;
+        if (is_last || (!stopped_at && !change.forced())) break;
         bool follows = false;
         change.settle([&] {
             follows = stopped_at && !voter_that_follows(change, id, next, *stopped_at, true).empty();
@@ -128,7 +130,7 @@ void hand_chain_over(Change& change, const std::string& id, const std::string& n
         });
         if (follows) continue;
         if (!change.forced()) break;
-        attempt = handover_attempts;
+        retry_is_futile = true;
     }
     throw CommandError{
         reason + ", so the sequencer of " + id + " was started again, and the override continues",

@@ -83,11 +83,16 @@ int plugin_list(const Context& context) {
 
     Table table{{"id", "kind", "version", "abi", "from", "state"}};
     auto running = json::View::parse(instances).elements();
-    std::map<std::string, std::string> first_files;  // by id
-    for (const auto& found : registry_of(context).installed()) {
+    const auto registry = registry_of(context);
+    std::map<std::pair<std::string, std::filesystem::path>, std::string> hiding_files;  // by id and file
+    for (const auto& found : registry.installed()) {
         auto row = row_of(found, take_instances(running, found));
-        const auto& first = first_files.emplace(found.note.id, found.file.string()).first->second;
-        if (!same_file(first, found.file)) row.back() += "; hidden by " + plugin::sanitize_text(first);
+        if (const auto hiding = hiding_files.find({found.note.id, found.file}); hiding != hiding_files.end()) {
+            row.back() += "; hidden by " + plugin::sanitize_text(hiding->second);
+        } else {
+            for (const auto& hidden : registry.hidden_by(found))
+                hiding_files.emplace(std::pair{found.note.id, hidden}, found.file.string());
+        }
         table.add(std::move(row));
     }
     for (const auto& instance : running) {
