@@ -366,7 +366,8 @@ private:
             return {};
         }
         const auto content = deps_.files.read(path);
-        const auto json = content ? text::without_byte_order_mark(content->text) : "";
+        const auto file = text::as_text(content ? content->text : "");
+        const auto json = file ? std::string_view{*file} : "";
         if (json::View::parse(json).is_object()) {
             for (const auto& problem : rollup_config_problems(json))
                 warn("rollup config is not fully compared with the node",
@@ -374,10 +375,11 @@ private:
             return std::string{json};
         }
         const auto error =
-            content
-                ? "failed to decode rollup config: " +
-                      other_kind_of_text(json).value_or(text::json_problem(json).value_or("not a JSON object"))
-                : "failed to read rollup config: open " + masked_urls(path) + ": " + content.error().text;
+            content ? "failed to decode rollup config: " +
+                          (file ? other_kind_of_text(json).value_or(
+                                      text::json_problem(json).value_or("not a JSON object"))
+                                : file.error().text)
+                    : "failed to read rollup config: open " + masked_urls(path) + ": " + content.error().text;
         warn("rollup config is not used", {{"path", masked_urls(path)}, {"err", error}});
         return {};
     }

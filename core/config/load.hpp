@@ -33,7 +33,7 @@ struct FileText {
 };
 
 struct Files {
-    /// The whole file. An error is only the reason, such as `no such file or directory`.
+    /// The bytes of the whole file. An error is only the reason, such as `no such file or directory`.
     std::function<Result<FileText, ErrorText>(const std::string& path)> read;
     /// False only if the path is known to be absent.
     std::function<bool(const std::string& path)> exists;
@@ -85,6 +85,9 @@ struct Loaded {
 
 /// The real disk: files up to 16 MiB, blocking.
 [[nodiscard]] Files disk_files();
+/// The text of a user's file of at most `limit` bytes; see text::as_text(). An error begins with the path.
+[[nodiscard]] Result<FileText, ErrorText> read_text_file(const std::string& path, std::size_t limit);
+
 /// The first line of a `token_file`, without byte order mark and surrounding spaces. Empty if there is none.
 [[nodiscard]] std::string read_token(const std::string& path);
 /// This process's variables; the later of two equal names is dropped, as getenv does.

@@ -6,6 +6,7 @@
 #include <fstream>
 
 #include "core/config/load.hpp"
+#include "core/lib/base/masked_url.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/lib/base/text_file.hpp"
 
@@ -16,7 +17,7 @@ namespace {
 
 constexpr std::size_t largest_file = std::size_t{16} * 1024 * 1024;
 
-Result<FileText, ErrorText> read_disk(const std::string& path) {
+Result<FileText, ErrorText> read_disk(const std::string& path, std::size_t limit = largest_file) {
     errno = 0;
     std::ifstream in{path, std::ios::binary};
     if (!in) return ErrorText{text::lower(std::strerror(errno))};
@@ -27,7 +28,9 @@ Result<FileText, ErrorText> read_disk(const std::string& path) {
     std::string part(std::size_t{64} * 1024, '\0');
     while (in.read(part.data(), static_cast<std::streamsize>(part.size())) || in.gcount() > 0) {
         text.append(part, 0, static_cast<std::size_t>(in.gcount()));
-        if (text.size() > largest_file) return ErrorText{"larger than 16 MiB"};
+        if (text.size() > limit)
+            return ErrorText{"larger than " +
+                             (limit == largest_file ? "16 MiB" : std::to_string(limit >> 10U) + " KiB")};
     }
     if (in.bad()) return ErrorText{"read error"};
     return FileText{std::move(text)};
@@ -46,13 +49,21 @@ std::vector<std::string> list_disk(const std::string& directory) {
 
 Files disk_files() {
     Files out;
-    out.read = read_disk;
+    out.read = [](const std::string& path) { return read_disk(path); };
     out.exists = [](const std::string& path) {
         std::error_code error;
         return std::filesystem::symlink_status(path, error).type() != std::filesystem::file_type::not_found;
     };
     out.list = list_disk;
     return out;
+}
+
+Result<FileText, ErrorText> read_text_file(const std::string& path, std::size_t limit) {
+    const auto bytes = read_disk(path, limit);
+    if (!bytes) return ErrorText{masked_urls(path) + " cannot be read: " + bytes.error().text};
+    auto file = text::as_text(bytes->text);
+    if (!file) return ErrorText{path + ":" + file.error().text};
+    return FileText{std::move(*file)};
 }
 
 std::string read_token(const std::string& path) {

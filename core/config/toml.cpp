@@ -32,6 +32,7 @@ namespace conductor::config {
 #include <tuple>
 #include <vector>
 
+#include "core/lib/base/text.hpp"
 #include "core/lib/base/text_file.hpp"
 
 namespace conductor::config {
@@ -116,8 +117,18 @@ std::string_view TomlNode::kind() const noexcept {
     return names[content.index()];
 }
 
-Result<TomlTable, ErrorText> parse_toml(std::string_view text, const std::string& file) {
-    if (const auto problem = text::toml_problem(text)) return ErrorText{file + ":" + *problem};
+Result<TomlTable, ErrorText> parse_toml(std::string_view bytes, const std::string& file) {
+    const auto content = text::as_text(bytes);
+    if (!content) return ErrorText{file + ":" + content.error().text};
+    const auto& text = *content;
+    // toml++ limits the depth of arrays and inline tables, but a dotted key could exhaust the stack.
+    constexpr std::ptrdiff_t most_dots = 2000;
+    for (std::size_t number = 1; const auto line : text::split(text, '\n')) {
+        if (std::ranges::count(line, '.') > most_dots)
+            return ErrorText{file + ":" + std::to_string(number) +
+                             ": the line has more than 2000 dots; split it"};
+        ++number;
+    }
     try {
         const auto parsed = toml::parse(text, std::string_view{file});
         if (!parsed)

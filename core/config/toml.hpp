@@ -52,6 +52,6 @@ struct TomlEntry {
 };
 
 /// `file` is not opened; it is the name used in places and errors.
-[[nodiscard]] Result<TomlTable, ErrorText> parse_toml(std::string_view text, const std::string& file);
+[[nodiscard]] Result<TomlTable, ErrorText> parse_toml(std::string_view bytes, const std::string& file);
 
 }  // namespace conductor::config

@@ -159,6 +159,15 @@ class Go(PluginHostsTest):
             self.assertIn(error, self.reload(host, tables, "event=reload_refused"))
         self.assert_prints(host.ctl("plugin try org.example.lab-go --set mode=failed-start", None), "the lab is busy")
 
+    def test_a_secret_file_is_read_as_text(self):
+        host = self.host_with(self.lab)
+        tables = lab("options", f', token = {{ file = "{host.folder}/secret" }}')
+        (host.folder / "secret").write_text("very-secret\r\n", encoding="utf-8-sig")
+        self.reload(host, tables)
+        self.await_report(host, " 11 1m0s")
+        (host.folder / "secret").write_text("very-secret", encoding="utf-16")
+        self.assertIn("secret:1:1: not UTF-8", self.reload(host, tables, "event=reload_refused"))
+
     def test_a_panic_gives_no_result_and_a_trace(self):
         host = self.host_with(self.lab)
         self.reload(host, lab("options", name="sound"))

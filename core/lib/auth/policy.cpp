@@ -7,6 +7,7 @@
 
 #include "core/lib/base/check.hpp"
 #include "core/lib/base/text.hpp"
+#include "core/lib/base/text_file.hpp"
 
 namespace conductor::auth {
 
@@ -68,9 +69,8 @@ Digest digest_of(std::string_view token) {
 
 Result<std::vector<Credential>, std::vector<std::string>> read_credentials(std::string_view text,
                                                                            const std::string& path) {
-    if (text.starts_with("\xFF\xFE") || text.starts_with("\xFE\xFF"))
-        return std::vector<std::string>{path + ":1: the file is UTF-16; save it as UTF-8"};
-    if (text.starts_with("\xEF\xBB\xBF")) text.remove_prefix(3);
+    const auto as_text = text::as_text(text);
+    text = text::without_byte_order_mark(text);
 
     std::vector<Credential> credentials;
     std::vector<std::string> errors;
@@ -98,6 +98,8 @@ Result<std::vector<Credential>, std::vector<std::string>> read_credentials(std::
             credentials.push_back(std::move(*credential));
         }
     }
+    // A comment in another encoding does no harm, so the encoding counts only as the cause of an error.
+    if (!errors.empty() && !as_text) errors.insert(errors.begin(), path + ":" + as_text.error().text);
     if (!errors.empty()) return errors;
     return credentials;
 }

@@ -12,6 +12,7 @@
 
 #include "core/lib/base/masked_path.hpp"
 #include "core/lib/base/text.hpp"
+#include "core/lib/base/text_file.hpp"
 #include "core/lib/runtime/errno_text.hpp"
 
 namespace conductor::tls {
@@ -28,7 +29,7 @@ constexpr std::size_t most_notes = 10;
 void note_skipped(const PemFile& file, std::string_view content, std::vector<std::string>& skipped) {
     constexpr std::string_view begin{"-----BEGIN "};
     bool inside = false, has_key = false;
-    if (content.starts_with("\xEF\xBB\xBF")) content.remove_prefix(3);
+    content = text::without_byte_order_mark(content);
     for (std::size_t number = 1; !content.empty() && skipped.size() < most_notes; ++number) {
         const auto raw = content.substr(0, content.find('\n'));
         content.remove_prefix(std::min(raw.size() + 1, content.size()));

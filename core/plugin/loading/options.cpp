@@ -1,15 +1,13 @@
 #include "core/plugin/loading/options.hpp"
 
 #include <algorithm>
-#include <cerrno>
 #include <charconv>
 #include <cmath>
 #include <cstdlib>
-#include <fstream>
 #include <optional>
-#include <system_error>
 
 #include "core/config/go_values.hpp"
+#include "core/config/load.hpp"
 #include "core/config/tables.hpp"
 #include "core/lib/base/go_duration.hpp"
 #include "core/lib/base/masked_url.hpp"
@@ -83,14 +81,9 @@ Converted read_secret(const OptionSpec& spec, const TomlEntry& source, const con
         if (found == variables.end()) return ErrorText{"the variable " + name + " is not set"};
         secret = found->second;
     } else {
-        errno = 0;
-        std::ifstream in{name, std::ios::binary};
-        secret.resize(secret_limit + 1);
-        in.read(secret.data(), std::ssize(secret));
-        secret.resize(static_cast<std::size_t>(in.gcount()));
-        if (in.bad() || (secret.empty() && !in.eof()))
-            return ErrorText{name + " cannot be read: " + text::lower(std::generic_category().message(errno))};
-        if (secret.size() > secret_limit) return ErrorText{name + " is longer than 64 KiB"};
+        auto file = config::read_text_file(name, secret_limit);
+        if (!file) return file.error();
+        secret = std::move(file->text);
         while (secret.ends_with('\n') || secret.ends_with('\r')) secret.pop_back();
     }
     if (secret.empty()) return ErrorText{name + " is empty"};

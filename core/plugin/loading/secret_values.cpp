@@ -3,11 +3,12 @@
 #include <algorithm>
 #include <array>
 #include <filesystem>
-#include <fstream>
 
+#include "core/config/load.hpp"
 #include "core/config/options.hpp"
 #include "core/lib/base/masked_url.hpp"
 #include "core/lib/base/text.hpp"
+#include "core/lib/base/text_file.hpp"
 #include "core/lib/base/url.hpp"
 #include "core/plugin/common/text.hpp"
 
@@ -232,10 +233,9 @@ void add_arguments(Secrets& secrets, const std::vector<std::string_view>& argume
 std::string content_of(const std::string& file) {
     std::error_code absent;
     if (!std::filesystem::is_regular_file(file, absent)) return {};
-    std::string content(file_limit, '\0');
-    std::ifstream in{file, std::ios::binary};
-    in.read(content.data(), std::ssize(content));
-    return std::string{text::trim({content.data(), static_cast<std::size_t>(in.gcount())})};
+    const auto bytes = config::disk_files().read(file);
+    return bytes ? std::string{text::trim(text::without_byte_order_mark(bytes->text).substr(0, file_limit))}
+                 : "";
 }
 
 std::span<const config::TomlNode> items_of(const config::TomlNode& node) {

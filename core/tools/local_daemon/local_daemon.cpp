@@ -47,7 +47,8 @@ std::string_view name_problem(std::string_view name) {
 
 void read_env_file(const std::string& path, std::string_view content, Environment& into,
                    std::vector<std::string>& problems) {
-    if (const auto problem = text::encoding_problem(content)) problems.push_back(path + ":" + *problem);
+    // The bytes are parsed as they are, because systemd too stumbles over a byte order mark.
+    if (const auto file = text::as_text(content); !file) problems.push_back(path + ":" + file.error().text);
     if (content.find('\0') != std::string_view::npos) return;  // UTF-16: no line can be read
     std::vector<std::string> ignored;
     auto variables = parse_environment_file(content, &ignored);

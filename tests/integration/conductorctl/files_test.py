@@ -136,14 +136,14 @@ class Files(HostsTest):
     def test_nesting_has_a_limit(self):
         key = "a." * 50000 + "a"
         for toml in f"{key} = 1", f"[{key}]", f's = """x""""\n{key} = 1', "a = " + f"{{ {'a.' * 200}a = " * 200:
-            self.assert_prints(self.check(1, toml), "nested more than 256 levels")
-            self.assert_prints(run_tool(f"status --cluster {self.write('c.toml', toml)}", 2), "nested more than 256 levels")
-        self.check(0, f"# {key}\nraft.allow-cidr = {json.dumps(['10.0.0.0/8'] * 300)}")
+            self.assert_prints(self.check(1, toml), "more than 2000 dots")
+            self.assert_prints(run_tool(f"status --cluster {self.write('c.toml', toml)}", 2), "more than 2000 dots")
+        self.check(0, f"raft.allow-cidr = {json.dumps(['10.0.0.0/8'] * 300)}")
         self.assert_prints(run_tool(f"monitor {self.write('m.yaml', NODES + 'x: ' + '[' * 200000)}", 2), "m.yaml:4: nested more than 64")
 
     def test_another_encoding_is_reported_in_its_line(self):
         comment = "# Zürich\n".encode("cp1252")
-        self.assert_prints(run_tool(f"monitor {self.write('m.yaml', NODES.encode() + comment)}", 2), "m.yaml:4: ", "UTF-8")
+        self.assert_prints(run_tool(f"monitor {self.write('m.yaml', NODES.encode() + comment)}", 2), "m.yaml:4:4: not UTF-8")
         self.assert_prints(self.check(1, b"\n\n\n" + comment), "10.toml:4:4: not UTF-8")
 
     def test_a_cluster_file_names_what_is_ignored(self):

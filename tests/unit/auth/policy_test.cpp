@@ -71,6 +71,7 @@ TEST_CASE("the numbers of credentials and of errors are limited", "[auth]") {
     CHECK(errors_of(nonsense).size() == 20);
 }
 
-TEST_CASE("a file in UTF-16 is named as such", "[auth]") {
-    CHECK_THAT(errors_of("\xFF\xFEx").at(0), Catch::Contains("UTF-16"));
+TEST_CASE("a file in another encoding is named as such, unless only a comment has it", "[auth]") {
+    CHECK_THAT(errors_of("\xFF\xFEx").at(0), Catch::Contains("save the file as UTF-8"));
+    CHECK(auth::read_credentials("# Z\xFCrich\nalice operator 0123456789abcdef\n", "tokens").has_value());
 }

@@ -62,8 +62,6 @@ TomlTable parse_cluster_file(const Context& context, const std::string& path) {
     const auto file = config::disk_files().read(path);
     if (!file)
         throw CommandError{"cluster file " + masked_urls(path) + ": " + file.error().text, {}, exit_usage};
-    if (file->text.find('\0') != std::string::npos)
-        throw CommandError{path + " is not UTF-8 text", "Save it as UTF-8.", exit_usage};
     auto root = value_or_fail(config::parse_toml(file->text, path), exit_usage);
     check_keys(context, root, {"cert_path", "networks", "sequencers"});
     const auto* sequencers = root.find("sequencers");

@@ -3,10 +3,8 @@
 #include <yaml.h>
 
 #include <algorithm>
-#include <cerrno>
-#include <fstream>
-#include <system_error>
 
+#include "core/config/load.hpp"
 #include "core/lib/base/masked_url.hpp"
 #include "core/lib/base/stray_syntax.hpp"
 #include "core/lib/base/text.hpp"
@@ -17,16 +15,7 @@ namespace conductor::conductorctl::monitor {
 
 namespace {
 
-std::string file_text(const std::string& path) {
-    std::string content(std::size_t{256} << 10U, '\0');
-    std::ifstream file{path, std::ios::binary};
-    file.read(content.data(), static_cast<std::streamsize>(content.size()));
-    if (file.good()) throw CommandError{path + ": the file is larger than 256 KiB", {}, exit_usage};
-    if (!file.eof())
-        throw CommandError{masked_urls(path) + ": " + std::generic_category().message(errno), {}, exit_usage};
-    content.resize(static_cast<std::size_t>(file.gcount()));
-    return content;
-}
+constexpr std::size_t largest_yaml_file = std::size_t{256} << 10U;
 
 class YamlParser {
 public:
@@ -59,7 +48,7 @@ private:
 class ConfigReader {
 public:
     explicit ConfigReader(std::string path) : path_{std::move(path)} {
-        const auto content = file_text(path_);
+        const auto content = value_or_fail(config::read_text_file(path_, largest_yaml_file), exit_usage).text;
         check_structure(content);
         YamlParser parser{content};
         if (::yaml_parser_load(parser.get(), &document_) == 0)

@@ -53,8 +53,9 @@ opstack::ChainFacts checked_facts(const RollupText& rollup, std::vector<std::str
     const auto fail = [&rollup](const std::string& problem) {
         return CommandError{rollup.name + ":" + problem};
     };
-    const auto file = text::without_byte_order_mark(rollup.text);
-    if (const auto problem = text::encoding_problem(rollup.text)) throw fail(*problem);
+    const auto content = text::as_text(rollup.text);
+    if (!content) throw fail(content.error().text);
+    const auto& file = *content;
     if (const auto other = config::other_kind_of_text(file)) throw fail(" " + *other);
     if (const auto problem = text::json_problem(file)) throw fail(*problem);
     auto document = json::View::parse(file);
