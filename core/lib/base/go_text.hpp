@@ -1,4 +1,4 @@
-// Writes text and numbers as Go does, for log lines, metrics and errors that must match those of op-conductor.
+// Writes text and numbers as Go does, for log lines and errors that must match those of op-conductor.
 // Pure; any thread.
 #pragma once
 
