@@ -6,7 +6,7 @@
 #include "core/lib/base/check.hpp"
 #include "core/lib/http/answer.hpp"
 #include "core/lib/http/cors.hpp"
-#include "core/lib/http/media_type.hpp"
+#include "core/lib/http/message.hpp"
 #include "core/lib/http/request_head.hpp"
 #include "core/lib/http/url_path.hpp"
 

@@ -93,6 +93,7 @@ NormalizedResponse comparable(int status, std::vector<std::pair<std::string, std
         if (name == "Transfer-Encoding") name = "Content-Length";  // long results are chunked, and lengths vary
         if (name == "Date" || name == "Content-Length") value.clear();
     }
+    std::ranges::sort(fields);
     for (auto at = body.find('"' + version + '"'); at != std::string::npos; at = body.find('"' + version + '"'))
         body.replace(at + 1, version.size(), "the version");
     return {status, std::move(fields), plain(comparable_body(body))};

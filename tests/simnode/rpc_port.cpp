@@ -8,7 +8,7 @@
 
 #include "core/lib/http/cors.hpp"
 #include "core/lib/http/gzip.hpp"
-#include "core/lib/http/media_type.hpp"
+#include "core/lib/http/message.hpp"
 #include "tests/simnode/timing.hpp"
 
 namespace conductor::simnode {
@@ -21,9 +21,8 @@ namespace {
 constexpr std::size_t max_counted = 256;  ///< names of methods that are counted one by one
 
 bool is_json(const std::optional<std::string>& content_type) {
-    const auto type = content_type ? http::media_type(*content_type) : std::nullopt;
-    return type && (*type == "application/json" || *type == "application/json-rpc" ||
-                    *type == "application/jsonrequest");
+    const auto type = http::media_type(content_type.value_or(""));
+    return type == "application/json" || type == "application/json-rpc" || type == "application/jsonrequest";
 }
 
 http::HttpResponse json_response(std::string body) {

@@ -7,7 +7,7 @@
 #include "core/lib/http/addressee.hpp"
 #include "core/lib/http/cors.hpp"
 #include "core/lib/http/gzip.hpp"
-#include "core/lib/http/media_type.hpp"
+#include "core/lib/http/message.hpp"
 #include "core/lib/http/url_path.hpp"
 #include "core/lib/runtime/clock.hpp"
 #include "core/lib/runtime/deadline.hpp"

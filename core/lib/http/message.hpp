@@ -1,5 +1,5 @@
 // The request head and the response that the HTTP server exchanges with its routes, and the serialization of a
-// response in the format of Go's server. Pure.
+// response. Pure.
 #pragma once
 
 #include <cstdint>
@@ -49,12 +49,10 @@ using HeaderField = std::pair<std::string, std::string>;
 
 struct HttpResponse {
     int status{200};
-    std::vector<HeaderField> fields;  ///< any order, canonical names; written sorted, as Go does
+    std::vector<HeaderField> fields;
     std::string body;
-    /// Imitates a Go handler that sets the length and flushes: Content-Length is sorted among `fields`, and the
-    /// body is neither compressed nor chunked.
-    bool plain{false};
-    bool last{false};  ///< close the connection after this response, with `Connection: close`
+    bool plain{false};  ///< never compressed
+    bool last{false};   ///< close the connection after this response, with `Connection: close`
 };
 
 /// A plain-text response with a final newline, like Go's http.Error.
@@ -62,11 +60,14 @@ struct HttpResponse {
 
 struct WireResponse {
     std::string head;
-    std::string body;  ///< chunked if Go would chunk it
+    std::string body;
 };
 /// `connection` is the value of the Connection field that the server adds; empty for none.
 [[nodiscard]] WireResponse to_wire(HttpResponse response, const RequestHead& request,
                                    std::string_view connection, std::string_view date);
+
+/// The type in lower case, without parameters.
+[[nodiscard]] std::string media_type(std::string_view content_type);
 
 /// RFC 7231 date, GMT.
 [[nodiscard]] std::string http_date(std::int64_t unix_s);

@@ -21,7 +21,7 @@ using Fields = std::vector<std::pair<std::string, std::string>>;
 
 struct Response {
     int status{0};
-    Fields fields;  ///< without the values of Date and of a compressed body's length
+    Fields fields;  ///< sorted, without the framing and the value of Date
     std::string body;
     friend bool operator==(const Response&, const Response&) = default;
 };
@@ -33,12 +33,12 @@ std::ostream& operator<<(std::ostream& out, const Response& got) {
 }
 
 void clear_variable_fields(Response& got) {
-    bool packed = false;
-    for (const auto& [name, value] : got.fields) packed = packed || name == "Content-Encoding";
-    for (auto& [name, value] : got.fields) {
+    std::erase_if(got.fields, [](const auto& field) {
+        return field.first == "Content-Length" || field.first == "Transfer-Encoding";
+    });
+    for (auto& [name, value] : got.fields)
         if (name == "Date") value.clear();
-        if (name == "Content-Length" && packed) value.clear();
-    }
+    std::ranges::sort(got.fields);
 }
 
 Response from_server(const RawAnswer& answer) {

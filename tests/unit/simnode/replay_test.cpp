@@ -124,10 +124,13 @@ std::string comparable(const std::string& name, const std::string& body) {
                : text;
 }
 
-std::vector<Header> comparable(std::vector<Header> headers) {
-    for (auto& [name, value] : headers)
-        if (name == "Date" || name == "Content-Length") value.clear();
-    return headers;
+/// The order of the fields and the framing of the body mean nothing to a client.
+std::set<Header> comparable(const std::vector<Header>& headers) {
+    std::set<Header> out;
+    for (const auto& [name, value] : headers)
+        if (name != "Content-Length" && name != "Transfer-Encoding")
+            out.emplace(name, name == "Date" ? std::string{} : value);
+    return out;
 }
 
 struct NodePair {
