@@ -45,13 +45,8 @@ std::string text_of(const Option& option, const std::vector<std::string>& networ
 
 std::string wrapped(std::string_view paragraphs, const std::string& indent, std::size_t width) {
     std::vector<std::string> lines;
-    for (const auto paragraph : text::split(paragraphs, '\n')) {
-        lines.emplace_back();
-        for (const auto word : text::split(paragraph, ' ')) {
-            if (!lines.back().empty() && lines.back().size() + 1 + word.size() > width) lines.emplace_back();
-            lines.back().append(lines.back().empty() ? "" : " ").append(word);
-        }
-    }
+    for (const auto paragraph : text::split(paragraphs, '\n'))
+        for (auto& line : text::wrapped_lines(paragraph, width)) lines.push_back(std::move(line));
     return indent + text::join(lines, "\n" + indent) + "\n";
 }
 

@@ -4,6 +4,7 @@
 #include <map>
 
 #include "core/lib/base/json_view.hpp"
+#include "core/lib/base/utf8.hpp"
 
 namespace conductor::member {
 
@@ -197,12 +198,7 @@ report::Event& LeadershipHistory::add(EventKind kind, std::string reason, const 
     event.reason = std::move(reason);
     if (!member.empty()) event.member = member.text();
     // A caller chooses both texts, and a long one would displace all other events from the saved history.
-    for (auto* words : {&event.reason, &event.member}) {
-        if (words->size() <= longest_reason) continue;
-        auto end = longest_reason;
-        while (end > 0 && ((*words)[end] & 0xc0) == 0x80) --end;  // not inside a character
-        words->resize(end);
-    }
+    for (auto* words : {&event.reason, &event.member}) words->resize(text::cut(*words, longest_reason).size());
     // Retries of a failing transfer, or a script that repeats its call, must not displace the earlier events.
     if (!events_.empty() && (event.kind == EventKind::transfer || event.kind == EventKind::paused ||
                              event.kind == EventKind::resumed)) {

@@ -27,4 +27,15 @@ std::vector<std::string_view> split(std::string_view text, char separator) {
     return parts;
 }
 
+std::vector<std::string> wrapped_lines(std::string_view text, std::size_t width) {
+    std::vector<std::string> lines{""};
+    for (text = trim(text); !text.empty();) {
+        const auto word = text.substr(0, text.find_first_of(" \t\r\n"));
+        if (!lines.back().empty() && lines.back().size() + 1 + word.size() > width) lines.emplace_back();
+        lines.back().append(lines.back().empty() ? "" : " ").append(word);
+        text = trim(text.substr(word.size()));
+    }
+    return lines;
+}
+
 }  // namespace conductor::text

@@ -31,6 +31,9 @@ namespace conductor::text {
 /// Keeps empty parts: "a,,b" has three parts. An empty text has none.
 [[nodiscard]] std::vector<std::string_view> split(std::string_view text, char separator);
 
+/// Breaks the text at white space. Only a line of one word is longer than `width`. An empty text has one line.
+[[nodiscard]] std::vector<std::string> wrapped_lines(std::string_view text, std::size_t width);
+
 template <class... Parts>
 [[nodiscard]] std::string concat(const Parts&... parts) {
     std::string out;

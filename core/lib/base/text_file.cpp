@@ -6,6 +6,7 @@
 #include "core/lib/base/go_text.hpp"
 #include "core/lib/base/json_scan.hpp"
 #include "core/lib/base/text.hpp"
+#include "core/lib/base/utf8.hpp"
 
 namespace conductor::text {
 namespace {
@@ -24,9 +25,8 @@ std::string_view without_byte_order_mark(std::string_view file) {
 std::string line_and_column(std::string_view file, std::size_t offset) {
     const auto before = file.substr(0, offset);
     const auto line = before.substr(before.rfind('\n') + 1);  // npos + 1 is 0
-    const auto begins_character = [](char c) { return (static_cast<unsigned char>(c) & 0xc0U) != 0x80U; };
     return std::to_string(std::ranges::count(before, '\n') + 1) + ":" +
-           std::to_string(std::ranges::count_if(line, begins_character) + 1);
+           std::to_string(count_characters(line) + 1);
 }
 
 Result<std::string, ErrorText> as_text(std::string_view bytes) {

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "core/lib/base/percent.hpp"
 #include "core/lib/base/text.hpp"
-#include "core/lib/http/url_path.hpp"
 
 namespace conductor::http {
 
@@ -16,22 +16,16 @@ constexpr std::string_view addressee_key{"conductor-id="};
 std::string with_addressee(std::string target, std::string_view id) {
     target += target.find('?') == std::string::npos ? '?' : '&';
     target += addressee_key;
-    for (const char c : id) {
-        constexpr std::string_view digits{"0123456789ABCDEF"};
-        const auto byte = static_cast<unsigned char>(c);
-        if (text::is_letter(c) || text::is_digit(c) || c == '-') {
-            target += c;
-        } else {
-            target += {'%', digits[byte / 16U], digits[byte % 16U]};
-        }
-    }
-    return target;
+    return target + text::percent_encode(id, [](unsigned char c) {
+               return text::is_letter(static_cast<char>(c)) || text::is_digit(static_cast<char>(c)) || c == '-';
+           });
 }
 
 bool is_for_another(std::string_view query, std::string_view own_id) {
     if (query.empty()) return false;
     return std::ranges::any_of(text::split(query, '&'), [&](std::string_view part) {
-        return part.starts_with(addressee_key) && percent_decode(part.substr(addressee_key.size())) != own_id;
+        return part.starts_with(addressee_key) &&
+               text::percent_decode(part.substr(addressee_key.size())) != own_id;
     });
 }
 

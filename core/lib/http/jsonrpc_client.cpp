@@ -1,10 +1,7 @@
 #include "core/lib/http/jsonrpc_client.hpp"
 
-#include <map>
-
 #include "core/lib/base/go_text.hpp"
-#include "core/lib/base/json_view.hpp"
-#include "core/lib/base/json_write.hpp"
+#include "core/lib/base/json_rpc.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/lib/http/url_secrets.hpp"
 
@@ -48,21 +45,18 @@ std::string stated_reason(const Answer& answer) {
 Result<std::string, RpcFailure> read_rpc_answer(std::string_view body, std::uint64_t id) {
     const auto value = json::first_value(body);
     if (!value || value->kind != json::Kind::object) return no_answer("the response is not JSON-RPC", body);
-    std::map<std::string, json::View> members;  // one pass, because the result can be a whole block
-    for (const auto& [key, member] : json::View{*value}.members()) members[text::lower(key)] = member;
-    if (members["error"].is_object()) return remote(members["error"]);  // its id may be null
-    if (!members["error"].is_null()) return no_answer("the error in the response is not an object", body);
-    if (members["id"].raw() != std::to_string(id))
+    const json::RpcResponse response{json::View{*value}};
+    if (response.error.is_object()) return remote(response.error);  // its id may be null
+    if (!response.error.is_null()) return no_answer("the error in the response is not an object", body);
+    if (response.id.raw() != std::to_string(id))
         return no_answer("the response has the id of another call", body);
-    if (!members["result"].exists()) return no_answer("the response has neither result nor error", body);
-    return std::string{members["result"].raw()};
+    if (!response.result.exists()) return no_answer("the response has neither result nor error", body);
+    return std::string{response.result.raw()};
 }
 
 boost::asio::awaitable<Result<std::string, RpcFailure>> JsonRpcClient::call(RpcCall call) {
     const auto id = next_id_++;
-    auto body = json::Object{}.add("jsonrpc", "2.0").add("id", id).add("method", call.method);
-    if (!call.params.empty() && call.params != "[]") body.raw("params", call.params);  // as Go's client does
-    Call request{call.url, body.text()};
+    Call request{call.url, json::rpc_request(id, call.method, call.params)};
     static_cast<CallOptions&>(request) = static_cast<const CallOptions&>(call);
 
     auto answer = co_await http_.exchange(std::move(request));

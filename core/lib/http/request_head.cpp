@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "core/lib/base/percent.hpp"
 #include "core/lib/base/text.hpp"
-#include "core/lib/http/url_path.hpp"
 
 namespace conductor::http {
 
@@ -44,7 +44,7 @@ bool take_target(RequestHead& head, std::string_view target) {
     const auto question = target.find('?');
     head.escaped_path = target.substr(0, question);
     if (question != std::string_view::npos) head.query = target.substr(question + 1);
-    auto path = percent_decode(head.escaped_path);
+    auto path = text::percent_decode(head.escaped_path);
     if (!path) return false;
     head.path = std::move(*path);
     if (head.path.empty()) head.path = "/";

@@ -2,9 +2,9 @@
 
 #include "core/lib/auth/base64.hpp"
 #include "core/lib/base/masked_url.hpp"
+#include "core/lib/base/percent.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/lib/base/url.hpp"
-#include "core/lib/http/url_path.hpp"
 
 namespace conductor::http {
 
@@ -14,7 +14,7 @@ constexpr std::string_view tls_scheme = "https";
 
 // RFC 7617. A missing password counts as an empty one. parse_url() has checked the escapes.
 std::string basic_authorization(std::string_view user_info) {
-    auto credentials = percent_decode(user_info).value_or("");
+    auto credentials = text::percent_decode(user_info).value_or("");
     if (user_info.find(':') == std::string_view::npos) credentials += ':';
     return "Basic " + auth::to_base64(credentials);
 }

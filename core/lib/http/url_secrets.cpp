@@ -7,8 +7,8 @@
 
 #include "core/lib/auth/base64.hpp"
 #include "core/lib/base/masked_url.hpp"
+#include "core/lib/base/percent.hpp"
 #include "core/lib/base/text.hpp"
-#include "core/lib/http/url_path.hpp"
 
 namespace conductor::http {
 namespace {
@@ -40,7 +40,7 @@ public:
         const auto mark = std::min(target.find('?'), target.size());
         for (const auto part : {target.substr(0, mark), text::trim(target.substr(mark), "?&")}) {
             add(part);
-            add(percent_decode(part).value_or(""));
+            add(text::percent_decode(part).value_or(""));
         }
         const auto token = std::string_view{url.authorization}.substr(url.authorization.find(' ') + 1);
         add(token);

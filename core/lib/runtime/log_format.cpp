@@ -10,6 +10,7 @@
 
 #include "core/lib/base/go_duration.hpp"
 #include "core/lib/base/go_text.hpp"
+#include "core/lib/base/utf8.hpp"
 
 namespace conductor::logging {
 namespace {
@@ -184,10 +185,6 @@ std::string_view aligned_name(Level level) noexcept {
     return names[static_cast<std::size_t>(level)];
 }
 
-bool starts_character(char byte) noexcept {
-    return (static_cast<unsigned char>(byte) & 0xC0U) != 0x80U;  // not a UTF-8 continuation byte
-}
-
 void render_terminal(std::string& out, const Line& line, const Style& style, TerminalPadding& padding) {
     const auto color = style.color ? color_of(line.level) : std::string_view{};
     const std::string_view plain = style.color ? "\x1b[0m" : "";
@@ -207,7 +204,7 @@ void render_terminal(std::string& out, const Line& line, const Style& style, Ter
         out += plain;
         out += '=';
         const auto text = terminal_value(value);
-        const auto width = static_cast<std::size_t>(std::ranges::count_if(text, starts_character));
+        const auto width = text::count_characters(text);
         auto known = padding.find(key);
         if (known == padding.end()) known = padding.emplace(std::string{key}, 0).first;
         if (known->second < width && width <= widest_padding) known->second = width;
@@ -230,9 +227,7 @@ bool is_too_long(const Field& field) {
 }
 
 std::string cut_text(std::string_view text) {
-    auto size = longest_value;
-    while (size > longest_value - 3 && !starts_character(text[size])) --size;
-    return std::string{text.substr(0, size)} + "... (" + std::to_string(text.size()) + " bytes)";
+    return std::string{text::cut(text, longest_value)} + "... (" + std::to_string(text.size()) + " bytes)";
 }
 
 void render_whole(std::string& out, const Line& line, const Style& style, TerminalPadding& padding) {

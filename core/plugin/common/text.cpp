@@ -4,20 +4,10 @@
 #include <functional>
 #include <vector>
 
-#include "core/lib/base/control_characters.hpp"
-#include "core/lib/base/go_text.hpp"
+#include "core/lib/base/utf8.hpp"
 #include "core/plugin/common/secrets.hpp"
 
 namespace conductor::plugin {
-namespace {
-
-constexpr std::string_view replacement = "\xef\xbf\xbd";
-
-bool is_continuation_byte(std::string_view text, std::size_t at) {
-    return at < text.size() && (static_cast<unsigned char>(text[at]) & 0xc0U) == 0x80U;
-}
-
-}  // namespace
 
 conductor_sink BoundedText::sink() noexcept {
     return {this, &BoundedText::append};
@@ -27,13 +17,10 @@ std::int32_t BoundedText::append(void* self, conductor_text piece) noexcept {
     auto& buffer = *static_cast<BoundedText*>(self);
     const auto text = as_view(piece);
     if (buffer.cut_) return 0;
-    auto count = std::min(text.size(), buffer.bound_ - buffer.text_.size());
-    if (count < text.size()) {
-        buffer.cut_ = true;
-        while (count > 0 && is_continuation_byte(text, count)) --count;
-    }
+    const auto fitting = text::cut(text, buffer.bound_ - buffer.text_.size());
+    buffer.cut_ = fitting.size() < text.size();
     try {
-        buffer.text_.append(text.substr(0, count));
+        buffer.text_.append(fitting);
     } catch (...) {
         buffer.cut_ = true;
     }
@@ -52,20 +39,7 @@ std::string sanitize_text(std::string_view text, std::span<const std::string> se
         for (const auto secret : longest_first) mask_secret(masked, secret);
         text = masked;
     }
-    std::string out;
-    out.reserve(text.size());
-    for (std::size_t at = 0; at < text.size();) {
-        const auto rune = first_rune(text.substr(at));
-        if (!rune.valid) {
-            out += replacement;
-        } else if (controls_display(rune.value)) {
-            out += ' ';
-        } else {
-            out += text.substr(at, rune.size);
-        }
-        at += rune.size;
-    }
-    return out;
+    return text::printable(text);
 }
 
 bool is_slug(std::string_view text) noexcept {

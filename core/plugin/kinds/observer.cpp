@@ -4,6 +4,7 @@
 
 #include "core/lib/base/json_view.hpp"
 #include "core/lib/base/text.hpp"
+#include "core/lib/base/utf8.hpp"
 #include "core/plugin/common/text.hpp"
 
 namespace conductor::plugin {
@@ -32,7 +33,7 @@ std::string shortened(std::string text) {
     constexpr std::size_t head = 1300, tail = 600;
     if (text.size() <= head + tail + 100) return text;
     const auto start_of_character = [&](std::size_t at) {
-        while ((text[at] & 0xc0) == 0x80) --at;
+        at = text::cut(text, at).size();
         const auto entity = text.find_last_of("&;", at - 1);
         return entity != std::string::npos && text[entity] == '&' ? entity : at;
     };

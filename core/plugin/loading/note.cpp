@@ -14,6 +14,7 @@
 #include <string_view>
 
 #include "core/lib/base/text.hpp"
+#include "core/plugin/common/owned_fd.hpp"
 
 namespace conductor::plugin {
 namespace {
@@ -49,23 +50,18 @@ class File {
 public:
     explicit File(const std::filesystem::path& path)
         : fd_{::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK)} {}
-    ~File() {
-        if (fd_ >= 0) ::close(fd_);
-    }
-    File(const File&) = delete;
-    File& operator=(const File&) = delete;
 
-    [[nodiscard]] bool open() const noexcept { return fd_ >= 0; }
+    [[nodiscard]] bool open() const noexcept { return fd_.get() >= 0; }
     [[nodiscard]] bool regular() const noexcept {
         struct stat st{};
-        return ::fstat(fd_, &st) == 0 && S_ISREG(st.st_mode);
+        return ::fstat(fd_.get(), &st) == 0 && S_ISREG(st.st_mode);
     }
     /// False unless all `count` bytes were read.
     bool read(void* to, std::size_t count, std::uint64_t offset) const {
         auto* at = static_cast<char*>(to);
         while (count > 0) {
             if (offset > INT64_MAX) return false;
-            const auto got = ::pread(fd_, at, count, static_cast<off_t>(offset));
+            const auto got = ::pread(fd_.get(), at, count, static_cast<off_t>(offset));
             if (got < 0 && errno == EINTR) continue;
             if (got <= 0) return false;
             at += got;
@@ -76,7 +72,7 @@ public:
     }
 
 private:
-    int fd_;
+    OwnedFd fd_;
 };
 
 // The note's text: lines of key=value, ended by the first NUL.

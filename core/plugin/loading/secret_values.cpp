@@ -7,6 +7,7 @@
 #include "core/config/load.hpp"
 #include "core/config/options.hpp"
 #include "core/lib/base/masked_url.hpp"
+#include "core/lib/base/percent.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/lib/base/text_file.hpp"
 #include "core/lib/base/url.hpp"
@@ -140,18 +141,6 @@ void add_with_words(Secrets& secrets, std::string_view secret) {
         if (word.size() >= shortest_part && !is_ordinary_word(word)) add_once(secrets, word);
 }
 
-std::string without_escapes(std::string_view escaped) {
-    std::string out;
-    for (std::size_t at = 0; at < escaped.size(); ++at) {
-        const bool is_escape = escaped[at] == '%' && at + 2 < escaped.size();
-        const auto byte =
-            is_escape ? text::to_integer<std::uint8_t>(escaped.substr(at + 1, 2), 16) : std::nullopt;
-        out += byte ? static_cast<char>(*byte) : escaped[at];
-        if (byte) at += 2;
-    }
-    return out;
-}
-
 /// False if this piece of a URL has only ordinary names.
 bool add_keys(Secrets& secrets, std::string_view piece) {
     auto parts = split_at(piece, "/&=#");
@@ -164,8 +153,9 @@ bool add_keys(Secrets& secrets, std::string_view piece) {
 void add_url(Secrets& secrets, std::string_view written) {
     const auto url = parse_url(written);
     if (url.fault == UrlFault::ambiguous) return add_with_words(secrets, written.substr(url.scheme.size() + 3));
-    const auto user_info = without_escapes(url.user_info.value_or(""));
-    const auto path = without_escapes(url.path), query = without_escapes(url.query.value_or(""));
+    const auto user_info = text::percent_decode_leniently(url.user_info.value_or(""));
+    const auto path = text::percent_decode_leniently(url.path),
+               query = text::percent_decode_leniently(url.query.value_or(""));
     const auto colon = std::min(user_info.find(':'), user_info.size());
     const auto password = user_info.substr(std::min(colon + 1, user_info.size()));
     if (password.size() >= shortest_named_secret) add_with_words(secrets, password);

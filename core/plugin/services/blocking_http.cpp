@@ -26,6 +26,7 @@
 #include "core/lib/http/client.hpp"
 #include "core/lib/http/url_secrets.hpp"
 #include "core/lib/resources/resources.hpp"
+#include "core/plugin/common/owned_fd.hpp"
 #include "core/plugin/loading/secret_values.hpp"
 #include "core/plugin/services/http_target.hpp"
 
@@ -43,11 +44,6 @@ using HttpOutcome = Result<http::Answer, http::Failure>;
 // thread uses `signal`.
 struct Exchange {
     Exchange() : done{open_or_use_spare([] { return eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK); })} {}
-    ~Exchange() {
-        if (done >= 0) close(done);
-    }
-    Exchange(const Exchange&) = delete;
-    Exchange& operator=(const Exchange&) = delete;
 
     void finish(std::optional<HttpOutcome> how) {
         {
@@ -55,10 +51,10 @@ struct Exchange {
             outcome = std::move(how);
         }
         const std::uint64_t one = 1;
-        [[maybe_unused]] const auto written = write(done, &one, sizeof one);
+        [[maybe_unused]] const auto written = write(done.get(), &one, sizeof one);
     }
 
-    int done;
+    OwnedFd done;
     std::mutex mutex;
     std::optional<HttpOutcome> outcome;  ///< empty if the request was cancelled
     asio::cancellation_signal signal;
@@ -169,7 +165,7 @@ struct BlockingHttp::Worker {
     /// Runs the request on the I/O thread and waits until it completes, is cancelled or times out.
     Result<HttpReply, HttpError> send(http::Call request, int cancel_fd, SteadyTime until) {
         const auto exchange = std::make_shared<Exchange>();
-        if (exchange->done < 0) return HttpError{HttpError::Kind::unreachable, "too many open files"};
+        if (exchange->done.get() < 0) return HttpError{HttpError::Kind::unreachable, "too many open files"};
         if (under_way.fetch_add(1) >= max_under_way) {
             under_way.fetch_sub(1);
             return HttpError{HttpError::Kind::unreachable, "too many concurrent requests"};
@@ -183,7 +179,7 @@ struct BlockingHttp::Worker {
             asio::co_spawn(context, client.exchange(std::move(request)),
                            asio::bind_cancellation_slot(exchange->signal.slot(), std::move(completed)));
         });
-        const auto woken = wait(exchange->done, cancel_fd, until);
+        const auto woken = wait(exchange->done.get(), cancel_fd, until);
         if (woken != Woken::done) {
             asio::post(context, [exchange] { exchange->signal.emit(asio::cancellation_type::terminal); });
             if (woken == Woken::late) return late();

@@ -4,6 +4,7 @@
 #include <optional>
 #include <vector>
 
+#include "core/lib/base/json_rpc.hpp"
 #include "core/lib/base/json_view.hpp"
 #include "core/lib/base/json_write.hpp"
 #include "core/plugin/common/text.hpp"
@@ -22,19 +23,10 @@ RpcReply failed(const HttpError& error) {
     return {static_cast<conductor_status>(error.kind), error_object(error.text, 0)};
 }
 
-std::string request_of(std::uint64_t id, std::string_view method, std::string_view params) {
-    json::Object request;
-    request.add("jsonrpc", "2.0").add("id", id).add("method", method);
-    if (!params.empty() && params != "[]") request.raw("params", params);
-    return request.text();
-}
-
 /// Empty if the response has neither `error` nor `result`.
-std::optional<RpcReply> reply_of(const json::View& response) {
-    if (const auto error = response["error"]; !error.is_null())
-        return RpcReply{CONDUCTOR_REMOTE_ERROR, std::string{error.raw()}};
-    if (const auto result = response["result"]; result.exists())
-        return RpcReply{CONDUCTOR_OK, std::string{result.raw()}};
+std::optional<RpcReply> reply_of(const json::RpcResponse& response) {
+    if (!response.error.is_null()) return RpcReply{CONDUCTOR_REMOTE_ERROR, std::string{response.error.raw()}};
+    if (response.result.exists()) return RpcReply{CONDUCTOR_OK, std::string{response.result.raw()}};
     return std::nullopt;
 }
 
@@ -60,10 +52,12 @@ RpcReply RpcClient::exchange(HttpCall target, std::string_view body) {
     return {CONDUCTOR_OK, std::move(reply->body)};
 }
 
+// The id is not compared. op-conductor does not compare it over HTTP, so a node's proxy that works there must
+// work here.
 RpcReply RpcClient::json(HttpCall target, std::string_view method, std::string_view params) {
-    auto reply = exchange(target, request_of(next_id_++, method, params));
+    auto reply = exchange(target, json::rpc_request(next_id_++, method, params));
     if (reply.status < 0) return reply;
-    if (auto read = reply_of(json::View::parse(reply.text))) return std::move(*read);
+    if (auto read = reply_of(json::RpcResponse{json::View::parse(reply.text)})) return std::move(*read);
     return bad_response("the response is not JSON-RPC", reply.text);
 }
 
@@ -74,16 +68,17 @@ RpcReply RpcClient::batch(HttpCall target, std::span<const conductor_ask> asks, 
     const auto first = next_id_.fetch_add(asks.size());
     json::Array body;
     for (std::size_t i = 0; i < asks.size(); ++i)
-        body.raw(request_of(first + i, as_view(asks[i].method), as_view(asks[i].params)));
+        body.raw(json::rpc_request(first + i, as_view(asks[i].method), as_view(asks[i].params)));
     auto reply = exchange(target, body.text());
     if (reply.status < 0) return reply;
 
     const auto responses = json::View::parse(reply.text);
-    if (const auto error = reply_of(responses); error && error->status < 0) return *error;
+    if (const auto error = reply_of(json::RpcResponse{responses}); error && error->status < 0) return *error;
     if (!responses.is_array()) return bad_response("the response is not a batch", reply.text);
     std::vector<bool> answered(asks.size());
-    for (const auto& response : responses.elements()) {
-        const auto id = response["id"].u64().value_or(0);
+    for (const auto& frame : responses.elements()) {
+        const json::RpcResponse response{frame};
+        const auto id = response.id.u64().value_or(0);
         const auto answer = reply_of(response);
         if (!answer || id < first || id - first >= asks.size() || answered[id - first]) continue;
         answered[id - first] = true;

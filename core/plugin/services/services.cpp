@@ -118,7 +118,7 @@ struct ServiceTables {
             return CONDUCTOR_BAD_CONFIG;
         }
         HttpCall target{.endpoint = as_view(endpoint),
-                        .cancel_fd = call == nullptr ? services.stop_fd_ : call->cancel_fd};
+                        .cancel_fd = call == nullptr ? services.stop_fd_.get() : call->cancel_fd};
         target.limit =
             services.descriptor_.kind == CONDUCTOR_SEQUENCER_DRIVER ? driver_answer_bound : rpc_answer_bound;
         if (call != nullptr && call->deadline_ns < INT64_MAX)
@@ -205,12 +205,8 @@ HostServices::HostServices(std::string instance_name, const Descriptor& descript
     service = &ServiceTables::service;
 }
 
-HostServices::~HostServices() {
-    if (stop_fd_ >= 0) ::close(stop_fd_);
-}
-
 void HostServices::begin_stop() noexcept {
-    if (stop_fd_ >= 0) ::eventfd_write(stop_fd_, 1);
+    if (stop_fd_.get() >= 0) ::eventfd_write(stop_fd_.get(), 1);
 }
 
 std::string HostServices::clean(std::string_view text) const {

@@ -10,6 +10,7 @@
 #include <set>
 #include <string>
 
+#include "core/plugin/common/owned_fd.hpp"
 #include "core/plugin/loading/descriptor.hpp"
 #include "core/plugin/loading/options.hpp"
 #include "core/plugin/services/ports.hpp"
@@ -24,7 +25,7 @@ public:
     static constexpr double log_burst = 50;
 
     HostServices(std::string name, const Descriptor& descriptor, OptionValues options, Ports ports);
-    ~HostServices();
+    ~HostServices() = default;
     HostServices(const HostServices&) = delete;
     HostServices& operator=(const HostServices&) = delete;
 
@@ -51,7 +52,7 @@ private:
     OptionValues options_;
     Ports ports_;
     RpcClient rpc_;
-    int stop_fd_;
+    OwnedFd stop_fd_;
 
     std::mutex mutex_;  // the plugin may log and measure from several threads
     double log_credit_{log_burst};

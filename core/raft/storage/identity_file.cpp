@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "core/lib/base/hex.hpp"
+#include "core/lib/base/percent.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/raft/storage/crc32c.hpp"
 
@@ -17,23 +18,11 @@ constexpr std::uint64_t max_identity_bytes = 1 << 20;
 
 // A member's id may contain any byte.
 std::string escaped_id(const ServerId& id) {
-    std::string out;
-    for (const char c : id.text()) {
-        const auto byte = static_cast<std::uint8_t>(c);
-        out += byte <= ' ' || c == '%' ? "%" + hex({&byte, 1}) : std::string(1, c);
-    }
-    return out;
+    return text::percent_encode(id.text(), [](unsigned char c) { return c > ' ' && c != '%'; });
 }
 
 ServerId unescaped_id(std::string_view written) {
-    std::string out;
-    for (std::size_t i = 0; i < written.size(); ++i) {
-        const auto byte =
-            written[i] == '%' ? text::to_integer<std::uint8_t>(written.substr(i + 1, 2), 16) : std::nullopt;
-        out += byte ? static_cast<char>(*byte) : written[i];
-        if (byte) i += 2;
-    }
-    return ServerId{std::move(out)};
+    return ServerId{text::percent_decode_leniently(written)};
 }
 
 std::string checksum_line(std::string_view lines) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <boost/crc.hpp>
 
+#include "core/lib/base/utf8.hpp"
 #include "core/tools/cluster_view/attention.hpp"
 
 namespace conductor::cluster_view {
@@ -32,10 +33,8 @@ bool says_the_same(const Alert& one, const Alert& other) {
 
 Alert shortened(Alert alert) {
     for (auto* words : {&alert.text, &alert.fix}) {
-        std::size_t end = 1000;
-        if (words->size() <= end) continue;
-        while (end > 0 && ((*words)[end] & 0xc0) == 0x80) --end;  // not inside a character
-        words->replace(end, std::string::npos, "…");
+        constexpr std::size_t longest = 1000;
+        if (words->size() > longest) *words = std::string{text::cut(*words, longest)} + "…";
     }
     return alert;
 }

@@ -7,7 +7,6 @@
 #include <map>
 #include <set>
 
-#include "core/lib/base/control_characters.hpp"
 #include "core/lib/base/go_text.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/tools/cluster_view/progress.hpp"
@@ -299,16 +298,6 @@ std::string shell_word(const std::string& word) {
     std::string out{"'"};
     for (const char c : word) out += c == '\'' ? std::string{R"('\'')"} : std::string{c};
     return out + "'";
-}
-
-std::string printable(std::string_view text) {
-    std::string out;
-    while (!text.empty()) {
-        const auto rune = first_rune(text);
-        out += rune.valid && controls_display(rune.value) ? " " : text.substr(0, rune.size);
-        text.remove_prefix(rune.size);
-    }
-    return out;
 }
 
 bool names_a_block(std::string_view hash) {

@@ -1,6 +1,7 @@
 // The reports of all members at one moment, and the questions that tools ask about them. Pure; any thread.
 #pragma once
 
+#include "core/lib/base/utf8.hpp"
 #include "core/tools/cluster_view/sentences.hpp"
 
 namespace conductor::cluster_view {
@@ -129,7 +130,6 @@ using ValuesByMember = std::map<std::string, std::map<std::string, std::string>>
 [[nodiscard]] std::string shell_word(const std::string& word);
 /// `conductorctl WORDS ID`, with the id quoted.
 [[nodiscard]] std::string command_for(const std::string& words, const std::string& id);
-/// Replaces control characters, so that a member's text cannot command a terminal.
-[[nodiscard]] std::string printable(std::string_view text);
+using text::printable;
 
 }  // namespace conductor::cluster_view

@@ -2,10 +2,11 @@
 
 #include <algorithm>
 #include <numeric>
-#include <sstream>
 
 #include "core/lib/base/check.hpp"
 #include "core/lib/base/json_write.hpp"
+#include "core/lib/base/text.hpp"
+#include "core/lib/base/utf8.hpp"
 #include "core/tools/cluster_view/cluster.hpp"
 
 namespace conductor::conductorctl {
@@ -17,10 +18,6 @@ std::string capitals(std::string text) {
     for (char& c : text)
         if (c >= 'a' && c <= 'z') c = static_cast<char>(c - 'a' + 'A');
     return text;
-}
-
-std::size_t code_points(const std::string& text) {
-    return static_cast<std::size_t>(std::ranges::count_if(text, [](char c) { return (c & 0xc0) != 0x80; }));
 }
 
 }  // namespace
@@ -54,7 +51,7 @@ std::vector<std::size_t> Table::column_widths() const {
     std::vector<std::size_t> widths(columns_.size(), 0);
     for (const auto& row : all_rows())
         for (std::size_t i = 0; i < widths.size(); ++i)
-            widths[i] = std::max(widths[i], code_points(row.cells[i]));
+            widths[i] = std::max(widths[i], text::count_characters(row.cells[i]));
     return widths;
 }
 
@@ -77,7 +74,7 @@ std::string Table::text(bool color, std::size_t width) const {
         for (const auto& row : all) {
             for (const auto i : shown) {
                 out += painted(row.cells[i], color ? row.colors[i] : Color::none);
-                out.append(widths[i] - code_points(row.cells[i]) + gap, ' ');
+                out.append(widths[i] - text::count_characters(row.cells[i]) + gap, ' ');
             }
             out.erase(out.find_last_not_of(' ') + 1);
             out += '\n';
@@ -98,19 +95,8 @@ std::string Table::json() const {
 }
 
 std::string wrapped(const std::string& text, std::size_t indent, std::size_t width) {
-    std::string out;
-    std::size_t column = indent;
-    std::istringstream words{text};
-    for (std::string word; words >> word;) {
-        if (!out.empty()) {
-            const bool fits = column + 1 + word.size() <= width;
-            out += fits ? " " : "\n" + std::string(indent, ' ');
-            column = fits ? column + 1 : indent;
-        }
-        out += word;
-        column += word.size();
-    }
-    return out;
+    return text::join(text::wrapped_lines(text, width - std::min(indent, width)),
+                      "\n" + std::string(indent, ' '));
 }
 
 }  // namespace conductor::conductorctl

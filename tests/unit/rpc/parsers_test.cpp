@@ -4,6 +4,7 @@
 #include "core/conductor/rpc/jsonrpc_frame.hpp"
 #include "core/conductor/rpc/params.hpp"
 #include "core/lib/base/json_write.hpp"
+#include "core/lib/base/percent.hpp"
 #include "core/lib/http/body_pool.hpp"
 #include "core/lib/http/message.hpp"
 #include "core/lib/http/request_head.hpp"
@@ -71,9 +72,9 @@ TEST_CASE("paths are normalized and percent-coded as in Go", "[rpc][paths]") {
     CHECK(http::clean_path("/a/") == "/a/");
     CHECK(http::clean_path("/../..") == "/");
     CHECK(http::clean_path("") == "/");
-    CHECK(http::percent_decode("/%41%2f") == "/A/");
-    CHECK_FALSE(http::percent_decode("/%4"));
-    CHECK_FALSE(http::percent_decode("/%zz"));
+    CHECK(text::percent_decode("/%41%2f") == "/A/");
+    CHECK_FALSE(text::percent_decode("/%4"));
+    CHECK_FALSE(text::percent_decode("/%zz"));
     CHECK(http::percent_encode_unsafe("/a b\x80") == "/a%20b%80");
 }
 

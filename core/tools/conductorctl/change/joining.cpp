@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <string_view>
 
+#include "core/lib/base/utf8.hpp"
 #include "core/tools/conductorctl/change/steps.hpp"
 
 namespace conductor::conductorctl {
@@ -46,10 +47,7 @@ void mark_as_joining(Change& change, const std::string& id, bool stays_paused) {
     const auto& member = change.session.member(id);
     auto reason =
         stays_paused ? std::string{held_pause} + operators_reason(member) : std::string{joining_pause};
-    // Cut between two UTF-8 characters.
-    auto size = std::min(reason.size(), longest_pause_reason);
-    while (size < reason.size() && (static_cast<unsigned char>(reason[size]) & 0xc0U) == 0x80U) --size;
-    reason.resize(size);
+    reason.resize(text::cut(reason, longest_pause_reason).size());
     send_pause(change, id, reason, is_drained(member));
 }
 
