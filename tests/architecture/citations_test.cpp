@@ -97,7 +97,6 @@ struct Pages {
                 const auto heading = matches(line, "^#+ (.*)$");
                 if (!in_code && !heading.empty()) known.insert(anchor_of(heading.front().group));
                 // A renamed heading keeps its old anchor, because users and released programs link to it.
-                for (const auto& kept : matches(line, R"re(<a id="([^"]+)">)re")) known.insert(kept.group);
             }
         }
     }
