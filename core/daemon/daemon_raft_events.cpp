@@ -44,8 +44,10 @@ chain_log::Events Daemon::raft_events() {
             return logging::error(
                 "an entry of the log cannot be read and counts as lost, as storage.give-up-unreadable says",
                 {{"index", index}, {"err", error.text}, {"event", "log_given_up"}});
-        logging::warn("an entry of the log cannot be read, it is fetched again from the leader",
-                      {{"index", index}, {"err", error.text}, {"event", "log_damaged"}});
+        logging::warn(
+            "an entry of the log cannot be read; it is dropped if it was applied, and else fetched from the "
+            "leader",
+            {{"index", index}, {"err", error.text}, {"event", "log_damaged"}});
     };
     events.store_failed = [this](const storage::StoreError& error) {
         logging::error("storage failed, leaving", {{"err", error.text}, {"event", "storage_failed"}});

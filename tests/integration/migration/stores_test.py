@@ -9,6 +9,7 @@ import subprocess
 import time
 import unittest
 
+from rig.commits import Committer
 from rig.go_stores import build_stores
 from rig.harness import fetch
 from rig.hosts import ENVIRONMENT, HostsTest, eventually
@@ -19,7 +20,7 @@ def files_of(host):
 
 
 def damage_segment(host):
-    with next(path for path in (host.data / "segments").iterdir() if "spare" not in path.name).open("r+b") as segment:
+    with min(path for path in (host.data / "segments").iterdir() if "spare" not in path.name).open("r+b") as segment:
         segment.seek(50_000)
         segment.write(b"damage")
 
@@ -187,6 +188,39 @@ class Stores(HostsTest):
         host.set(STORAGE_GIVE_UP_UNREADABLE="true")
         host.start()
         self.hosts.leader()
+
+    def test_recover_ends_a_halt_by_a_damaged_entry_that_no_other_member_has(self):
+        hosts = self.make_hosts(node_flags=["--payload-bytes=5000"]).bootstrap()
+        eventually(lambda: len(hosts.published()) > 20)
+        hosts[1].ctl("pause --all")
+        hosts[1].ctl("sequencer stop")
+        survivor, *others = hosts.roles()
+        for host in hosts.all:
+            host.kill()
+        for host in others:
+            host.wipe()
+        damage_segment(survivor)
+        steps = survivor.ctl("recover --i-fenced-the-others --force").text
+        survivor.set(STORAGE_GIVE_UP_UNREADABLE=str("GIVE_UP_UNREADABLE" in steps))
+        for host in hosts.all:
+            host.start()
+        survivor.ctl("resume")
+        for host in others:
+            survivor.ctl(f"member add {host.id} {host.raft}")
+        self.assert_one_growing_chain()
+
+    def test_the_advice_of_revert_leads_past_an_old_damaged_entry(self):
+        hosts = self.make_hosts(STORAGE_RETAIN_BYTES="64MiB", node_flags=["--payload-bytes=200000"]).bootstrap()
+        host = hosts.roles()[1]
+        eventually(lambda: len(hosts.published()) > 30)  # more than a segment, and too few for a snapshot
+        host.stop()
+        damage_segment(host)
+        self.assert_prints(host.ctl("revert", 1), "Delete the folder index")
+        shutil.rmtree(host.data / "index")
+        host.start()
+        eventually(lambda: host.ctl("status", None).returncode == 0)
+        host.stop()
+        self.assert_prints(host.ctl("revert"), "Done")
 
     def test_the_lock_is_taken_as_nfs_demands(self):
         host = self.follower()

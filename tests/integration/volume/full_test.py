@@ -51,6 +51,16 @@ class FullVolume(HostsTest):
             fill(host.data.parent)
             commit_two_segments()
 
+    def test_a_new_member_starts_once_other_data_is_deleted(self):
+        host = self.make_hosts(1, PEERS_RPC="", RAFT_BOOTSTRAP="true")[1]
+        self.enterContext(volume(host.data.parent, "tmpfs", 160))
+        fill(host.data.parent)
+        self.assertIn("No space left on device", host.start(refused=True))
+        (host.data.parent / "filler").unlink()
+        host.start()
+        self.hosts.leader()
+        self.assertLess(Committer(host).commit(300_000), math.inf)
+
     def test_tmpfs(self):
         self.restart_on("tmpfs", 160)
 

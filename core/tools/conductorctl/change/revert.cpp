@@ -31,6 +31,11 @@ constexpr auto wait_for_status =
     "Start conductord again, and wait until that has ended; conductorctl status names any step that it needs. "
     "Then repeat the command.";
 
+// A start trusts the index, and so would not meet the damage.
+constexpr auto scan_the_log =
+    "Delete the folder index in the data directory. Start conductord again, and wait until conductorctl status "
+    "shows no problem. Then repeat the command.";
+
 constexpr auto saved_facts = std::to_array<SavedFact>({
     {saved_name::overridden,
      "this member's override, which conductorctl override off ends once a majority is back", wait_for_status},
@@ -105,8 +110,9 @@ std::vector<std::string> forgotten_facts(chain_log::DataDirectory& directory, co
                                          const std::string& id) {
     const auto& contents = directory.contents();
     if (const auto reason = takeover::why_not_revert(directory.store().recovered()); !reason.empty())
-        refuse_reversion(reason);
-    if (!contents.damage.empty()) refuse_reversion("the Raft log is unreadable: " + contents.damage);
+        refuse_reversion(reason, contents.damage.empty() ? wait_for_status : scan_the_log);
+    if (!contents.damage.empty())
+        refuse_reversion("the Raft log is unreadable: " + contents.damage, scan_the_log);
     if (contents.depends_on_reset)
         refuse_reversion(
             "the chain has not yet passed the blocks that a reset discarded, and op-conductor would return to "
