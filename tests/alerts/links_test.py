@@ -14,7 +14,7 @@ REMEDIES = {
     "CommitsSlow": "raise `raft.heartbeat-timeout`", "ConductorDown": "metrics port", "ConductorsOutdated": "upgrade.md",
     "CriticalProblem": "Meaning and remedy", "DiagnosisOutdated": "restart the conductor", "LeaderForwardsNothing": "transfer leadership",
     "LockModesDiffer": "systemctl reload", "NoActiveSequencer": "the-leader-does-not-start-its-sequencer", "NoLeader": "run `status` on another host",
-    "ObserverLosesEvents": "Repair the receiver", "TwoActiveSequencers": "sequencer stop", "UnsafeHeadOld": "chain_stalled"}
+    "ObserverLosesEvents": "repair the receiver", "TwoActiveSequencers": "sequencer stop", "UnsafeHeadOld": "chain_stalled"}
 
 
 def section(link):
