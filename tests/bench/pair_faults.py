@@ -75,7 +75,7 @@ def parse(arguments: list[str]) -> tuple[argparse.Namespace, list[Cell], dict[st
     if options.jobs < 1:
         parser.error("--jobs: at least 1")
     if undocumented := undocumented_exceptions():
-        parser.error(f"docs/divergence.md lacks the reason for the exception {undocumented[0]}")
+        parser.error(f"docs/design/differences.md lacks the reason for the exception {undocumented[0]}")
     sides = [] if options.table else [options.side] if options.side else [THEIRS, OURS]
     if THEIRS in sides and not options.programs:
         parser.error(f"--programs must name the folder with {THEIRS}, unless --side {OURS} or --table is given")

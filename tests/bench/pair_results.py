@@ -10,7 +10,7 @@ from pair_events import BLOCK_S, Cell
 
 OURS, THEIRS = SIDES = ("conductord", "op-conductor")
 # The cells in which conductord may have a longer gap or more lag than op-conductor: a pattern as for --cell, and the
-# reason. docs/divergence.md must have that reason word for word.
+# reason. docs/design/differences.md must have that reason word for word.
 EXCEPTIONS: dict[str, str] = {
     "200ms/node-1500ms-standbys/peers-lost":
         "op-conductor is faster only if its health check comes before a second block is lost; otherwise its chain stops",
@@ -29,7 +29,7 @@ def matches(cell: Cell, pattern: str) -> bool:
 
 
 def undocumented_exceptions() -> list[str]:
-    page = " ".join((ROOT / "docs/divergence.md").read_text().split())
+    page = " ".join((ROOT / "docs/design/differences.md").read_text().split())
     return [pattern for pattern, reason in EXCEPTIONS.items() if not reason.strip() or " ".join(reason.split()) not in page]
 
 

@@ -1,5 +1,5 @@
 // The kinds of events in which the defaults may be worse than their twin. Each has its row in
-// docs/divergence.md#where-op-conductor-does-better.
+// docs/design/differences.md#where-op-conductor-does-better.
 #pragma once
 
 #include "twin_run.hpp"
