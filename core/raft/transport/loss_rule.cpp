@@ -46,7 +46,7 @@ void LossRule::Follower::measure(const Response& response) {
             last_pace = std::chrono::duration<double>{took}.count() / static_cast<double>(bytes);
             best_pace = best_pace == 0 ? last_pace : std::min(best_pace, last_pace);
             // If the window fills a queue, a wider one would only lose more packets.
-            link_is_full = window.round_trip > window.shortest_round_trip * 3 / 2;
+            link_is_full = window.round_trip > window.shortest_round_trip * 5 / 4;
         }
     }
     round_trips = round_trips_for(block_bytes, window);
