@@ -1,4 +1,4 @@
-"""Faults that hit several members at once, stalls, and planned transfers (docs/performance.md#faults-that-hit-several-members).
+"""Faults that hit several members at once, stalls, and planned transfers (README.md#faults-that-hit-several-members).
 
 Each row gets a new cluster with the packaged settings and blocks of 200 ms. The blocks come from the nodes'
 journal, and the elections from the Raft term. Each function of a row takes the path of op-conductor, or None for conductord.

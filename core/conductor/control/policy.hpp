@@ -1,5 +1,5 @@
 // The control loop as a state machine: step(now, event) → decision (docs/design/control-loop.md). It passes
-// each event to the parts that own the state, asks the state table, and begins one action. docs/architecture.md
+// each event to the parts that own the state, asks the state table, and begins one action. The end of that page
 // lists the parts. ControlLoop makes the calls and passes their results in. The policy uses no clock, network
 // or entropy, and never waits, so a pause takes effect in the step that receives it. Pure; core thread. Copies
 // are independent.

@@ -30,7 +30,7 @@ enum class BodyEnd : std::uint8_t {
 
 class SideThread;
 
-/// What a request may use of the server's memory and threads (docs/limits.md).
+/// What a request may use of the server's memory and threads (docs/design/load.md).
 class Resources {
 public:
     /// The connection has made an accepted commit, and has a thread that other clients do not use.

@@ -1,4 +1,4 @@
-"""The limits of the RPC port (docs/limits.md) that only a heavy load reaches, each beside a node that produces blocks."""
+"""The limits of the RPC port (docs/design/load.md) that only a heavy load reaches, each beside a node that produces blocks."""
 # Its floods would cost the clusters of other tests their leaders.
 # ctest: RUN_SERIAL ON
 import gzip

@@ -1,4 +1,4 @@
-"""The limits of the HTTP ports (docs/limits.md), each beside a node that produces blocks. floods_test.py has the heavy loads."""
+"""The limits of the HTTP ports (docs/design/load.md), each beside a node that produces blocks. floods_test.py has the heavy loads."""
 import contextlib
 import json
 import re

@@ -1,4 +1,4 @@
-// Requests that wait for memory, a thread or a connection, just past the limit of each (docs/limits.md).
+// Requests that wait for memory, a thread or a connection, just past the limit of each (docs/design/load.md).
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/use_future.hpp>
