@@ -162,7 +162,7 @@ class Go(PluginHostsTest):
     def test_a_secret_file_is_read_as_text(self):
         host = self.host_with(self.lab)
         tables = lab("options", f', token = {{ file = "{host.folder}/secret" }}')
-        (host.folder / "secret").write_text("very-secret\r\n", encoding="utf-8-sig")
+        (host.folder / "secret").write_text("very-secret \r\n  \r\n", encoding="utf-8-sig")
         self.reload(host, tables)
         self.await_report(host, " 11 1m0s")
         (host.folder / "secret").write_text("very-secret", encoding="utf-16")

@@ -83,8 +83,7 @@ Converted read_secret(const OptionSpec& spec, const TomlEntry& source, const con
     } else {
         auto file = config::read_text_file(name, secret_limit);
         if (!file) return file.error();
-        secret = std::move(file->text);
-        while (secret.ends_with('\n') || secret.ends_with('\r')) secret.pop_back();
+        secret = text::trim(file->text);
     }
     if (secret.empty()) return ErrorText{name + " is empty"};
     return of_valid_length(spec, secret, name);
