@@ -47,7 +47,7 @@ class Playground(unittest.TestCase):
     def start(self, *options):
         file = self.enterContext(tempfile.NamedTemporaryFile("a"))
         self.output = Path(file.name).read_text
-        self.process = self.enterContext(subprocess.Popen([*PLAY, str(reserve_port(self.enterContext)), *options], stdin=subprocess.PIPE, stdout=file,
+        self.process = self.enterContext(subprocess.Popen([*PLAY, str(reserve_port(self.enterContext, 2)), *options], stdin=subprocess.PIPE, stdout=file,
                                                           stderr=file, text=True, bufsize=1, start_new_session=True))
         self.addCleanup(self.process.terminate)
         self.addCleanup(lambda: print(self.output()))
@@ -128,7 +128,7 @@ class Playground(unittest.TestCase):
         terminal, device = pty.openpty()
         self.addCleanup(os.close, terminal)
         self.addCleanup(os.close, device)
-        process = self.enterContext(subprocess.Popen([*PLAY, str(reserve_port(self.enterContext))], stdin=device, stdout=device, stderr=device))
+        process = self.enterContext(subprocess.Popen([*PLAY, str(reserve_port(self.enterContext, 2))], stdin=device, stdout=device, stderr=device))
         self.addCleanup(process.terminate)
         shown = bytearray()
 

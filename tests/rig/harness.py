@@ -34,12 +34,19 @@ def until(condition, seconds=LIMIT, ignored=OSError):
     raise AssertionError(f"the condition did not hold within {seconds} s")
 
 
-def reserve_port(keep):
-    """Reserves a port in the same way as port.cpp. `keep` receives the socket and closes it after the test."""
-    holder = keep(socket.socket())
-    until(lambda: holder.bind(("127.0.0.1", random.randint(10_000, 32_000))) or True)
-    holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-    return holder.getsockname()[1]
+def reserve_port(keep, count=1):
+    """Reserves `count` consecutive ports in the same way as port.cpp, and returns the first. `keep` closes the sockets after the test."""
+    def attempt():
+        first = random.randint(10_000, 32_000)
+        with contextlib.ExitStack() as holders:
+            for port in range(first, first + count):
+                holder = holders.enter_context(socket.socket())
+                holder.bind(("127.0.0.1", port))
+                holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+            keep(holders.pop_all())
+        return first
+
+    return until(attempt)
 
 
 def install(file, target):
