@@ -48,12 +48,13 @@ class Usage(HostsTest):
                  member + "votng = false": 'did you mean "voting"?',
                  member + member.replace("seq-1", "seq-2"): "same conductor_rpc_url as seq-1",
                  member + '[networks.a]\nsequencers = ["seq1"]': 'did you mean "seq-1"?',
-                 member + "[networks.a]\nsequencers = []\n[networks.b]\nsequencers = []": "several networks: a, b"}
+                 member + "[networks.a]\nsequencers = []\n[networks.b]\nsequencers = []": "c.toml:5:11: b: it has no sequencers"}
         with tempfile.TemporaryDirectory() as folder:
             file = Path(folder) / "c.toml"
             for content, text in cases.items():
                 file.write_text(content)
                 self.assert_prints(run_tool(f"status -c {file}", 2), text)
+            self.assert_prints(run_tool(f"members -c {file}", 2), "several networks: a, b")
             for address, text in {"http://a:1": "c.toml:3:1: raft_addr", "0.0.0.0:50050": "cannot connect"}.items():
                 file.write_text(f'{member}raft_addr = "{address}"')
                 self.assert_prints(run_tool(f"status -c {file}", 1), "warning", text)

@@ -100,11 +100,13 @@ std::string named_file_problem(const Context& context) {
         if (path.empty() || path == config::packaged_env_file) continue;
         // Not read here, because a pipe can be read only once.
         if (::access(path.c_str(), R_OK) != 0) {
-            const auto cause = text::lower(std::generic_category().message(errno));
-            if (path == config::PackagedChain{context.value("--network")}.env_file())
-                return text::concat("--network needs a cluster file, or the chain's ", masked_urls(path), ": ",
-                                    cause);
-            return text::concat(option, " ", masked_urls(path), ": ", cause);
+            const int error = errno;
+            // With a misspelt name, the command would act on whichever chain has the default port.
+            if (error == ENOENT && path == config::PackagedChain{context.value("--network")}.env_file())
+                throw CommandError{
+                    "--network needs a cluster file, or the chain's " + masked_urls(path), {}, exit_usage};
+            return text::concat(option, " ", masked_urls(path), ": ",
+                                text::lower(std::generic_category().message(error)));
         }
         if (std::error_code ignored; std::filesystem::is_directory(path, ignored))
             return text::concat(option, " ", path, ": is a directory");

@@ -40,6 +40,7 @@ public:
 [[nodiscard]] std::unique_ptr<Surroundings> real_surroundings();
 
 /// Why the file of `--config` or `--env-file` cannot be read. Empty if it can, or if none is named.
+/// Throws if `--network` selects no chain.
 [[nodiscard]] std::string named_file_problem(const Context& context);
 
 }  // namespace conductor::conductorctl
