@@ -105,7 +105,10 @@ class UnderSystemd(PluginHostsTest):
         for member in members:
             member.shell("systemctl enable --now conductord")
         members[0].shell("conductorctl bootstrap")
-        self.assertIn("not checked", members[0].shell("conductorctl doctor"))
+        findings = members[0].shell("conductorctl doctor || [ $? = 3 ]")
+        self.assertIn("not checked", findings)
+        # The daemon cannot tell where the node of this driver calls from.
+        self.assertEqual(set(re.findall(r"^\[\d+\] (?:.*, because )?(.*)", findings, re.M)), {"the address of the node is unknown."})
         stalled = hosts.active()[0]
         stalled.sim("stall", True)
         self.await_block_from(*(host for host in hosts.all if host is not stalled))
