@@ -9,7 +9,6 @@ import subprocess
 import time
 import unittest
 
-from rig.commits import Committer
 from rig.go_stores import build_stores
 from rig.harness import fetch
 from rig.hosts import ENVIRONMENT, HostsTest, eventually
