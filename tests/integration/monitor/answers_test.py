@@ -10,7 +10,7 @@ import unittest
 from rig.harness import ROOT
 from rig.hosts import HostsTest, eventually
 
-FIXTURE = ROOT / "tests/released/0.12/answers.json"
+FIXTURE = ROOT / "tests/released/0.13/answers.json"
 RECORDS = "--record" in sys.argv
 AS_RECORDED = {"RAFT_HEARTBEAT_TIMEOUT": "5s", "RAFT_ELECTION_TIMEOUT": "5s", "RAFT_LEASE_TIMEOUT": "5s"}  # the answers name the lease
 # Only the type of these is compared.
