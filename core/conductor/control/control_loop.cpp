@@ -316,10 +316,10 @@ CallPort& ControlLoop::port(CallTarget which) {
 Eligibility ControlLoop::eligibility() const {
     const auto& situation = policy_.situation();
     Eligibility now;
-    now.eligible = always_eligible_ || !situation.paused_or_not_ready();
+    now.eligible = always_eligible_ || !situation.is_idle();
     now.other_eligible = std::ranges::any_of(candidates(situation.peers), &peer_status::Candidate::eligible);
     if (!now.eligible) now.why = situation.paused ? "paused" : "not ready";
-    if (!now.eligible && situation.keeps_off) now.why = "its node is on another chain";
+    if (!now.eligible && situation.keeps_off()) now.why = "its node is on another chain";
     if (policy_.witness()) now.why = "a witness";
     if (now.eligible && !situation.node.may_lead() && !situation.overrules_log()) {
         now.eligible = false;

@@ -28,7 +28,7 @@ public:
     }
     /// Keeps the failure only if it shows that the node does not take the blocks up to the head.
     void start_failed(Instant now, const StartFailure& failure) {
-        const bool dropped = failure.why == StartRefusal::left && drops_posted(now);
+        const bool dropped = failure.why == WaitReason::left && drops_posted(now);
         if (dropped || block_not_taken(failure.why)) refusal_ = failure;
     }
 
@@ -38,7 +38,7 @@ public:
         return futile_starts_ >= 2 && now < futile_at_ + pause_;
     }
     /// As in peer_status::Status.
-    [[nodiscard]] bool drops_head() const { return refusal_ && refusal_->why == StartRefusal::left; }
+    [[nodiscard]] bool drops_head() const { return refusal_ && refusal_->why == WaitReason::left; }
     /// The members keep trying in turn. Meanwhile a node that drops the head has it again for a moment, and a
     /// new leader has not failed yet. The operator must get the same diagnosis at every moment.
     [[nodiscard]] std::optional<StartFailure> refusal(bool node_lacks_head) const {

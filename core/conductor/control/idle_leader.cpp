@@ -11,7 +11,7 @@ namespace {
 bool lacks_its_node(const LeaderInputs& in) {
     const auto& s = in.situation;
     const bool had_time = s.head && in.now >= s.grace_from + in.settings.settle_limit;
-    return !s.paused && (s.lacks_conductor || s.keeps_off || (s.sequencer.silent() && had_time));
+    return !s.paused && (s.lacks_conductor || s.keeps_off() || (s.sequencer.silent() && had_time));
 }
 
 Successors successors_of(const LeaderInputs& in) {
@@ -31,8 +31,8 @@ bool IdleLeader::should_give_way(const LeaderInputs& in) const {
     if (s.founder) return false;
     // An operator may be running its sequencer by hand.
     const auto active = s.sequencer.active();
-    const bool stopped = active == Active::no || s.keeps_off || (!s.ready() && active != Active::yes);
-    return ((s.lacks_conductor || s.keeps_off) && !s.paused) ||
+    const bool stopped = active == Active::no || s.keeps_off() || (!s.ready() && active != Active::yes);
+    return ((s.lacks_conductor || s.keeps_off()) && !s.paused) ||
            (in.settings.yield_when_idle && idle_since_election_ && stopped);
 }
 

@@ -42,7 +42,7 @@ bool own_head_is_new(Instant now, const StartReadings& read, const Sighting& see
 // Blocks that arrive at a stopped node prove another sequencer. It may belong to a member whose conductor is
 // down, to one that was removed, or to a host that was never a member.
 std::optional<StartFailure> arriving_blocks(Instant now, const StartReadings& read, const StartInputs& inputs) {
-    StartFailure refusal{.why = StartRefusal::other_sequencer,
+    StartFailure refusal{.why = WaitReason::other_sequencer,
                          .text = "a stopped node receives blocks that the log lacks, so another sequencer runs",
                          .hold = true};
     const auto proves = [&](const Head& head, bool forked) {
@@ -67,7 +67,7 @@ std::optional<StartFailure> arriving_blocks(Instant now, const StartReadings& re
 std::optional<StartFailure> silent_members(const StartReadings& read, const StartInputs& inputs) {
     if (!read.replicated) return std::nullopt;  // every voter must report then anyway
     const bool above = read.node.number > read.replicated->number;
-    StartFailure refusal{.why = StartRefusal::peer_silent,
+    StartFailure refusal{.why = WaitReason::peer_silent,
                          .text = "a member answers in Raft, but does not report whether it is overridden:",
                          .hold = true,
                          .alarm = above};

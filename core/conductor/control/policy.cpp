@@ -51,7 +51,7 @@ void Policy::on(const RoleChanged& event) {
     if (term_ || !event.leads) return;
     s_.leads = true;
     term_ = {{now_, settings_.succession, event.by_chance},
-             IdleLeader{s_.paused_or_not_ready()},
+             IdleLeader{s_.is_idle()},
              SequencerStart{settings_.start}};
     log(role_line(settings_.self, true, s_.term));
     retries_.reset();
@@ -130,7 +130,7 @@ void Policy::on(const HeadMoved& event) {
     if (reset && runs<Starting>()) abort_action();  // it would post the blocks that were given up
     if (start_refusal()) retries_.reset();
     term_ ? term_->starts.head_moved() : failed_targets_.other_leader_produced();
-    if (s_.paused_or_not_ready()) rate_limit_.successor_works();
+    if (s_.is_idle()) rate_limit_.successor_works();
     const bool goes_on = is_active_leader && runs<NoAction>() && !settles();
     watch_.block_stored(now_, event.head.number, event.timestamp_s, goes_on);
     // The first block can come before the answer to the start.
@@ -166,7 +166,7 @@ void Policy::on(const NodeLacksConductor&) {
 void Policy::on(const NodeReady&) {
     s_.confirmed = true;
     s_.lacks_conductor = false;
-    s_.leaves_stopped = false;
+    if (s_.node_hold == WaitReason::no_conductor) s_.node_hold.reset();
     s_.grace_from = now_;
     s_.sequencer.node_became_ready();
     retries_.reset();
@@ -195,7 +195,7 @@ void Policy::on(const SiblingRefused&) {
 void Policy::on(const NodeJudged& event) {
     if (!settings_.added.judges_ancestry) return;
     const auto failure = start_refusal();
-    const bool awaits_quiet = failure && failure->why == StartRefusal::other_sequencer;
+    const bool awaits_quiet = failure && failure->why == WaitReason::other_sequencer;
     if (awaits_quiet || (term_ && event.standing.may_lead() != s_.node.may_lead())) retries_.end_wait();
     s_.node = event.standing;
     if (s_.spares_polls()) s_.sequencer.node_looked_at(s_.node.refuses);
@@ -247,7 +247,7 @@ void Policy::on(const TransferRequest& event) {
 // leadership stops its sequencer, or two would run. Any other one exits at once.
 void Policy::on(const StopRequest&) {
     if (std::exchange(s_.stopping, true)) return;
-    const bool acts = settings_.transfer_at_shutdown && !s_.paused_or_not_ready();
+    const bool acts = settings_.transfer_at_shutdown && !s_.is_idle();
     const bool ends_stop = acts && !term_ && runs<Stopping>();
     if (!ends_stop) abort_action();
     answer_resumes(stopping_error);
@@ -317,7 +317,7 @@ void Policy::query_answered(const Answer& answer) {
         const auto error = "failed to get sequencer active status: " + failed->text;
         s_.sequencer.query_failed(failed->kind);
         answer_resumes("cannot resume because " + error);
-        const bool is_the_action = was_chosen && runs<NoAction>() && !s_.paused_or_not_ready();
+        const bool is_the_action = was_chosen && runs<NoAction>() && !s_.is_idle();
         if (is_the_action && before == Active::unknown) action_failed(error, "active", name_of(failed->kind));
         return;
     }
@@ -377,7 +377,7 @@ std::optional<Instant> Policy::next_deadline() const {
     if (const auto* transfer = std::get_if<Transferring>(&action_)) consider(transfer->run.next_deadline());
     for (const auto& row : s_.peers.rows) consider(row.expires);
     if (s_.stopping && runs<NoAction>()) consider(retries_.next_try());
-    if (s_.paused_or_not_ready() || s_.stopping) return next;
+    if (s_.is_idle() || s_.stopping) return next;
     consider(settles() ? term_->settle_until : retries_.next_try());
     consider(recheck_at_);
     if (const auto due = feed_.deadline(); due > now_) consider(due);
@@ -391,20 +391,17 @@ std::optional<Instant> Policy::next_deadline() const {
 
 void Policy::advance() {
     if (shutdown_.finished) return;
-    // Such a node must not be started. But if it has come back sequencing, only this loop can stop it.
-    if (s_.lacks_conductor && runs<NoAction>()) s_.leaves_stopped = s_.sequencer.active() != Active::yes;
-    if (runs<NoAction>() && !s_.stopping) s_.keeps_off = s_.node_chain == NodeChain::foreign && !s_.owes_stop();
+    if (runs<NoAction>()) s_.node_hold = node_hold_of(s_);
     watch_.expect(now_, term_ && expects_blocks(leader_inputs()));
     // During shutdown only a failed stop is retried.
     if (s_.stopping && runs<NoAction>() && !retries_.waits(now_)) begin_stop(LoopAction::stop);
     if (s_.stopping) return;
-    if (s_.paused_or_not_ready()) return while_idle();
+    if (s_.is_idle()) return while_idle();
     if (term_) {
         term_->idle.became_eligible();
         s_.sequencer.set_started_by(StartedBy::loop);
         // A new process asks first, or it would start a sequencer that has survived the restart.
-        const bool never_asked = s_.prev_presumed && s_.sequencer.active() == Active::unknown;
-        if (never_asked && !s_.sequencer.silent()) return query_if_due();
+        if (s_.awaits_first_answer()) return query_if_due();
     }
     review_leadership();
     const auto choice = next_action(now_, s_, settings_.rules);
@@ -468,7 +465,7 @@ void Policy::begin(LoopAction chosen) {
                 if (auto line = retries_.failure_line(now_, error, "waiting", chosen_.began_in)) log(*line);
             }
             [[fallthrough]];
-        case LoopAction::leave_running:
+        case LoopAction::wait:
             return query_if_due();
         case LoopAction::ask_active:
             if (!calls_.has<AskActive>()) issue(AskActive{});
@@ -651,8 +648,8 @@ void Policy::action_failed(const std::string& error, const char* action, const c
 void Policy::issue(Task task) {
     const bool starts = std::holds_alternative<StartSequencer>(task);
     const bool stops = std::holds_alternative<StopSequencer>(task);
-    if (starts || stops) CONDUCTOR_CHECK(!s_.paused_or_not_ready());  // invariant "quiet pause"
-    if (starts) CONDUCTOR_CHECK(s_.leads);                            // invariant "confirmed start"
+    if (starts || stops) CONDUCTOR_CHECK(!s_.is_idle());  // invariant "quiet pause"
+    if (starts) CONDUCTOR_CHECK(s_.leads);                // invariant "confirmed start"
     if (starts) s_.sequencer.start_sent();
     if (std::holds_alternative<AskActive>(task)) s_.sequencer.query_sent();
     if (auto line = call_line(task, settings_, s_.loop_state())) log(*line);

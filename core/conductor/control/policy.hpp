@@ -145,6 +145,8 @@ public:
     }
     [[nodiscard]] bool witness() const { return settings_.witness; }
     [[nodiscard]] const Situation& situation() const { return s_; }
+    /// Why this member does not act, or does not start its sequencer although it leads.
+    [[nodiscard]] std::optional<WaitReason> wait_reason(Instant now) const;
     /// The failure of the last start; empty if it succeeded or there was none in this term.
     [[nodiscard]] std::optional<StartFailure> start_refusal() const {
         return term_ ? term_->starts.failure() : std::nullopt;

@@ -4,6 +4,7 @@
 #include "core/conductor/control/other_sequencer.hpp"
 #include "core/conductor/control/policy.hpp"
 #include "core/conductor/control/standby.hpp"
+#include "core/conductor/control/state_table.hpp"
 
 namespace conductor::control {
 
@@ -12,6 +13,20 @@ void Policy::fill(Instant now, peer_status::Status& status) const {
     status.gave_up = status.gave_up_in != Term{};
     status.gossip_lost_in = watch_.gossip_lost_in();
     report_rank({now, settings_, s_, at_head_}, feed_, status);
+}
+
+// The order is that of advance().
+std::optional<WaitReason> Policy::wait_reason(Instant now) const {
+    if (s_.stopping) return WaitReason::shutting_down;
+    if (settings_.witness) return WaitReason::witness;
+    if (s_.is_idle()) return s_.idle_because();
+    const auto choice = next_action(now, s_, settings_.rules);
+    if (choice.action == LoopAction::ask_active || s_.awaits_first_answer()) return WaitReason::state_unknown;
+    if (choice.reason || !term_ || s_.sequencer.active() == Active::yes) return choice.reason;
+    if (const auto& failure = term_->starts.failure()) return failure->why;
+    if (choice.action == LoopAction::hand_over || runs<Transferring>() || settles())
+        return WaitReason::transferring;
+    return runs<NoAction>() && retries_.waits(now) ? std::optional{WaitReason::backing_off} : std::nullopt;
 }
 
 bool Policy::uncontested(const Head& offered, const std::optional<Head>& newest) const {

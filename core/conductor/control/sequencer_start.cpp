@@ -99,21 +99,21 @@ StartAction SequencerStart::confirmed(const Answer& answer, const StartInputs& i
     const std::string prefix = "unable to retrieve unsafe head from consensus: ";
     if (const auto* failed = failure_in(answer))
         return refuse(
-            {.why = StartRefusal::unconfirmed, .text = prefix + "failed to apply barrier: " + failed->text});
+            {.why = WaitReason::unconfirmed, .text = prefix + "failed to apply barrier: " + failed->text});
     const auto& confirmed = result_in<Confirmed>(answer);
     if (confirmed.term != inputs.term)
-        return refuse({.why = StartRefusal::unconfirmed, .text = prefix + "leadership changed meanwhile"});
+        return refuse({.why = WaitReason::unconfirmed, .text = prefix + "leadership changed meanwhile"});
     replicated_ = confirmed.head;
     postable_from_ = confirmed.postable_from;
     if (!replicated_ && !settings_.waits_for_peers)
-        return refuse({.why = StartRefusal::no_unsafe_head, .text = "no unsafe head"});
+        return refuse({.why = WaitReason::no_unsafe_head, .text = "no unsafe head"});
     phase_ = Phase::reading_head;
     return Task{AskHead{}};
 }
 
 StartAction SequencerStart::head_read(Instant now, const Answer& answer, const StartInputs& inputs) {
     if (const auto* failed = failure_in(answer))
-        return refuse({.why = StartRefusal::head_unreadable,
+        return refuse({.why = WaitReason::head_unreadable,
                        .text = "failed to get latest unsafe block from EL during compareUnsafeHead phase: " +
                                failed->text,
                        .alarm = failed->kind == FailureKind::bad_config});
@@ -148,7 +148,7 @@ StartAction SequencerStart::compare(const StartInputs& inputs) {
     if (settings_.waits_for_peers && !inputs.waived) {
         const auto* highest = member_ahead(inputs.peers, head, head.hash == node_.hash);
         if (highest && highest->status.head && highest->status.head->number > node_.number) {
-            const StartFailure because{.why = StartRefusal::peer_ahead,
+            const StartFailure because{.why = WaitReason::peer_ahead,
                                        .text = (highest->member.voter ? "voter " : "nonvoter ") +
                                                highest->member.id.text() + " is above the replicated head",
                                        .blocked_by = {highest->member.id},
@@ -168,9 +168,9 @@ StartAction SequencerStart::compare(const StartInputs& inputs) {
                        {"node_num", node_.number.value()}}});
     // No posted payload can extend a node that is below the head on another branch.
     if (node_.number < head.number && inputs.node.forked_at == node_) return on_fork();
-    if (node_.number < head.number && inputs.drops_posted) return on_fork(StartRefusal::left);
+    if (node_.number < head.number && inputs.drops_posted) return on_fork(WaitReason::left);
     if (node_.number < head.number) return repair_gap();
-    if (!settings_.repairs) return refuse({.why = StartRefusal::behind, .text = mismatch});
+    if (!settings_.repairs) return refuse({.why = WaitReason::behind, .text = mismatch});
     if (node_.number == head.number) return on_fork();
     phase_ = Phase::reading_block;
     return Task{AskBlock{head.number}};
@@ -180,7 +180,7 @@ StartAction SequencerStart::compare(const StartInputs& inputs) {
 // reported, unless the operator has waived the check (docs/design/control-loop.md#empty-log).
 StartAction SequencerStart::from_empty(const StartInputs& inputs) {
     StartFailure refusal{
-        .why = StartRefusal::no_unsafe_head, .text = "no unsafe head", .hold = true, .alarm = true};
+        .why = WaitReason::no_unsafe_head, .text = "no unsafe head", .hold = true, .alarm = true};
     if (node_.hash == BlockHash{}) return refuse(refusal);  // the node is not initialized yet
 
     std::vector<ServerId> silent;
@@ -196,12 +196,12 @@ StartAction SequencerStart::from_empty(const StartInputs& inputs) {
             refusal.blocked_by.push_back(row.member.id);
     }
     if (!active.empty()) {
-        refusal.why = StartRefusal::peer_active;
+        refusal.why = WaitReason::peer_active;
         refusal.blocked_by = active;
         return refuse(refusal);
     }
     if (const auto* highest = highest_voter_above(inputs.peers, node_.number)) {
-        refusal.why = StartRefusal::peer_ahead;
+        refusal.why = WaitReason::peer_ahead;
         refusal.blocked_by = {highest->member.id};
         return defer_to(*highest, inputs, refusal);
     }
@@ -220,7 +220,7 @@ StartAction SequencerStart::repair_gap() {
     const bool in_log = postable_from_ && *postable_from_ <= next;
     if (settings_.repairs && settings_.posts_gaps ? in_log : next == replicated_->number)
         return post_next(next);
-    return refuse({.why = StartRefusal::behind, .text = mismatch});
+    return refuse({.why = WaitReason::behind, .text = mismatch});
 }
 
 StartAction SequencerStart::post_next(BlockNumber number) {
@@ -236,10 +236,10 @@ StartAction SequencerStart::posted(Instant now, const Answer& answer, const Star
                           "post_failed",
                           {{"err", failed->text}}});
         if (failed->kind == FailureKind::corrupt)
-            return refuse({.why = StartRefusal::payload_corrupt, .text = failed->text, .alarm = true});
+            return refuse({.why = WaitReason::payload_corrupt, .text = failed->text, .alarm = true});
         if (failed->kind != FailureKind::refused)
-            return refuse({.why = StartRefusal::post_failed, .text = failed->text});
-        return refuse({.why = StartRefusal::post_too_large, .text = mismatch, .alarm = true});
+            return refuse({.why = WaitReason::post_failed, .text = failed->text});
+        return refuse({.why = WaitReason::post_too_large, .text = mismatch, .alarm = true});
     }
     // op-conductor starts at once, although the node usually refuses because the payload is not its head yet.
     if (!settings_.repairs) return start(inputs, *replicated_);
@@ -254,7 +254,7 @@ StartAction SequencerStart::inserted(Instant now, const Answer& answer, const St
         node_ = inputs.node.own_head(head->head);
         if (node_.number >= posting_) return node_.number >= replicated_->number ? confirm() : repair_gap();
     }
-    if (asked_at_ >= insert_until_) return refuse({.why = StartRefusal::not_inserted, .text = mismatch});
+    if (asked_at_ >= insert_until_) return refuse({.why = WaitReason::not_inserted, .text = mismatch});
     asked_at_ = std::clamp(insert_until_, now, now + settings_.poll_period);
     return WaitUntil{asked_at_};
 }
@@ -264,7 +264,7 @@ StartAction SequencerStart::inserted(Instant now, const Answer& answer, const St
 StartAction SequencerStart::block_read(const Answer& answer, const StartInputs& inputs) {
     if (const auto* failed = failure_in(answer)) {
         if (failed->kind == FailureKind::not_found) return on_fork();
-        return refuse({.why = StartRefusal::head_unreadable,
+        return refuse({.why = WaitReason::head_unreadable,
                        .text = "failed to get block of the replicated head from EL: " + failed->text});
     }
     if (result_in<HeadIs>(answer).head.hash != replicated_->hash) {
@@ -294,10 +294,10 @@ StartAction SequencerStart::check_unstored(const StartInputs& inputs) {
 
 StartAction SequencerStart::unstored_read(const Answer& answer) {
     if (const auto* failed = failure_in(answer))
-        return refuse({.why = StartRefusal::head_unreadable,
+        return refuse({.why = WaitReason::head_unreadable,
                        .text = "failed to get the last block of an override from EL: " + failed->text});
     if (result_in<HeadIs>(answer).head == unstored_) return fetch_head();
-    return refuse({.why = StartRefusal::rival_of_override,
+    return refuse({.why = WaitReason::rival_of_override,
                    .text = "the node is on another branch than the blocks that " + overrider_.text() +
                            " has published under its override",
                    .blocked_by = {overrider_},
@@ -331,7 +331,7 @@ bool SequencerStart::override_replaced_head(const StartInputs& inputs) const {
 
 StartAction SequencerStart::fetched(const Answer& answer) {
     if (const auto* failed = failure_in(answer))
-        return refuse({.why = StartRefusal::payload_unavailable,
+        return refuse({.why = WaitReason::payload_unavailable,
                        .text = "the local head is ahead and its payload cannot be read: " + failed->text,
                        .alarm = true});
     phase_ = Phase::committing;
@@ -341,7 +341,7 @@ StartAction SequencerStart::fetched(const Answer& answer) {
 StartAction SequencerStart::committed(const Answer& answer) {
     if (const auto* failed = failure_in(answer))
         return refuse(
-            {.why = StartRefusal::commit_failed, .text = "failed to commit the local head: " + failed->text});
+            {.why = WaitReason::commit_failed, .text = "failed to commit the local head: " + failed->text});
     return confirm();
 }
 
@@ -349,12 +349,12 @@ StartAction SequencerStart::committed(const Answer& answer) {
 // too, the head is reset in a moment. If not, another node is the second opinion: it either continues the
 // chain, or leaves it as well once it builds.
 StartAction SequencerStart::on_departure(Instant now, const StartInputs& inputs) {
-    if (now >= *inputs.node.left_since + settings_.second_opinion_limit) return on_fork(StartRefusal::left);
+    if (now >= *inputs.node.left_since + settings_.second_opinion_limit) return on_fork(WaitReason::left);
     phase_ = Phase::awaiting_opinions;
     return WaitUntil{now + 5 * settings_.poll_period};
 }
 
-StartAction SequencerStart::on_fork(StartRefusal why) {
+StartAction SequencerStart::on_fork(WaitReason why) {
     return refuse({.why = why, .text = mismatch, .alarm = true});
 }
 
@@ -368,7 +368,7 @@ StartAction SequencerStart::start(const StartInputs& inputs, const Head& head) {
 
 StartAction SequencerStart::started(const Answer& answer) {
     if (const auto* failed = failure_in(answer))
-        return refuse({.why = StartRefusal::start_failed,
+        return refuse({.why = WaitReason::start_failed,
                        .text = "failed to start sequencer: " + failed->text,
                        .alarm = failed->kind == FailureKind::bad_config,
                        .outcome_unknown = !certain(failed->kind)});
@@ -380,7 +380,7 @@ StartAction SequencerStart::started(const Answer& answer) {
 
 std::optional<StartFailure> SequencerStart::peer_obstacle(const StartInputs& inputs) const {
     if (settings_.waits_for_peers && !inputs.peers.first_poll_ended())
-        return StartFailure{.why = StartRefusal::no_first_poll,
+        return StartFailure{.why = WaitReason::no_first_poll,
                             .text = "peers have not been asked yet whether they are overridden",
                             .hold = true};
     return override_obstacle(settings_, inputs.peers);
@@ -397,7 +397,7 @@ std::optional<StartFailure> override_obstacle(const StartSettings& settings, con
         names += " " + row.member.id.text();
     }
     if (overridden.empty()) return std::nullopt;
-    return StartFailure{.why = StartRefusal::peer_overridden,
+    return StartFailure{.why = WaitReason::peer_overridden,
                         .text = "another conductor is overridden:" + names,
                         .blocked_by = std::move(overridden),
                         .hold = true,
@@ -432,30 +432,6 @@ StartAction SequencerStart::defer_to(const peer_status::PeerEntry& ahead, const 
 StartAction SequencerStart::refuse(StartFailure refusal) {
     phase_ = Phase::idle;
     return refusal;
-}
-
-const char* name_of(StartRefusal why) noexcept {
-    constexpr const char* names[] = {"unconfirmed",
-                                     "no_first_poll",
-                                     "peer_overridden",
-                                     "peer_active",
-                                     "peer_ahead",
-                                     "no_unsafe_head",
-                                     "head_unreadable",
-                                     "behind",
-                                     "not_inserted",
-                                     "post_failed",
-                                     "post_too_large",
-                                     "payload_corrupt",
-                                     "fork",
-                                     "rival_of_override",
-                                     "payload_unavailable",
-                                     "commit_failed",
-                                     "start_failed",
-                                     "left",
-                                     "other_sequencer",
-                                     "peer_silent"};
-    return names[static_cast<std::size_t>(why)];
 }
 
 }  // namespace conductor::control

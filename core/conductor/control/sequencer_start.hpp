@@ -15,9 +15,12 @@
 #include "core/conductor/control/ancestry.hpp"
 #include "core/conductor/control/describe.hpp"
 #include "core/conductor/peer_status/table.hpp"
+#include "core/conductor/peer_status/wait_reason.hpp"
 #include "core/lib/base/clock.hpp"
 
 namespace conductor::control {
+
+using peer_status::WaitReason;
 
 struct StartSettings {
     bool repairs{true};                 ///< false: repair only a gap of one block, as op-conductor does
@@ -30,38 +33,15 @@ struct StartSettings {
     Duration poll_period{std::chrono::milliseconds{10}};
 };
 
-enum class StartRefusal : std::uint8_t {
-    unconfirmed,      ///< leadership or the replicated head could not be confirmed
-    no_first_poll,    ///< the other members have not been polled yet
-    peer_overridden,  ///< another member reports leaderOverridden
-    peer_active,      ///< the log is empty, and another sequencer is active
-    peer_ahead,       ///< a voter's node is above the replicated head and cannot take over
-    no_unsafe_head,   ///< the log is empty, and reports of voters are missing or disagree
-    head_unreadable,  ///< the node did not return its head
-    behind,           ///< the node lacks more than can be posted
-    not_inserted,     ///< posted, but it did not become the node's head in time
-    post_failed,
-    post_too_large,       ///< the node refuses the payload; only gossip or another leader helps
-    payload_corrupt,      ///< the replicated payload has a wrong block hash; needs an operator
-    fork,                 ///< the node is on another branch; never rolled back automatically
-    rival_of_override,    ///< the node is ahead, but lacks a block that an overridden node has published
-    payload_unavailable,  ///< the node is ahead, and its payload cannot be read
-    commit_failed,
-    start_failed,
-    left,             ///< the node has dropped stored blocks, so they are not posted to it again
-    other_sequencer,  ///< a stopped node is getting blocks that the log lacks
-    peer_silent,      ///< a member answers in Raft, but does not report whether it is overridden
-};
-[[nodiscard]] const char* name_of(StartRefusal why) noexcept;
 /// The node lacks blocks, and posting has not helped.
-[[nodiscard]] constexpr bool block_not_taken(StartRefusal why) noexcept {
-    using enum StartRefusal;
+[[nodiscard]] constexpr bool block_not_taken(WaitReason why) noexcept {
+    using enum WaitReason;
     return why == behind || why == not_inserted || why == post_failed || why == post_too_large ||
            why == payload_corrupt;
 }
 
 struct StartFailure {
-    StartRefusal why{};
+    WaitReason why{};
     std::string text;                    ///< op-conductor's text, if it has this error
     std::vector<ServerId> blocked_by{};  ///< members that hold the start back
     bool hold{false};                    ///< another member must change; a transfer alone does not help
@@ -151,7 +131,7 @@ private:
     [[nodiscard]] StartAction committed(const Answer& answer);
     [[nodiscard]] StartAction started(const Answer& answer);
     [[nodiscard]] StartAction start(const StartInputs& inputs, const Head& head);
-    [[nodiscard]] StartAction on_fork(StartRefusal why = StartRefusal::fork);
+    [[nodiscard]] StartAction on_fork(WaitReason why = WaitReason::fork);
     [[nodiscard]] StartAction on_departure(Instant now, const StartInputs& inputs);
     [[nodiscard]] StartAction post_next(BlockNumber number);
     [[nodiscard]] std::optional<StartFailure> peer_obstacle(const StartInputs& inputs) const;

@@ -11,8 +11,11 @@
 #include "core/conductor/control/protections.hpp"
 #include "core/conductor/control/sequencer_state.hpp"
 #include "core/conductor/control/succession.hpp"
+#include "core/conductor/peer_status/wait_reason.hpp"
 
 namespace conductor::control {
+
+using peer_status::WaitReason;
 
 /// Whether the node is on the chain of its cluster.
 enum class NodeChain : std::uint8_t {
@@ -36,7 +39,6 @@ struct Situation {
     // The node.
     bool confirmed{true};         ///< the node has used a conductor, and the store is open
     bool lacks_conductor{false};  ///< it used one, and now says that it does not
-    bool leaves_stopped{false};   ///< such a node does not sequence, so the loop has nothing to do
     Instant grace_from{};         ///< start of the startup grace period
     HealthStatus health;
     bool health_is_new{false};  ///< the present step has brought the result of a round of checks
@@ -46,7 +48,9 @@ struct Situation {
     bool sibling{false};  ///< it must be repaired: it has offered a conflicting block, or has lost blocks
     std::string node_misconfigured{};  ///< why only an operator can make it tell whether it sequences
     NodeChain node_chain{NodeChain::accepted};
-    bool keeps_off{false};  ///< the node is foreign, and no stop is owed to it
+    /// `other_chain` or `no_conductor`, once the loop owes such a node no stop. It changes only between two
+    /// actions, so that it cuts no stop short.
+    std::optional<WaitReason> node_hold{};
 
     // The operator.
     bool paused{false};
@@ -61,15 +65,24 @@ struct Situation {
     bool has_successor{false};  ///< this leader should transfer leadership now
     bool may_hand_over{true};   ///< the rate limit allows that now
 
-    [[nodiscard]] bool ready() const { return confirmed && !leaves_stopped; }
-    [[nodiscard]] bool paused_or_not_ready() const { return paused || !ready() || keeps_off; }
-    /// This member leads, and neither its operator nor its start keeps it from acting as leader.
-    [[nodiscard]] bool acts_as_leader() const { return leads && !paused_or_not_ready(); }
+    [[nodiscard]] bool ready() const { return confirmed && node_hold != WaitReason::no_conductor; }
+    [[nodiscard]] bool keeps_off() const { return node_hold == WaitReason::other_chain; }
+    /// Why the loop starts, stops and posts nothing; empty if the state table applies.
+    [[nodiscard]] std::optional<WaitReason> idle_because() const {
+        if (paused) return WaitReason::paused;
+        return confirmed ? node_hold : WaitReason::starting;
+    }
+    [[nodiscard]] bool is_idle() const { return idle_because().has_value(); }
+    [[nodiscard]] bool acts_as_leader() const { return leads && !is_idle(); }
     /// The node has confirmed that it sequences, and still responds.
     [[nodiscard]] bool sequencing() const { return sequencer.active() == Active::yes && !sequencer.silent(); }
     /// The sequencer may be running because of this conductor, which must then stop it on any chain.
     [[nodiscard]] bool owes_stop() const {
         return sequencer.started_here() || (overridden && sequencer.active() != Active::no);
+    }
+    /// This process does not know yet whether the node sequences, and no query has failed.
+    [[nodiscard]] bool awaits_first_answer() const {
+        return prev_presumed && sequencer.active() == Active::unknown && !sequencer.silent();
     }
     /// A health check cannot reach the node.
     [[nodiscard]] bool node_down() const { return !health.healthy && health.fault == FaultClass::node_down; }

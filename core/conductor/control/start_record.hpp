@@ -29,7 +29,7 @@ public:
     [[nodiscard]] bool waived() const { return waived_; }
     /// Another attempt on this node would end in the same way.
     [[nodiscard]] bool rules_out_node() const {
-        using enum StartRefusal;
+        using enum WaitReason;
         if (!failure_) return false;
         const auto why = failure_->why;
         const bool on_other_branch = why == fork || why == left;
@@ -38,7 +38,7 @@ public:
     /// The obstacle is not the node's, so it would hold back the next leader too.
     [[nodiscard]] bool holds_back_any_leader() const {
         if (!failure_ || rules_out_node()) return false;
-        return failure_->why != StartRefusal::head_unreadable && failure_->why != StartRefusal::start_failed;
+        return failure_->why != WaitReason::head_unreadable && failure_->why != WaitReason::start_failed;
     }
     /// Starts have been failing for `limit`, or the failure needs an operator.
     [[nodiscard]] bool wedged(Instant now, Duration limit) const {

@@ -17,22 +17,26 @@ struct LoopRules {
 };
 
 enum class LoopAction : std::uint8_t {
-    follow,         ///< F-?-F: keep the node at the replicated head
-    ask_active,     ///< F-?-unknown: ask the node
-    leave_running,  ///< nothing, although the node may sequence
-    stop,           ///< F-?-T
-    start,          ///< T-?-F
-    sequence,       ///< T-?-T: nothing
-    stop_sibling,   ///< T-?-T after a conflicting payload: stop, then start on the head
-    hand_over,      ///< T-?-?: stop and transfer leadership
+    follow,        ///< F-?-F: keep the node at the replicated head
+    ask_active,    ///< F-?-unknown: ask the node
+    wait,          ///< neither start nor stop the node, for the reason in Choice::reason
+    stop,          ///< F-?-T
+    start,         ///< T-?-F
+    sequence,      ///< T-?-T: nothing
+    stop_sibling,  ///< T-?-T after a conflicting payload: stop, then start on the head
+    hand_over,     ///< T-?-?: stop and transfer leadership
 };
 
 struct Choice {
     LoopAction action{};
+    std::optional<WaitReason> reason{};   ///< of `wait`
     std::optional<Instant> recheck_at{};  ///< when the choice may change without an event
 };
 
-/// The action for this situation. The caller must check `paused` and `ready` first.
+/// The value for Situation::node_hold.
+[[nodiscard]] std::optional<WaitReason> node_hold_of(const Situation& situation);
+
+/// The action for this situation, unless the member is idle.
 [[nodiscard]] Choice next_action(Instant now, const Situation& situation, const LoopRules& rules);
 
 }  // namespace conductor::control

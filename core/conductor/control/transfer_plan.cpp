@@ -65,7 +65,7 @@ std::optional<Line> motive_line(const LeaderInputs& in, const LeaderChoice& choi
     if (motive == Motive::overruled)
         return handed_on("overruled", "other nodes have followed a reorganisation of L1, and this one has not");
     if (motive == Motive::unable && choice.liveness(in).dead())
-        return handed_on(name_of(StartRefusal::head_unreadable),
+        return handed_on(name_of(WaitReason::head_unreadable),
                          in.node_head ? "its node has no head" : "its execution client does not respond");
     if (motive == Motive::unable && failure) return handed_on(name_of(failure->why), failure->text);
     if (s.health.healthy) return outranked_line(s.health, choice.verdict());

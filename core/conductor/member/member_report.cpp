@@ -44,7 +44,7 @@ std::string start_error_text(const control::StartFailure& failure) {
 }
 
 report::StartBlocker reported_blocker(const control::StartFailure& failure) {
-    report::StartBlocker out{report::read_start_reason(name_of(failure.why))};
+    report::StartBlocker out{failure.why};
     for (const auto& id : failure.blocked_by) out.members.push_back(id.text());
     return out;
 }

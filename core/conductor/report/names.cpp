@@ -67,33 +67,6 @@ std::string_view to_text(EventKind kind) {
     }
     return {};
 }
-
-std::string_view to_text(StartReason reason) {
-    switch (reason) {
-        case StartReason::unknown: return "unknown";
-        case StartReason::unconfirmed: return "unconfirmed";
-        case StartReason::no_first_poll: return "no_first_poll";
-        case StartReason::peer_overridden: return "peer_overridden";
-        case StartReason::peer_active: return "peer_active";
-        case StartReason::peer_ahead: return "peer_ahead";
-        case StartReason::no_unsafe_head: return "no_unsafe_head";
-        case StartReason::head_unreadable: return "head_unreadable";
-        case StartReason::behind: return "behind";
-        case StartReason::not_inserted: return "not_inserted";
-        case StartReason::post_failed: return "post_failed";
-        case StartReason::post_too_large: return "post_too_large";
-        case StartReason::payload_corrupt: return "payload_corrupt";
-        case StartReason::fork: return "fork";
-        case StartReason::rival_of_override: return "rival_of_override";
-        case StartReason::payload_unavailable: return "payload_unavailable";
-        case StartReason::commit_failed: return "commit_failed";
-        case StartReason::start_failed: return "start_failed";
-        case StartReason::left: return "left";
-        case StartReason::other_sequencer: return "other_sequencer";
-        case StartReason::peer_silent: return "peer_silent";
-    }
-    return {};
-}
 // clang-format on
 
 Verdict read_verdict(std::string_view text) {
@@ -106,10 +79,6 @@ TlsMode read_tls_mode(std::string_view text) {
 
 EventKind read_event_kind(std::string_view text) {
     return value_named<EventKind>(text);
-}
-
-StartReason read_start_reason(std::string_view code) {
-    return value_named<StartReason>(code);
 }
 
 }  // namespace conductor::report

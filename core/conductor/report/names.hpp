@@ -6,11 +6,13 @@
 #include <string_view>
 
 #include "core/conductor/peer_status/table.hpp"
+#include "core/conductor/peer_status/wait_reason.hpp"
 
 namespace conductor::report {
 
 using peer_status::Continuation;
 using peer_status::Health;
+using peer_status::WaitReason;
 
 enum class Verdict : std::uint8_t { unknown, healthy, degraded, unhealthy };
 enum class TlsMode : std::uint8_t { unknown, off, prefer, require };
@@ -61,33 +63,5 @@ using ReportedContinuation = OpenEnum<Continuation, peer_status::continuation_of
 using ReportedVerdict = OpenEnum<Verdict, read_verdict>;
 using ReportedTlsMode = OpenEnum<TlsMode, read_tls_mode>;
 using ReportedKind = OpenEnum<EventKind, read_event_kind>;
-
-/// Why a leader does not start its sequencer. `control::StartRefusal` explains the values.
-enum class StartReason : std::uint8_t {
-    unknown,  ///< a code of a later version
-    unconfirmed,
-    no_first_poll,
-    peer_overridden,
-    peer_active,
-    peer_ahead,
-    no_unsafe_head,
-    head_unreadable,
-    behind,
-    not_inserted,
-    post_failed,
-    post_too_large,
-    payload_corrupt,
-    fork,
-    rival_of_override,
-    payload_unavailable,
-    commit_failed,
-    start_failed,
-    left,             ///< the node has left stored blocks, or has twice dropped those that were posted to it
-    other_sequencer,  ///< blocks that the log lacks arrive at the leader's stopped node
-    peer_silent,      ///< the node is above the log, and `members` answer in Raft but give no report
-};
-
-[[nodiscard]] std::string_view to_text(StartReason reason);
-[[nodiscard]] StartReason read_start_reason(std::string_view code);
 
 }  // namespace conductor::report

@@ -35,7 +35,7 @@ public:
             return json::encode(value);
         }
     }
-    static std::string write(StartReason& reason) { return json::quote(to_text(reason)); }
+    static std::string write(WaitReason& reason) { return json::quote(name_of(reason)); }
     static std::string write(Branch& branch) {
         if (branch == Branch::unknown) return "null";
         return json::quote(branch == Branch::forked ? "forked" : "on_chain");
@@ -102,8 +102,8 @@ public:
             return take(in.string(), value);
         }
     }
-    static bool read(const json::View& in, StartReason& reason) {
-        reason = read_start_reason(in.string().value_or(""));
+    static bool read(const json::View& in, WaitReason& reason) {
+        reason = peer_status::wait_reason_named(in.string().value_or(""));
         return in.string().has_value();
     }
     static bool read(const json::View& in, Branch& branch) {

@@ -183,7 +183,7 @@ struct ObserverState {
 };
 
 struct StartBlocker {
-    StartReason reason{StartReason::unknown};
+    WaitReason reason{WaitReason::unknown};
     std::vector<std::string> members{};  ///< ids of the other members that hold the start back
     void fields(auto& f) { f.required("reason", reason)("members", members); }
     friend bool operator==(const StartBlocker&, const StartBlocker&) = default;

@@ -55,7 +55,7 @@ Advice advice_for_peers(const Diagnosis& d, const StartBlocker& blocker) {
     for (const auto& id : blocker.members) {
         const auto* member = d.cluster.find(id);
         if (member == nullptr) continue;
-        if (blocker.reason == StartReason::peer_ahead && member->report) {
+        if (blocker.reason == WaitReason::peer_ahead && member->report) {
             if (member->report->fork.branch == Branch::forked)
                 return {Action::decide,
                         {id},
@@ -80,16 +80,15 @@ Advice advice_for_peers(const Diagnosis& d, const StartBlocker& blocker) {
                     {},
                     "If its newest blocks may be discarded: conductorctl waive-peer-check --force"};
         }
-        Advice advice{blocker.reason == StartReason::peer_silent ? Action::check_network : Action::decide,
-                      {id}};
+        Advice advice{blocker.reason == WaitReason::peer_silent ? Action::check_network : Action::decide, {id}};
         if (!member->report) advice = advice_for_silence(*member);
         if (node_is_silent(*member)) advice = {Action::restart_node, {id}};
-        if (blocker.reason == StartReason::peer_silent && member->report)
+        if (blocker.reason == WaitReason::peer_silent && member->report)
             advice.remark = "The leader gets no status from its RPC port, so check peers.rpc too. ";
         else if (!advice.remark.empty())
             return advice;
         advice.remark +=
-            blocker.reason == StartReason::peer_ahead
+            blocker.reason == WaitReason::peer_ahead
                 ? "If its newest blocks may be discarded: conductorctl waive-peer-check --force"
                 : "If " + id + " neither sequences nor has newer blocks: conductorctl waive-peer-check";
         return advice;
@@ -101,7 +100,7 @@ Advice advice_for_peers(const Diagnosis& d, const StartBlocker& blocker) {
 }
 
 Advice advice_for_start(const Diagnosis& d) {
-    using enum StartReason;
+    using enum WaitReason;
     const auto& leader = *d.leader;
     const auto& report = *leader.report;
     const auto untried = [&](const Member& member) { return !has_had_its_turn(d.cluster, member); };
@@ -149,7 +148,7 @@ Advice advice_for_start(const Diagnosis& d) {
         default:
             break;
     }
-    if (report.start.blocker && report.start.blocker->reason == StartReason::start_failed &&
+    if (report.start.blocker && report.start.blocker->reason == WaitReason::start_failed &&
         !node_is_silent(leader))
         return move_on(d, untried)
             .value_or(Advice{Action::restart_node, {leader.id}, {}, remedy_of_failed_start(leader)});
@@ -309,7 +308,7 @@ void report_other_sequencer(Diagnosis& d) {
 bool check_overrides_in_the_way(Diagnosis& d) {
     const auto& report = *d.leader->report;
     auto held = report.peers.overridden;
-    if (report.start.blocker && report.start.blocker->reason == StartReason::peer_overridden)
+    if (report.start.blocker && report.start.blocker->reason == WaitReason::peer_overridden)
         held.insert(held.end(), report.start.blocker->members.begin(), report.start.blocker->members.end());
     for (const auto& member : d.cluster.members) {
         if (member.report && member.report->overridden && (&member != d.leader || report.paused)) {
@@ -366,7 +365,7 @@ void check_idle_leader(Diagnosis& d) {
                      paused + (node_is_silent(*d.leader) ? ", and the node of " + id + " does not respond."
                                                          : ", and no sequencer produces blocks."),
                      advice_for_paused_leader(d));
-    if (report.start.blocker && report.start.blocker->reason == StartReason::other_sequencer)
+    if (report.start.blocker && report.start.blocker->reason == WaitReason::other_sequencer)
         return report_other_sequencer(d);
     d.add(Severity::stopped, Code::no_sequencer, d.leader,
           "The leader " + id + " does not produce blocks" +

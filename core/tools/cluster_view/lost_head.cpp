@@ -18,8 +18,8 @@ constexpr std::int64_t long_repair_ms = 45'000;
 // Posts fail while op-node resets. By this time it has done so, or its driver names the obstacle.
 constexpr std::int64_t node_reset_ms = 25'000;
 
-StartReason reason_of(const Report& report) {
-    return report.start.blocker ? report.start.blocker->reason : StartReason::unknown;
+WaitReason reason_of(const Report& report) {
+    return report.start.blocker ? report.start.blocker->reason : WaitReason::unknown;
 }
 
 // An override may replace the replicated head, and the leader then takes its branch without a reset.
@@ -32,7 +32,7 @@ bool override_is_involved(const Member& member) {
 }
 
 std::optional<HeadLoss> loss_of(const Report& report) {
-    using enum StartReason;
+    using enum WaitReason;
     const auto reason = reason_of(report);
     if (reason == other_sequencer) return std::nullopt;
     if (report.head == report.stored_head)
@@ -103,8 +103,8 @@ bool is_being_repaired(const Report& report) {
 
 // A member whose driver lacks `reorganisation` has no code for this refusal.
 bool disowns_head(const Report& report) {
-    if (reason_of(report) == StartReason::left) return true;
-    return !report.fork.follows_reorganisations && reason_of(report) == StartReason::start_failed &&
+    if (reason_of(report) == WaitReason::left) return true;
+    return !report.fork.follows_reorganisations && reason_of(report) == WaitReason::start_failed &&
            report.start.wrong_hash;
 }
 
@@ -132,7 +132,7 @@ std::optional<LostHead> lost_head(const Cluster& cluster) {
         if (&member != leader && (keeps_head(cluster, member) || may_be_repaired(cluster, member)))
             return std::nullopt;
     const auto stands_ms = report.stored_head_age_ms.value_or(report.watched_ms.value_or(0));
-    const bool may_reset = reason_of(report) == StartReason::post_failed &&
+    const bool may_reset = reason_of(report) == WaitReason::post_failed &&
                            report.head_age_ms.value_or(report.watched_ms.value_or(0)) < node_reset_ms;
     return LostHead{*loss, !may_reset && stands_ms >= patience_ms(report, *loss)};
 }

@@ -287,7 +287,7 @@ TEST_CASE_METHOD(Three, "lost gossip shows although the log keeps the node at th
 
 TEST_CASE_METHOD(Three, "no transfer is advised to a member that has just failed to start", "[cluster_view]") {
     a.sequencing = false;
-    a.start.blocker = StartBlocker{StartReason::start_failed};
+    a.start.blocker = StartBlocker{WaitReason::start_failed};
     b.events = {{1, 1, EventKind::elected, "b", ""}};
     CHECK(command() == Words{"transfer", "--to", "c"});
     c.events = {{2, 2, EventKind::elected, "c", ""}};
@@ -299,7 +299,7 @@ TEST_CASE_METHOD(Three, "a leader that waits for another sequencer is not told t
     a.head = b.head = Block{104, "0x68"};
     SECTION("blocks arrive") {
         reports.erase("c");
-        a.start.blocker = StartBlocker{StartReason::other_sequencer};
+        a.start.blocker = StartBlocker{WaitReason::other_sequencer};
         CHECK(first().code == Code::other_sequencer);
         CHECK_FALSE(first().stopped);
         CHECK(first().advice.members == Words{"c"});
@@ -307,20 +307,20 @@ TEST_CASE_METHOD(Three, "a leader that waits for another sequencer is not told t
             CHECK_THAT(problem.fix, !Catch::Contains("waive") && !Catch::Contains("member replace"));
     }
     SECTION("a member gives the leader no report") {
-        a.start.blocker = StartBlocker{StartReason::peer_silent, {"c"}};
+        a.start.blocker = StartBlocker{WaitReason::peer_silent, {"c"}};
         CHECK(first().advice.action == Action::check_network);
         CHECK_THAT(first().fix, Catch::EndsWith("nor has newer blocks: conductorctl waive-peer-check"));
     }
     SECTION("a silent member has the last blocks") {
         reports.erase("c");
-        a.start.blocker = StartBlocker{StartReason::peer_ahead, {"c"}};
+        a.start.blocker = StartBlocker{WaitReason::peer_ahead, {"c"}};
         CHECK(first().advice.action == Action::start_conductor);
         CHECK_THAT(first().fix, Catch::EndsWith("waive-peer-check --force"));
     }
     SECTION("a nonvoter has them, and its promotion is for a person to decide") {
         a.servers[2].voter = b.servers[2].voter = c.servers[2].voter = false;
         c.head = Block{106, "0x6a"};
-        a.start.blocker = StartBlocker{StartReason::peer_ahead, {"c"}};
+        a.start.blocker = StartBlocker{WaitReason::peer_ahead, {"c"}};
         CHECK(first().advice.action == Action::decide);
         CHECK_THAT(first().fix, Catch::Contains("member promote c;"));
     }

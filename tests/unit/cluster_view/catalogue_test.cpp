@@ -35,7 +35,7 @@ std::multimap<std::string, void (*)(Trio&)> faults_by_problem() {
         {"!wrong_hash", [](Trio& t) { t['b'].payloads.wrong_hash = "block 7"; }},
         {"!head_lost", [](Trio& t) { t.idle().stalled().forked()['a'].stranded = true; }},
         {"!other_sequencer",
-         [](Trio& t) { t.idle()['a'].start.blocker = StartBlocker{StartReason::other_sequencer}; }},
+         [](Trio& t) { t.idle()['a'].start.blocker = StartBlocker{WaitReason::other_sequencer}; }},
         {"!override_held", [](Trio& t) { t.idle().silent("b")['a'].peers.overridden = {"b"}; }},
         {"!unstored_blocks", [](Trio& t) { t['a'].publishes_unstored = true; }},
         {"!blocks_unpublished", [](Trio& t) { t.without_gossip("bc", 20'000); }},

@@ -71,9 +71,9 @@ TEST_CASE("the diagnosis names the cause first, with its fix", "[cluster_view]")
     }
     SECTION("a start error that a transfer would not cure") {
         a.sequencing = false;
-        a.start.blocker = StartBlocker{StartReason::no_unsafe_head};
+        a.start.blocker = StartBlocker{WaitReason::no_unsafe_head};
         CHECK(fix().ends_with("conductorctl waive-peer-check"));
-        a.start.blocker = StartBlocker{StartReason::fork};
+        a.start.blocker = StartBlocker{WaitReason::fork};
         CHECK(fix().ends_with("conductorctl reset-head 0x01"));
         b.head->hash = "0x02";
         CHECK(fix() == "conductorctl transfer --to b");
@@ -216,7 +216,7 @@ TEST_CASE("a report survives JSON, and other JSON is no report", "[cluster_view]
     *std::array{&report.fork.left, &report.fork.follows_reorganisations, &report.receives_blocks,
                 &report.stranded}
          .at(GENERATE(0U, 1U, 2U, 3U)) = true;
-    report.start.blocker = StartBlocker{StartReason::peer_ahead, {"b (new)", "c"}};
+    report.start.blocker = StartBlocker{WaitReason::peer_ahead, {"b (new)", "c"}};
     report.settings = {{"raft.lease-timeout", "500ms"}};
     report.events = {{5, 2, EventKind::elected, "a", "timeout"}};
     CHECK(read_report(to_json(report)) == report);
@@ -237,7 +237,7 @@ TEST_CASE("a value of a later version is unknown, and is passed on", "[cluster_v
 TEST_CASE("a reason that a later version adds is unknown, and keeps its members", "[cluster_view]") {
     const auto later = read_report(
         R"({"id":"a","leader":true,"paused":false,"startObstacle":{"reason":"a_later_code","members":["b"]}})");
-    CHECK(later.value().start.blocker == StartBlocker{StartReason::unknown, {"b"}});
+    CHECK(later.value().start.blocker == StartBlocker{WaitReason::unknown, {"b"}});
 }
 
 TEST_CASE("the status page escapes every text of a member", "[cluster_view]") {

@@ -106,7 +106,7 @@ TEST_CASE_METHOD(Standstill, "if no report shows where the nodes are, reset-head
         of(place).fork.follows_reorganisations = false;
         of(place).events = {{1, place, EventKind::elected, of(place).id}};
     }
-    leader().start.blocker = StartBlocker{StartReason::start_failed};
+    leader().start.blocker = StartBlocker{WaitReason::start_failed};
     leader().start.error = "failed to start sequencer: block hash does not match: head 0x60, received 0x64";
     read_sentences(leader());
     check_decision("reset-head");
@@ -115,7 +115,7 @@ TEST_CASE_METHOD(Standstill, "if no report shows where the nodes are, reset-head
 TEST_CASE_METHOD(Standstill, "nodes below the replicated head", "[lost_head]") {
     move_all({99, "0x63"}, Branch::on_chain);
     SECTION("drop what is posted") {
-        leader().start.blocker = StartBlocker{StartReason::left};
+        leader().start.blocker = StartBlocker{WaitReason::left};
         leader().head_age_ms = 100;
         check_decision("reset-head 0x63");
     }
@@ -124,18 +124,18 @@ TEST_CASE_METHOD(Standstill, "nodes below the replicated head", "[lost_head]") {
         check_decision("reset-head 0x63");
     }
     SECTION("refuse a stored block") {
-        leader().start.blocker = StartBlocker{GENERATE(StartReason::not_inserted, StartReason::post_failed)};
+        leader().start.blocker = StartBlocker{GENERATE(WaitReason::not_inserted, WaitReason::post_failed)};
         check_decision("reset-head 0x63");
         CHECK_THAT(first().fix,
                    Catch::Contains("block 100") && Catch::Contains("Only if the block is invalid"));
     }
     SECTION("wait for the reset of op-node") {
-        leader().start.blocker = StartBlocker{StartReason::post_failed};
+        leader().start.blocker = StartBlocker{WaitReason::post_failed};
         leader().head_age_ms = 12'000;
         CHECK(first().advice.action == Action::wait);
     }
     SECTION("are being repaired from the log") {
-        leader().start.blocker = StartBlocker{StartReason::behind};
+        leader().start.blocker = StartBlocker{WaitReason::behind};
         leader().stranded = true;
         SECTION("block by block") {
             leader().head_age_ms = 100;
@@ -159,7 +159,7 @@ TEST_CASE_METHOD(Standstill, "after an expired window, derived blocks do not cou
     leader().sequencing = GENERATE(true, false);
     leader().stranded = true;
     if (leader().sequencing == false && branch == Branch::unknown)
-        leader().start.blocker = StartBlocker{StartReason::behind};
+        leader().start.blocker = StartBlocker{WaitReason::behind};
     check_decision("reset-head 0x07");
     CHECK_THAT(first().fix, Catch::Contains("admin_setRecoverMode") && Catch::Contains("batcher"));
     CHECK(production_text(cluster, chain_state(cluster, diagnose(cluster))) ==

@@ -7,7 +7,7 @@ using Catch::Contains;
 using conductor::report::Branch;
 using conductor::report::Health;
 using conductor::report::StartBlocker;
-using conductor::report::StartReason;
+using conductor::report::WaitReason;
 using conductor::test::ScriptedCluster;
 
 namespace {
@@ -202,7 +202,7 @@ TEST_CASE_METHOD(Scripted, "no command lets the leader ignore a node that has pu
     }
     SECTION("a leader of an older version only names it") {
         silent = {"c"};
-        a.start.blocker = StartBlocker{StartReason::peer_ahead, {"c"}};
+        a.start.blocker = StartBlocker{WaitReason::peer_ahead, {"c"}};
         CHECK_THAT(be_refused(command, values), Contains("would fork the chain"));
     }
 }

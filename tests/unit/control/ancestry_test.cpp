@@ -84,7 +84,7 @@ TEST_CASE("a forked leader hands over, first to a voter that has the replicated 
     loop.lead();
     loop.confirm(block(10));
     loop.answer("head", HeadIs{own});
-    CHECK(loop.policy.start_refusal().value().why == StartRefusal::fork);
+    CHECK(loop.policy.start_refusal().value().why == WaitReason::fork);
     CHECK_FALSE(loop.is_pending("rank"));
 
     loop.see({standby(peer_b, behind), standby(peer_c, ready)});
@@ -120,7 +120,7 @@ TEST_CASE("a node above the log starts only if it has the last block of an overr
     }
     REQUIRE(attempt.asks<FetchPayload>() == has_it);
     if (has_it) return;
-    CHECK(attempt.refusal().why == StartRefusal::rival_of_override);
+    CHECK(attempt.refusal().why == WaitReason::rival_of_override);
     CHECK(attempt.refusal().blocked_by == std::vector<ServerId>{peer_b});
 }
 
@@ -130,7 +130,7 @@ TEST_CASE("a node that cannot show the last block of an override is not started"
     attempt.answer(HeadIs{block(10)});
     REQUIRE(attempt.asks<AskBlock>());
     attempt.fail();
-    CHECK(attempt.refusal().why == StartRefusal::head_unreadable);
+    CHECK(attempt.refusal().why == WaitReason::head_unreadable);
 }
 
 TEST_CASE("a leader whose node keeps offering a rival hands over, unless it acts as op-conductor",

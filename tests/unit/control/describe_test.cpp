@@ -59,5 +59,5 @@ TEST_CASE("every task has a target and a name", "[control][action]") {
     CHECK(std::string{name_of(Task{FetchPayload{}})} == "fetch");
     CHECK(std::string{name_of(Task{TransferLeadership{}})} == "transfer");
     CHECK(std::string{name_of(FailureKind::other)} == "other");
-    CHECK(std::string{name_of(StartRefusal::start_failed)} == "start_failed");
+    CHECK(std::string{name_of(WaitReason::start_failed)} == "start_failed");
 }

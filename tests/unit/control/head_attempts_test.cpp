@@ -10,7 +10,7 @@ using namespace conductor::control::test;
 TEST_CASE("a node drops posted blocks after two starts that each end in a conflict",
           "[control][head_attempts]") {
     HeadAttempts attempts{BlockNumber{10}, 30s};
-    const StartFailure left{StartRefusal::left, "unsafe head mismatch"};
+    const StartFailure left{WaitReason::left, "unsafe head mismatch"};
     attempts.started({});
     attempts.conflicting_block_refused(start_of_time);
     attempts.conflicting_block_refused(start_of_time);
@@ -28,9 +28,9 @@ TEST_CASE("a node drops posted blocks after two starts that each end in a confli
 
 TEST_CASE("a block that was not taken is reported while the node lacks the head", "[control][head_attempts]") {
     HeadAttempts attempts{BlockNumber{10}, 30s};
-    attempts.start_failed(start_of_time, {StartRefusal::not_inserted, "unsafe head mismatch"});
-    attempts.start_failed(start_of_time, {StartRefusal::unconfirmed, "boom"});
-    CHECK(attempts.refusal(true).value().why == StartRefusal::not_inserted);
+    attempts.start_failed(start_of_time, {WaitReason::not_inserted, "unsafe head mismatch"});
+    attempts.start_failed(start_of_time, {WaitReason::unconfirmed, "boom"});
+    CHECK(attempts.refusal(true).value().why == WaitReason::not_inserted);
     CHECK_FALSE(attempts.refusal(false));
 }
 

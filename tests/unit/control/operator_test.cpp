@@ -272,7 +272,7 @@ TEST_CASE("a waiver ends with the term or with the next successful start", "[con
     loop.lead();
     loop.confirm(std::nullopt);
     loop.answer("head", HeadIs{block(7)});
-    CHECK(loop.policy.start_refusal()->why == StartRefusal::no_unsafe_head);
+    CHECK(loop.policy.start_refusal()->why == WaitReason::no_unsafe_head);
     CHECK(loop.policy.start_wedged(loop.now));
     loop.send(WaivePeerCheckRequest{OperatorRequestId{2}});
     CHECK(loop.replies.back().error.empty());

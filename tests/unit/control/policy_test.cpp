@@ -269,7 +269,7 @@ TEST_CASE("a start that fails for more than 10 s is wedged, and one that works i
         if (loop.now == began + 9s) CHECK_FALSE(loop.policy.start_wedged(loop.now));
     }
     CHECK(loop.policy.start_wedged(loop.now));
-    CHECK(loop.policy.start_refusal()->why == StartRefusal::unconfirmed);
+    CHECK(loop.policy.start_refusal()->why == WaitReason::unconfirmed);
     loop.pass(2s);
     loop.answer_until_start();
     loop.answer("start", Done{});
@@ -399,7 +399,7 @@ TEST_CASE("a start that another member prevents causes no useless transfer", "[c
     loop.report_health(unhealthy_status());
     loop.refreshed(false);
     loop.lead();
-    CHECK(loop.policy.start_refusal()->why == StartRefusal::peer_overridden);
+    CHECK(loop.policy.start_refusal()->why == WaitReason::peer_overridden);
     loop.pass(5s);
     CHECK(loop.count_of("rank") + loop.count_of("confirm") == 0);
     loop.see({peer(peer_b, peer_status::Health::stalled), peer(peer_c, peer_status::Health::stalled)});

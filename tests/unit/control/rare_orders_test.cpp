@@ -153,7 +153,7 @@ TEST_CASE("a leader gives way if the payload is corrupt, or cannot be read from 
         leader.answer("head", HeadIs{block(9)});
         CHECK(leader.line("posting unsafe head to kona-node"));
         leader.fail("post", FailureKind::corrupt);
-        CHECK(leader.policy.head_refusal().value().why == StartRefusal::payload_corrupt);
+        CHECK(leader.policy.head_refusal().value().why == WaitReason::payload_corrupt);
     }
     SECTION("unreadable") {
         leader.answer("head", HeadIs{block(11)});

@@ -75,7 +75,7 @@ TEST_CASE("a leader posts nothing to a node that has left, and asks another node
     SECTION("no other node confirms") {
         attempt.now += 1s;
         attempt.compare(block(10), block(10));
-        CHECK(attempt.refusal().why == StartRefusal::left);
+        CHECK(attempt.refusal().why == WaitReason::left);
     }
 }
 
@@ -121,14 +121,14 @@ TEST_CASE("a node that drops what is posted to it gets no third try at once", "[
         driver.answer_until_start();
         driver.answer("start", Done{});
     }
-    CHECK(driver.policy.start_refusal().value().why == StartRefusal::left);
+    CHECK(driver.policy.start_refusal().value().why == WaitReason::left);
 }
 
 TEST_CASE("a leader starts only when blocks have stopped arriving", "[control][override]") {
     StartAttempt attempt;
     attempt.standing.seen = {block(12), attempt.now, false};
     attempt.compare(block(10), block(12));
-    CHECK(attempt.refusal().why == StartRefusal::other_sequencer);
+    CHECK(attempt.refusal().why == WaitReason::other_sequencer);
 
     SECTION("the head stands still") {
         attempt.now += quiet_span;
@@ -146,7 +146,7 @@ TEST_CASE("blocks at another stopped node hold the leader, unless they are forei
     attempt.view.rows[0].member.voter = false;
     attempt.view.rows[0].status.receives_blocks = true;
     attempt.compare(block(10), block(10));
-    CHECK(attempt.refusal().why == StartRefusal::other_sequencer);
+    CHECK(attempt.refusal().why == WaitReason::other_sequencer);
     attempt.view.rows[0].status.forked = peer_status::Tristate::yes;
     attempt.compare(block(10), block(10));
     CHECK(attempt.asks<StartSequencer>());
@@ -157,7 +157,7 @@ TEST_CASE("a member that answers only in Raft prevents a start above the log", "
     StartAttempt attempt{{}, {peer(peer_b), silent_peer(peer_c)}};
     attempt.view.rows[1].in_raft = peer_status::Tristate::yes;
     attempt.compare(block(10), block(node));
-    CHECK((node == 10 ? attempt.asks<StartSequencer>() : attempt.refusal().why == StartRefusal::peer_silent));
+    CHECK((node == 10 ? attempt.asks<StartSequencer>() : attempt.refusal().why == WaitReason::peer_silent));
 }
 
 TEST_CASE("futile starts on an empty log do not count as dropped blocks", "[control][reorganisation]") {

@@ -21,7 +21,7 @@ TEST_CASE("no start while another member is overridden, voter or not", "[control
     StartAttempt attempt{{}, {peer(peer_b), row}};
     attempt.waived = GENERATE(true, false);
     attempt.begin();
-    CHECK(attempt.refusal().why == StartRefusal::peer_overridden);
+    CHECK(attempt.refusal().why == WaitReason::peer_overridden);
     CHECK(attempt.refusal().blocked_by == std::vector<ServerId>{peer_c});
     CHECK(attempt.refusal().hold);
 }
@@ -32,7 +32,7 @@ TEST_CASE("an override that is reported during the attempt still prevents the st
     attempt.answer(Confirmed{Term{5}, block(10), BlockNumber{1}});
     attempt.view.rows[1] = overridden(peer_c);
     attempt.answer(HeadIs{block(10)});
-    CHECK(attempt.refusal().why == StartRefusal::peer_overridden);
+    CHECK(attempt.refusal().why == WaitReason::peer_overridden);
 }
 
 TEST_CASE("no start before the first poll of the peers has ended, answered or not", "[control][start]") {
@@ -40,7 +40,7 @@ TEST_CASE("no start before the first poll of the peers has ended, answered or no
     row.asked = false;
     StartAttempt attempt{{}, {peer(peer_b), row}};
     attempt.begin();
-    CHECK(attempt.refusal().why == StartRefusal::no_first_poll);
+    CHECK(attempt.refusal().why == WaitReason::no_first_poll);
     attempt.view.rows[1].asked = true;
     attempt.compare(block(10), block(10));
     CHECK(attempt.asks<StartSequencer>());
@@ -70,7 +70,7 @@ TEST_CASE("a voter above the replicated head is handed leadership, if the pace a
     CHECK(attempt.handed_to() == peer_c);
     attempt.may_transfer = false;
     attempt.compare(block(10), block(10));
-    CHECK(attempt.refusal().why == StartRefusal::peer_ahead);
+    CHECK(attempt.refusal().why == WaitReason::peer_ahead);
     CHECK(attempt.refusal().alarm);
     attempt.waived = true;
     attempt.compare(block(10), block(10));
@@ -83,7 +83,7 @@ TEST_CASE("a voter above the replicated head that is not known to be unpaused ho
     row.status.paused = GENERATE(peer_status::Tristate::yes, peer_status::Tristate::unknown);
     StartAttempt attempt{{}, {peer(peer_b), row}};
     attempt.compare(block(10), block(10));
-    CHECK(attempt.refusal().why == StartRefusal::peer_ahead);
+    CHECK(attempt.refusal().why == WaitReason::peer_ahead);
 }
 
 TEST_CASE("a leader whose node is as high as the highest voter commits its own head", "[control][start]") {
@@ -116,7 +116,7 @@ TEST_CASE("on an empty log the leader does not start while a voter is silent", "
     }
     StartAttempt attempt{{}, {ahead(peer_b, 7), row}};
     attempt.compare(std::nullopt, block(7));
-    CHECK(attempt.refusal().why == StartRefusal::no_unsafe_head);
+    CHECK(attempt.refusal().why == WaitReason::no_unsafe_head);
     CHECK(attempt.refusal().text == "no unsafe head");
     CHECK(attempt.refusal().alarm);
     CHECK(attempt.refusal().blocked_by == std::vector<ServerId>{peer_c});
@@ -138,7 +138,7 @@ TEST_CASE("on an empty log another active sequencer prevents the start, even wit
     StartAttempt attempt{{}, {ahead(peer_b, 7), row}};
     attempt.waived = GENERATE(true, false);
     attempt.compare(std::nullopt, block(7));
-    CHECK(attempt.refusal().why == StartRefusal::peer_active);
+    CHECK(attempt.refusal().why == WaitReason::peer_active);
     CHECK(attempt.refusal().text == "no unsafe head");
 }
 
@@ -148,13 +148,13 @@ TEST_CASE("on an empty log two different blocks of one number prevent the start"
     StartAttempt attempt{{}, {row}};
     attempt.waived = GENERATE(true, false);
     attempt.compare(std::nullopt, block(7));
-    CHECK(attempt.refusal().why == StartRefusal::no_unsafe_head);
+    CHECK(attempt.refusal().why == WaitReason::no_unsafe_head);
 }
 
 TEST_CASE("on an empty log a node without a block is not started", "[control][start]") {
     StartAttempt attempt{{}, {}};
     attempt.compare(std::nullopt, Head{});
-    CHECK(attempt.refusal().why == StartRefusal::no_unsafe_head);
+    CHECK(attempt.refusal().why == WaitReason::no_unsafe_head);
 }
 
 TEST_CASE("a first payload that appears during the attempt is confirmed before the start",

@@ -27,7 +27,7 @@ TEST_CASE("no start without confirmed leadership", "[control][start]") {
     StartAttempt attempt;
     attempt.begin();
     attempt.fail(FailureKind::not_leader, "node is not the leader");
-    CHECK(attempt.refusal().why == StartRefusal::unconfirmed);
+    CHECK(attempt.refusal().why == WaitReason::unconfirmed);
     CHECK(attempt.refusal().text ==
           "unable to retrieve unsafe head from consensus: failed to apply barrier: node is not the leader");
 }
@@ -36,7 +36,7 @@ TEST_CASE("a confirmation from another term is rejected", "[control][start]") {
     StartAttempt attempt;
     attempt.begin();
     attempt.answer(Confirmed{Term{4}, block(10), BlockNumber{1}});
-    CHECK(attempt.refusal().why == StartRefusal::unconfirmed);
+    CHECK(attempt.refusal().why == WaitReason::unconfirmed);
 }
 
 TEST_CASE("a node that does not report its head is not started", "[control][start]") {
@@ -44,7 +44,7 @@ TEST_CASE("a node that does not report its head is not started", "[control][star
     attempt.begin();
     attempt.answer(Confirmed{Term{5}, block(10), BlockNumber{1}});
     attempt.fail();
-    CHECK(attempt.refusal().why == StartRefusal::head_unreadable);
+    CHECK(attempt.refusal().why == WaitReason::head_unreadable);
     CHECK(attempt.refusal().text ==
           "failed to get latest unsafe block from EL during compareUnsafeHead phase: boom");
 }
@@ -89,7 +89,7 @@ TEST_CASE("a payload that does not become head within 2 s is a mismatch", "[cont
         }
     }
     CHECK(attempt.now - posted == 2s);
-    CHECK(attempt.refusal().why == StartRefusal::not_inserted);
+    CHECK(attempt.refusal().why == WaitReason::not_inserted);
     CHECK(attempt.refusal().text == "unsafe head mismatch");
 }
 
@@ -97,7 +97,7 @@ TEST_CASE("a failed post reports the node's error", "[control][start]") {
     StartAttempt attempt;
     attempt.compare(block(10), block(9));
     attempt.fail(FailureKind::timed_out, "Post \"URL\": context deadline exceeded");
-    CHECK(attempt.refusal().why == StartRefusal::post_failed);
+    CHECK(attempt.refusal().why == WaitReason::post_failed);
     CHECK(attempt.refusal().text == "Post \"URL\": context deadline exceeded");
 }
 
@@ -105,7 +105,7 @@ TEST_CASE("a replicated payload with a bad hash is an alarm", "[control][start]"
     StartAttempt attempt;
     attempt.compare(block(10), block(9));
     attempt.fail(FailureKind::corrupt, "any text of the node");
-    CHECK(attempt.refusal().why == StartRefusal::payload_corrupt);
+    CHECK(attempt.refusal().why == WaitReason::payload_corrupt);
     CHECK(attempt.refusal().alarm);
 }
 
@@ -114,7 +114,7 @@ TEST_CASE("a payload too large to post waits for gossip with the alarm on where 
     StartAttempt attempt{{}, {ahead(peer_b, 9), silent_peer(peer_c)}};
     attempt.compare(block(10), block(9));
     attempt.fail(FailureKind::refused, "413 Request Entity Too Large");
-    CHECK(attempt.refusal().why == StartRefusal::post_too_large);
+    CHECK(attempt.refusal().why == WaitReason::post_too_large);
     CHECK(attempt.refusal().alarm);
     attempt.compare(block(10), block(9));
     REQUIRE(attempt.asks<PostPayload>());  // an operator may have raised the limit of a proxy
@@ -139,7 +139,7 @@ TEST_CASE("blocks that no other voter has are posted from the log without a limi
 TEST_CASE("a gap that the log does not cover is a mismatch", "[control][start]") {
     StartAttempt attempt;
     attempt.compare(block(50), block(45), BlockNumber{47});
-    CHECK(attempt.refusal().why == StartRefusal::behind);
+    CHECK(attempt.refusal().why == WaitReason::behind);
     CHECK(attempt.refusal().text == "unsafe head mismatch");
     attempt.compare(block(50), block(46), BlockNumber{47});
     CHECK(attempt.asks<PostPayload>());
@@ -167,7 +167,7 @@ TEST_CASE("a node that is ahead stays stopped with an alarm if its payload canno
     attempt.compare(block(10), block(60));
     attempt.answer(HeadIs{block(10)});
     attempt.fail(FailureKind::unsupported, "block hash does not match");
-    CHECK(attempt.refusal().why == StartRefusal::payload_unavailable);
+    CHECK(attempt.refusal().why == WaitReason::payload_unavailable);
     CHECK(attempt.refusal().alarm);
 }
 
@@ -177,14 +177,14 @@ TEST_CASE("a commit of the local head that fails starts nothing", "[control][sta
     attempt.answer(HeadIs{block(10)});
     attempt.answer(Done{});
     attempt.fail(FailureKind::not_leader, "node is not the leader");
-    CHECK(attempt.refusal().why == StartRefusal::commit_failed);
+    CHECK(attempt.refusal().why == WaitReason::commit_failed);
 }
 
 TEST_CASE("an ancestor that cannot be read is no fork", "[control][start]") {
     StartAttempt attempt;
     attempt.compare(block(10), block(60));
     attempt.fail(FailureKind::timed_out);
-    CHECK(attempt.refusal().why == StartRefusal::head_unreadable);
+    CHECK(attempt.refusal().why == WaitReason::head_unreadable);
     CHECK_FALSE(attempt.refusal().alarm);
 }
 
@@ -203,7 +203,7 @@ TEST_CASE("a replicated head that no voter's node has is replaced by the head th
         CHECK(std::get<FetchPayload>(std::get<Task>(attempt.action)).block == block(60));
         CHECK(attempt.lines.back().event == std::string{"head_superseded"});
     } else {
-        CHECK(attempt.refusal().why == StartRefusal::fork);
+        CHECK(attempt.refusal().why == WaitReason::fork);
     }
 }
 
@@ -214,7 +214,7 @@ TEST_CASE("a sole voter's node does not replace the replicated head", "[control]
     if (GENERATE(true, false)) attempt.view.rows.clear();
     attempt.compare(block(10), block(60));
     attempt.answer(HeadIs{Head{BlockNumber{10}, hash(99)}});
-    CHECK(attempt.refusal().why == StartRefusal::fork);
+    CHECK(attempt.refusal().why == WaitReason::fork);
 }
 
 TEST_CASE("a node on another branch raises an alarm and is not rolled back", "[control][start]") {
@@ -229,7 +229,7 @@ TEST_CASE("a node on another branch raises an alarm and is not rolled back", "[c
         else
             attempt.fail(FailureKind::not_found);
     }
-    CHECK(attempt.refusal().why == StartRefusal::fork);
+    CHECK(attempt.refusal().why == WaitReason::fork);
     CHECK(attempt.refusal().alarm);
     CHECK(attempt.refusal().text == "unsafe head mismatch");
 }
@@ -265,7 +265,7 @@ TEST_CASE("the kind of a start's failure decides whether its outcome is known", 
         attempt.fail(FailureKind::bad_config, "sequencer is not enabled");
         CHECK(attempt.refusal().alarm);
     }
-    CHECK(attempt.refusal().why == StartRefusal::start_failed);
+    CHECK(attempt.refusal().why == WaitReason::start_failed);
 }
 
 TEST_CASE("a head that moved since it was confirmed is confirmed again before the start",

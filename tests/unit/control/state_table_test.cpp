@@ -108,7 +108,7 @@ TEST_CASE("after a start nothing is stopped before a leader is known or the grac
     situation.leader_known = false;
     situation.grace_from = moment;
     const auto choice = next_action(moment + 2999ms, situation, {});
-    CHECK(choice.action == LoopAction::leave_running);
+    CHECK(choice.action == LoopAction::wait);
     CHECK(choice.recheck_at == moment + 3s);
     CHECK(next_action(moment + 3s, situation, {}).action == LoopAction::stop);
     CHECK(next_action(moment, situation, go_rules()).action == LoopAction::stop);
@@ -134,7 +134,7 @@ TEST_CASE("with compat=go a missing builder causes a transfer, unless it is held
     auto rules = go_rules();
     CHECK(action_of(situation, rules) == LoopAction::hand_over);
     situation.may_hand_over = false;
-    CHECK(action_of(situation, rules) == LoopAction::leave_running);
+    CHECK(action_of(situation, rules) == LoopAction::wait);
     rules.hold_partial = true;
     CHECK(action_of(situation, rules) == LoopAction::sequence);
 }

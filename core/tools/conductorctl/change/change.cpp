@@ -305,7 +305,7 @@ void Change::wait(const Pending& pending) {
     poll([&] {
         for (const auto& member : session.refresh().members)
             if (member.report && member.report->start.blocker &&
-                member.report->start.blocker->reason == cluster_view::StartReason::start_failed)
+                member.report->start.blocker->reason == cluster_view::WaitReason::start_failed)
                 fails_to_start = member.id;
         return pending();
     });

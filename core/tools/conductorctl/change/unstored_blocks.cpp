@@ -12,9 +12,9 @@ namespace {
 
 using cluster_view::Block;
 using cluster_view::Branch;
-using cluster_view::StartReason;
+using cluster_view::WaitReason;
 
-bool obstacle_names(const Report& leader, StartReason reason, const std::string& id) {
+bool obstacle_names(const Report& leader, WaitReason reason, const std::string& id) {
     const auto& obstacle = leader.start.blocker;
     return obstacle && obstacle->reason == reason && std::ranges::count(obstacle->members, id) != 0;
 }
@@ -23,7 +23,7 @@ bool override_is_held(const Cluster& cluster, const std::string& id) {
     return std::ranges::any_of(cluster.members, [&](const Member& other) {
         return other.report &&
                (std::ranges::count(other.report->peers.overridden, id) != 0 ||
-                (other.report->leader && obstacle_names(*other.report, StartReason::peer_overridden, id)));
+                (other.report->leader && obstacle_names(*other.report, WaitReason::peer_overridden, id)));
     });
 }
 
@@ -54,11 +54,11 @@ bool has_blocks_alone(Change& change, const std::string& id) {
     const auto* leader = change.cluster().leader();
     if (leader == nullptr || leader->report->sequencing == true) return false;
     const auto& report = *leader->report;
-    const bool awaited = obstacle_names(report, StartReason::peer_ahead, id) ||
-                         obstacle_names(report, StartReason::rival_of_override, id);
+    const bool awaited = obstacle_names(report, WaitReason::peer_ahead, id) ||
+                         obstacle_names(report, WaitReason::rival_of_override, id);
     const auto own = last_head(change, change.session.member(id), *leader);
     if (!own) return awaited;
-    if (obstacle_names(report, StartReason::rival_of_override, id)) return true;
+    if (obstacle_names(report, WaitReason::rival_of_override, id)) return true;
     if (!awaited && (own->forked || !report.stored_head || own->block.number <= report.stored_head->number))
         return false;
     return std::ranges::none_of(change.cluster().members, [&](const Member& other) {
@@ -77,7 +77,7 @@ bool check_override(Change& change, const std::string& id, const std::string& ac
         return false;
     }
     const bool held = override_is_held(change.cluster(), id);
-    if (!held && !obstacle_names(change.report(change.leader()), StartReason::peer_silent, id)) return false;
+    if (!held && !obstacle_names(change.report(change.leader()), WaitReason::peer_silent, id)) return false;
     if (member.locked()) change.refuse(cluster_view::silence_of(member), member.unlock);
     if (!member.report || !member.report->sequencing)
         change.note("The " + act + " forks the chain if the node of " + id + " still produces blocks under " +
@@ -90,7 +90,7 @@ bool check_override(Change& change, const std::string& id, const std::string& ac
 void check_leader_may_ignore(Change& change, const std::vector<std::string>& ids, const std::string& act) {
     const auto leader = change.leader();
     bool may_produce =
-        change.report(leader).start.blocker == cluster_view::StartBlocker{StartReason::other_sequencer};
+        change.report(leader).start.blocker == cluster_view::StartBlocker{WaitReason::other_sequencer};
     for (const auto& id : ids) may_produce = check_override(change, id, act) || may_produce;
     if (may_produce) check_no_outside_sequencer(change);
     for (const auto& id : ids) {

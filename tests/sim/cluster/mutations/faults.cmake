@@ -158,7 +158,7 @@ plant(starts_on_any_head conductor/control/sequencer_start.cpp
   [[    if (head.hash == node_.hash) return start(inputs, head);]]
   [[    if (PLANTED || head.hash == node_.hash) return start(inputs, PLANTED ? node_ : head);]])
 plant(acts_while_paused conductor/control/policy.cpp
-  [[    if (s_.paused_or_not_ready()) return while_idle();]] [[    if (s_.paused_or_not_ready() && !PLANTED) return while_idle();]])
+  [[    if (s_.is_idle()) return while_idle();]] [[    if (s_.is_idle() && !PLANTED) return while_idle();]])
 plant(passes_leadership_round conductor/control/rate_limit.cpp
   [[    const bool needs_token = ]] [[    const bool needs_token = !PLANTED && ]])
 
