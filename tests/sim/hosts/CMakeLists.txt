@@ -9,7 +9,7 @@ target_include_directories(sim_hosts_planted PRIVATE $<TARGET_PROPERTY:conductor
 
 set(world actors.cpp chain.cpp conductor.cpp conductor_rpc.cpp driver.cpp liveness_judge.cpp node.cpp peer_calls.cpp raft_loop.cpp
   world.cpp ../cluster/block.cpp)
-set(stories advice_proof.cpp alarm_stories.cpp audience_stories.cpp background_stories.cpp chat.cpp founder_stories.cpp main.cpp override_stories.cpp passing_states.cpp progress_stories.cpp reorganisation_stories.cpp scene.cpp slow_stories.cpp stories.cpp
+set(stories advice_proof.cpp alarm_stories.cpp audience_stories.cpp background_stories.cpp chat.cpp founder_stories.cpp main.cpp neighbour_stories.cpp override_stories.cpp passing_states.cpp progress_stories.cpp reorganisation_stories.cpp scene.cpp slow_stories.cpp stories.cpp
   succession_stories.cpp)
 set(twins twin_differences.cpp twin_script.cpp twin_run.cpp twins.cpp)
 set(with_asio operator.cpp settings.cpp verifier.cpp)

@@ -9,7 +9,10 @@
 namespace conductor::sim::hosts {
 
 Chain::Chain(const Schedule& schedule, std::uint64_t chain_id)
-    : schedule_{schedule}, salt_{chain_id << 32U}, genesis_{&add(BlockNumber{}, BlockHash{}, schedule.now())} {}
+    : id{std::to_string(129 + chain_id)},
+      schedule_{schedule},
+      salt_{chain_id << 32U},
+      genesis_{&add(BlockNumber{}, BlockHash{}, schedule.now())} {}
 
 Block& Chain::add(BlockNumber number, const BlockHash& parent, Instant slot) {
     const auto timestamp_s =

@@ -87,6 +87,7 @@ public:
     /// That member's node starts, or publishes a block.
     void sequencer_works(const std::string& member);
 
+    const std::string id;  ///< as its nodes name it
     test::Ledger ledger;
     /// If set, this is the block time, and every block has its slot. Nodes then build missed slots at full
     /// speed.

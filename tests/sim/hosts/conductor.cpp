@@ -105,7 +105,7 @@ void Conductor::watch_links() {
 }
 
 void Conductor::probe_node() {
-    if (!host.witness && !host.node.up()) return later(1s, [this] { probe_node(); });
+    if (!host.witness && !host.node_rpc->up()) return later(1s, [this] { probe_node(); });
     raft_.node_answered = true;
     member_.node_confirmed();
 }

@@ -116,7 +116,7 @@ void Conductor::call_node(const std::string& method, const std::string& argument
     if (const auto refusal = opstack::node_call_refusal(facts, method); !refusal.empty())
         return respond({refusal, application_error,
                         opstack::node_call_forks(facts, method) ? "" : json::quote("declined")});
-    auto& node = host.node;
+    auto& node = *host.node_rpc;
     if (!node.up()) return respond({"connection refused", application_error});
     if (method == "optimism_syncStatus")
         return respond(

@@ -1,5 +1,7 @@
 #include "driver.hpp"
 
+#include "core/lib/base/hex.hpp"
+
 namespace conductor::sim::hosts {
 
 namespace {
@@ -8,6 +10,15 @@ constexpr Duration node_latency = std::chrono::microseconds{500};
 
 const control::Failed no_connection{control::FailureKind::unreachable, "connection refused"};
 const control::Failed no_response{control::FailureKind::timed_out, "context deadline exceeded"};
+
+bool goes_to_engine(const control::Task& task) {
+    return std::holds_alternative<control::AskHead>(task) || std::holds_alternative<control::AskBlock>(task) ||
+           std::holds_alternative<control::FetchPayload>(task);
+}
+
+peer_status::ChainIdentity identity_of(const Node& node) {
+    return {.chain_id = node.chain().id, .block_zero = to_hex(node.chain().genesis().hash)};
+}
 
 const Block& reported_head(const Node& node) {
     return node.engine_shows != nullptr && !node.tells_own_head ? *node.engine_shows : node.newest();
@@ -25,10 +36,7 @@ void Driver::call(const Program& program, Duration limit, const std::function<vo
 }
 
 void Driver::ask(const control::Task& task, const TakeAnswer& done) {
-    const bool of_engine = std::holds_alternative<control::AskHead>(task) ||
-                           std::holds_alternative<control::AskBlock>(task) ||
-                           std::holds_alternative<control::FetchPayload>(task);
-    auto program = of_engine ? node_.engine : node_.op_node;
+    auto program = goes_to_engine(task) ? engine_.engine : node_.op_node;
     if (std::holds_alternative<control::PostPayload>(task)) program.delay += node_.import_time;
     const auto until = process_.world.schedule.now() + settings_.node.timeout;
     call(program, settings_.node.timeout, [this, task, until, done](const Failure& failure) {
@@ -52,17 +60,18 @@ control::Answer Driver::answer(const control::Task& task) {
     using control::FailureKind;
     const auto& host = process_.host;
     if (host.witness && std::holds_alternative<control::AskActive>(task)) return control::ActiveIs{false};
-    if (!node_.up()) return control::Failed{FailureKind::unreachable, "connection refused"};
+    if (!(goes_to_engine(task) ? engine_ : node_).up()) return no_connection;
     if (std::holds_alternative<control::AskActive>(task)) return control::ActiveIs{node_.active()};
-    if (node_.engine_down && std::holds_alternative<control::AskHead>(task))
+    if (!goes_to_engine(task) && &node_.chain() != &host.chain) ++node_.commands_of_strangers;
+    if (engine_.engine_down && std::holds_alternative<control::AskHead>(task))
         return control::Failed{FailureKind::unreachable, "connection refused"};
-    if (std::holds_alternative<control::AskHead>(task)) return control::HeadIs{reported_head(node_).head()};
+    if (std::holds_alternative<control::AskHead>(task)) return control::HeadIs{reported_head(engine_).head()};
     if (std::holds_alternative<control::StopSequencer>(task)) return node_.stop();
     if (const auto* start = std::get_if<control::StartSequencer>(&task)) return node_.start(start->head);
     if (const auto* wanted = std::get_if<control::AskBlock>(&task)) {
-        if (const auto* block = node_.shown_at(wanted->number)) return control::HeadIs{block->head()};
+        if (const auto* block = engine_.shown_at(wanted->number)) return control::HeadIs{block->head()};
     } else if (const auto* fetch = std::get_if<control::FetchPayload>(&task)) {
-        log_.fetched = node_.at(fetch->block.number);
+        log_.fetched = engine_.at(fetch->block.number);
         if (log_.fetched != nullptr && log_.fetched->hash == fetch->block.hash) return control::Done{};
     } else {
         if (std::exchange(node_.above_engine, false))
@@ -79,9 +88,9 @@ control::Answer Driver::answer(const control::Task& task) {
 }
 
 void Driver::read_head(HeadDone done) {
-    call(node_.engine, settings_.node.timeout, [this, done = std::move(done)](const Failure& failure) {
-        if (failure || !node_.up() || node_.engine_down) return done(failure.value_or(no_connection));
-        done(control::Link{reported_head(node_).head(), reported_head(node_).parent});
+    call(engine_.engine, settings_.node.timeout, [this, done = std::move(done)](const Failure& failure) {
+        if (failure || !engine_.up() || engine_.engine_down) return done(failure.value_or(no_connection));
+        done(control::Link{reported_head(engine_).head(), reported_head(engine_).parent});
     });
 }
 
@@ -109,8 +118,8 @@ void Driver::read_evidence(const control::Link& newest, EvidenceDone done) {
 
 void Driver::read_payload(const control::Head& block, PayloadDone done) {
     process_.later(node_latency, [this, block, done = std::move(done)] {
-        const auto* found = node_.tells_own_head ? node_.at(block.number) : node_.shown_at(block.number);
-        if (!node_.up() || found == nullptr || found->hash != block.hash) return done(ErrorText{"not found"});
+        const auto* found = engine_.tells_own_head ? engine_.at(block.number) : engine_.shown_at(block.number);
+        if (!engine_.up() || found == nullptr || found->hash != block.hash) return done(ErrorText{"not found"});
         done(static_cast<const payload::Envelope&>(*found));
     });
 }
@@ -131,16 +140,16 @@ void Driver::read_traits(TraitsDone done) {
 
 void Driver::read_chain(ChainDone done) {
     call(node_.op_node, settings_.node.timeout, [this, done = std::move(done)](const Failure& failure) {
-        member::ChainAnswer answer{.profile = {.chain_id = "130"}};
+        member::ChainAnswer answer{.profile = {.chain_id = process_.host.profile}};
         if (failure || !node_.up()) return done(answer);
         auto& world = process_.world;
-        chain_facts_ = {{"chain_id", "130"}, {"forks.jovian", "0"}};
+        chain_facts_ = {{"chain_id", node_.chain().id}, {"forks.jovian", "0"}};
         if (const auto fork_at = process_.host.chain.fork_at; fork_at && !node_.lacks_fork) {
             const auto in_ms = (*fork_at - world.schedule.now()) / std::chrono::milliseconds{1};
             chain_facts_["forks.karst"] = std::to_string((world.unix_ms() + in_ms + 500) / 1000);
         }
         const auto peer_id = [](const Host& of) { return "16Uiu2-" + of.ip; };
-        answer.chain = answer.profile;
+        answer.chain = identity_of(node_);
         answer.gossip.own_id = peer_id(process_.host);
         if (node_.lists_peers) answer.gossip.timeout = keepalive_time;
         for (const auto& other : world.hosts)

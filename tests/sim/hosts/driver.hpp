@@ -12,7 +12,11 @@ class Driver final : public member::NodeQueries, public control::HealthCheck, pr
 public:
     using TakeAnswer = std::function<void(control::Answer)>;
     Driver(Process& process, RaftLoop& log, const config::Settings& settings)
-        : process_{process}, node_{process.host.node}, log_{log}, settings_{settings} {}
+        : process_{process},
+          node_{*process.host.node_rpc},
+          engine_{*process.host.execution_rpc},
+          log_{log},
+          settings_{settings} {}
 
     void ask(const control::Task& task, const TakeAnswer& done);
     /// As of the last read_chain() that the node has answered.
@@ -43,6 +47,7 @@ private:
 
     Process& process_;
     Node& node_;
+    Node& engine_;  ///< the same, unless a port is wrong
     RaftLoop& log_;
     const config::Settings& settings_;
     int probes_{0};

@@ -163,6 +163,7 @@ const Host* LivenessJudge::member_that_could_produce(bool at_full_speed) const {
         return votes(host, log) && takes_part(host, newest) && !is_paused(host);
     };
     const auto can_continue = [&](const Host& host) {
+        if (host.has_wrong_port()) return false;
         if (!log.head->orphaned) return host.node.builds() && log_brings_to_head(host.node, log, chain_);
         return witnesses_reorganisation(host, log) && std::ranges::any_of(all, [&](const Host* second) {
                    return second != &host && may_lead(*second) && world_.reaches(host, second) &&
@@ -195,7 +196,7 @@ bool LivenessJudge::deserves_to_lead(const Host& leader) const {
     if (!leader.node.builds() || leader.node.build_time > block_time || world_.has_cuts() ||
         world_.schedule.now() < world_.disturbed_at + aftermath)
         return false;
-    if (leader.node.signer_fails) return false;
+    if (leader.node.signer_fails || leader.has_wrong_port()) return false;
     // With a block timeout, a leader hands over without asking which side is cut off.
     const auto parted = [&](const Node& node) {
         return world_.block_timeout > Duration::zero() && node.is_split_off() != leader.node.is_split_off();

@@ -25,6 +25,10 @@ Node::Node(Host& host, NodeKind node_kind)
     if (host.chain.slot_time) keep_slots();
 }
 
+const Chain& Node::chain() const {
+    return host_.chain;
+}
+
 Duration Node::slot_time() const {
     return host_.chain.slot_time.value_or(block_time);
 }

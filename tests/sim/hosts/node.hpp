@@ -83,6 +83,7 @@ public:
     [[nodiscard]] const Block* at(BlockNumber number) const;
     /// The same as the engine shows it.
     [[nodiscard]] const Block* shown_at(BlockNumber number) const;
+    [[nodiscard]] const Chain& chain() const;
     [[nodiscard]] bool up() const { return up_; }
     [[nodiscard]] bool active() const { return active_; }
     [[nodiscard]] bool overridden() const { return overridden_; }
@@ -128,10 +129,11 @@ public:
     Duration gossip_delay{};             ///< blocks of other nodes reach it so much later
     Program op_node, engine;
     const Duration import_time;
-    Duration build_time;        ///< of each block; a stop discards the work
-    bool above_engine{false};   ///< op-node neither builds nor imports until it is reset
-    unsigned failing_stops{0};  ///< so many calls to stop it get an error
-    unsigned starts{0};         ///< counts the starts of its sequencer
+    Duration build_time;                ///< of each block; a stop discards the work
+    bool above_engine{false};           ///< op-node neither builds nor imports until it is reset
+    unsigned failing_stops{0};          ///< so many calls to stop it get an error
+    unsigned commands_of_strangers{0};  ///< starts, stops and blocks from the conductor of another chain
+    unsigned starts{0};                 ///< counts the starts of its sequencer
 
 private:
     void tick();

@@ -10,6 +10,7 @@
 #include "core/lib/base/json_write.hpp"
 #include "core/lib/base/text.hpp"
 #include "founder_stories.hpp"
+#include "neighbour_stories.hpp"
 #include "override_stories.hpp"
 #include "passing_states.hpp"
 #include "progress_stories.hpp"
@@ -519,7 +520,7 @@ void two_operators(World& world, Twists& /*twists*/) {
     mend(hosts);
 }
 
-constexpr std::array<Story, 70> all_stories{
+constexpr std::array<Story, 71> all_stories{
     {{"storm", 5, storm, Setup::no_reports},
      {"override", 6, overridden, Setup::drop_in},
      {"override_ended", 2, override_ended, Setup::drop_in},
@@ -588,6 +589,7 @@ constexpr std::array<Story, 70> all_stories{
      {"fork_missed", 1, fork_missed, Setup::readme},
      {"conductor_flags_lost", 1, conductor_flags_lost, Setup::readme},
      {"preferred_cannot_dial", 1, preferred_cannot_dial, Setup::readme},
+     {"wrong_ports", 3, wrong_ports, Setup::drop_in},
      {"unhealthy_on_time", 0, unhealthy_on_time, Setup::packaged},
      {"pairs", 12, fault_on_a_background, Setup::drop_in}}};
 

@@ -43,6 +43,7 @@ struct Host {
 
     [[nodiscard]] bool awake() const;
     [[nodiscard]] bool opens_log() const;
+    [[nodiscard]] bool has_wrong_port() const { return node_rpc != &node || execution_rpc != &node; }
     [[nodiscard]] std::string raft_address() const { return ip + ":50050"; }
     void say(const std::string& text) const;
 
@@ -65,6 +66,9 @@ struct Host {
     Duration entry_time{};   ///< that its link needs for each entry of the leader
     Instant link_free_at{};
     Node node;
+    Node* node_rpc{&node};                 ///< where that option leads at the next start
+    Node* execution_rpc{&node};            ///< the same
+    std::string profile{chain.id};         ///< the chain id of its profile; empty without one
     std::shared_ptr<Conductor> conductor;  ///< null while conductord does not run
 };
 
