@@ -20,7 +20,7 @@ using peer_status::WaitReason;
 /// Whether the node is on the chain of its cluster.
 enum class NodeChain : std::uint8_t {
     accepted,  ///< also if that cannot be decided
-    awaited,   ///< the first answers are on their way, and may show that it is foreign
+    awaited,   ///< further answers may show that it is foreign
     foreign,
 };
 

@@ -28,7 +28,10 @@ Member::Member(Settings settings, Ports ports)
       loop_{settings_.policy, settings_.health, loop_dependencies()},
       watch_{{ports_.clock, ports_.node, loop_, [this] { return applied_chain(); },
               [this](bool unstored) { ports_.saved.store(saved_name::unstored, marker(unstored)); },
-              [this] { follower_.consider(); }},
+              [this] {
+                  judge_chain();
+                  follower_.consider();
+              }},
              settings_.look_limit} {
     loop_.membership_changed(false);  // until the log has been read
     auto saved = read_orders(ports_.saved);
@@ -118,6 +121,7 @@ void Member::restore() {
     if (saved_by_hand_) loop_.started_by_hand();
     saved_overrides_ = peer_status::read_seen_overrides(saved.read(saved_name::overrides_seen).value_or(""));
     table_.restore(saved_overrides_);
+    chain_.restore(peer_status::read_chain(saved.read(saved_name::proven_chain).value_or("")));
 }
 
 bool Member::asks_before_listening(const consensus::StoredState& stored) {
@@ -175,6 +179,7 @@ void Member::elected(Term term) {
     led_in_ = term;
     history_.elected(raft().elected_by_transfer(), ports_.raft.logged_chain().head_timestamp_s);
     loop_.elected(term, !raft().elected_by_transfer());
+    if (node_chain_ == control::NodeChain::awaited) after({}, [this] { judge_chain(); });
 }
 
 void Member::stepped_down(const consensus::SteppedDown& down) {

@@ -14,7 +14,7 @@
 #include "core/conductor/control/control_loop.hpp"
 #include "core/conductor/control/gossip_evidence.hpp"
 #include "core/conductor/control/reminders.hpp"
-#include "core/conductor/member/chain_vote.hpp"
+#include "core/conductor/member/chain_watch.hpp"
 #include "core/conductor/member/commit_judge.hpp"
 #include "core/conductor/member/leadership_history.hpp"
 #include "core/conductor/member/operator_moves.hpp"
@@ -218,7 +218,7 @@ private:
     OrderKeeper orders_{order_dependencies(), settings_.orders};
     OperatorMoves moves_{self_, settings_.policy.transfer_limit, move_dependencies()};
 
-    ChainVote chain_vote_;
+    ChainWatch chain_;
     control::NodeChain node_chain_{control::NodeChain::accepted};
     bool judges_chain_soon_{false};
     std::optional<control::NodeTraits> traits_;

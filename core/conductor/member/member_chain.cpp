@@ -2,6 +2,8 @@
 #include <utility>
 
 #include "core/conductor/member/member.hpp"
+#include "core/conductor/member/saved_state.hpp"
+#include "core/conductor/peer_status/status_json.hpp"
 
 namespace conductor::member {
 
@@ -15,23 +17,23 @@ constexpr Duration awaited_verdict_period = std::chrono::milliseconds{20};
 void Member::judge_chain() {
     using control::NodeChain;
     if (!node_confirmed_ || settings_.policy.witness) return;
-    const auto verdict = chain_vote_.judge(now(), watch_.genesis(), peers());
-    if (verdict == NodeChain::awaited && !std::exchange(judges_chain_soon_, true))
+    chain_.engine_seen(watch_.genesis());
+    if (open_ && node().has_stored_head() && chain_.has_log_head())
+        ports_.saved.store(saved_name::proven_chain, chain_json(chain_.proof()) + "\n");
+    const bool log_has_block = !raft_runs() || ports_.raft.logged_chain().head;
+    const bool leads = raft_runs() && raft().role() == consensus::Role::leader;
+    const auto verdict = chain_.judge(now(), peers(), log_has_block, leads);
+    if (chain_.awaits_answer(now()) && !std::exchange(judges_chain_soon_, true))
         after(awaited_verdict_period, [this] {
             judges_chain_soon_ = false;
             judge_chain();
         });
-    // An earlier process has started a sequencer that was never seen stopped and continues this log.
-    const auto& sequencer = loop_.policy().situation().sequencer;
-    const bool left_over =
-        sequencer.active() == control::Active::yes && sequencer.started_by() != control::StartedBy::other;
-    if (verdict == NodeChain::foreign && left_over && node().has_stored_head()) loop_.node_commanded();
     const auto before = std::exchange(node_chain_, verdict);
     if (before == verdict) return;
     loop_.chain_judged(verdict);
     if (verdict == NodeChain::foreign)
         write_log({control::Level::error,
-                   "the node is on another chain than the other nodes, and gets no start, stop or block",
+                   "the node is on another chain than the cluster, and gets no start, stop or block",
                    "foreign_node"});
     if (before == NodeChain::foreign)
         write_log({control::Level::info, "the node no longer counts as one of another chain", "own_node"});

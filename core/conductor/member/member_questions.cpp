@@ -35,7 +35,7 @@ void Member::watch_traits() {
 void Member::watch_chain() {
     ports_.node.read_chain([this, asked_at = now()](const ChainAnswer& answer) {
         if (stopped_) return;
-        chain_vote_.node_asked(answer.chain, answer.profile);
+        chain_.node_asked(answer);
         judge_chain();
         if (answer.chain) {
             peer_id_ = answer.gossip.own_id;

@@ -165,7 +165,8 @@ report::Facts Member::current_facts() const {
     policy.fill(now(), out);
     if (out.priority != 0 && !reaches_majority()) out.priority = 0;
     node().fill(now(), out);
-    out.chain = chain_vote_.own(watch_.genesis());
+    out.chain = chain_.claim().chain;
+    out.chain_proven = chain_.claim().proven;
     if (has_foreign_node()) disown_node(out, keeps_off_node());
     return out;
 }
@@ -194,7 +195,7 @@ report::Report Member::full_report(const report::Facts& facts) const {
     out.stop_failed = situation.sequencer.resists_stop();
     out.publishes_unstored = publishes_unstored();
     out.stranded = stranded();
-    out.awaits_chain = node_confirmed_ && !out.witness && !chain_vote_.has_asked_node();
+    out.awaits_chain = node_confirmed_ && !out.witness && !chain_.has_asked_node();
     return out;
 }
 

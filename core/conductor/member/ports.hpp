@@ -77,7 +77,9 @@ struct Evidence {
 /// What the driver says of its node's chain and peers.
 struct ChainAnswer {
     std::optional<peer_status::ChainIdentity> chain{};  ///< empty if the node has not told it
-    peer_status::ChainIdentity profile{};               ///< the configured one
+    /// That of its execution client. Empty if that has not answered, and unknown if the node has none.
+    std::optional<peer_status::ChainIdentity> engine{};
+    peer_status::ChainIdentity profile{};  ///< the configured one
     control::GossipPeers gossip{};
     bool never_told{false};  ///< neither the driver nor the node offers an answer
 };

@@ -21,6 +21,7 @@ inline constexpr const char* started_by_hand{"started-by-hand"};
 inline constexpr const char* overrides_seen{"overrides-seen"};
 inline constexpr const char* unstored{"unstored-blocks"};
 inline constexpr const char* displaced{"displaced"};
+inline constexpr const char* proven_chain{"proven-chain"};
 inline constexpr const char* history{"history"};
 inline constexpr const char* problems{"problems"};
 }  // namespace saved_name

@@ -1,5 +1,5 @@
 conductor_module(peer_status
-  SOURCES ranking.cpp status_json.cpp table.cpp
+  SOURCES chain_verdict.cpp ranking.cpp status_json.cpp table.cpp
   LINK conductor_base)
 
 # The network code is a library of its own, so that readers of the table need no Asio.

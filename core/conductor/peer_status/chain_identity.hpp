@@ -33,22 +33,4 @@ private:
                                       &ChainIdentity::block_zero};
 };
 
-/// Whether `own` is another chain than that of most nodes. `others` has one entry for each other node of the
-/// cluster. In a tie the chain of `profile` is right.
-///
-/// A wrong `true` takes a sound sequencer out of service. So the nodes whose chain is unknown count for `own`,
-/// and a profile alone decides nothing: a private chain may have borrowed the name of a network.
-[[nodiscard]] bool is_outvoted(const ChainIdentity& own, const ChainIdentity& profile, const auto& others) {
-    const auto on = [&](const ChainIdentity& chain) {
-        return std::ranges::count_if(others, [&](const ChainIdentity& one) { return one.agrees_with(chain); });
-    };
-    const auto not_against =
-        1 + std::ranges::count_if(others, [&](const ChainIdentity& one) { return !one.differs_from(own); });
-    return std::ranges::any_of(others, [&](const ChainIdentity& rival) {
-        if (!rival.differs_from(own)) return false;
-        const bool profile_decides = rival.agrees_with(profile) && own.differs_from(profile);
-        return profile_decides ? on(rival) > on(own) : on(rival) > not_against;
-    });
-}
-
 }  // namespace conductor::peer_status

@@ -102,11 +102,8 @@ std::string status_json(const Status& status) {
     if (status.relapse_wait) out.add("relapseWaitMs", nullable(status.relapse_wait));
     if (!status.rpc_address.empty()) out.add("rpcAddress", status.rpc_address);
     if (status.genesis) out.add("genesis", nullable(status.genesis));
-    if (const auto& chain = status.chain; chain.known())
-        out.add("nodeChain", json::Object{}
-                                 .add("chainId", chain.chain_id)
-                                 .add("l1ChainId", chain.l1_chain_id)
-                                 .add("blockZero", chain.block_zero));
+    if (status.chain.known()) out.raw("nodeChain", chain_json(status.chain));
+    if (status.chain_proven) out.add("chainProven", true);
     if (status.guards_commits) out.add("guardsCommits", true);
     if (status.drained) out.add("drained", true);
     if (!status.peer_id.empty()) out.add("peerId", status.peer_id);
@@ -115,6 +112,20 @@ std::string status_json(const Status& status) {
     if (status.override_since_ms != 0) out.add("overrideSinceMs", status.override_since_ms);
     if (!status.seen_overrides.empty()) out.raw("seenOverrides", seen_overrides_json(status.seen_overrides));
     return out.text();
+}
+
+std::string chain_json(const ChainIdentity& chain) {
+    return json::Object{}
+        .add("chainId", chain.chain_id)
+        .add("l1ChainId", chain.l1_chain_id)
+        .add("blockZero", chain.block_zero)
+        .text();
+}
+
+ChainIdentity read_chain(std::string_view text) {
+    const auto object = json::View::parse(text);
+    const auto fact = [&](std::string_view key) { return object[key].string().value_or(""); };
+    return {fact("chainId"), fact("l1ChainId"), fact("blockZero")};
 }
 
 std::string seen_overrides_json(const std::vector<SeenOverride>& seen) {
@@ -188,10 +199,8 @@ std::optional<Status> read_status(std::string_view text) {
     status.active = flag("active");
     status.ready = flag("ready");
     status.genesis = field("genesis", read_head);
-    const auto chain_fact = [&](std::string_view key) {
-        return object["nodeChain"][key].string().value_or("");
-    };
-    status.chain = {chain_fact("chainId"), chain_fact("l1ChainId"), chain_fact("blockZero")};
+    status.chain = read_chain(object["nodeChain"].raw());
+    status.chain_proven = flag("chainProven") == Tristate::yes;
     status.head = field("head", read_head);
     status.override_since_ms = object["overrideSinceMs"].u64().value_or(0);
     status.seen_overrides = read_seen_overrides(object["seenOverrides"].raw());

@@ -22,4 +22,8 @@ namespace conductor::peer_status {
 /// Skips entries that it cannot read.
 [[nodiscard]] std::vector<SeenOverride> read_seen_overrides(std::string_view text);
 
+[[nodiscard]] std::string chain_json(const ChainIdentity& chain);
+/// A damaged text gives an unknown chain.
+[[nodiscard]] ChainIdentity read_chain(std::string_view text);
+
 }  // namespace conductor::peer_status

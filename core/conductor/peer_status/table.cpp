@@ -125,6 +125,7 @@ std::vector<Note> Table::answered(Instant now, const ServerId& id, Status status
         record.noted_id = status.id;
         record.heard.reset();
         record.status = {};
+        record.claim = {};
         note_silence(notes, record, "another server answers");
         return notes;
     }
@@ -139,6 +140,8 @@ std::vector<Note> Table::answered(Instant now, const ServerId& id, Status status
              milliseconds(*status.lease_timeout) + ", ours " + milliseconds(settings_.lease_timeout)});
     record.noted_lease = status.lease_timeout;
     record.heard = now;
+    // A member that has just restarted names no chain until its node has answered.
+    if (status.chain.known()) record.claim = {status.chain, status.chain_proven};
     record.status = std::move(status);
     note_overrides(now, record);
     return notes;
@@ -170,9 +173,7 @@ View Table::view(Instant now) const {
         row.age = now - *record.heard;
         row.witness = record.status.witness;
         row.was_drained = record.status.drained;
-        row.chain = record.status.chain;
-        if (const auto& genesis = record.status.genesis; genesis && row.chain.block_zero.empty())
-            row.chain.block_zero = to_hex(genesis->hash);
+        row.claim = record.claim;
         row.blind_to_reorganisations = !record.status.follows_reorganisations;
         row.known = known(now, record);
         if (!row.known) continue;

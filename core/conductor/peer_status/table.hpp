@@ -11,7 +11,7 @@
 #include <string_view>
 #include <vector>
 
-#include "core/conductor/peer_status/chain_identity.hpp"
+#include "core/conductor/peer_status/chain_verdict.hpp"
 #include "core/lib/base/clock.hpp"
 #include "core/lib/base/ordinal.hpp"
 
@@ -116,6 +116,7 @@ struct Status {
     std::string peer_id{};                  ///< of its node, in the nodes' gossip network
     std::optional<std::int64_t> unix_ms{};  ///< its wall clock
     ChainIdentity chain{};                  ///< of its node
+    bool chain_proven{false};               ///< as ChainClaim::proven
     Term gossip_lost_in{};                  ///< as control::GossipRound::joined_in()
     friend bool operator==(const Status&, const Status&) = default;
 };
@@ -158,7 +159,7 @@ struct PeerEntry {
     std::optional<Instant> asked_at{};    ///< `status` is no older than this
     bool was_drained{false};              ///< by its last response, however old
     std::optional<NodeLink> node_link{};  ///< to its node, at the last look; the member sets it
-    ChainIdentity chain{};                ///< of its node, by its last response, however old
+    ChainClaim claim{};                   ///< by the last response that named a chain, however old
 };
 
 /// The table at one moment, without this node itself, in the order of the membership.
@@ -234,6 +235,7 @@ private:
         Instant hold_told{
             Instant::min()};  ///< when the poll began in which a third member told of its override
         Status status;
+        ChainClaim claim;
         ServerId noted_id;
         std::optional<Duration> noted_lease;
     };

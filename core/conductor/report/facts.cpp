@@ -72,6 +72,7 @@ Report report_of(const Facts& facts) {
     out.guards_commits = facts.guards_commits;
     out.peer_id = facts.peer_id;
     out.node_chain = facts.chain;
+    out.chain_proven = facts.chain_proven;
     out.foreign_node = facts.foreign_node;
     return out;
 }

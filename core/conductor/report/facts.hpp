@@ -13,7 +13,7 @@ struct Facts : peer_status::Status {
     bool node_answers{true};    ///< in time, so `active` is up to date
     bool departed{false};  ///< its node has left the replicated head, even without the proof that `left` needs
     bool compat_go{false};
-    bool foreign_node{false};  ///< its node is on another chain than most nodes of the cluster
+    bool foreign_node{false};  ///< its node is on another chain than its cluster
 };
 
 /// Removes what a node of another chain has told, so that no member and no advice takes its blocks for those

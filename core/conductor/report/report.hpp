@@ -342,7 +342,8 @@ struct Report {
     std::string wrong_chain{};  ///< the fact by which its node is on another chain than the configured one
     std::optional<peer_status::ChainIdentity> node_chain{};
     bool awaits_chain{false};  ///< its first question for the chain of its node is still open
-    bool foreign_node{false};  ///< that is another chain than most nodes have, so it tells no head
+    bool chain_proven{false};  ///< as peer_status::ChainClaim::proven
+    bool foreign_node{false};  ///< that is another chain than the cluster's, so it tells no head
     /// What its node has last said of its chain, with the keys of a profile. A fork of the genesis has the time
     /// 0.
     std::map<std::string, std::string> chain{};
@@ -409,7 +410,8 @@ struct Report {
         f("configuredPeers", peers.configured)("unknownKeys", payloads.unknown_keys);
         f("keepsUnknownKeys", payloads.keeps_unknown_keys)("unknownLayout", payloads.unknown_layout);
         f("wrongHash", payloads.wrong_hash)("missingPlugins", plugins.missing)("wrongChain", wrong_chain);
-        f("nodeChain", node_chain)("awaitsChain", awaits_chain)("foreignNode", foreign_node);
+        f("nodeChain", node_chain)("chainProven", chain_proven)("awaitsChain", awaits_chain)("foreignNode",
+                                                                                             foreign_node);
         f("readers", readers)("node", node)("guardsCommits", guards_commits);
         f("changedPlugins", plugins.changed)("drainedPeers", peers.drained);
         f("stopFailed", stop_failed)("countsPeers", counts_peers);

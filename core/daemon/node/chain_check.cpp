@@ -16,10 +16,14 @@ namespace asio = boost::asio;
 
 namespace {
 
-std::string engine_difference(const opstack::ChainReport& report) {
+opstack::ChainFacts facts_of_engine(const opstack::ChainReport& report) {
     auto engine = report.execution.value_or(opstack::ChainPart{}).facts;
     if (report.execution_genesis) engine["genesis_l2_hash"] = text::lower(*report.execution_genesis);
-    const auto found = opstack::mismatches(report.node.facts, engine);
+    return engine;
+}
+
+std::string engine_difference(const opstack::ChainReport& report) {
+    const auto found = opstack::mismatches(report.node.facts, facts_of_engine(report));
     if (found.empty()) return {};
     return text::concat("the node has the ", found[0].fact, " ", found[0].configured, ", and the engine ",
                         found[0].node);
@@ -51,6 +55,8 @@ asio::awaitable<member::ChainAnswer> ChainCheck::ask() {
     member::ChainAnswer answer{.profile = opstack::identity_of(facts_), .gossip = report.gossip};
     if (report.node.error.empty()) {
         answer.chain = opstack::identity_of(report.node.facts);
+        if (!report.execution || !report.execution->unreachable)
+            answer.engine = opstack::identity_of(facts_of_engine(report));
         engine_difference_ = engine_difference(report);
     }
     Responses changed;

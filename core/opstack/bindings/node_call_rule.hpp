@@ -16,7 +16,7 @@ struct NodeCallFacts {
     bool admin_enabled{false};  ///< `rpc.enable-admin`
     bool needs_probe{false};    ///< refuse a start if the node turns out to have kept its override
     bool remote_caller{false};  ///< on another host, and without an operator's credential
-    bool foreign_node{false};   ///< it is on another chain than most nodes of the cluster
+    bool foreign_node{false};   ///< it is on another chain than the cluster
     bool owes_stop{false};      ///< this conductor has started or overridden its sequencer
 };
 
@@ -36,7 +36,7 @@ inline constexpr const char* override_kept{
 [[nodiscard]] inline std::string node_call_refusal(const NodeCallFacts& facts, const std::string& method) {
     const bool starts = method == "admin_startSequencer" || method == "admin_overrideLeader";
     if (facts.foreign_node && (starts || (method == "admin_stopSequencer" && !facts.owes_stop)))
-        return method + " is refused, because the node is on another chain than the other nodes";
+        return method + " is refused, because the node is on another chain than the cluster";
     if (method == "optimism_syncStatus" || method == "admin_sequencerActive" ||
         method == "admin_stopSequencer" || method == "block_at")
         return {};

@@ -116,22 +116,27 @@ bool Cluster::forked(const Member& member) const {
     return report.fork.branch == Branch::forked && (!report.head || report.head != best.stored_head);
 }
 
-bool Cluster::on_other_chain(const Member& member) const {
-    if (!member.report) return false;
-    const auto& own = member.report->node_chain;
-    if (member.listed || !own) return member.report->foreign_node;
-    // A newcomer cannot outvote a cluster of one.
-    if (const auto* leading = leader(); leading != nullptr && !leading->report->foreign_node)
-        if (const auto& chain = leading->report->node_chain; chain && chain->differs_from(*own)) return true;
-    std::vector<peer_status::ChainIdentity> others;
+peer_status::ChainVerdict Cluster::chain_verdict(const Member& member) const {
+    // A member of the cluster also knows its profile, and what the silent members have said.
+    if (member.report && member.report->foreign_node) return peer_status::ChainVerdict::foreign;
+    const auto claim_of = [](const Member& of) {
+        if (!of.report || !of.report->node_chain) return peer_status::ChainClaim{};
+        return peer_status::ChainClaim{*of.report->node_chain, of.report->chain_proven && of.listed};
+    };
+    std::vector<peer_status::ChainClaim> others;
     peer_status::ChainIdentity configured;
+    bool log_has_block = false;
     for (const auto& other : members) {
+        log_has_block = log_has_block || (other.report && (other.report->stored_head || other.report->log_end));
         if (&other == &member || other.is_witness() || (!other.listed && voters() > 0)) continue;
-        others.push_back(other.report.value_or(Report{}).node_chain.value_or(peer_status::ChainIdentity{}));
-        if (!member.report->wrong_chain.empty() && other.report && other.report->wrong_chain.empty())
-            configured = others.back();
+        auto& claim = others.emplace_back(claim_of(other));
+        if (!member.report || !other.report) continue;
+        // A newcomer must fit the leader, even if the log is empty.
+        if (!member.listed && other.report->leader && !other.report->foreign_node)
+            claim.proven = claim.chain.known();
+        if (!member.report->wrong_chain.empty() && other.report->wrong_chain.empty()) configured = claim.chain;
     }
-    return is_outvoted(*own, configured, others);
+    return judge_chain(claim_of(member), others, log_has_block, configured);
 }
 
 std::optional<std::uint64_t> Cluster::lag(const Member& member) const {

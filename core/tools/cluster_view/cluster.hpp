@@ -83,8 +83,11 @@ struct Cluster {
     [[nodiscard]] const Member* override_producer() const;
     /// The member's node is on another branch than the replicated chain, or than that of override_producer().
     [[nodiscard]] bool forked(const Member& member) const;
-    /// The member's node is on another chain than most nodes. A member of the cluster judges that itself.
-    [[nodiscard]] bool on_other_chain(const Member& member) const;
+    /// Whether the member's node is on the chain of this cluster.
+    [[nodiscard]] peer_status::ChainVerdict chain_verdict(const Member& member) const;
+    [[nodiscard]] bool on_other_chain(const Member& member) const {
+        return chain_verdict(member) == peer_status::ChainVerdict::foreign;
+    }
     /// The number of blocks by which the member's node is behind the leader's. If the leader does not sequence,
     /// the newest block of the chain counts. Empty for a forked node.
     [[nodiscard]] std::optional<std::uint64_t> lag(const Member& member) const;

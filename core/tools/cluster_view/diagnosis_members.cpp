@@ -239,7 +239,7 @@ void check_network_of(Diagnosis& d, const Member& member) {
     const auto& difference = member.report->wrong_chain;
     if (d.cluster.on_other_chain(member))
         return d.add(Severity::warning, Code::wrong_chain, &member,
-                     "The node of " + member.id + " is on another chain than the other nodes" +
+                     "The node of " + member.id + " is on another chain than the cluster" +
                          (difference.empty() ? "." : ": " + difference + "."),
                      advice_for_other_chain(member), {.causes = {"outvoted", difference}});
     if (difference.empty()) return;

@@ -62,7 +62,7 @@ Advice advice_for_node_blocker(const Member& member) {
 }
 
 std::string other_chain_of(const Member& member) {
-    return "the node of " + member.id + " is on another chain than the other nodes";
+    return "the node of " + member.id + " is on another chain than the cluster";
 }
 
 Advice advice_for_other_chain(const Member& member) {

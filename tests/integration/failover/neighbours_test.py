@@ -193,12 +193,10 @@ class Neighbours(HostsTest):
         self.assert_one_growing_chain()
         self.assertEqual(commands(other), 0)
 
-    def test_the_profile_decides_a_tie(self):
+    def test_the_log_decides_between_two_nodes(self):
         other = self.neighbour()
         hosts = self.make_hosts()
         hosts[3].become_witness()
-        for host in hosts.with_nodes():
-            host.set(ROLLUP_CONFIG=self.profile_of(host))
         hosts.bootstrap()
         leader = hosts.leader()
         wrong = next(host for host in hosts.with_nodes() if host is not leader)
@@ -211,7 +209,7 @@ class Neighbours(HostsTest):
         self.await_foreign(leader, False)
         self.assert_one_growing_chain()
 
-    def test_a_leader_that_is_outvoted_stops_the_sequencer_that_it_has_started(self):
+    def test_two_standbys_with_wrong_ports_do_not_outvote_the_leader(self):
         other = self.make_hosts(2, genesis_seed=8)
         hosts = self.make_hosts().bootstrap()
         hosts.await_readiness()
@@ -222,22 +220,34 @@ class Neighbours(HostsTest):
             host.stop()
             self.point(host, node)
             host.start()
-        self.await_foreign(leader)
-        eventually(lambda: not leader.sim("status")["active"])
+        self.assert_stays(lambda: leader.sim("status")["active"], 4)
+        for host in followers:
+            self.await_foreign(host)
+        problems = json.loads(leader.ctl("status -o json", None).stdout)["problems"]
+        self.assertEqual({problem["member"] for problem in problems if problem["code"] == "wrong_chain"}, {host.id for host in followers})
 
-    def test_a_restart_does_not_make_an_outvoted_member_forget_its_sequencer(self):
-        other = self.make_hosts(2, genesis_seed=8)
-        hosts = self.make_hosts().bootstrap()
-        leader, *followers = hosts.roles()
-        for host in (leader, *followers):
+        # The proof outlasts a restart of all conductors, beside a node that has lost the head.
+        for host in hosts.all:
             host.kill()
-        for host, node in zip(followers, other.all, strict=True):
-            self.point(host, node)
+        leader.restart_node(lost=2)
+        for host in (leader, *followers):
             host.start()
-        hosts.leader()
-        leader.start()
-        self.await_foreign(leader)
-        eventually(lambda: not leader.sim("status")["active"])
+        self.await_block_from(leader)
+        self.assertEqual([commands(node) for node in other.all], [0, 0])
+        self.assert_one_growing_chain()
+
+    def test_a_standby_with_only_the_node_url_of_another_chains_sequencer_leaves_it_alone(self):
+        other = self.neighbour()
+        hosts = self.make_hosts().bootstrap()
+        _, wrong, _ = hosts.roles()
+        before = commands(other)
+        wrong.set(NODE_RPC=other.node_url)
+        for _ in range(3):
+            wrong.stop()
+            wrong.start()
+            self.await_foreign(wrong)
+            self.assert_stays(lambda: commands(other) == before, 2)
+        self.assert_one_growing_chain()
 
     def test_a_node_with_other_fork_times_is_still_stopped_and_started(self):
         hosts = self.make_hosts().bootstrap()

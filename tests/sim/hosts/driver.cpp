@@ -150,6 +150,7 @@ void Driver::read_chain(ChainDone done) {
         }
         const auto peer_id = [](const Host& of) { return "16Uiu2-" + of.ip; };
         answer.chain = identity_of(node_);
+        if (engine_.up() && !engine_.engine_down) answer.engine = identity_of(engine_);
         answer.gossip.own_id = peer_id(process_.host);
         if (node_.lists_peers) answer.gossip.timeout = keepalive_time;
         for (const auto& other : world.hosts)

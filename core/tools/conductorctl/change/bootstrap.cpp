@@ -220,13 +220,11 @@ void check_nodes_are_on_one_chain(Change& change) {
                 "the node of " + member.id +
                     " is on another chain than the configured one: " + member.report->wrong_chain,
                 "On each such member, " + urls + ", or correct network or rollup.config. Then restart it.");
-    for (const auto& one : cluster.members)
-        for (const auto& other : cluster.members)
-            if (one.id < other.id && one.report && one.report->node_chain && other.report &&
-                other.report->node_chain && one.report->node_chain->differs_from(*other.report->node_chain))
-                return change.refuse_with_own_flag(
-                    "the nodes of " + one.id + " and " + other.id + " are on different chains",
-                    "On the member that is wrong, " + urls + ". Then restart it.");
+    for (const auto& member : cluster.members)
+        if (cluster.chain_verdict(member) == peer_status::ChainVerdict::disputed)
+            return change.refuse_with_own_flag(
+                "the nodes of " + member.id + " and of another member are on different chains",
+                "On the member that is wrong, " + urls + ". Then restart it.");
 }
 
 void plan_end_of_standby(Change& change, const std::string& founder) {

@@ -47,6 +47,7 @@ constexpr auto saved_facts = std::to_array<SavedFact>({
     {saved_name::unstored, "that its node may have published blocks which the Raft log lacks"},
     {saved_name::started_by_hand, "that an operator has started the sequencer"},
     {saved_name::overrides_seen, "the overrides of other members"},
+    {saved_name::proven_chain, "the chain that the Raft log has proven"},
     {saved_name::history, "the history that conductorctl log shows"},
     {saved_name::problems, "which problems the observers were told"},
 });
