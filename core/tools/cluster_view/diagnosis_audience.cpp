@@ -17,13 +17,21 @@ constexpr std::int64_t fork_warning_s = 1'209'600;     // before that, a rolling
 constexpr std::int64_t fork_critical_s = 3600;
 constexpr std::int64_t fork_forgotten_s = 86'400;  // programs differ in the old forks that they report
 
-/// The configured network counts as one more party where it differs from its member's node.
+/// The members whose node has told its facts. Those of another chain say nothing about this one.
+Members parties(const Diagnosis& d) {
+    auto members = d.select([](const Report& report) { return !report.chain.empty(); });
+    std::erase_if(members, [&](const Member* member) { return d.cluster.on_other_chain(*member); });
+    return members;
+}
+
+/// The configured network counts as one more party where it differs from its member's node, unless it is
+/// another chain altogether.
 std::map<std::string, Groups> chain_differences(const Diagnosis& d) {
     ValuesByMember chains;
-    for (const auto* member : d.responding) {
+    for (const auto* member : parties(d)) {
         const auto& report = *member->report;
         chains[member->id] = report.chain;
-        if (report.configured_chain.empty()) continue;
+        if (report.configured_chain.empty() || !report.wrong_chain.empty()) continue;
         (chains["the profile of " + member->id] = report.configured_chain)
             .insert(report.chain.begin(), report.chain.end());
     }
@@ -45,9 +53,10 @@ bool is_due(const Diagnosis& d, const std::string& fact, const Groups& times, st
 
 /// The members whose node has another value than that of `own`.
 Members opponents(const Diagnosis& d, const Report& own, const std::string& fact) {
-    return d.select([&](const Report& other) {
-        return !own.chain.empty() && !other.chain.empty() && value_of(other, fact) != value_of(own, fact);
-    });
+    auto others = own.chain.empty() ? Members{} : parties(d);
+    std::erase_if(others,
+                  [&](const Member* other) { return value_of(*other->report, fact) == value_of(own, fact); });
+    return others;
 }
 
 std::string difference_text(const std::string& fact, const Groups& values) {
@@ -111,7 +120,7 @@ Members cut_off_standbys(const Diagnosis& d, std::int64_t least_ms) {
         const auto& report = *member->report;
         // Such a node would not show the blocks even if they came, and op-conductor tells no times.
         if (member == d.leader || !member->listed || !report.head || node_is_silent(*member) ||
-            report.fork.left || !report.wrong_chain.empty() ||
+            report.fork.left || (!report.wrong_chain.empty() && !report.chain_proven) ||
             (!member->conductord && is_behind(d.cluster, *member)))
             continue;
         const auto lag_ms = static_cast<double>(d.cluster.lag(*member).value_or(0)) * block_ms;
@@ -147,8 +156,7 @@ Advice advice_for_unpublished(const Diagnosis& d) {
 bool leader_differs(const Diagnosis& d, const std::string& fact) {
     if (d.leader == nullptr || d.leader->report->chain.empty()) return false;
     const auto& own = *d.leader->report;
-    const auto nodes = d.select([](const Report& report) { return !report.chain.empty(); }).size();
-    return value_of(own, fact).empty() || 2 * opponents(d, own, fact).size() >= nodes;
+    return value_of(own, fact).empty() || 2 * opponents(d, own, fact).size() >= parties(d).size();
 }
 
 }  // namespace
@@ -181,8 +189,7 @@ void check_publication(Diagnosis& d) {
 
 // No leader is moved for this, because the reports do not show which side is right.
 void check_chain_facts(Diagnosis& d) {
-    if (d.has(Code::forks_differ, "") || std::ranges::count(d.problems, Code::wrong_chain, &Problem::code) > 0)
-        return;
+    if (d.has(Code::forks_differ, "")) return;
     const Advice advice{
         .action = Action::configure,
         .remark =

@@ -3,6 +3,7 @@
 import contextlib
 import json
 import re
+import time
 import unittest
 
 from rig.harness import RpcError, fetch, rpc
@@ -270,6 +271,9 @@ class Neighbours(HostsTest):
             hosts.await_readiness()
         leader, *others = hosts.roles()
         self.problem(leader, "wrong_chain")
+        for host in others:
+            host.sim("forkTime", "karst", int(time.time()) + 1800)
+        self.assertIn("karst", self.problem(leader, "forks_differ")["text"])
         leader.ctl("bootstrap")
         leader.crash()
         self.await_block_from(*others)
