@@ -71,9 +71,7 @@ void BlockWatch::note_gossip(Instant now, bool deaf, const peer_status::View& pe
     const bool missing = deaf || std::ranges::any_of(peers.rows, [](const peer_status::PeerEntry& row) {
                              return row.status.gossip_missing && !row.was_drained;
                          });
-    const bool joined = std::ranges::any_of(
-        peers.rows, [](const peer_status::PeerEntry& row) { return row.status.gossip_lost_in != Term{}; });
-    round_.block_stored(now, missing, std::max(gossip_limit(peers), long_turn_), joined);
+    round_.block_stored(now, missing, std::max(gossip_limit(peers), long_turn_), peers);
     if (deaf && gossip_lost_in() != Term{} && now < distrusted_until_) distrusted_until_ = now + distrust_span;
 }
 

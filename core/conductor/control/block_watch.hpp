@@ -67,7 +67,7 @@ public:
     [[nodiscard]] Term gave_up_in(Instant now) const { return now < distrusted_until_ ? gave_up_in_ : Term{}; }
     /// As GossipRound::joined_in().
     [[nodiscard]] Term gossip_lost_in() const { return round_.joined_in(); }
-    [[nodiscard]] bool shares_round() const { return round_.is_shared(); }
+    [[nodiscard]] const std::set<ServerId>& had_turn() const { return round_.had_turn(); }
     /// The time that the present turn may last without a sign of work.
     [[nodiscard]] Duration limit(Fitness fitness) const;
     /// Since when a block has been expected without a sign of work.

@@ -2,8 +2,9 @@
 // (docs/design/control-loop.md#a-round-without-success). Pure.
 #pragma once
 
-#include "core/lib/base/clock.hpp"
-#include "core/lib/base/ordinal.hpp"
+#include <set>
+
+#include "core/conductor/peer_status/table.hpp"
 
 namespace conductor::control {
 
@@ -15,20 +16,21 @@ public:
         missing_at_ = now;
     }
     /// `missing`: some node lacks gossip. The round is over once none has lacked it for `limit`.
-    void block_stored(Instant now, bool missing, Duration limit, bool another_has_joined) {
+    void block_stored(Instant now, bool missing, Duration limit, const peer_status::View& peers) {
         if (missing) missing_at_ = now;
-        if (now >= missing_at_ + limit) joined_in_ = {};
-        shared_ = joined_in_ != Term{} && (shared_ || another_has_joined);
+        if (now >= missing_at_ + limit) *this = {};
+        for (const auto& row : peers.rows)
+            if (joined_in_ != Term{} && row.status.gossip_lost_in != Term{}) had_turn_.insert(row.member.id);
     }
-    /// This member and another one have both had their turn, even if that one has restarted and forgotten it.
-    [[nodiscard]] bool is_shared() const { return shared_; }
+    /// The other members that have led in this round. One that restarts forgets its own turn.
+    [[nodiscard]] const std::set<ServerId>& had_turn() const { return had_turn_; }
     /// The term in which this member first gave up in the present round. Zero outside of a round.
     [[nodiscard]] Term joined_in() const { return joined_in_; }
 
 private:
     Term joined_in_;
     Instant missing_at_{};
-    bool shared_{false};
+    std::set<ServerId> had_turn_;
 };
 
 }  // namespace conductor::control

@@ -110,8 +110,8 @@ bool is_earlier_in_round(const LeaderFacts& facts, const peer_status::Status& ot
 }
 
 // Another try would cost the users of a sound leader a further turn without blocks.
-bool round_has_come_back(const LeaderFacts& facts) {
-    return facts.overdue == Overdue::gossip && facts.shares_round;
+bool has_had_turn(const LeaderFacts& facts, const Candidate& member) {
+    return facts.overdue == Overdue::gossip && facts.had_turn.contains(member.id());
 }
 
 // If every node is slow or lacks gossip, each member tries once. Of slow ones the last keeps producing. If this
@@ -124,7 +124,7 @@ Verdict while_impaired(const LeaderFacts& facts) {
         const auto& rank = member.rank;
         // A gate that fails on all members must not keep a leader under which the chain falls behind.
         const bool no_worse = rank.passes || (slow && !facts.own.passes);
-        const bool untried = is_new || (rank.trusted && !round_has_come_back(facts));
+        const bool untried = is_new || (rank.trusted && !has_had_turn(facts, member));
         const bool goes_back = !untried && is_earlier_in_round(facts, row.status);
         const bool fit = rank.continuation == Continuation::ready && no_worse && (untried || goes_back);
         // Beside an old head, op-conductor's report says nothing about its node.

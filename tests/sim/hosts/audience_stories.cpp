@@ -128,6 +128,17 @@ void all_signers_fail(World& world, Twists& /*twists*/) {
     mend(hosts);
 }
 
+void sound_signer_is_paused(World& world, Twists& /*twists*/) {
+    const auto hosts = settled_cluster(world);
+    auto& sound = *hosts[1];
+    require_done(command(sound, {"pause", sound.id}), "pause");
+    hosts[0]->node.signer_fails = hosts[2]->node.signer_fails = true;
+    world.actors.sleep(3min);
+    require_done(command(sound, {"resume", sound.id}), "resume");
+    require_users_get_blocks(sound, 60s, "after the only member with a signer was resumed");
+    mend(hosts);
+}
+
 // The leader and the users have read a new sequencer key on L1, and the standbys have not.
 void standbys_refuse_gossip(World& world, Twists& twists) {
     auto hosts = settled_cluster(world);

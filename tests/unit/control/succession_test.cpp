@@ -20,7 +20,7 @@ struct Incumbent {
                                                .tries_unknown = tries_unknown,
                                                .failed = failed,
                                                .gossip_lost_in = gossip_lost_in,
-                                               .shares_round = shares_round});
+                                               .had_turn = had_turn});
     }
 
     Instant now{start_of_time};
@@ -31,7 +31,7 @@ struct Incumbent {
     bool tries_unknown{false};
     std::vector<ServerId> failed;
     Term gossip_lost_in;
-    bool shares_round{false};
+    std::set<ServerId> had_turn;
 };
 
 Successors one_by_one(const std::vector<ServerId>& ids) {
@@ -188,14 +188,14 @@ TEST_CASE("a round without gossip ends on the member with which it began", "[con
     leader.overdue = Overdue::gossip;
     CHECK(leader.after().successors == one_by_one({peer_b, peer_c}));
     leader.gossip_lost_in = Term{7};
-    leader.shares_round = true;
+    leader.had_turn = {peer_b, peer_c};
     CHECK(leader.after().successors == one_by_one({peer_b}));
     leader.gossip_lost_in = Term{5};
     CHECK(leader.after().motive == Motive::none);
     leader.view.rows[1] = peer(peer_c);  // its conductor has restarted
     CHECK(leader.after().motive == Motive::none);
     leader.view.rows[0] = lost_peer(peer_b);
-    leader.shares_round = false;  // no other member has tried
+    leader.had_turn = {peer_b};  // the third member was paused during the round
     CHECK(leader.after().successors == one_by_one({peer_c}));
 }
 
