@@ -235,6 +235,9 @@ void Member::add_cluster(report::Report& report) const {
         if (!row.known && row.asked) report.peers.unknown.push_back(row.member.id.text());
         if (row.was_drained) drained.push_back(row.member.id.text());
         if (row.node_link) report.peers.linked.push_back(row.member.id.text());
+        if (row.lacked_gossip)
+            report.peers.lacked_gossip_ms[row.member.id.text()] =
+                *row.lacked_gossip / std::chrono::milliseconds{1};
         if (!row.status.unix_ms || !row.asked_at) continue;
         // It has read its clock after it was asked, so no delay makes that clock seem to be behind.
         const auto asked_ms = event_stamp().unix_ms - (now() - *row.asked_at) / std::chrono::milliseconds{1};

@@ -10,6 +10,8 @@ namespace conductor::peer_status {
 
 namespace {
 
+// A restart, and the time in which the standby then finds out anew that its node lacks gossip.
+constexpr Duration lack_of_gossip_counts_for = std::chrono::seconds{30};
 // Two poll intervals, so that one lost poll changes nothing.
 constexpr int periods_an_answer_counts = 2;
 
@@ -142,6 +144,11 @@ std::vector<Note> Table::answered(Instant now, const ServerId& id, Status status
     record.heard = now;
     // A member that has just restarted names no chain until its node has answered.
     if (status.chain.known()) record.claim = {status.chain, status.chain_proven};
+    if (const auto lack = status.gossip_missing;
+        lack && (lack >= record.lacked_gossip || now >= record.lack_counts_until)) {
+        record.lacked_gossip = *lack;
+        record.lack_counts_until = now + lack_of_gossip_counts_for;
+    }
     record.status = std::move(status);
     note_overrides(now, record);
     return notes;
@@ -174,6 +181,7 @@ View Table::view(Instant now) const {
         row.witness = record.status.witness;
         row.was_drained = record.status.drained;
         row.claim = record.claim;
+        if (now < record.lack_counts_until) row.lacked_gossip = record.lacked_gossip;
         row.blind_to_reorganisations = !record.status.follows_reorganisations;
         row.known = known(now, record);
         if (!row.known) continue;

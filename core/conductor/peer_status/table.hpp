@@ -159,7 +159,9 @@ struct PeerEntry {
     std::optional<Instant> asked_at{};    ///< `status` is no older than this
     bool was_drained{false};              ///< by its last response, however old
     std::optional<NodeLink> node_link{};  ///< to its node, at the last look; the member sets it
-    ChainClaim claim{};                   ///< by the last response that named a chain, however old
+    /// The longest `gossip_missing` that it has reported, for 30 s after it has last reported as much.
+    std::optional<Duration> lacked_gossip{};
+    ChainClaim claim{};  ///< by the last response that named a chain, however old
 };
 
 /// The table at one moment, without this node itself, in the order of the membership.
@@ -236,6 +238,8 @@ private:
             Instant::min()};  ///< when the poll began in which a third member told of its override
         Status status;
         ChainClaim claim;
+        Duration lacked_gossip{};
+        Instant lack_counts_until{};
         ServerId noted_id;
         std::optional<Duration> noted_lease;
     };

@@ -277,7 +277,8 @@ struct Peers {
     /// They were drained when it last heard from them.
     std::optional<std::vector<std::string>> drained{};
     std::vector<std::string> linked{};  ///< its node is known to have a connection to theirs
-    std::map<std::string, std::int64_t> clock_behind_ms{};  ///< at least, if that is more than 2 s
+    std::map<std::string, std::int64_t> lacked_gossip_ms{};  ///< as peer_status::PeerEntry::lacked_gossip
+    std::map<std::string, std::int64_t> clock_behind_ms{};   ///< at least, if that is more than 2 s
     friend bool operator==(const Peers&, const Peers&) = default;
 };
 
@@ -414,6 +415,7 @@ struct Report {
                                                                                              foreign_node);
         f("readers", readers)("node", node)("guardsCommits", guards_commits);
         f("changedPlugins", plugins.changed)("drainedPeers", peers.drained);
+        f("peersLackedGossipMs", peers.lacked_gossip_ms);
         f("stopFailed", stop_failed)("countsPeers", counts_peers);
         f("chain", chain)("configuredChain", configured_chain)("peerId", peer_id)("linkedPeers", peers.linked);
         f("clocksBehindMs", peers.clock_behind_ms)("freeBytes", disk.free_bytes)("slowFlushMs",

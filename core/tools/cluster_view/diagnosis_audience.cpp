@@ -12,8 +12,10 @@ namespace conductor::cluster_view {
 namespace {
 
 constexpr std::int64_t unpublished_after_ms = 15'000;  // a restarted node needs seconds to join the gossip
-constexpr std::int64_t catching_up_ms = 50'000;        // most leaders have caught up with the clock by then
-constexpr std::int64_t fork_warning_s = 1'209'600;     // before that, a rolling upgrade is in good time
+constexpr std::int64_t first_post_ms =
+    10'000;  // a standby knows of the lack only after it has posted some blocks
+constexpr std::int64_t catching_up_ms = 50'000;     // most leaders have caught up with the clock by then
+constexpr std::int64_t fork_warning_s = 1'209'600;  // before that, a rolling upgrade is in good time
 constexpr std::int64_t fork_critical_s = 3600;
 constexpr std::int64_t fork_forgotten_s = 86'400;  // programs differ in the old forks that they report
 
@@ -90,6 +92,27 @@ Advice way_back(const Diagnosis& d, const Member& member) {
                       member.id + " yet. " + step};
 }
 
+/// Other kinds of node get every block from the Raft log.
+bool has_gossip(const Member& member) {
+    return !member.conductord || !member.report->peer_id.empty() || member.report->counts_peers;
+}
+
+/// Its conductor cannot know yet for how long its node has lacked gossip.
+bool has_just_started(const Report& report, std::int64_t least_ms) {
+    return report.watched_ms && *report.watched_ms < least_ms + first_post_ms;
+}
+
+/// The standbys that lacked gossip for `least_ms` before they fell silent or restarted, as the leader recalls.
+Members lately_cut_off(const Diagnosis& d, std::int64_t least_ms) {
+    Members out;
+    for (const auto& [id, lacked_ms] : d.leader->report->peers.lacked_gossip_ms) {
+        const auto* member = d.cluster.find(id);
+        if (member == nullptr || lacked_ms < least_ms || !has_gossip(*d.leader)) continue;
+        if (!member->report || has_just_started(*member->report, least_ms)) out.push_back(member);
+    }
+    return out;
+}
+
 /// The standby shows no lack of gossip for long enough, but may just have had no chance to.
 bool proves_nothing(const Diagnosis& d, const Member& member, std::int64_t least_ms) {
     const auto& own = *member.report;
@@ -99,6 +122,8 @@ bool proves_nothing(const Diagnosis& d, const Member& member, std::int64_t least
         if (event.kind == EventKind::stepped_down && event.unix_ms > 0 && own.unix_ms >= event.unix_ms)
             if (const auto ago = *own.unix_ms - event.unix_ms; ago < 2 * least_ms)
                 if (own.gossip_missing_ms || lag > 0 || own.head_age_ms >= ago) return true;
+    // A node that keeps up with the leader gets its blocks by gossip, because a post comes later.
+    if (lag > 0 && (has_just_started(own, least_ms) || !lately_cut_off(d, least_ms).empty())) return true;
     // A node can fetch from another what that one has from its log. It is then never ahead of that one.
     return lag > 1 && !d.select([&](const Report& fed) {
                             return &fed != &own && fed.gossip_missing_ms >= least_ms && fed.head &&
@@ -106,16 +131,11 @@ bool proves_nothing(const Diagnosis& d, const Member& member, std::int64_t least
                         }).empty();
 }
 
-/// Other kinds of node get every block from the Raft log.
-bool has_gossip(const Member& member) {
-    return !member.conductord || !member.report->peer_id.empty() || member.report->counts_peers;
-}
-
 /// The standbys whose nodes have got none of the leader's blocks by themselves for `least_ms`. Empty if another
 /// standby may be getting them.
 Members cut_off_standbys(const Diagnosis& d, std::int64_t least_ms) {
     const auto block_ms = static_cast<double>(d.cluster.block_time_ms().value_or(0));
-    Members out;
+    auto out = lately_cut_off(d, least_ms);
     for (const auto* member : d.responding) {
         const auto& report = *member->report;
         // Such a node would not show the blocks even if they came, and op-conductor tells no times.
@@ -126,10 +146,11 @@ Members cut_off_standbys(const Diagnosis& d, std::int64_t least_ms) {
         const auto lag_ms = static_cast<double>(d.cluster.lag(*member).value_or(0)) * block_ms;
         const bool stands = report.head_age_ms.value_or(report.watched_ms.value_or(0)) >= least_ms &&
                             (lag_ms >= static_cast<double>(least_ms) || d.cluster.forked(*member));
-        if (stands || (has_gossip(*d.leader) && report.gossip_missing_ms >= least_ms))
-            out.push_back(member);
-        else if (!proves_nothing(d, *member, least_ms))
+        if (stands || (has_gossip(*d.leader) && report.gossip_missing_ms >= least_ms)) {
+            if (std::ranges::count(out, member) == 0) out.push_back(member);
+        } else if (!proves_nothing(d, *member, least_ms)) {
             return {};
+        }
     }
     // Such a node may have been stopped, and its conductor does not feed it.
     std::erase_if(out, [](const Member* member) { return is_drained(*member); });

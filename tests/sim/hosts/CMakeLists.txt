@@ -31,7 +31,7 @@ add_test(NAME sim_hosts COMMAND sim_hosts --seeds 400)
 add_test(NAME sim_hosts_twins COMMAND sim_hosts --twins --seeds 300)
 add_test(NAME sim_hosts_chat COMMAND sim_hosts --chat --seeds 100)
 set_tests_properties(sim_hosts_twins sim_hosts_chat PROPERTIES TIMEOUT 900 LABELS sim)
-foreach(seed IN ITEMS 104 319 573 628 322)  # the end of a problem, posted by the last member in turn; the last is a reorganisation
+foreach(seed IN ITEMS 104 168 319 573 628 322)  # the end of a problem, posted by the last member in turn; the last is a reorganisation
   add_test(NAME sim_hosts_chat_${seed} COMMAND sim_hosts --chat --seed ${seed})
   set_tests_properties(sim_hosts_chat_${seed} PROPERTIES TIMEOUT 900 LABELS sim)
 endforeach()
@@ -82,3 +82,6 @@ set_tests_properties(sim_hosts_replay_chat PROPERTIES TIMEOUT 900 LABELS sim)
 add_test(NAME sim_hosts_replay COMMAND sim_hosts --first 100 --seeds 25 --twice)
 add_test(NAME sim_hosts_ledger COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check_ledger.sh $<TARGET_FILE:ledger>)
 set_tests_properties(sim_hosts sim_hosts_advice sim_hosts_relay sim_hosts_repeat sim_hosts_replay sim_hosts_ledger PROPERTIES TIMEOUT 900 LABELS sim)
+# A standby restarts or dies while no gossip arrives.
+add_test(NAME sim_hosts_gossip_storm_5168 COMMAND sim_hosts --story gossip_storm --seed 5168)
+set_tests_properties(sim_hosts_gossip_storm_5168 PROPERTIES LABELS sim)
