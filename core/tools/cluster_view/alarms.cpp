@@ -12,8 +12,7 @@ namespace {
 Halt halt_of(const Cluster& cluster, const std::vector<Problem>& problems, const Problem& problem) {
     if (!problem.critical || problem.code == Code::two_sequencers || problem.code == Code::stranger)
         return Halt::none;
-    const bool follows_one = std::ranges::count(problems, Code::leader_unreachable, &Problem::code) > 0;
-    if (cluster.leaders().empty() && !follows_one) return Halt::no_leader;
+    if (lacks_leader(cluster, problems)) return Halt::no_leader;
     const bool stands =
         problem.stopped || kind_of(problem.code).same == Same::halt || problem.code == Code::override_held;
     return stands ? Halt::no_sequencer : Halt::none;

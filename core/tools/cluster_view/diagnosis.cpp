@@ -171,6 +171,11 @@ std::vector<Problem> diagnose(const Cluster& cluster) {
     return by_cause(cluster, std::move(diagnosis.problems));
 }
 
+bool lacks_leader(const Cluster& cluster, const std::vector<Problem>& problems) {
+    return cluster.leaders().empty() &&
+           std::ranges::count(problems, Code::leader_unreachable, &Problem::code) == 0;
+}
+
 ChainState chain_state(const Cluster& cluster, const std::vector<Problem>& problems) {
     if (std::ranges::any_of(problems, &Problem::stopped)) return ChainState::stopped;
     if (std::ranges::count(problems, Code::blocks_unpublished, &Problem::code) > 0)

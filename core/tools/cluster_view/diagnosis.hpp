@@ -44,4 +44,7 @@ enum class ChainState : std::uint8_t { running, unpublished, stopped, unknown };
 /// `problems` are those of diagnose().
 [[nodiscard]] ChainState chain_state(const Cluster& cluster, const std::vector<Problem>& problems);
 
+/// No member leads, and none follows a leader that merely cannot be asked from here.
+[[nodiscard]] bool lacks_leader(const Cluster& cluster, const std::vector<Problem>& problems);
+
 }  // namespace conductor::cluster_view

@@ -148,8 +148,7 @@ int run_doctor(const Context& context) {
     const auto findings = doctor::examine(session.cluster(), problems_of(session),
                                           doctor::collect(session, timeout), context.packaged_chain());
     (context.json() ? doctor::print_as_json : doctor::print_as_text)(context, findings);
-    if (session.cluster().leaders().empty() && session.cluster().first_locked() == nullptr)
-        return exit_no_leader;
+    if (status_code(session) == exit_no_leader) return exit_no_leader;
     return std::ranges::any_of(findings, doctor::is_problem) ? exit_degraded : exit_ok;
 }
 

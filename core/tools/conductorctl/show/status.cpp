@@ -230,9 +230,8 @@ std::string problem_list(const Context& context, const std::vector<Problem>& pro
 
 int status_code(const Session& session) {
     const auto problems = problems_of(session);
-    const bool out_of_sight =
-        std::ranges::count(problems, cluster_view::Code::leader_unreachable, &Problem::code) > 0;
-    if (session.cluster().leaders().empty() && !out_of_sight && session.cluster().first_locked() == nullptr)
+    // A member that refuses this caller may well lead.
+    if (lacks_leader(session.cluster(), problems) && session.cluster().first_locked() == nullptr)
         return exit_no_leader;
     return problems.empty() ? exit_ok : exit_degraded;
 }
