@@ -85,3 +85,8 @@ set_tests_properties(sim_hosts sim_hosts_advice sim_hosts_relay sim_hosts_repeat
 # A standby restarts or dies while no gossip arrives.
 add_test(NAME sim_hosts_gossip_storm_5168 COMMAND sim_hosts --story gossip_storm --seed 5168)
 set_tests_properties(sim_hosts_gossip_storm_5168 PROPERTIES LABELS sim)
+# The successor is still catching up over a thin link.
+foreach(seed IN ITEMS 7281 7399)
+  add_test(NAME sim_hosts_rolling_restart_${seed} COMMAND sim_hosts --story rolling_restart --seed ${seed})
+  set_tests_properties(sim_hosts_rolling_restart_${seed} PROPERTIES LABELS sim)
+endforeach()

@@ -332,6 +332,13 @@ void plan_wait_for_blocks(Change& change, const std::string& id) {
 void transfer_leadership(Change& change, const std::string& target) {
     const auto from = change.leader();
     if (from == target) return;
+    // The leader refuses commits while it waits for the target's log, and gives up after an election timeout.
+    // On a thin link, even the few entries that `status` tolerates take longer.
+    const auto has_log = [&] {
+        return change.cluster().raft_contact(change.session.member(target)).lag.value_or(0) == 0;
+    };
+    change.settle(has_log, std::chrono::seconds{2});
+    if (const auto* leader = change.cluster().leader(); leader != nullptr && leader->id == target) return;
     const auto params = params_of(target, change.session.member(target).address);
     const bool was_drained = is_drained(change.session.member(target));
     try {
