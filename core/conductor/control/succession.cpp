@@ -211,8 +211,9 @@ std::string merit_of_best(const peer_status::View& peers, const Successors& succ
 Successors followers_of_l1(const peer_status::View& peers, const Head& replicated, OwnNode own) {
     return grouped(peers, [&](const Candidate& member) {
         const auto& first = member.row->status.first_left;
-        return first && protocol_overrules(peers, *first, replicated, own) ? std::optional{member.order()}
-                                                                           : std::nullopt;
+        // Two members that fail to reset the log must not keep a third one from trying.
+        const std::tuple key{UINT64_MAX - member.row->status.gave_up_in.value(), member.order()};
+        return first && protocol_overrules(peers, *first, replicated, own) ? std::optional{key} : std::nullopt;
     });
 }
 

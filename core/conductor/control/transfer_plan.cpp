@@ -112,8 +112,9 @@ TransferPlan plan_transfer(const LeaderInputs& in, const LeaderChoice& choice, c
     request.after_commit = motive == Motive::planned && commit_wait(in.settings, s, in.watch);
 
     const bool gives_up = motive == Motive::overdue || motive == Motive::gossip || motive == Motive::slow;
-    return {std::move(request), stop_wait(s, gives_up || choice.liveness(in).dead()), gives_up,
-            explain(in, choice, began_in)};
+    const bool reset_has_failed = motive == Motive::overruled && s.overrules_log() && in.starts.failure();
+    return {std::move(request), stop_wait(s, gives_up || choice.liveness(in).dead()),
+            gives_up || reset_has_failed, explain(in, choice, began_in)};
 }
 
 // A stuck node answers no stop, and its block is lost already.

@@ -90,3 +90,6 @@ foreach(seed IN ITEMS 7281 7399)
   add_test(NAME sim_hosts_rolling_restart_${seed} COMMAND sim_hosts --story rolling_restart --seed ${seed})
   set_tests_properties(sim_hosts_rolling_restart_${seed} PROPERTIES LABELS sim)
 endforeach()
+# After interop has replaced a block, two members cannot read the replacement.
+add_test(NAME sim_hosts_block_invalidated_1627 COMMAND sim_hosts --story block_invalidated --seed 1627)
+set_tests_properties(sim_hosts_block_invalidated_1627 PROPERTIES LABELS sim)
