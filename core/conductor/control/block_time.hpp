@@ -10,6 +10,11 @@
 
 namespace conductor::control {
 
+/// A sequencer that has been active for so long has offered a block.
+[[nodiscard]] constexpr Duration first_commit_due(std::optional<Duration> block_time) {
+    return block_time.value_or(std::chrono::seconds{2}) + std::chrono::seconds{3};
+}
+
 class BlockTime {
 public:
     // Timestamps are whole seconds, so a faster chain is measured between the first blocks of two seconds.

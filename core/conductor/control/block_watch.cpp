@@ -52,6 +52,7 @@ void BlockWatch::block_stored(Instant now, BlockNumber number, std::uint64_t tim
     if (vain_turns_ > 0 && took > timeout_ && took <= long_turn_) slow_until_ = now + slowness_lasts;
     vain_turns_ = 0;
     stored_ = number;
+    lasts_until_ = {};
     begun_anew_ = false;
     stored_at_ = worked_at_ = now;
     if (own) distrusted_until_ = {};
@@ -100,7 +101,7 @@ Duration BlockWatch::limit(Fitness fitness) const {
 std::optional<Instant> BlockWatch::deadline(Fitness fitness) const {
     const bool unlimited = timeout_ == Duration::zero() && stall_limit_ == Duration::zero();
     if (!expected_since_ || (fitness == Fitness::healthy && unlimited)) return std::nullopt;
-    return worked_at_ + limit(fitness);
+    return std::max(worked_at_ + limit(fitness), lasts_until_);
 }
 
 // op-node publishes no old block, so an unhealthy leader's gossip may be fine. A link does not count while the

@@ -45,6 +45,8 @@ public:
     void set_others(std::size_t count) { others_ = count; }
     /// The node has taken a posted block or offered a new one.
     void node_worked(Instant now) { worked_at_ = now; }
+    /// Unless a block comes, the present turn lasts at least until then.
+    void extend_turn(Instant until) { lasts_until_ = until; }
     /// The node has started. That counts once for each block and each turn, or a
     /// node that keeps restarting would keep leadership.
     void begin_anew(Instant now);
@@ -86,6 +88,7 @@ private:
     Duration stall_limit_{};
     std::optional<Instant> expected_since_;
     Instant worked_at_{};
+    Instant lasts_until_{};
     bool begun_anew_{false};
     BlockNumber stored_;
     Instant stored_at_{};

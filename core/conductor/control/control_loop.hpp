@@ -66,6 +66,7 @@ public:
     void chain_judged(NodeChain verdict) { enqueue(ChainJudged{verdict}); }
     void node_commanded() { enqueue(NodeCommanded{}); }
     void commit_offered() { policy_.commit_offered(); }
+    void public_commit_refused() { policy_.public_commit_refused(deps_.core.now()); }
     void membership_changed(bool in_cluster) { enqueue(MembershipChanged{in_cluster}); }
     void founded() { enqueue(Founded{}); }
     void started_by_hand() { enqueue(StartedByHand{}); }

@@ -43,10 +43,12 @@ IdleLeader::Step IdleLeader::next(const LeaderInputs& in, bool may_transfer) {
     auto successors = successors_of(in);
     if (successors.empty()) {
         if (in.settings.witness || std::exchange(has_warned_, true)) return {};
-        return {.line = Line{Level::warn,
-                             "leading while paused, and no other member is known to be able to take over",
-                             "leads_idle",
-                             {{"server", in.settings.self.text()}}}};
+        return {.line =
+                    Line{Level::warn,
+                         "this leader cannot sequence, and no other member is known to be able to take over",
+                         "leads_idle",
+                         {{"server", in.settings.self.text()},
+                          {"why", std::string{name_of(*in.situation.idle_because())}}}}};
     }
     // The successor may fail and return leadership at once. The next round of health checks tries again.
     if (!may_transfer) return {};

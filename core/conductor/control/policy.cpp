@@ -16,6 +16,7 @@ Policy::Policy(PolicySettings settings, Instant now) : settings_{std::move(setti
     s_.grace_from = now;
     s_.paused = settings_.paused;
     s_.confirmed = settings_.ready;
+    s_.witness = settings_.witness;
     s_.sequencer = SequencerState{settings_.active};
     // As in op-conductor, the initial state is follower and healthy.
     s_.prev = {false, true, settings_.active == Active::yes};
@@ -144,6 +145,16 @@ void Policy::block_offered(Instant at, BlockNumber number) {
     // The node repeats a commit whose answer came too late, and can begin its next block only now.
     if (s_.head && number == s_.head->number) watch_.begin_anew(at);
     if (at_head_.block_offered(number)) watch_.node_worked(at);
+}
+
+// If the caller is this member's node, its commits will be served in a few seconds
+// (docs/design/rpc.md#public-addresses). A short block timeout would move leadership first, to a member with
+// the same delay. If it is a stranger, the first turn of a term is longer once.
+void Policy::public_commit_refused(Instant now) {
+    constexpr Duration time_to_see_start_and_retry = std::chrono::seconds{2};
+    s_.sequencer.commit_offered();
+    if (!term_ || term_->choice.has_produced() || std::exchange(term_->refused_public_commit, true)) return;
+    watch_.extend_turn(now + first_commit_due(watch_.block_time()) + time_to_see_start_and_retry);
 }
 
 // An op-node whose engine has come back short stays active, and builds nothing. It is repaired as after a

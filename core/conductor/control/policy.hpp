@@ -127,6 +127,8 @@ public:
     void block_offered(Instant at, BlockNumber number);
     /// Reports any commit, also one that is refused at once.
     void commit_offered() { s_.sequencer.commit_offered(); }
+    /// Reports a commit that the RPC server has refused for its address.
+    void public_commit_refused(Instant now);
     /// See BlockWatch::stalled().
     bool conductor_stalled(Instant now, Duration late) { return watch_.stalled(now, late); }
     /// See BlockWatch::set_stall_limit().
@@ -183,6 +185,7 @@ private:
         StartRecord starts{};
         std::optional<Instant> settle_until{};  ///< no action begins until then, because a transfer may succeed
         bool warned_two_active{false};
+        bool refused_public_commit{false};
     };
     /// The state table's last choice. It outlasts the action, whose failure or success refers to it.
     struct LastChoice {

@@ -18,7 +18,6 @@ void Policy::fill(Instant now, peer_status::Status& status) const {
 // The order is that of advance().
 std::optional<WaitReason> Policy::wait_reason(Instant now) const {
     if (s_.stopping) return WaitReason::shutting_down;
-    if (settings_.witness) return WaitReason::witness;
     if (s_.is_idle()) return s_.idle_because();
     const auto choice = next_action(now, s_, settings_.rules);
     if (choice.action == LoopAction::ask_active || s_.awaits_first_answer()) return WaitReason::state_unknown;

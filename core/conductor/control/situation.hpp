@@ -37,6 +37,7 @@ struct Situation {
     peer_status::View peers;
 
     // The node.
+    bool witness{false};          ///< there is none
     bool confirmed{true};         ///< the node has used a conductor, and the store is open
     bool lacks_conductor{false};  ///< it used one, and now says that it does not
     Instant grace_from{};         ///< start of the startup grace period
@@ -70,6 +71,7 @@ struct Situation {
     /// Why the loop starts, stops and posts nothing; empty if the state table applies.
     [[nodiscard]] std::optional<WaitReason> idle_because() const {
         if (paused) return WaitReason::paused;
+        if (witness) return WaitReason::witness;
         return confirmed ? node_hold : WaitReason::starting;
     }
     [[nodiscard]] bool is_idle() const { return idle_because().has_value(); }

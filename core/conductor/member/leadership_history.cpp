@@ -23,10 +23,11 @@ std::string health_reason(const control::HealthStatus& health) {
 
 // The sequencer may be healthy again by the time that it has stopped.
 std::string reason_to_give_up(const control::Situation& situation, const std::string& last_fault) {
-    if (situation.stopping) return "the conductor is shutting down";
+    using enum control::WaitReason;
+    if (situation.stopping) return sentence_of(shutting_down);
     if (!situation.leads) return "it is not the leader";
-    if (situation.paused) return "it is paused";
-    if (!situation.ready()) return "it is not ready";
+    if (const auto reason = situation.idle_because()) return sentence_of(*reason);
+    if (situation.node_chain == control::NodeChain::foreign) return sentence_of(other_chain);
     return situation.health.healthy ? last_fault : health_reason(situation.health);
 }
 
@@ -91,6 +92,13 @@ void LeadershipHistory::note_target(const ServerId& target, const std::string& c
     transfer->target = target.text();
     transfer->choice = choice;
     unsaved_ = true;
+}
+
+void LeadershipHistory::waits(control::WaitReason reason) {
+    const auto is_known = [&, term = stamp_().term](const report::Event& event) {
+        return event.kind == EventKind::waits && event.term == term && event.reason == sentence_of(reason);
+    };
+    if (std::ranges::none_of(events_, is_known)) add(EventKind::waits, sentence_of(reason));
 }
 
 void LeadershipHistory::members_changed(std::set<std::string> ids, bool leads) {

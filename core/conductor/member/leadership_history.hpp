@@ -41,6 +41,8 @@ public:
     void leader_handed_over() { followed_ = {}; }
     /// `choice` says why this member has chosen the `target`; it is empty if the operator has named it.
     void operator_transfer(const ServerId& target, std::string choice, std::string by);
+    /// Records the reason once in a term, because a leader that tries again and again meets it anew each time.
+    void waits(control::WaitReason reason);
     void plugin_crashed(std::string what) { add(EventKind::plugin_crashed, std::move(what)); }
     /// Records the milestone of a log line of the control loop, if it has one.
     void observe(const control::Line& line, const control::Situation& situation);

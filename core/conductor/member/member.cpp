@@ -206,6 +206,7 @@ void Member::head_moved(const payload::Envelope& block) {
     loop_.head_moved(head, block.timestamp_s);
     watch_.stored_moved(head);
     orders_.block_stored();
+    refusal_counts_until_ = {};
 }
 
 // Posted, because the caller is inside a Raft step, and membership() changes only when the step ends.
@@ -298,7 +299,11 @@ void Member::ask_host_of(const consensus::Sender& candidate, Answered done) {
 void Member::commit(payload::Envelope envelope, control::CommitDone done) {
     ports_.clock.post([this, envelope = std::move(envelope), done = std::move(done)] {
         loop_.commit_offered();
-        settings_.refuse_rivals ? judge_.commit(envelope, done) : ports_.raft.append(envelope, done);
+        const auto ended = [this, done](const Result<void, control::CommitError>& stored) {
+            if (!stored) note_refusal({stored.error().text});
+            done(stored);
+        };
+        settings_.refuse_rivals ? judge_.commit(envelope, ended) : ports_.raft.append(envelope, ended);
     });
 }
 
@@ -324,6 +329,7 @@ void Member::after(Duration delay, std::function<void()> action) {
 
 void Member::tick() {
     after(tick_period, [this] { tick(); });
+    note_wait();
     save_history();
     check_catch_up();
     if (raft_runs()) committed_before_ = std::exchange(committed_at_last_tick_, raft().commit_index());

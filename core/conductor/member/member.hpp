@@ -4,6 +4,7 @@
 // world only through its ports. Pure; core thread, unless stated otherwise.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <map>
 #include <optional>
@@ -103,6 +104,8 @@ public:
     // ---- calls of the node; any thread ----
     /// Only after open().
     void commit(payload::Envelope envelope, control::CommitDone done) override;
+    /// The RPC server has refused a commit for the address of its caller, or else for its credential.
+    void caller_refused(std::string error, bool for_address);
     /// `conductor_leader` must answer `false` although this member leads.
     [[nodiscard]] bool denies_leadership() const { return ports_.node.probing() || loop_.stops_node(); }
 
@@ -161,6 +164,10 @@ private:
     [[nodiscard]] std::string missing_at_node() const;
     void save_history();
     void update_fast_failover(const peer_status::View& view);
+
+    // member_waits.cpp
+    void note_wait();
+    void note_refusal(report::RefusedCommit refused);
 
     // member_questions.cpp
     void watch_traits();
@@ -221,6 +228,10 @@ private:
     ChainWatch chain_;
     control::NodeChain node_chain_{control::NodeChain::accepted};
     bool judges_chain_soon_{false};
+    std::optional<control::WaitReason> last_wait_, logged_wait_;
+    report::RefusedCommit refused_commit_;
+    Instant refusal_counts_until_{};
+    std::atomic<bool> posts_refusal_{false};
     std::optional<control::NodeTraits> traits_;
     control::GossipEvidence gossip_;
     std::string peer_id_;  ///< of its node

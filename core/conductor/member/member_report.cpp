@@ -190,6 +190,8 @@ report::Report Member::full_report(const report::Facts& facts) const {
         out.start.blocker = reported_blocker(*failure);
         out.start.error = start_error_text(*failure);
     }
+    out.waits_for = policy.wait_reason(now());
+    if (now() < refusal_counts_until_) out.refused_commit = refused_commit_;
     node().add_details(now(), out);
     if (out.node_blocker.text.empty()) out.node_blocker.text = situation.node_misconfigured;
     out.stop_failed = situation.sequencer.resists_stop();

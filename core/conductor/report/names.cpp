@@ -64,6 +64,7 @@ std::string_view to_text(EventKind kind) {
         case EventKind::plugin_crashed: return "plugin_crashed";
         case EventKind::waived: return "waived";
         case EventKind::stopped: return "stopped";
+        case EventKind::waits: return "waits";
     }
     return {};
 }

@@ -25,7 +25,8 @@ enum class Branch : std::uint8_t { unknown, on_chain, forked };
 enum class EventKind : std::uint8_t {
     unknown, unhealthy, transfer, sequencer_stopped, stepped_down, leader_lost, elected, new_leader,
     sequencer_started, last_block, first_block, paused, drained, resumed, override_on, override_off, founded,
-    voter_added, nonvoter_added, demoted, removed, head_reset, reorganisation, plugin_crashed, waived, stopped
+    voter_added, nonvoter_added, demoted, removed, head_reset, reorganisation, plugin_crashed, waived, stopped,
+    waits
 };
 // clang-format on
 

@@ -189,6 +189,14 @@ struct StartBlocker {
     friend bool operator==(const StartBlocker&, const StartBlocker&) = default;
 };
 
+/// This member has refused a commit a moment ago, as leader, and no block was stored since.
+struct RefusedCommit {
+    std::string error{};
+    bool of_caller{false};  ///< for the caller's address or credential, and not for the block
+    void fields(auto& f) { f("error", error)("ofCaller", of_caller); }
+    friend bool operator==(const RefusedCommit&, const RefusedCommit&) = default;
+};
+
 // ---- The parts of a Report. Their keys stand in its own object, so its list names them.
 
 /// Why the member is not ready.
@@ -333,7 +341,9 @@ struct Report {
     std::optional<peer_status::NodeTraits> node{};  ///< empty until its driver tells
     bool guards_commits{false};                     ///< as control::Protections
     std::optional<bool> sequencing{};
+    std::optional<WaitReason> waits_for{};  ///< it does not act, or does not start although it leads
     FailedStart start{};
+    std::optional<RefusedCommit> refused_commit{};
     bool stop_failed{false};         ///< its conductor has tried in vain to stop the sequencer that still runs
     bool publishes_unstored{false};  ///< this leader's node makes blocks and does not commit them
     std::optional<Block> head{};     ///< newest block of its node
@@ -392,6 +402,7 @@ struct Report {
         f("overrideEnding", own_override.ending)("overrideHead", own_override.head);
         f("heldOverrides", peers.overridden)("overrideEnded", own_override.ended);
         f("sequencing", sequencing)("startError", start.error)("startObstacle", start.blocker);
+        f("waitsFor", waits_for)("refusedCommit", refused_commit);
         f("publishesUnstored", publishes_unstored)("head", head)("storedHead", stored_head);
         f("logEnd", log_end)("branch", fork.branch)("offersRival", fork.offers_conflict);
         f("nodeObstacle", node_blocker.text)("left", fork.left)("abandoned", fork.abandoned);

@@ -81,6 +81,7 @@ asio::awaitable<cluster_view::Cluster> Announcer::survey(Duration timeout) {
 
 void Announcer::take_events() {
     for (const auto& event : deps_.history.take_new()) {
+        if (event.kind == report::EventKind::waits) continue;  // a wait that matters becomes a problem
         if (held_.empty() &&
             (stopped_ || !cluster_view::needs_other_members(event) || deps_.plugins.observers().empty())) {
             tell(event);

@@ -99,12 +99,24 @@ Advice advice_for_peers(const Diagnosis& d, const StartBlocker& blocker) {
             "If no silent voter sequences or has newer blocks: conductorctl waive-peer-check"};
 }
 
+/// For the reasons that are the conductor's own, so that a restart of the node would not help.
+std::optional<Advice> advice_for_wait(const Diagnosis& d) {
+    using enum WaitReason;
+    const auto reason = d.leader->report->waits_for.value_or(unknown);
+    if (reason == other_chain || reason == no_conductor)
+        return move_on(d, any_member).value_or(advice_for_health(*d.leader));
+    if (reason == chain_undecided || reason == rate_limit || reason == shutting_down)
+        return Advice{Action::wait};
+    return std::nullopt;
+}
+
 Advice advice_for_start(const Diagnosis& d) {
     using enum WaitReason;
     const auto& leader = *d.leader;
     const auto& report = *leader.report;
     const auto untried = [&](const Member& member) { return !has_had_its_turn(d.cluster, member); };
     const auto blocker = report.start.blocker.value_or(StartBlocker{});
+    if (auto advice = advice_for_wait(d)) return *advice;
     if (node_is_silent(leader)) return move_on(d, any_member).value_or(advice_for_health(leader));
     if (blocker.reason == fork || (d.cluster.forked(leader) && blocker.reason != peer_silent))
         return advice_for_fork(d);
@@ -259,10 +271,16 @@ void check_production(Diagnosis& d, const Member& producer) {
                   std::string{"Its node gets blocks that it does not commit. If it derives them from L1, the "
                               "sequencing window has expired: "} +
                       window_remedy + ". Otherwise restart " + producer.node_name() + " on " + id + "."};
+    const auto& refused = report.refused_commit;
+    if (refused && refused->of_caller)
+        advice =
+            configure_on(id, "if that caller is its " + producer.node_name() +
+                                 ", do as the refusal says. Otherwise restart " + producer.node_name() + ".");
     d.add(Severity::stopped, Code::chain_stalled, &producer,
-          "The sequencer of " + id + " is active, but builds no block" +
+          "The sequencer of " + id + " is active, but " + (refused ? "no block is stored" : "builds no block") +
               (age ? "; the newest one came " + span_text(*age) + " ago." : ".") +
-              (report.lacks_l1 ? " Its node gets no blocks from L1." : ""),
+              (report.lacks_l1 ? " Its node gets no blocks from L1." : "") +
+              (refused ? " The conductor has just refused a commit: " + refused->error + "." : ""),
           cure(advice));
 }
 
@@ -367,10 +385,10 @@ void check_idle_leader(Diagnosis& d) {
                      advice_for_paused_leader(d));
     if (report.start.blocker && report.start.blocker->reason == WaitReason::other_sequencer)
         return report_other_sequencer(d);
+    std::string why = report.waits_for ? text::concat(", because ", sentence_of(*report.waits_for), ".") : ".";
+    if (!report.start.error.empty() && !advice_for_wait(d)) why = ": " + report.start.error;
     d.add(Severity::stopped, Code::no_sequencer, d.leader,
-          "The leader " + id + " does not produce blocks" +
-              (report.start.error.empty() ? "." : ": " + report.start.error),
-          advice_for_start(d));
+          "The leader " + id + " does not produce blocks" + why, advice_for_start(d));
 }
 
 }  // namespace

@@ -115,6 +115,7 @@ std::string verb_of(const Event& event) {
         case EventKind::plugin_crashed: return "has a failing plugin";
         case EventKind::waived: return "waived the check of the peers";
         case EventKind::stopped: return "was asked to exit";
+        case EventKind::waits: return "began to wait";
     }
     // clang-format on
     return event.kind.text();

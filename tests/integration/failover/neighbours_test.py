@@ -191,6 +191,10 @@ class Neighbours(HostsTest):
         with contextlib.suppress(RpcError):  # leadership may be back before the response
             leader.call("conductor_transferLeaderToServer", wrong.id, wrong.raft)
         eventually(lambda: "event=leader_gained" in wrong.log() and hosts.leader() is not wrong)
+        self.assertEqual(wrong.call("conductor_status")["waitsFor"], "other_chain")
+        self.assertRegex(wrong.log(), "why=other_chain.*event=waits_for")
+        self.assert_prints(leader.ctl("log"), f"{wrong.id} began to wait: its node is on another chain",
+                           f"{wrong.id} began to transfer leadership: its node is on another chain")
         self.assert_one_growing_chain()
         self.assertEqual(commands(other), 0)
 

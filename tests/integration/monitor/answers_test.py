@@ -21,7 +21,7 @@ ADDED = {"relapseWaitMs", "loopbackPeers", "configuredPeers", "pluginFaults", "o
          "abandoned", "unknownKeys", "keepsUnknownKeys", "unknownLayout", "wrongHash", "missingPlugins", "wrongChain", "readers", "node",
          "guardsCommits", "changedPlugins", "drainedPeers", "drained", "logEnd", "certificateExpiresSoon", "overrideHead",
          "chain", "configuredChain", "peerId", "linkedPeers", "clocksBehindMs", "freeBytes", "slowFlushMs", "stopFailed",
-         "nodeChain", "chainProven", "peersLackedGossipMs", "foreignNode", "awaitsChain", "countsPeers", "certificateExpiresVerySoon"}
+         "nodeChain", "chainProven", "waitsFor", "refusedCommit", "peersLackedGossipMs", "foreignNode", "awaitsChain", "countsPeers", "certificateExpiresVerySoon"}
 
 
 def answers(host):

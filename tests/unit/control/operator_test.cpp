@@ -114,8 +114,8 @@ TEST_CASE("a leader elected while paused stays leader with a warning if no succe
     loop.lead();
     loop.pass(10s);
     CHECK(loop.count_of("rank") == 0);
-    CHECK(loop.field("leading while paused, and no other member is known to be able to take over", "server") ==
-          "seq-0");
+    CHECK(loop.field("this leader cannot sequence, and no other member is known to be able to take over",
+                     "server") == "seq-0");
     loop.see({peer(peer_b), silent_peer(peer_c)});
     loop.answer("rank", Ranked{});
     CHECK(std::get<TransferLeadership>(loop.pending("transfer").task).target == peer_b);

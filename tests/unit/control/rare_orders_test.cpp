@@ -257,7 +257,8 @@ TEST_CASE("a paused founder keeps leadership after its own block, unless it is a
     founder.send(Founded{});
     founder.lead();
     founder.send(HeadMoved{block(10)});
-    CHECK_FALSE(founder.line("leading while paused, and no other member is known to be able to take over"));
+    CHECK_FALSE(
+        founder.line("this leader cannot sequence, and no other member is known to be able to take over"));
     founder.see({peer(peer_b)});
     CHECK(founder.is_pending("rank") == founding.witness);
 }
