@@ -129,6 +129,7 @@ Daemon::Started Daemon::start_rpc() {
     options.auth = locks_.auth();
     options.tls = locks_.tls();
     options.public_access = public_watch_.access();
+    options.commit_refused = std::bind_front(&member::Member::caller_refused, &member);
     options.callers = locks_.callers();
     if (settings_.values.flag("rpc.status-page"))
         options.status_page = [this](auth::Reader reader) { return page_or_error(*page_, std::move(reader)); };

@@ -288,6 +288,7 @@ void Daemon::create_identity(const storage::LogStore& store, chain_log::Events& 
 asio::awaitable<void> Daemon::start_raft(std::unique_ptr<storage::LogStore> store, RaftAddress address) {
     auto events = raft_events();
     control_->listen_to(events);
+    public_watch_.follow(control_->member(), [this] { return control_->block_time(); });
     // Posted, because these run inside a Raft step.
     const auto judge_addresses = [this] { asio::post(core_, [this] { public_watch_.update(); }); };
     events.members_changed = [judge_addresses, next = std::move(events.members_changed)] {

@@ -65,6 +65,7 @@ asio::awaitable<Result<Answer>> Dispatcher::call(const Message& message, const C
         refusal = caller.pass.address_refusal(message.method, method->access.roles);
     if (!refusal.empty()) co_return Answer{RpcError{code::denied, std::move(refusal), {}}};
     if (record.is_write && !caller.trusted) co_return Answer{application_error("origin not allowed")};
+    if (message.method == commit_method) caller.pass.note_commit();
     if (record.params_bytes > limits_.params_bytes && message.method != commit_method)
         co_return Answer{RpcError{code::invalid_params,
                                   "params too large: " + std::to_string(record.params_bytes) + " > " +

@@ -132,7 +132,11 @@ Routes::Routes(Parts parts, RouteOptions options)
       dispatcher_{parts.methods, parts.observer, options_.batches},
       gate_{{"rpc", options_.tls, options_.auth, options_.callers, /*plain_from_loopback=*/true,
              [this](const http::Refusal& refusal) { parts_.observer.caller_refused(refusal); },
-             options_.public_access}} {}
+             options_.public_access,
+             [this](std::string_view what, const std::string& why, bool for_address) {
+                 if (options_.commit_refused && (what == commit_method || what == binary_path))
+                     options_.commit_refused(why, for_address);
+             }}} {}
 
 bool Routes::takes_traffic() const {
     return (parts_.control.leader_overridden() || parts_.cluster.holds_lease()) &&
@@ -213,6 +217,7 @@ http::Admission Routes::admit_binary(const http::RequestHead& head) {
     if (const auto why = pass.address_refusal(binary_path, auth::Role::node); !why.empty())
         return at_once(http::text_response(403, why));
     if (head.method != "POST") return method_not_allowed("POST");
+    pass.note_commit();
     const auto type = head.content_type.value_or("");
     if (!type.empty() && type != "application/octet-stream")
         return at_once(http::text_response(
@@ -234,7 +239,7 @@ asio::awaitable<http::HttpResponse> Routes::answer(http::HttpRequest& request) {
     auto answer = co_await answer_rpc(request);
     if (!answer) co_return http::overloaded();
     request.committed = answer->committed;
-    if (request.committed) gate_.note_node(request.head);
+    if (request.committed) gate_.note_stored(request.head);
     auto response = json_response(200, std::move(answer->body));
     response.plain = answer->from_transport;
     http::add_cors_fields(response, request.head);
@@ -272,6 +277,7 @@ asio::awaitable<std::optional<RpcResponse>> Routes::answer_rpc(http::HttpRequest
         if (fast && fast->id.size() <= Message::max_id) {
             parts_.observer.payload_transcoded(now() - started);
             (void)caller.pass.refusal(commit_method, auth::Role::node);  // `warn` records it
+            caller.pass.note_commit();
             std::string id{fast->id};
             co_return co_await answer_fast_commit(std::move(id), std::move(fast->envelope), request, started);
         }
@@ -340,7 +346,7 @@ asio::awaitable<http::HttpResponse> Routes::answer_binary(http::HttpRequest& req
     if (!stored) co_return http::text_response(500, "failed to apply payload envelope: request timed out");
     if (!*stored) co_return http::text_response(500, stored->error().message);
     request.committed = true;
-    gate_.note_node(request.head);
+    gate_.note_stored(request.head);
     co_return http::HttpResponse{};
 }
 

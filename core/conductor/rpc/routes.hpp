@@ -29,6 +29,8 @@ struct RouteOptions {
     auth::LivePolicy auth;
     tls::LivePolicy tls;
     LivePublicAccess public_access;
+    /// A commit was refused for the address of its caller, or else for its credential. Any thread.
+    std::function<void(std::string why, bool for_address)> commit_refused;
     std::shared_ptr<auth::CallerBook> callers;
     /// The side threads (docs/design/load.md#cpu-time). Without one, its work stays on the network
     /// thread.

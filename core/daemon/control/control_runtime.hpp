@@ -51,6 +51,11 @@ public:
     ControlRuntime& operator=(const ControlRuntime&) = delete;
 
     [[nodiscard]] member::Member& member() { return member_; }
+    /// By the latest blocks, or else as the node tells it.
+    [[nodiscard]] std::optional<Duration> block_time() const {
+        const auto measured = member_.loop().policy().block_watch().block_time();
+        return measured ? measured : chain_.block_time();
+    }
     [[nodiscard]] ClusterAdmin& cluster_admin() { return cluster_admin_; }
     [[nodiscard]] opstack::NodeCalls& node_calls() { return node_calls_; }
     void post_stored(BlockNumber number, std::function<void(control::Answer)> done);

@@ -104,6 +104,12 @@ void ChainCheck::fill(report::Report& report) const {
         put(report.configured_chain, found.fact, found.configured, facts_);
 }
 
+std::optional<Duration> ChainCheck::block_time() const {
+    const auto node = latest_.find("node");
+    if (node == latest_.end() || !node->second.contains("block_time_s")) return std::nullopt;
+    return config::block_time_of(node->second.at("block_time_s"));
+}
+
 void ChainCheck::log_rejection(const std::string& part, const std::string& error) const {
     if (!facts_.empty())
         return logging::info("node does not report its chain", {{"part", part}, {"err", error}});

@@ -26,6 +26,8 @@ public:
 
     /// Sets `wrong_chain`, `chain` and `configured_chain`.
     void fill(report::Report& report) const;
+    /// As the node has last told it.
+    [[nodiscard]] std::optional<Duration> block_time() const;
 
 private:
     /// Such as `op-sepolia has the chain_id 11155420, and the node 901`; empty if no difference is known.

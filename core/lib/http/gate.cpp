@@ -103,6 +103,17 @@ void Gate::note_node(const RequestHead& head) const {
         auth::node_call(proof_of(head), !head.client.tls && !head.client.loopback));
 }
 
+void Gate::note_stored(const RequestHead& head) const {
+    note_node(head);
+    const auto& access = state_->options.public_access;
+    if (access && !pass(head).is_trusted(auth::Role::node)) access->get()->commits->public_commit_stored();
+}
+
+void Pass::note_commit() const {
+    if (head_ != nullptr && gate_->options.public_access && is_trusted(auth::Role::node))
+        gate_->options.public_access->get()->commits->trusted_commit_came();
+}
+
 auth::Roles Pass::proven_roles() const {
     const auto& policy = gate_->options.auth;
     return policy ? auth::identify(policy->get()->credentials, proof_of(*head_)).roles : auth::Roles{};
@@ -114,13 +125,18 @@ auth::Reader Pass::reader() const {
             !head_->client.tls && !head_->client.loopback};
 }
 
-bool Pass::may_change(auth::Roles needed) const {
-    if (head_ == nullptr || head_->client.loopback || !gate_->options.public_access) return true;
-    if (needed.has(auth::Role::batcher)) return true;
-    const auto access = gate_->options.public_access->get();
-    if (needed.has(auth::Role::node) ? access->node_calls : access->changes) return true;
+bool Pass::is_trusted(auth::Roles needed) const {
+    if (head_->client.loopback) return true;
     const auto address = address_of(head_->client);
-    return (address && !access->is_stranger(*address)) || proven_roles().satisfy(needed);
+    return (address && !gate_->options.public_access->get()->is_stranger(*address)) ||
+           proven_roles().satisfy(needed);
+}
+
+bool Pass::may_change(auth::Roles needed) const {
+    if (head_ == nullptr || !gate_->options.public_access || needed.has(auth::Role::batcher)) return true;
+    const auto access = gate_->options.public_access->get();
+    if (!needed.has(auth::Role::node)) return access->changes || is_trusted(needed);
+    return access->node_calls || is_trusted(needed) || !access->commits->why_open(now()).empty();
 }
 
 std::string Pass::address_refusal(std::string_view what, auth::Roles needed) const {
@@ -134,6 +150,7 @@ std::string Pass::address_refusal(std::string_view what, auth::Roles needed) con
     gate_->public_lines.warn(
         "refused a caller with a public address",
         {{"port", gate_->options.port}, {"address", address}, {"err", why}, {"event", "public_refused"}});
+    if (gate_->options.refused) gate_->options.refused(what, why, true);
     return why;
 }
 
@@ -156,7 +173,8 @@ std::string Pass::refusal(std::string_view what, auth::Roles needed) const {
                                    {"needs", needed.text()},
                                    {"err", why},
                                    {"event", "auth_refused"}});
-    if (!enforced) why.clear();
+    if (!enforced) return {};
+    if (gate_->options.refused) gate_->options.refused(what, why, false);
     return why;
 }
 

@@ -33,6 +33,8 @@ struct GateOptions {
     bool plain_from_loopback{false};              ///< also under `require`
     std::function<void(const Refusal&)> count{};
     LivePublicAccess public_access{};
+    /// A call of `what` is not served, for the address of its caller or else for its credential.
+    std::function<void(std::string_view what, const std::string& why, bool for_address)> refused{};
 };
 
 class Pass;
@@ -47,11 +49,12 @@ public:
     /// Uses the credentials of this moment, so a reload also affects open connections. The gate and `head`
     /// outlive the result.
     [[nodiscard]] Pass pass(const RequestHead& head) const;
-    /// Records that the request came from the member's node. pass() does so for the role `node`.
-    void note_node(const RequestHead& head) const;
+    /// Records that the request has stored a block, and so came from the member's node.
+    void note_stored(const RequestHead& head) const;
 
 private:
     friend class Pass;
+    void note_node(const RequestHead& head) const;
     struct State;
     std::unique_ptr<State> state_;
 };
@@ -75,6 +78,8 @@ public:
     [[nodiscard]] bool may_change(auth::Roles needed) const;
     /// Why may_change() is false; empty if it is true.
     [[nodiscard]] std::string address_refusal(std::string_view what, auth::Roles needed) const;
+    /// Records that the request is a commit.
+    void note_commit() const;
     /// Whether the caller is on this host or has an operator's credential, whatever the mode.
     [[nodiscard]] bool is_local_or_operator() const;
     /// The caller as another member would judge it, whatever the mode of this one.
@@ -84,6 +89,8 @@ private:
     friend class Gate;
     /// Those of the credential, whatever the mode.
     [[nodiscard]] auth::Roles proven_roles() const;
+    /// Whether the caller is served although the port is closed to public addresses.
+    [[nodiscard]] bool is_trusted(auth::Roles needed) const;
 
     Gate::State* gate_{nullptr};
     const RequestHead* head_{nullptr};

@@ -1,5 +1,5 @@
 conductor_module(runtime
-  SOURCES asio.cpp beast.cpp clock.cpp connect.cpp errno_text.cpp io_threads.cpp known_names.cpp listener.cpp public_access.cpp
+  SOURCES asio.cpp beast.cpp call_evidence.cpp clock.cpp connect.cpp errno_text.cpp io_threads.cpp known_names.cpp listener.cpp public_access.cpp
     resolver.cpp task_group.cpp
   LINK conductor_base conductor_resources conductor_asio)
 

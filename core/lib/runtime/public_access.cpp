@@ -37,6 +37,7 @@ bool in_private_range(const ip::address& address) {
     static const std::array ranges{IpNetwork::parse("127.0.0.0/8"),   IpNetwork::parse("10.0.0.0/8"),
                                    IpNetwork::parse("172.16.0.0/12"), IpNetwork::parse("192.168.0.0/16"),
                                    IpNetwork::parse("100.64.0.0/10"), IpNetwork::parse("169.254.0.0/16"),
+                                   IpNetwork::parse("198.18.0.0/15"), IpNetwork::parse("240.0.0.0/4"),
                                    IpNetwork::parse("::1"),           IpNetwork::parse("fc00::/7"),
                                    IpNetwork::parse("fe80::/10"),     IpNetwork::parse("fec0::/10")};
     const auto plain = unmap_ipv4(address);

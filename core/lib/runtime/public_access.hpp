@@ -8,10 +8,11 @@
 #include <vector>
 
 #include "core/lib/base/live.hpp"
+#include "core/lib/runtime/call_evidence.hpp"
 
 namespace conductor {
 
-/// Loopback, link-local, a private range or the shared range. An IPv4-mapped address counts as IPv4.
+/// Loopback, link-local, or a range that the internet does not route. An IPv4-mapped address counts as IPv4.
 [[nodiscard]] bool in_private_range(const boost::asio::ip::address& address);
 /// Whether this host has the address now.
 [[nodiscard]] bool is_own_address(const boost::asio::ip::address& address);
@@ -21,9 +22,11 @@ namespace conductor {
 /// The default serves everybody.
 struct PublicAccess {
     bool changes{true};     ///< an operator's calls that change something
-    bool node_calls{true};  ///< the changes that a node makes
+    bool node_calls{true};  ///< the changes that a node makes; `commits` can open them too
     bool raft{true};
     std::vector<boost::asio::ip::address> members{};  ///< always served
+    std::shared_ptr<CommitEvidence> commits{std::make_shared<CommitEvidence>()};
+    std::shared_ptr<MemberEvidence> raft_calls{std::make_shared<MemberEvidence>()};
 
     /// Whether the address is public, and not that of a member.
     [[nodiscard]] bool is_stranger(const boost::asio::ip::address& caller) const;

@@ -28,7 +28,6 @@ constexpr std::chrono::milliseconds accept_pause{100};
 // How long a half-closed connection stays open for pending responses.
 constexpr std::chrono::milliseconds half_close_limit{10000};
 constexpr std::size_t max_logged_refusals = 64;
-constexpr std::size_t max_leader_hosts = 64;
 // hashicorp/raft sends its address first, so only this many bytes are searched for it.
 constexpr std::size_t address_comes_within = 4096;
 
@@ -136,8 +135,7 @@ void Acceptor::refused(const asio::ip::address& from) {
 }
 
 bool Acceptor::refuses_stranger(const asio::ip::address& from) {
-    // A leader that has got in stays in, whatever NAT makes of its address. Otherwise it could not replicate.
-    if (!options_.public_access || leader_hosts_.contains(unmap_ipv4(from))) return false;
+    if (!options_.public_access) return false;
     const auto access = options_.public_access->get();
     if (access->raft || !access->is_stranger(from)) return false;
     if (stranger_lines_.due(now()))
@@ -146,7 +144,7 @@ bool Acceptor::refuses_stranger(const asio::ip::address& from) {
             {{"port", "raft"},
              {"address", unmap_ipv4(from).to_string()},
              {"err",
-              "all members have private addresses; give the caller a member's certificate, list the "
+              "all members call from private addresses; give the caller a member's certificate, list the "
               "members' networks in raft.allow-cidr, or open the port to everybody with tls.mode=off"},
              {"event", "public_refused"}});
     return true;
@@ -154,6 +152,7 @@ bool Acceptor::refuses_stranger(const asio::ip::address& from) {
 
 asio::awaitable<void> Acceptor::serve(Peer peer) {
     const bool admitted = co_await admit(peer);
+    const bool is_private = admitted && (in_private_range(peer->from()) || is_own_address(peer->from()));
     while (admitted) {
         if (!co_await peer->wait_until_below(options_.max_pending_requests, options_.max_pending_bytes)) break;
         const auto whole = co_await next_request(peer);
@@ -175,6 +174,8 @@ asio::awaitable<void> Acceptor::serve(Peer peer) {
         }
         identify(peer, decoded->from.id.text(), decoded->from.address);
         peer->sender = decoded->from.id;
+        if (options_.public_access)
+            options_.public_access->get()->raft_calls->called(peer->sender.text(), is_private, now());
         auto bytes = whole->size();
         if (rpc == wire::Rpc::install_snapshot) {
             auto payload = co_await read_snapshot(peer, decoded->snapshot_bytes, !decoded->refusal);
@@ -315,11 +316,8 @@ void Acceptor::reply(Exchange exchange, const Message& message) {
     connection_of_.erase(exchange);
     if (!peer) return;
     if (const auto* append = std::get_if<consensus::AppendReply>(&message);
-        append != nullptr && append->success) {
+        append != nullptr && append->success)
         identified_.prove(peer->id());
-        if (leader_hosts_.size() >= max_leader_hosts) leader_hosts_.clear();
-        leader_hosts_.insert(peer->from());
-    }
     const auto* pending = peer->find(exchange);
     if (pending != nullptr) peer->answer(exchange, wire::encode(wire::reply_of(self_, pending->rpc, message)));
 }

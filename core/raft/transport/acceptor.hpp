@@ -146,7 +146,6 @@ private:
     UnidentifiedPeers unidentified_;
     IdentifiedPeers identified_;
     std::set<boost::asio::ip::address> member_hosts_;  ///< from which a member's certificate has come
-    std::set<boost::asio::ip::address> leader_hosts_;  ///< from which an append has been accepted
     HandshakePace member_pace_;
     HandshakePace stranger_pace_;
     DistinctLines refusal_lines_;
