@@ -42,7 +42,7 @@ struct AcceptorOptions {
     AllowList allowed;
     LivePublicAccess public_access;  ///< for connections without a member's certificate
     tls::LivePolicy tls;
-    std::chrono::milliseconds handshake_limit{5000};
+    std::chrono::milliseconds handshake_limit{8000};
     std::chrono::milliseconds unidentified_timeout{30000};  ///< for one whole message
     std::chrono::milliseconds member_time_limit{30000};     ///< between two reads inside a message
     std::size_t max_pending_requests{64};                   ///< reading pauses at this many pending responses

@@ -25,7 +25,6 @@ constexpr Duration first_retry = std::chrono::seconds{1};
 constexpr Duration longest_retry = std::chrono::seconds{10};
 // An op-conductor logs an error for every attempt. A conductord that gains TLS dials us, which ends the wait.
 constexpr Duration longest_retry_without_tls = std::chrono::minutes{10};
-constexpr Duration retry_limit = std::chrono::seconds{5};
 
 // The peer would accept the handshake with another member's certificate, and then refuse every request.
 std::string why_unfit(const TlsTrust& trust, const ServerId& self) {
@@ -174,7 +173,7 @@ asio::awaitable<void> Dialler::keep_trying() {
         if (needed && now() >= retry_at_) {
             retry_at_ = now() + pause_;
             pause_ = std::min(pause_ * 2, peer_lacks_tls_ ? longest_retry_without_tls : longest_retry);
-            co_await try_tls(trust, retry_limit);
+            co_await try_tls(trust, setup_limit);
             continue;
         }
         wake_.expires_at(std::chrono::steady_clock::time_point::max());

@@ -23,6 +23,9 @@
 
 namespace conductor::transport {
 
+/// The longest time that a new connection may need for its first response, as through a proxy or a tunnel.
+inline constexpr Duration setup_limit = std::chrono::seconds{8};
+
 /// An open connection on which no request has been sent.
 struct Dialled {
     tls::Stream stream;
@@ -39,6 +42,8 @@ public:
 
     /// Ends within `limit`. After an error no byte of a request has reached the peer.
     [[nodiscard]] boost::asio::awaitable<Result<Dialled, ErrorText>> open(Duration limit);
+    /// The same for a caller that no request waits for. Under `prefer`, TLS gets half of the time.
+    [[nodiscard]] auto open_patiently() { return open(2 * setup_limit); }
     /// Whether the connection must carry no further request.
     [[nodiscard]] bool is_outdated(Dialled& connection);
     /// The last handshake with the current certificates has succeeded.

@@ -100,8 +100,35 @@ PeerLink::PeerLink(asio::any_io_executor executor, consensus::Sender self, conse
     heartbeats_.on_broken(close_idle);
     elections_.on_broken(close_idle);
     bulk_.on_broken(close_idle);
-    for (auto* connection : {&heartbeats_, &elections_, &bulk_, &reports_})
+    for (auto* connection : {&heartbeats_, &elections_, &bulk_, &reports_}) {
         connection->on_timeout([this](Instant since) { replace_silent(since); });
+        connection->on_slow_setup([this] { prepare_connections(); });
+    }
+}
+
+// A proxy may need seconds to set up a connection, and be fast afterwards. Longer time limits would make every
+// outage last longer. So requests keep theirs, and the connections are set up beside them. All four are,
+// because neither an election nor a new leader's lease could wait for one.
+void PeerLink::prepare_connections() {
+    for (auto* connection : {&heartbeats_, &elections_, &bulk_, &reports_})
+        if (connection->lacks_connection() && being_prepared_.insert(connection).second)
+            tasks_.spawn(executor_, prepare(*connection));
+}
+
+asio::awaitable<void> PeerLink::prepare(RpcConnection& connection) {
+    const auto address = peer_.address;
+    auto line = co_await dialler_.open_patiently();
+    bool responds = line && line->stream.is_tls();
+    if (line && !responds) {
+        // Every program responds to a request for a report, and none changes its state.
+        const auto question = report_request({});
+        const LinkEvents unchecked;
+        const auto outcome =
+            co_await within(setup_limit, exchange_once(line->stream, question, peer_.id, unchecked));
+        responds = outcome && *outcome;
+    }
+    being_prepared_.erase(&connection);
+    if (responds && address == peer_.address) connection.adopt(std::move(*line));
 }
 
 // A firewall that has forgotten one connection has probably forgotten all, and an election would wait for the
@@ -195,13 +222,18 @@ LinkEvents PeerLink::report_events() {
     return events;
 }
 
-void PeerLink::ask_for_report(const wire::Question& question, ReportDone done) {
+OutgoingRequest PeerLink::report_request(const wire::Question& question) const {
     OutgoingRequest outgoing;
-    outgoing.exchange = last_question_ = last_question_.next();
     outgoing.rpc = wire::Rpc::request_vote;
     auto from = self_;
     if (question.of_stranger) from.cluster = consensus::ClusterId{};
     outgoing.bytes = wire::encode(wire::report_request(from, question));
+    return outgoing;
+}
+
+void PeerLink::ask_for_report(const wire::Question& question, ReportDone done) {
+    auto outgoing = report_request(question);
+    outgoing.exchange = last_question_ = last_question_.next();
     awaited_reports_.emplace(last_question_, std::move(done));
     (void)reports_.ask(std::move(outgoing));  // a request without a size always has room
 }

@@ -7,6 +7,7 @@
 
 #include <boost/asio/any_io_executor.hpp>
 #include <boost/asio/awaitable.hpp>
+#include <set>
 #include <span>
 #include <string>
 #include <utility>
@@ -59,6 +60,9 @@ private:
     void ask(RpcConnection& connection, OutgoingRequest outgoing);
     void renew_outdated();
     void replace_silent(Instant since);
+    void prepare_connections();
+    boost::asio::awaitable<void> prepare(RpcConnection& connection);
+    [[nodiscard]] OutgoingRequest report_request(const wire::Question& question) const;
     [[nodiscard]] LinkEvents report_events();
     /// Fails a request that was never sent.
     void fail_later(consensus::Exchange exchange, std::string why);
@@ -69,6 +73,7 @@ private:
     RpcConnectionOptions options_;
     LinkEvents events_;
     std::size_t snapshots_under_way_{0};
+    std::set<const RpcConnection*> being_prepared_;
     Instant open_ahead_after_{};
     Instant unanswered_since_{};  ///< the beginning of the last wait that timed out
     TaskGroup tasks_;

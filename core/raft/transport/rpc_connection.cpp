@@ -35,9 +35,9 @@ struct Successor {
     bool settled{false};  ///< the dial has ended; `line` is empty if it has failed
 };
 
-asio::awaitable<void> dial_successor(std::shared_ptr<Successor> successor, Dialler& dialler, Duration limit,
+asio::awaitable<void> dial_successor(std::shared_ptr<Successor> successor, Dialler& dialler,
                                      asio::steady_timer& wake) {
-    auto line = co_await dialler.open(limit);
+    auto line = co_await dialler.open_patiently();
     if (line) successor->line = std::move(*line);
     successor->settled = true;
     wake.cancel();
@@ -105,10 +105,11 @@ struct RpcConnection::Connection : std::enable_shared_from_this<Connection> {
     std::optional<Instant> unanswered_since;  // set if the peer has exceeded a time limit
     int unacknowledged{0};                    // bytes in the kernel's send queue at the last call of advances()
     bool closed{false};
-    bool hung_up{false};        // by the peer
-    bool wrong_peer{false};     // the last response was an error or came from another member
-    bool has_responded{false};  // has carried a response, so a break may be just a restart of the peer
-    bool slowed{false};         // by packet loss
+    bool proven{line.stream.is_tls()};  // the peer has responded on it, if only in the handshake
+    bool hung_up{false};                // by the peer
+    bool wrong_peer{false};             // the last response was an error or came from another member
+    bool has_responded{false};          // has carried a response, so a break may be just a restart of the peer
+    bool slowed{false};                 // by packet loss
     bool on_short_link{false};
     bool splits_small_requests{false};
     std::string why;
@@ -176,6 +177,29 @@ void RpcConnection::renew(bool open_ahead) {
     wake_.cancel();
 }
 
+bool RpcConnection::lacks_connection() const {
+    return !adopted_ && (!connection_ || connection_->closed || !connection_->proven);
+}
+
+void RpcConnection::adopt(Dialled line) {
+    if (!lacks_connection()) return;
+    adopted_.emplace(peer_.address, std::move(line));
+    if (connection_ && !connection_->closed) {
+        connection_->has_responded = true;  // so its requests are sent again
+        connection_->close("it has been replaced");
+    }
+    wake_.cancel();
+}
+
+// The silence of a connection that was just opened says nothing about the older ones, and on a slow path those
+// are the only ones that work.
+void RpcConnection::report_timeout(const Connection& connection) const {
+    if (!connection.unanswered_since) return;
+    const bool is_new = !connection.proven && *connection.unanswered_since < connection.worked_at + setup_limit;
+    if (is_new && is_slow_) is_slow_();
+    if (!is_new && timed_out_) timed_out_(*connection.unanswered_since);
+}
+
 bool RpcConnection::is_plain() const {
     return connection_ && !connection_->closed && !connection_->line.stream.is_tls();
 }
@@ -188,16 +212,23 @@ asio::awaitable<void> RpcConnection::sleep() {
 asio::awaitable<void> RpcConnection::work() {
     std::optional<Dialled> next;
     while (true) {
-        while (!next && queue_.empty() && !open_ahead_) co_await sleep();
+        while (!next && !adopted_ && queue_.empty() && !open_ahead_) co_await sleep();
         open_ahead_ = false;
 
-        const auto address = peer_.address;
-        const bool opened_ahead = next.has_value();
+        auto address = peer_.address;
+        const bool opened_ahead = next || adopted_;
         Result<Dialled, ErrorText> line{ErrorText{}};
         if (next) {
             line = *std::exchange(next, std::nullopt);
-        } else {
+        } else if (!adopted_) {
+            const auto began = now();
             line = co_await dialler_.open(options_.dial_limit);
+            if (now() - began >= options_.dial_limit / 2 && is_slow_) is_slow_();
+        }
+        auto adopted = std::exchange(adopted_, std::nullopt);
+        if (adopted) {
+            address = adopted->first;
+            line = std::move(adopted->second);
         }
         if (!line) {
             const auto why = line.error().text;
@@ -209,11 +240,12 @@ asio::awaitable<void> RpcConnection::work() {
         if (address != peer_.address) continue;  // changed during the dial
         connection_ = std::make_shared<Connection>(std::move(*line), address);
         connection_->has_responded = opened_ahead || queue_.empty();  // it may be stale at its first request
+        connection_->proven |= adopted.has_value();
         if (loss_rule_) loss_rule_->opened(peer_.id, now());
         tasks_.spawn(executor_, read(connection_));
         co_await write(connection_);
         if (connection_->successor && address == peer_.address) next = std::move(connection_->successor->line);
-        if (connection_->unanswered_since && timed_out_) timed_out_(*connection_->unanswered_since);
+        report_timeout(*connection_);
         settle(*std::exchange(connection_, nullptr));
     }
 }
@@ -233,7 +265,7 @@ bool RpcConnection::is_to_be_left(Connection& connection) {
     }
     if (!successor) {
         successor = std::make_shared<Successor>();
-        tasks_.spawn(executor_, dial_successor(successor, dialler_, options_.dial_limit, wake_));
+        tasks_.spawn(executor_, dial_successor(successor, dialler_, wake_));
     }
     return successor->settled;
 }
@@ -331,7 +363,7 @@ void RpcConnection::take_answers(Connection& connection) {
         const auto exchange = connection.in_flight.front().exchange;
         judge_speed(connection);
         connection.in_flight.pop_front();
-        connection.has_responded = true;
+        connection.has_responded = connection.proven = true;
         connection.worked_at = now();
         if (connection.in_flight.empty()) {
             connection.deadline.cancel();

@@ -103,6 +103,12 @@ public:
     void on_broken(std::function<void()> broke) { broke_ = std::move(broke); }
     /// `timed_out` runs when the peer has not responded in time, and gets the beginning of that wait.
     void on_timeout(std::function<void(Instant)> timed_out) { timed_out_ = std::move(timed_out); }
+    /// `is_slow` runs in its place if a new connection has not been set up, or has not responded, in time.
+    void on_slow_setup(std::function<void()> is_slow) { is_slow_ = std::move(is_slow); }
+    /// No connection is open that the peer has ever responded on.
+    [[nodiscard]] bool lacks_connection() const;
+    /// Takes a connection on which the peer has responded, if it still lacks one.
+    void adopt(Dialled line);
     /// Replaces the connection, between two requests, whenever this rule says so.
     void replace_by(std::shared_ptr<LossRule> rule) { loss_rule_ = std::move(rule); }
 
@@ -112,6 +118,7 @@ private:
     boost::asio::awaitable<void> write(std::shared_ptr<Connection> connection);
     boost::asio::awaitable<void> read(std::shared_ptr<Connection> connection);
     boost::asio::awaitable<void> sleep();
+    void report_timeout(const Connection& connection) const;
     void take_answers(Connection& connection);
     void judge_speed(Connection& connection);
     [[nodiscard]] bool is_to_be_left(Connection& connection);
@@ -125,6 +132,8 @@ private:
     LinkEvents events_;
     std::function<void()> broke_;
     std::function<void(Instant)> timed_out_;
+    std::function<void()> is_slow_;
+    std::optional<std::pair<std::string, Dialled>> adopted_;  ///< with its address
     std::shared_ptr<LossRule> loss_rule_;
     std::deque<OutgoingRequest> queue_;
     std::size_t queued_bytes_{0};
