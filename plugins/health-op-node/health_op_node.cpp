@@ -4,30 +4,17 @@
 #include <algorithm>
 #include <conductor/cpp/health_check.hpp>
 #include <optional>
-#include <utility>
+
+#include "plugins/health-op-node/l1_watch.hpp"
 
 namespace {
 
 using conductor::Finding;
+using op_node::L1Watch;
+using op_node::second_ns;
+using op_node::Standstill;
 
-constexpr std::int64_t second_ns = 1'000'000'000;
 constexpr std::int64_t longest_ns = INT64_MAX;  // Go takes any number of seconds
-
-// Ten slots of Ethereum. op-node builds on an old L1 block for another half hour, so the node may still lead.
-constexpr std::uint64_t l1_silence_s = 120;
-
-/// For how long a block number has not changed, on the steady clock.
-class Standstill {
-public:
-    std::uint64_t seconds(std::uint64_t number, std::uint64_t now_ns) {
-        if (std::exchange(number_, number) != number) since_ns_ = now_ns;
-        return (now_ns - since_ns_) / second_ns;
-    }
-
-private:
-    std::optional<std::uint64_t> number_;
-    std::uint64_t since_ns_{0};
-};
 
 struct Head {
     std::uint64_t number;
@@ -75,8 +62,8 @@ public:
                                                    "unhealthy when the safe head is older")),
         conductor::option_duration("empty_head_timeout", "5s", 0, longest_ns,
                                    "how long the last result stays while the node reports an empty head")};
-    static constexpr std::array<const char*, 7> reasons{"node.down", "unsafe.old",   "safe.old", "head.empty",
-                                                        "l1.silent", "l1.underived", nullptr};
+    static constexpr std::array<const char*, 8> reasons{"node.down", "unsafe.old", "safe.old",     "head.empty",
+                                                        "l1.silent", "l1.behind",  "l1.underived", nullptr};
     static constexpr std::array metrics{
         conductor::gauge("unsafe_head_number", "Block number of op-node's unsafe head"),
         conductor::gauge("unsafe_head_age_seconds", "Age in seconds of op-node's unsafe head"),
@@ -113,8 +100,7 @@ private:
             std::max(age_s(unsafe, now_s), unsafe_.seconds(unsafe.number, host_.monotonic_ns()));
         host_.gauge("unsafe_head_number", static_cast<double>(unsafe.number));
         host_.gauge("unsafe_head_age_seconds", static_cast<double>(unsafe_age));
-        const auto l1_silence = silence_of_l1(answer);
-        const auto underived = standstill_of_derivation(answer);
+        const auto l1 = l1_.judge(answer, host_.monotonic_ns());
         if (too_old(unsafe_age, unsafe_interval_ns_)) {
             host_.log(CONDUCTOR_LOG_ERROR, "unsafe head is falling behind the unsafe interval",
                       {{"now", std::to_string(now_s)},
@@ -122,50 +108,21 @@ private:
                        {"unsafe_head_time", std::to_string(unsafe.timestamp_s)},
                        {"unsafe_interval", std::to_string(unsafe_interval_ns_ / second_ns)},
                        {"cur_unsafe_time_diff", std::to_string(unsafe_age)}});
-            return stale("unsafe.old", "unsafe head", unsafe, unsafe_age, unsafe_interval_ns_, l1_silence);
+            return stale("unsafe.old", "unsafe head", unsafe, unsafe_age, unsafe_interval_ns_, l1);
         }
-        if (!checks_safe_) return recent(l1_silence, underived);
+        if (!checks_safe_) return l1;
         if (safe_empty) return empty_head("safe_l2");
 
         const auto safe = read_head(answer, "safe_l2");
         const auto safe_age = age_s(safe, now_s);
         host_.gauge("safe_head_age_seconds", static_cast<double>(safe_age));
-        if (!too_old(safe_age, safe_interval_ns_)) return recent(l1_silence, underived);
+        if (!too_old(safe_age, safe_interval_ns_)) return l1;
         host_.log(CONDUCTOR_LOG_ERROR, "safe head is not progressing as expected",
                   {{"now", std::to_string(now_s)},
                    {"safe_head_num", std::to_string(safe.number)},
                    {"safe_head_time", std::to_string(safe.timestamp_s)},
                    {"safe_interval", std::to_string(safe_interval_ns_ / second_ns)}});
-        return stale("safe.old", "safe head", safe, safe_age, safe_interval_ns_, l1_silence);
-    }
-
-    /// Empty while blocks of L1 arrive. `conductorctl status` recognises the words "no L1 block".
-    std::string silence_of_l1(const conductor::Json& status) {
-        if (status.kind("/head_l1/number") != CONDUCTOR_JSON_NUMBER) return {};
-        const auto number = status.natural("/head_l1/number");
-        const auto silence = l1_.seconds(number, host_.monotonic_ns());
-        if (silence <= l1_silence_s) return {};
-        return "the node has seen no L1 block after " + std::to_string(number) + " for " +
-               std::to_string(silence) + " s";
-    }
-
-    /// Empty while the node derives. op-batcher waits for a leader that does not, so the safe head would stand.
-    /// Only the highest block counts, because a node that resets again and again keeps moving below it. The
-    /// safe head tells nothing, because batches may be rare.
-    std::string standstill_of_derivation(const conductor::Json& status) {
-        if (status.kind("/current_l1/number") != CONDUCTOR_JSON_NUMBER) return {};
-        const auto number = status.natural("/current_l1/number");
-        if (number == 0) return {};  // a light node may derive nothing itself
-        highest_derived_ = std::max(highest_derived_, number);
-        const auto silence = derived_.seconds(highest_derived_, host_.monotonic_ns());
-        if (silence <= l1_silence_s) return {};
-        return "the node has derived from no L1 block after " + std::to_string(highest_derived_) + " for " +
-               std::to_string(silence) + " s";
-    }
-
-    static Finding recent(const std::string& l1_silence, const std::string& underived) {
-        if (!l1_silence.empty()) return Finding::degraded("l1.silent", l1_silence);
-        return underived.empty() ? Finding::healthy() : Finding::degraded("l1.underived", underived);
+        return stale("safe.old", "safe head", safe, safe_age, safe_interval_ns_, l1);
     }
 
     Finding empty_head(const std::string& which) {
@@ -178,13 +135,13 @@ private:
     }
 
     static Finding stale(const char* reason, const std::string& head_name, const Head& head, std::uint64_t age,
-                         std::int64_t interval_ns, const std::string& l1_silence) {
-        auto finding =
-            Finding::unhealthy(reason,
-                               head_name + " " + std::to_string(head.number) + " is " + std::to_string(age) +
-                                   " s old, at most " + std::to_string(interval_ns / second_ns) + " s allowed" +
-                                   (l1_silence.empty() ? "" : ", and " + l1_silence),
-                               CONDUCTOR_STALE);
+                         std::int64_t interval_ns, const Finding& l1) {
+        auto finding = Finding::unhealthy(
+            reason,
+            head_name + " " + std::to_string(head.number) + " is " + std::to_string(age) + " s old, at most " +
+                std::to_string(interval_ns / second_ns) + " s allowed" +
+                (l1.detail.empty() || l1.reason == "l1.underived" ? "" : ", and " + l1.detail),
+            CONDUCTOR_STALE);
         // A timestamp of 0 would be shown as "unhealthy since 1970".
         if (head.timestamp_s != 0)
             finding.since_unix_ns = static_cast<std::int64_t>(head.timestamp_s) * second_ns + interval_ns;
@@ -199,9 +156,7 @@ private:
     bool checks_safe_;
     std::optional<std::uint64_t> empty_since_ns_;
     Standstill unsafe_;
-    Standstill l1_;
-    Standstill derived_;
-    std::uint64_t highest_derived_{0};
+    L1Watch l1_;
     Finding last_{Finding::unknown("head.empty", "the node has not reported a head yet")};
 };
 

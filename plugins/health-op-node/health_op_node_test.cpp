@@ -142,31 +142,52 @@ TEST_CASE("a node whose L1 head stands still is degraded, and never unhealthy", 
     CHECK(check.judge().status == CheckStatus::healthy);
 }
 
-TEST_CASE("a node that sees L1 and no longer derives from it is degraded", "[plugins][health-op-node]") {
-    using Minutes = std::vector<int>;  // `current_l1` of each
-    const auto [derived, reason] =
-        GENERATE(table<Minutes, std::string>({{{5, 5, 5}, ""},
-                                              {{5, 5, 5, 5}, "l1.underived"},
-                                              {{5, 3, 4, 3}, "l1.underived"},  // it resets again and again
-                                              {{5, 0, 4, 6}, ""},              // it has restarted
-                                              {{5, 5, 5, 5, 6}, ""},
-                                              {{5, 0, 0, 0, 0}, ""}}));  // a light node
+TEST_CASE("a node is degraded only while it lacks its L1 origin, or derives nothing",
+          "[plugins][health-op-node]") {
+    struct Look {
+        int head_l1, origin, current_l1, pending;
+    };
+    struct Story {
+        std::string name;
+        int step_s;
+        std::vector<Look> looks;
+        std::string reason;
+    };
+    const auto story = GENERATE(values<Story>({
+        {"its L1 node imports, and stays behind",
+         15,
+         {{1, 11, 1, 0}, {2, 12, 2, 0}, {3, 13, 3, 0}},
+         "l1.behind"},
+        {"for less than 30 s", 14, {{1, 11, 1, 0}, {2, 12, 2, 0}, {3, 13, 3, 0}}, ""},
+        {"it catches up", 30, {{1, 11, 1, 0}, {2, 12, 2, 0}, {13, 13, 3, 0}}, ""},
+        {"all L1 nodes lag", 30, {{5, 5, 1, 0}, {6, 6, 2, 0}, {7, 7, 3, 0}}, ""},
+        {"it polls L1 late", 12, {{4, 5, 4, 0}, {5, 5, 5, 0}, {5, 6, 5, 0}, {5, 6, 5, 0}}, ""},
+        {"it always shows zero", 30, {{0, 5, 0, 0}, {0, 6, 0, 0}, {0, 7, 0, 0}}, ""},
+        {"it never reports a derivation", 70, {{5, 5, 0, 0}, {6, 6, 0, 0}, {7, 7, 0, 0}}, ""},
+        {"its derivation stands for two minutes", 60, {{5, 5, 5, 0}, {6, 6, 5, 0}, {7, 7, 5, 0}}, ""},
+        {"and for longer", 61, {{5, 5, 5, 0}, {6, 6, 5, 0}, {7, 7, 5, 0}}, "l1.underived"},
+        {"its beacon endpoint answers 404", 61, {{5, 5, 5, 9}, {6, 6, 3, 8}, {7, 7, 0, 9}}, "l1.underived"},
+        {"one reset after a reorg", 61, {{5, 5, 5, 9}, {6, 6, 0, 0}, {7, 7, 6, 9}}, ""},
+        {"it checks a long batch", 75, {{5, 5, 5, 9}, {6, 6, 5, 40}, {7, 7, 5, 80}}, ""},
+    }));
+    CAPTURE(story.name);
     Check check{"io.conductord.op-node-sync", {raw("unsafe_interval", "12s")}};
-    Finding finding;
     int head = 100;
-    for (const int number : derived) {
+    for (const auto& look : story.looks) {
         std::ostringstream status;
-        ++head;
-        status << R"({"unsafe_l2":{"timestamp":9000000000,"number":)" << head << R"(},"head_l1":{"number":)"
-               << head << R"(},"current_l1":{"number":)" << number << "}}";
+        status << R"({"unsafe_l2":{"timestamp":9000000000,"number":)" << ++head << R"(,"l1origin":{"number":)"
+               << look.origin << R"(}},"head_l1":{"timestamp":1,"number":)" << look.head_l1
+               << R"(},"current_l1":{"number":)" << look.current_l1 << R"(},"pending_safe_l2":{"number":)"
+               << look.pending << "}}";
         check.nodes.result("optimism_syncStatus", status.str());
     }
-    for (std::size_t minute = 0; minute < derived.size(); ++minute) {
-        check.world.clock->monotonic += 60 * ns_per_second;
+    Finding finding;
+    for (std::size_t look = 0; look < story.looks.size(); ++look) {
+        check.world.clock->monotonic += static_cast<std::uint64_t>(story.step_s * ns_per_second);
         finding = check.judge();
     }
-    CHECK(finding.reason == reason);
-    CHECK(finding.status == (reason.empty() ? CheckStatus::healthy : CheckStatus::degraded));
+    CHECK(finding.reason == story.reason);
+    CHECK(finding.status == (story.reason.empty() ? CheckStatus::healthy : CheckStatus::degraded));
 }
 
 TEST_CASE("an old head does not hide the silence of L1", "[plugins][health-op-node]") {

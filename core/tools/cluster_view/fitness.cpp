@@ -371,7 +371,8 @@ std::optional<Advice> advice_for_known_cause(const Member& member) {
                             "start or restart the execution client. If it runs, correct execution.rpc.");
     if (report.lacks_l1)
         return configure_on(member.id,
-                            "restore the node's access to L1: check its beacon and L1 endpoints. Without L1 a "
+                            "restore the node's access to L1: check its beacon and L1 endpoints, or in light "
+                            "mode those of its source. Without L1 a "
                             "sequencer stops at the end of "
                             "the sequencer drift. Do not restart " +
                                 member.node_name() +
