@@ -15,6 +15,8 @@ public:
         conductor::required(conductor::option_endpoint("endpoint", nullptr, "the endpoint to query")),
         conductor::live(
             conductor::option_string("path", "", "appended to the endpoint's URL; begins with / or ?")),
+        conductor::live(
+            conductor::option_string("body", "", "JSON to send in a POST; without it the check sends a GET")),
         conductor::live(conductor::list_of(
             conductor::option_integer("healthy", "200", 100, 599, "status codes that mean healthy"))),
         conductor::live(conductor::list_of(conductor::option_integer(
@@ -28,6 +30,7 @@ public:
         : host_{host},
           endpoint_{host.string("endpoint")},
           path_{host.string("path")},
+          body_{host.string("body")},
           healthy_{host.integers("healthy")},
           degraded_{host.integers("degraded")},
           contains_{host.string("contains")} {
@@ -36,7 +39,8 @@ public:
     }
 
     Finding judge(const conductor_call& call) override {
-        const auto page = host_.get(call, endpoint_, path_);
+        const auto page =
+            body_.empty() ? host_.get(call, endpoint_, path_) : host_.post(call, endpoint_, path_, body_);
         if (page.status == CONDUCTOR_TRUNCATED || page.status == CONDUCTOR_BAD_CONFIG)
             throw conductor::Failure(page.status, page.why);
         if (!page.ok()) return Finding::unhealthy("http.down", page.why);
@@ -58,6 +62,7 @@ private:
     conductor::Host host_;
     std::string endpoint_;
     std::string path_;
+    std::string body_;
     std::vector<std::int64_t> healthy_;
     std::vector<std::int64_t> degraded_;
     std::string contains_;

@@ -1,4 +1,5 @@
 """The bundled HTTP check watches servers that demand a client certificate or a token, while an agent renews these."""
+import json
 import re
 import shutil
 import ssl
@@ -14,27 +15,48 @@ TABLES = re.search(r"```toml\n(\[endpoints\.signer\].*?)```", (ROOT / "docs/plug
 
 
 class Guarded(Handler):
-    """As op-signer, it completes a handshake without a certificate, and then responds with 401."""
+    """As op-signer, it keeps connections open, and verifies a certificate only in the handshake, which also succeeds without one."""
+    protocol_version = "HTTP/1.1"
+
+    def setup(self):
+        super().setup()
+        subject = (self.connection.getpeercert() or {}).get("subject")
+        self.name = subject and subject[0][0][1]
+        self.expired = self.name in self.server.expired  # in place of a real clock
+
+    def reply(self, error):
+        caller = self.name or self.headers["Authorization"]
+        self.server.paths.append(caller)
+        if self.expired:
+            self.close_connection = True
+            return
+        listed = caller in self.server.admitted
+        message = error if listed else f"Forbidden: client '{caller}' is not authorized to use any keys"
+        body = json.dumps({"jsonrpc": "2.0", "id": 1, "error": {"code": -32012 if listed else -32000, "message": message}}).encode()
+        self.send_response(200 if caller else 401)
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
 
     def do_GET(self):
-        subject = (self.connection.getpeercert() or {}).get("subject")
-        caller = subject[0][0][1] if subject else self.headers["Authorization"]
-        self.server.paths.append(caller)
-        self.send_response(200 if caller in self.server.admitted else 401)
-        self.send_header("Content-Length", "0")
-        self.end_headers()
+        self.reply("")
+
+    def do_POST(self):
+        [arguments] = json.loads(self.rfile.read(int(self.headers["Content-Length"])))["params"]
+        assert "payloadHash" not in arguments and arguments["senderAddress"]
+        self.reply("payloadHash not specified" if "chainId" in arguments else "chainId not specified")
 
 
 class Signer(PluginHostsTest):
-    def start_signer(self, *admitted):
+    def start_signer(self, *admitted, interval="100ms"):
         self.authority = Authority(self.hosts.folder / "authority")
         own = self.authority.member("signer")
         context = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH, cafile=own.ca)
         context.load_cert_chain(own.cert, own.key)
         context.verify_mode = ssl.CERT_OPTIONAL
         self.signer = Server(self, handler=Guarded, tls=context)
-        self.signer.admitted = set(admitted)
-        return TABLES.replace("https://signer.example.org:8080", self.signer.url) + 'interval = "100ms"\n'
+        self.signer.admitted, self.signer.expired = set(admitted), set()
+        return TABLES.replace("https://signer.example.org:8080", self.signer.url).replace("[health.options]", f'interval = "{interval}"\n[health.options]')
 
     def give(self, host, issued, *parts):
         (host.folder / "signer").mkdir(exist_ok=True)
@@ -62,6 +84,30 @@ class Signer(PluginHostsTest):
         self.signer.admitted.remove(leader.id)
         self.await_block_from(sound)
         self.assertEqual(refused.sim("produced", 0), [])
+
+    def test_the_leader_stays_if_all_certificates_expire_together(self):
+        hosts = self.prepare(3).bootstrap()
+        tables = self.start_signer(*(host.id for host in hosts.all), interval="4s")
+        leader, renewed, _ = hosts.roles()
+        for host in hosts.all:
+            self.give(host, self.authority.client(host.id))
+            self.reload(host, tables.replace('"4s"', '"100ms"') if host is leader else tables)
+            self.await_verdict(host, "healthy")
+        self.signer.expired = {host.id for host in hosts.all}
+        for host in hosts.all:
+            self.await_verdict(host, "unhealthy")
+        self.assertEqual(hosts.active(), [leader])
+        self.signer.expired.remove(renewed.id)
+        self.await_block_from(renewed)
+
+    def test_a_check_without_a_body_notices_an_expiry_too(self):
+        host = self.alone()
+        tables = self.start_signer("mine")
+        self.give(host, self.authority.client("mine"))
+        self.reload(host, tables.split("body =")[0])
+        self.await_verdict(host, "healthy")
+        self.signer.expired.add("mine")
+        self.await_verdict(host, "unhealthy")
 
     def test_a_renewed_certificate_needs_no_reload_and_half_of_one_fails_no_check(self):
         host = self.alone()

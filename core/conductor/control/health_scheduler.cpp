@@ -72,6 +72,8 @@ SchedulerOutput HealthScheduler::found(Instant now, CheckRunId run_id, const std
     });
     if (check == checks_.end()) return step;
     if (finding) check->took = now - check->running->begun;
+    if (finding && (finding->status == CheckStatus::healthy || finding->status == CheckStatus::degraded))
+        check->passed_at = check->running->begun;
     if (!finding) check->due = std::min(check->due, next_round_);
     check->running.reset();
     awaited_.erase(run_id);
@@ -87,8 +89,8 @@ SchedulerOutput HealthScheduler::replace(Instant now, const std::vector<CheckPla
         CONDUCTOR_CHECK(plan.interval > Duration::zero());
         const auto& name = plan.settings.instance;
         if (const auto same = std::ranges::find(removed, name, &Check::instance); same != removed.end()) {
-            checks_.push_back(
-                {name, plan.interval, plan.limit, std::min(same->due, next_round_), same->running, same->took});
+            checks_.push_back({name, plan.interval, plan.limit, std::min(same->due, next_round_), same->running,
+                               same->took, same->passed_at});
             removed.erase(same);
         } else {
             checks_.push_back({name, plan.interval, plan.limit, next_round_, std::nullopt, std::nullopt});
@@ -117,6 +119,17 @@ std::vector<CheckReport> HealthScheduler::report(Instant now) const {
     auto reports = aggregator_.report(now);
     for (std::size_t i = 0; i < reports.size(); ++i) reports[i].took = checks_[i].took;
     return reports;
+}
+
+std::optional<Instant> HealthScheduler::certificates_passed_at() const {
+    std::optional<Instant> oldest;
+    for (const auto& check : checks_) {
+        const auto* settings = aggregator_.settings_of(check.instance);
+        if (settings == nullptr || !settings->tests_certificate) continue;
+        if (!check.passed_at) return std::nullopt;
+        oldest = std::min(oldest.value_or(Instant::max()), *check.passed_at);
+    }
+    return oldest;
 }
 
 // A timeout proves nothing about the sequencer, so its result is "unknown". HealthAggregator decides how long

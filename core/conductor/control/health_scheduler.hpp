@@ -69,6 +69,9 @@ public:
     /// The latest time for the next wake().
     [[nodiscard]] Instant next_deadline(Instant now) const;
     [[nodiscard]] std::vector<CheckReport> report(Instant now) const;
+    /// Every check that tests a certificate has passed a run that began then or later. Empty without such a
+    /// check.
+    [[nodiscard]] std::optional<Instant> certificates_passed_at() const;
 
 private:
     struct Running {
@@ -83,6 +86,7 @@ private:
         Instant due;
         std::optional<Running> running;
         std::optional<Duration> took;
+        std::optional<Instant> passed_at{};  ///< when the last run began that has passed
     };
     void expire(Instant now);
     void begin_due(Instant now, bool round_begins, SchedulerOutput& step);

@@ -137,6 +137,7 @@ HealthStatus HealthAggregator::health(Instant now) const {
     bool stale = true;
     bool partial = true;
     bool faults = true;
+    bool certificates = true;
     for (const auto& check : checks_) {
         if (check.settings.role == CheckRole::gate && (!check.counted || check.untried)) health.unproven = true;
         if (check.role() != CheckRole::gate) continue;
@@ -151,6 +152,7 @@ HealthStatus HealthAggregator::health(Instant now) const {
         stale = stale && fault == FaultClass::stale;
         partial = partial && fault == FaultClass::builder_partial;
         faults = faults && state.fault;
+        certificates = certificates && check.settings.tests_certificate;
         health.fault_cooldown = std::max(health.fault_cooldown, check.settings.fault_cooldown);
         if (!std::exchange(health.healthy, false)) continue;  // the first failing gate gives the text
 
@@ -167,6 +169,7 @@ HealthStatus HealthAggregator::health(Instant now) const {
     }
     if (health.healthy) return health;
     health.only_stale = stale;
+    health.only_certificates = certificates;
     health.only_partial = partial;
     health.only_faults = faults;
     health.degraded = false;

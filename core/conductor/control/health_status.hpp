@@ -50,6 +50,7 @@ struct HealthStatus {
     std::string detail;                  ///< of the first failing gate, or else of the first degraded one
     bool only_stale{false};              ///< every failing gate is STALE: the chain has stalled
     bool only_partial{false};            ///< every failing gate is BUILDER_PARTIAL
+    bool only_certificates{false};       ///< every failing gate tests a certificate
     bool only_faults{false};             ///< unhealthy only because checks gave no result for too long
     bool degraded{false};                ///< healthy, but a gate reports "degraded"
     bool unproven{false};                ///< a gate has had no result yet
@@ -78,6 +79,8 @@ struct CheckSettings {
     CheckRole role{CheckRole::gate};
     bool names_reason{true};  ///< false for bundled checks, whose error text is that of op-conductor
     bool logs_itself{false};  ///< the check writes op-conductor's log lines, so the daemon adds none
+    bool tests_certificate{
+        false};  ///< it presents a client certificate, and those of all members may expire at once
     std::uint32_t failures_to_unhealthy{1};
     std::uint32_t successes_to_healthy{1};
     OnUnknown on_unknown{OnUnknown::hold};

@@ -91,6 +91,7 @@ LeaderChoice::Review LeaderChoice::review(const LeaderInputs& in, std::vector<Se
                                 .failing_since = failing_since_,
                                 .won_at = by_chance_ ? std::optional{elected_at_} : std::nullopt,
                                 .gossip_lost_in = in.watch.gossip_lost_in(),
+                                .fails_by_certificate = !own.passes && s.health.only_certificates,
                                 .had_turn = in.watch.had_turn()};
         verdict_ = succession_.decide(in.now, facts);
     }

@@ -136,12 +136,20 @@ Verdict while_impaired(const LeaderFacts& facts) {
     return {slow ? Motive::slow : Motive::gossip, std::move(successors), facts.overdue};
 }
 
+// If all certificates expire together, only this leader's node still has a connection to the signer. The others
+// notice the expiry up to a check interval later, so a new report is not enough.
+bool has_passed_since(const LeaderFacts& facts, const PeerEntry& row) {
+    const auto age = row.status.certificates_passed;
+    return age && row.asked_at && *row.asked_at - *age > facts.failing_since;
+}
+
 // This leader may be the only one that can produce, so it gives way only to a member that is ready and better.
 bool outranks(const LeaderFacts& facts, const Candidate& member) {
     const auto& rank = member.rank;
     if (facts.own.continuation == Continuation::ready) {
         // Such a member passes by its report, even where the same fault fails this leader's gate.
         if (facts.lacks_builder && member.row->status.health == peer_status::Health::degraded) return false;
+        if (facts.fails_by_certificate && !has_passed_since(facts, *member.row)) return false;
         // A member that has led in vain must not take away the turn of the only node that may build.
         if (!rank.trusted && !facts.has_produced) return false;
     }

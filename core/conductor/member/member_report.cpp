@@ -150,6 +150,7 @@ report::Facts Member::current_facts() const {
     out.seen_overrides = table_.seen_overrides();
 
     out.health = checked_health();
+    if (const auto passed_at = loop_.certificates_passed_at()) out.certificates_passed = now() - *passed_at;
     out.unproven_gate = loop_.has_unproven_gate();
     if (situation.sequencer.active() == control::Active::no || situation.sequencing())
         out.active = situation.sequencer.active();

@@ -99,6 +99,7 @@ std::string status_json(const Status& status) {
     for (const auto& id : status.successors) successors.add(id.text());
     if (!status.successors.empty()) out.add("successors", successors);
     if (status.node_seen) out.add("nodeSeenMs", nullable(status.node_seen));
+    if (status.certificates_passed) out.add("certificatesPassedMs", nullable(status.certificates_passed));
     if (status.relapse_wait) out.add("relapseWaitMs", nullable(status.relapse_wait));
     if (!status.rpc_address.empty()) out.add("rpcAddress", status.rpc_address);
     if (status.genesis) out.add("genesis", nullable(status.genesis));
@@ -190,6 +191,7 @@ std::optional<Status> read_status(std::string_view text) {
     for (const auto& id : object["successors"].elements())
         status.successors.emplace_back(id.string().value_or(""));
     status.node_seen = read_span(object["nodeSeenMs"]);
+    status.certificates_passed = read_span(object["certificatesPassedMs"]);
     status.relapse_wait = read_span(object["relapseWaitMs"]);
     status.rpc_address = field("rpcAddress", &json::View::string).value_or("");
     status.witness = flag("witness") == Tristate::yes;

@@ -116,8 +116,10 @@ struct Status {
     std::string peer_id{};                  ///< of its node, in the nodes' gossip network
     std::optional<std::int64_t> unix_ms{};  ///< its wall clock
     ChainIdentity chain{};                  ///< of its node
-    bool chain_proven{false};               ///< as ChainClaim::proven
-    Term gossip_lost_in{};                  ///< as control::GossipRound::joined_in()
+    /// So long ago, or later, each of its checks that tests a client certificate has passed.
+    std::optional<Duration> certificates_passed{};
+    bool chain_proven{false};  ///< as ChainClaim::proven
+    Term gossip_lost_in{};     ///< as control::GossipRound::joined_in()
     friend bool operator==(const Status&, const Status&) = default;
 };
 

@@ -308,8 +308,15 @@ std::vector<std::string> PluginManager::changed() const {
 
 std::vector<control::CheckPlan> PluginManager::plans() const {
     std::vector<control::CheckPlan> out;
-    for (const auto& slot : slots_)
-        if (slot.check) out.push_back(slot.resolved.check);
+    for (const auto& slot : slots_) {
+        if (!slot.check) continue;
+        auto& settings = out.emplace_back(slot.resolved.check).settings;
+        if (settings.plugin != plugin::http_check_id) continue;
+        settings.tests_certificate = std::ranges::any_of(plan_.endpoints, [&](const auto& endpoint) {
+            return !endpoint.second.cert.empty() &&
+                   slot.resolved.options.names_endpoint(*slot.resolved.loaded.descriptor, endpoint.first);
+        });
+    }
     return out;
 }
 

@@ -166,7 +166,7 @@ asio::awaitable<Result<Answer, Failure>> Client::choose_route(Exchange& exchange
 
 asio::awaitable<Result<Answer, Failure>> Client::attempts(Exchange& exchange) {
     exchange.tls_failed = false;
-    if (auto idle = take_idle(exchange)) {
+    if (auto idle = exchange.call.own_connection ? nullptr : take_idle(exchange)) {
         auto outcome = co_await attempt(std::move(idle), exchange);
         if (outcome || !outcome.error().may_repeat) co_return outcome;
     }
@@ -262,7 +262,7 @@ asio::awaitable<Result<Answer, Failure>> Client::attempt(ConnectionPtr connectio
     connection->name().answered();
     const auto same_server = std::ranges::count_if(
         pool_, [&](const auto& idle) { return idle->serves(call, exchange.proof, exchange.own); });
-    if (reader.reusable() && written && pool_.size() < max_idle_connections &&
+    if (reader.reusable() && written && !call.own_connection && pool_.size() < max_idle_connections &&
         std::cmp_less(same_server, max_idle_per_server)) {
         connection->idle_since = now();
         pool_.push_back(std::move(connection));

@@ -60,6 +60,7 @@ struct CallOptions {
     /// `too_large`.
     std::function<bool(std::size_t)> may_hold;
     Repeat repeat{Repeat::never};
+    bool own_connection{false};             ///< it takes no idle connection, and leaves none
     std::shared_ptr<const TlsTrust> trust;  ///< the trusted certificate authorities; null for plain HTTP
     MemberAccess member;                    ///< for a conductor
     Callee callee{Callee::other};

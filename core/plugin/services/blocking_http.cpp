@@ -293,7 +293,8 @@ Result<HttpReply, HttpError> BlockingHttp::exchange(std::string_view method, con
     request.limit = until - begun;
     request.answer_limit = call.limit;
     request.trust = target->trust;
-    if (method == "GET") request.repeat = http::Repeat::once;
+    request.own_connection = call.tests_certificate && !target->endpoint.cert.empty();
+    if (method == "GET" || call.tests_certificate) request.repeat = http::Repeat::once;
     auto reply = worker_->send(std::move(request), call.cancel_fd, until);
     url->authorization = target->secrets.authorization;
     if (!reply) {

@@ -71,6 +71,10 @@ struct HttpEndpoint {
 };
 using HttpEndpoints = std::map<std::string, HttpEndpoint, std::less<>>;
 
+/// The bundled HTTP check. It stands in for a program that connects only after a failover, such as op-node at
+/// its signer, so an old connection must not hide an expired certificate from it.
+inline constexpr std::string_view http_check_id{"io.conductord.http"};
+
 struct HttpCall {
     std::string_view endpoint;  ///< name of an `[endpoints.…]` table, which holds URL, TLS and credentials
     std::string_view path{};    ///< extends the path and the query of the URL; empty for JSON-RPC
@@ -79,6 +83,7 @@ struct HttpCall {
     int cancel_fd{-1};                       ///< poll() only: readable once the call is cancelled
     std::size_t limit{0};                    ///< maximum size of the response body in bytes
     bool json_rpc{true};                     ///< a response with a status of success may still hold errors
+    bool tests_certificate{false};           ///< a client certificate must pass a new handshake
 };
 
 struct HttpReply {

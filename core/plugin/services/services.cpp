@@ -121,6 +121,7 @@ struct ServiceTables {
                         .cancel_fd = call == nullptr ? services.stop_fd_.get() : call->cancel_fd};
         target.limit =
             services.descriptor_.kind == CONDUCTOR_SEQUENCER_DRIVER ? driver_answer_bound : rpc_answer_bound;
+        target.tests_certificate = services.descriptor_.id == http_check_id;
         if (call != nullptr && call->deadline_ns < INT64_MAX)
             target.deadline = exchange_deadline(SteadyTime{std::chrono::nanoseconds{call->deadline_ns}},
                                                 SteadyTime::clock::now());
