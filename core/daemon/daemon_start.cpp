@@ -146,7 +146,9 @@ Daemon::Started Daemon::create_control() {
     };
     diagnostics::add_diagnostics_method(
         methods_, raft_gate_,
-        {settings_, *peers, chain, read_chain, read_locks, locks_.tls(), plugins_->libraries()});
+        {settings_, *peers, chain, read_chain, read_locks, locks_.tls(), plugins_->libraries(),
+         locks_.callers(),
+         [this](std::function<void(report::Report)> done) { control_->report(std::move(done)); }});
     const auto worker = [this](std::function<void()> work) { asio::post(workers_.next(), std::move(work)); };
     control_.emplace(settings_, ControlRuntime::Dependencies{core_, *plugins_, *metrics_, raft_gate_, files_,
                                                              node_probes_, std::move(*peers), chain, version_,

@@ -60,6 +60,7 @@ asio::awaitable<Result<Answer>> Dispatcher::call(const Message& message, const C
     if (auto error = unavailable(message, method)) co_return Answer{std::move(*error)};
     record.method = message.method;
     record.is_write = method->access.writes;
+    if (message.method == "conductor_leader") caller.pass.note_leader_question(caller.peer);
     auto refusal = caller.pass.refusal(message.method, method->access.roles);
     if (refusal.empty() && method->access.checks_address)
         refusal = caller.pass.address_refusal(message.method, method->access.roles);

@@ -59,6 +59,18 @@ bool CallerBook::note_plain(std::string_view port, std::string_view address, Ins
     return note_in(plain_, std::move(caller));
 }
 
+void CallerBook::note_question(LeaderQuestion question) {
+    constexpr std::size_t most_questions = 4096;
+    const std::lock_guard lock{mutex_};
+    if (listens() && questions_.size() < most_questions) questions_.push_back(std::move(question));
+}
+
+std::vector<LeaderQuestion> CallerBook::take_questions() {
+    const std::lock_guard lock{mutex_};
+    listens_.store(false);
+    return std::exchange(questions_, {});
+}
+
 void CallerBook::note_node(NodeCall call) {
     const std::lock_guard lock{mutex_};
     node_ = std::move(call);

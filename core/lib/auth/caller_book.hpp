@@ -2,6 +2,7 @@
 // operator whom the next step would lock out. The time is an argument. Any thread.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <mutex>
 #include <string>
@@ -29,6 +30,16 @@ struct PlainCaller {
     Instant last{};
 };
 
+/// One call of `conductor_leader`, which is all that a stopped node ever asks its conductor.
+struct LeaderQuestion {
+    Instant at;
+    std::string address;
+    std::string peer;  ///< with the port
+    NodeCall call;
+    bool has_role{false};        ///< its credential would be enough for a commit now
+    bool address_served{false};  ///< and so would its address
+};
+
 class CallerBook {
 public:
     /// Of each kind. A new entry replaces the one that has been silent longest.
@@ -44,6 +55,13 @@ public:
     /// Empty if it has not since the start.
     [[nodiscard]] std::optional<NodeCall> node() const;
 
+    /// Records the questions from now on, up to a few thousand.
+    void listen() { listens_.store(true); }
+    [[nodiscard]] bool listens() const { return listens_.load(); }
+    void note_question(LeaderQuestion question);
+    /// Ends the recording.
+    [[nodiscard]] std::vector<LeaderQuestion> take_questions();
+
     /// The entries that were last seen at `since` or later, newest first.
     [[nodiscard]] std::vector<RefusedCaller> refused(Instant since = Instant::min()) const;
     [[nodiscard]] std::vector<PlainCaller> plain(Instant since = Instant::min()) const;
@@ -57,6 +75,8 @@ private:
 
     mutable std::mutex mutex_;
     std::optional<NodeCall> node_;
+    std::atomic<bool> listens_{false};
+    std::vector<LeaderQuestion> questions_;
     std::vector<Entry<RefusedCaller>> refused_;
     std::vector<Entry<PlainCaller>> plain_;
 };

@@ -35,6 +35,10 @@ auth::Proof proof_of(const RequestHead& head) {
     return proof;
 }
 
+auth::NodeCall node_call_of(const RequestHead& head) {
+    return auth::node_call(proof_of(head), !head.client.tls && !head.client.loopback);
+}
+
 std::optional<boost::asio::ip::address> address_of(const ClientInfo& client) {
     boost::system::error_code unknown;
     const auto address = boost::asio::ip::make_address(client.address, unknown);
@@ -99,8 +103,7 @@ Pass Gate::pass(const RequestHead& head) const {
 }
 
 void Gate::note_node(const RequestHead& head) const {
-    state_->options.callers->note_node(
-        auth::node_call(proof_of(head), !head.client.tls && !head.client.loopback));
+    state_->options.callers->note_node(node_call_of(head));
 }
 
 void Gate::note_stored(const RequestHead& head) const {
@@ -112,6 +115,13 @@ void Gate::note_stored(const RequestHead& head) const {
 void Pass::note_commit() const {
     if (head_ != nullptr && gate_->options.public_access && is_trusted(auth::Role::node))
         gate_->options.public_access->get()->commits->trusted_commit_came();
+}
+
+void Pass::note_leader_question(std::string_view peer) const {
+    if (head_ == nullptr || !gate_->options.callers->listens()) return;
+    gate_->options.callers->note_question({now(), head_->client.address, std::string{peer},
+                                           node_call_of(*head_), allows(auth::Role::node),
+                                           may_change(auth::Role::node)});
 }
 
 auth::Roles Pass::proven_roles() const {

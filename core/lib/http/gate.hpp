@@ -80,6 +80,9 @@ public:
     [[nodiscard]] std::string address_refusal(std::string_view what, auth::Roles needed) const;
     /// Records that the request is a commit.
     void note_commit() const;
+    /// Records that the request asks who leads, if a probe listens for that. `peer` is the address with the
+    /// port.
+    void note_leader_question(std::string_view peer) const;
     /// Whether the caller is on this host or has an operator's credential, whatever the mode.
     [[nodiscard]] bool is_local_or_operator() const;
     /// The caller as another member would judge it, whatever the mode of this one.

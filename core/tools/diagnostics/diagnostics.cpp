@@ -59,6 +59,7 @@ struct DiagnosticsState {
     SharedProbe disk{10s};
     SharedProbe locks{0s};
     SharedProbe libraries{0s};
+    SharedProbe node{0s};
 };
 
 std::string probe_libraries(const ProbeTargets& targets) {
@@ -97,12 +98,25 @@ boost::asio::awaitable<rpc::Answer> run_diagnostics(DiagnosticsState& state, con
     }
 }
 
+boost::asio::awaitable<rpc::Answer> run_node_probe(DiagnosticsState& state) {
+    try {
+        const auto result = state.node.run([targets = state.targets] { return probe_node(*targets); });
+        for (const auto until = now() + diagnostics_limit; now() < until && !has_finished(result);)
+            co_await pause_for(10ms);
+        co_return probe_json(result);
+    } catch (const std::exception& error) {
+        co_return rpc::application_error(std::string{"the probe failed: "} + error.what());
+    }
+}
+
 }  // namespace
 
 void add_diagnostics_method(rpc::MethodTable& table, const control::RaftView& cluster, ProbeTargets targets) {
     const auto state = std::make_shared<DiagnosticsState>(std::move(targets));
     table.add<>("conductor_diagnostics", rpc::Access::read(auth::Role::monitor),
                 [state, &cluster] { return run_diagnostics(*state, cluster); });
+    table.add<>("conductor_probeNode", rpc::Access::read(auth::Role::monitor),
+                [state] { return run_node_probe(*state); });
 }
 
 }  // namespace conductor::diagnostics

@@ -2,12 +2,14 @@
 #include <boost/asio/io_context.hpp>
 #include <future>
 
+#include "core/conductor/rpc/methods.hpp"
 #include "core/lib/base/json_view.hpp"
 #include "core/lib/base/json_write.hpp"
 #include "core/lib/http/jsonrpc_client.hpp"
 #include "core/lib/runtime/clock.hpp"
 #include "core/lib/runtime/deadline.hpp"
 #include "core/opstack/bindings/node_endpoints.hpp"
+#include "core/opstack/bindings/plugin_requests.hpp"
 #include "core/opstack/relay/builder_link.hpp"
 #include "core/tools/cluster_view/certificate_check.hpp"
 #include "core/tools/cluster_view/member_query.hpp"
@@ -39,11 +41,13 @@ public:
             start(shake_hands_on_rpc(contact));
         }
         start_certificate_checks(contacts);
+        if (engine_ && !settings_.witness && opstack::drives_op_node(settings_)) start(ask_for_miner_api());
         const auto until = std::chrono::steady_clock::now() + chain_limit + 1s;
         auto asked = ask_for_chain();
         io_.run();
         const auto chain = wait_for_chain(std::move(asked), until);
         auto engine = facts_json(chain.execution ? &*chain.execution : nullptr);
+        engine.add("minerApi", has_miner_api_);
         if (chain.execution_genesis) engine.add("genesisHash", chain.execution_genesis);
 
         const auto& network = settings_.network;
@@ -68,6 +72,16 @@ private:
         asio::co_spawn(io_, std::move(task), [](const std::exception_ptr& failure) {
             if (failure) std::rethrow_exception(failure);
         });
+    }
+
+    // Without arguments the call changes nothing, and only the code of its error counts.
+    asio::awaitable<void> ask_for_miner_api() {
+        http::RpcCall call{*engine_, "miner_setMaxDASize"};
+        call.limit = step_limit;
+        const Reply reply = co_await rpc_.call(std::move(call));
+        if (reply || reply.error().kind != http::RpcFailure::Kind::remote) co_return;
+        if (reply.error().code == rpc::code::method_not_found) has_miner_api_ = false;
+        if (reply.error().code == rpc::code::invalid_params) has_miner_api_ = true;
     }
 
     void add_link(const ServerId& id, const char* port, const std::string& address, const char* result,
@@ -211,6 +225,7 @@ private:
     const Target node_;
     const Target engine_;
     const tls::Policy tls_{tls::current(targets_.tls)};
+    std::optional<bool> has_miner_api_;
     json::Array links_;
     json::Array handshakes_;
     json::Array certificates_;

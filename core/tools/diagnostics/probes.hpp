@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "core/conductor/peer_status/address_book.hpp"
+#include "core/conductor/report/report.hpp"
 #include "core/config/settings.hpp"
 #include "core/lib/auth/caller_book.hpp"
 #include "core/opstack/bindings/chain_facts.hpp"
@@ -39,11 +40,17 @@ struct ProbeTargets {
     std::function<void(std::function<void(LockState)>)> read_locks;
     std::shared_ptr<const Live<tls::Policy>> tls;
     std::shared_ptr<const Live<std::set<std::string>>> libraries;  ///< the files of the running plugins
+    std::shared_ptr<auth::CallerBook> callers;
+    /// Asks the member. Any thread; it may drop the callback.
+    std::function<void(std::function<void(report::Report)>)> read_report;
 };
 
 /// Contacts the other members, the node and all TLS servers at once. Takes at most 5 s.
 [[nodiscard]] std::string probe_connections(const ProbeTargets& targets,
                                             const std::vector<consensus::Server>& servers);
+
+/// Whether the node reaches this conductor, and could commit. Mostly takes 0.2 s.
+[[nodiscard]] std::string probe_node(const ProbeTargets& targets);
 
 /// Which ports are open to whom, and whom the next step would lock out. Takes at most 4 s, unless the disk
 /// hangs.

@@ -200,7 +200,7 @@ class Security(HostsTest):
         self.assert_one_growing_chain()
         self.assertTrue(raft_responds(self.leader))
         before = self.state()
-        steady = self.expect_steady(elections=4, gap_s=5)
+        steady = self.expect_steady(elections=1, gap_s=5)
         self.follow("Make the files")
         self.follow("Prefer TLS, and warn")
         self.assertEqual(self.state(), before)
@@ -211,8 +211,8 @@ class Security(HostsTest):
         (self.leader,) = self.hosts.active()
         self.follow("Check")
         handed_over = self.state()
-        # One drain of the leader, and one transfer to each member.
-        self.assertEqual({term for term, *_ in handed_over[3]}, {before[3][0][0] + 4})
+        # The leader was drained once.
+        self.assertEqual({term for term, *_ in handed_over[3]}, {before[3][0][0] + 1})
         self.follow("Require and enforce")
         old, valid = self.token("batcher"), []
         self.follow("Rotate a token", lambda: valid.append(

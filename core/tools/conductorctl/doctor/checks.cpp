@@ -76,6 +76,7 @@ public:
     std::vector<Finding> run() && {
         check_cluster();
         for_each_member("ports", "connections", &Examination::check_ports);
+        for (auto& finding : examine_standbys(cluster_, facts_)) findings_.push_back(std::move(finding));
         withdraw_promise_of_failover();
         check_clocks();
         for_each_member("disk", "disk", &Examination::check_disk);
@@ -161,7 +162,7 @@ private:
         if (findings_.empty()) add(Grade::ok, "blocks are produced, and every voter could take over");
     }
 
-    // `status` sees only the small messages between standbys, so the check `ports` knows better.
+    // `status` sees only the small messages between standbys, and none of their nodes' calls.
     void withdraw_promise_of_failover() {
         if (findings_.front().grade == Grade::ok &&
             std::ranges::count(findings_, Grade::error, &Finding::grade) > 0)

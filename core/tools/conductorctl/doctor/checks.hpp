@@ -26,6 +26,7 @@ struct ClockOffset {
 struct MemberFacts {
     std::string diagnostics{};  ///< JSON result of `conductor_diagnostics`; empty: none
     std::string error{};        ///< why that call failed; empty if the member does not have the method
+    std::string node_probe{};   ///< JSON result of `conductor_probeNode`; empty: none
     std::optional<ClockOffset> clock{};
     cluster_view::CertificateState certificate{};  ///< of its RPC address, as this host sees it
 };
@@ -49,6 +50,10 @@ struct Finding {
 
 /// Why a check has no facts about this member.
 [[nodiscard]] std::string why_skipped(const cluster_view::Member& member, const MemberFacts& facts);
+
+/// The check `standby`, which examine() includes.
+[[nodiscard]] std::vector<Finding> examine_standbys(const cluster_view::Cluster& cluster,
+                                                    const std::map<std::string, MemberFacts>& facts);
 
 /// The check `locks`, which examine() includes.
 [[nodiscard]] std::vector<Finding> examine_locks(const cluster_view::Cluster& cluster,

@@ -52,12 +52,29 @@ boost::asio::awaitable<void> fetch_diagnostics(http::JsonRpcClient& rpc, http::R
     }
 }
 
+boost::asio::awaitable<void> fetch_node_probe(http::JsonRpcClient& rpc, http::RpcCall call,
+                                              MemberFacts& facts) {
+    const auto response = co_await rpc.call(std::move(call));
+    if (response) facts.node_probe = *response;
+}
+
 std::map<std::string, MemberFacts> collect(const Session& session, Duration timeout) {
     std::map<std::string, MemberFacts> all;
     boost::asio::io_context io{1};
     http::Client client;
     http::JsonRpcClient rpc{client};
     TaskGroup tasks;
+    // One after the other, or two nodes with each other's conductor would both pass. And first, because a probe
+    // shows the node's credential to the check `locks`.
+    for (const auto& member : session.cluster().members) {
+        if (!member.conductord || !member.takes_calls() || member.rpc.empty() || member.report->leader)
+            continue;
+        http::RpcCall call{session.contact(member.id).conductor, "conductor_probeNode"};
+        call.limit = timeout + diagnostics_time;
+        tasks.spawn(io.get_executor(), fetch_node_probe(rpc, call, all[member.id]));
+        while (tasks.size() > 0) io.run_one();
+        io.restart();
+    }
     for (const auto& member : session.cluster().members) {
         auto& facts = all[member.id];
         if (member.rpc.empty() || !member.rpc_error.empty()) continue;

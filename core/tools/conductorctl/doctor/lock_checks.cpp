@@ -29,8 +29,9 @@ std::string shortened(std::vector<std::string> items) {
     return text::join(items, "; ");
 }
 
+// doctor probes only op-node. Any other node calls its conductor only when it leads.
 std::string let_it_lead(const std::string& id) {
-    return ", restart the node, and let " + id +
+    return ", and restart the node. Unless it is op-node, then let " + id +
            " lead once: " + cluster_view::command_for("transfer --to", id);
 }
 
