@@ -64,6 +64,9 @@ class Scene:
     def stall(self):
         self.leader.sim("stall", True)
 
+    def hang_import(self):
+        self.leader.sim("ownImportTime", 60_000)
+
     def misdirect_commits(self):
         self.leader.sim("conductor", f"http://{self.hosts.subnet}254:1")
 
@@ -108,6 +111,7 @@ FAULTS = [
     ("node", "node's RPC takes 3 s", lambda s: s.node_fault(kind="hang", ms=3000)),
     ("node", "node's health flaps", Scene.flap),
     ("silent", "node frozen", lambda s: s.leader.node.send_signal(signal.SIGSTOP)),
+    ("import", "engine hangs in an import", Scene.hang_import),
     ("idle", "node builds nothing", Scene.stall),
     ("timeout", "node builds nothing, control.block-timeout=1s", Scene.stall),
     ("idle", "node cannot reach its conductor", Scene.misdirect_commits),

@@ -384,6 +384,7 @@ void add_node_commands(rpc::MethodTable& table, Node& node, Access write) {
     add_span("sim_insertDelay", ill.insert_delay);
     add_span("sim_buildTime", ill.build_time);
     add_span("sim_importTime", ill.import_time);
+    add_span("sim_ownImportTime", ill.own_import_time);
     add_span("sim_gossipDelay", ill.gossip_delay);
     add_span("sim_publishLimit", ill.publish_limit);
     add_span("sim_resetTime", ill.reset_time);

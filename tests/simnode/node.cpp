@@ -173,7 +173,8 @@ asio::awaitable<bool> Node::produce() {
     if (committed) last_sealed_ = block.hash;
     was_set_back_ = !is_valid(block);
     if (was_set_back_ || chain_.find(block.parent) == nullptr) co_return false;
-    if (!is_kona()) chain_.adopt(block);
+    const bool imports_late = !is_kona() && misbehaviour.own_import_time.count() > 0;
+    if (!is_kona() && !imports_late) chain_.adopt(block);
     engine_shows.reset();
     ++fork_choices_;
     const auto stored = committed && !conductor.bypassed() ? Stored::yes : Stored::no;
@@ -183,6 +184,12 @@ asio::awaitable<bool> Node::produce() {
     produced_.add(block, took);
     journal.published(block, !committed);
     publish(block, stored);
+    if (!imports_late) co_return true;
+    committing_ = true;  // so a stop waits, as in op-node
+    for (const auto since = now(); restarts == restarts_ && now() < since + misbehaviour.own_import_time;)
+        co_await sleep(idle_look);
+    committing_ = false;
+    if (restarts == restarts_ && chain_.own_head().hash == block.parent) chain_.adopt(block);
     co_return true;
 }
 

@@ -90,7 +90,8 @@ public:
             block_claim;               ///< a parameter of eth_getBlockByNumber, and its result
         std::uint64_t heavy_every{0};  ///< blocks whose number is a multiple take `heavy_time` to build
         std::chrono::milliseconds heavy_time{0};
-        std::chrono::milliseconds import_time{0};  ///< of each block that another node has built
+        std::chrono::milliseconds import_time{0};      ///< of each block that another node has built
+        std::chrono::milliseconds own_import_time{0};  ///< of each own block, after it has been gossiped
         std::chrono::milliseconds gossip_delay{0};
         std::chrono::milliseconds reset_time{0};     ///< of Base's node, at its next restart
         bool signer_fails{false};                    ///< blocks are committed and inserted, but not gossiped

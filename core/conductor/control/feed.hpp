@@ -50,6 +50,8 @@ public:
     }
 
     [[nodiscard]] const std::optional<BlockNumber>& node_head() const { return node_; }
+    /// When the question for node_head() was asked.
+    [[nodiscard]] Instant seen_at() const { return seen_at_; }
     [[nodiscard]] peer_status::Continuation continuation(Instant now, bool published) const;
     /// The node has fallen or was away, and has stood below the replicated head since. One that only imports
     /// slowly has not.

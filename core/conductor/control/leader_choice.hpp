@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "core/conductor/control/import_watch.hpp"
 #include "core/conductor/control/lag_watch.hpp"
 #include "core/conductor/control/node_liveness.hpp"
 #include "core/conductor/control/policy_settings.hpp"
@@ -22,7 +23,8 @@ struct LeaderInputs {
     const BlockWatch& watch;
     const StartRecord& starts;
     std::optional<BlockNumber> node_head{};
-    bool starting{false};  ///< a start is running
+    bool starting{false};    ///< a start is running
+    Instant node_seen_at{};  ///< when the question for `node_head` was asked
 };
 
 /// Whether the leader's block timeout runs.
@@ -53,6 +55,7 @@ public:
     [[nodiscard]] const Verdict& verdict() const { return verdict_; }
     [[nodiscard]] Instant elected_at() const { return elected_at_; }
     [[nodiscard]] bool has_produced() const { return lag_.has_seen_a_block(); }
+    [[nodiscard]] bool import_hangs() const { return import_.hangs(); }
     /// It selects the length of the block timeout.
     [[nodiscard]] Fitness fitness(const LeaderInputs& in) const;
     [[nodiscard]] NodeLiveness liveness(const LeaderInputs& in) const;
@@ -67,6 +70,7 @@ private:
 
     Succession succession_;
     LagWatch lag_;
+    ImportWatch import_;
     Verdict verdict_;
     Instant elected_at_;
     bool by_chance_;

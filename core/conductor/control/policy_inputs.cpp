@@ -47,7 +47,7 @@ StartInputs Policy::start_inputs() const {
 }
 
 LeaderInputs Policy::leader_inputs() const {
-    return {now_, settings_, s_, watch_, term_->starts, feed_.node_head(), runs<Starting>()};
+    return {now_, settings_, s_, watch_, term_->starts, feed_.node_head(), runs<Starting>(), feed_.seen_at()};
 }
 
 Instant Policy::transfer_allowed_at() const {

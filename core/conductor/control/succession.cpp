@@ -146,6 +146,7 @@ bool has_passed_since(const LeaderFacts& facts, const PeerEntry& row) {
 // This leader may be the only one that can produce, so it gives way only to a member that is ready and better.
 bool outranks(const LeaderFacts& facts, const Candidate& member) {
     const auto& rank = member.rank;
+    if (facts.unimported && member.row->status.contains != facts.unimported) return false;
     if (facts.own.continuation == Continuation::ready) {
         // Such a member passes by its report, even where the same fault fails this leader's gate.
         if (facts.lacks_builder && member.row->status.health == peer_status::Health::degraded) return false;

@@ -63,6 +63,7 @@ struct LeaderFacts {
     std::optional<Instant> failing_since{};  ///< of its checks
     std::optional<Instant> won_at{};         ///< set if no leader has chosen it, so that chance has
     Term gossip_lost_in{};                   ///< as GossipRound::joined_in()
+    std::optional<Head> unimported{};        ///< its engine hangs in the import of this block
     bool fails_by_certificate{false};        ///< and has no other fault
     std::set<ServerId> had_turn{};           ///< the others that have led in this round of lost gossip
 };

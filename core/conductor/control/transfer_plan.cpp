@@ -68,6 +68,10 @@ std::optional<Line> motive_line(const LeaderInputs& in, const LeaderChoice& choi
         return handed_on(name_of(WaitReason::head_unreadable),
                          in.node_head ? "its node has no head" : "its execution client does not respond");
     if (motive == Motive::unable && failure) return handed_on(name_of(failure->why), failure->text);
+    if (motive == Motive::outranked && choice.import_hangs())
+        return handed_on("import_hangs", "its engine hangs in the import of block " +
+                                             std::to_string(s.head->number.value()) +
+                                             ", which a standby has finished");
     if (s.health.healthy) return outranked_line(s.health, choice.verdict());
     if (failure) return std::nullopt;
     return entering_line(began_in);
@@ -113,7 +117,7 @@ TransferPlan plan_transfer(const LeaderInputs& in, const LeaderChoice& choice, c
 
     const bool gives_up = motive == Motive::overdue || motive == Motive::gossip || motive == Motive::slow;
     const bool reset_has_failed = motive == Motive::overruled && s.overrules_log() && in.starts.failure();
-    return {std::move(request), stop_wait(s, gives_up || choice.liveness(in).dead()),
+    return {std::move(request), stop_wait(s, gives_up || choice.liveness(in).dead() || choice.import_hangs()),
             gives_up || reset_has_failed, explain(in, choice, began_in)};
 }
 

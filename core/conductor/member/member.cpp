@@ -207,6 +207,7 @@ void Member::head_moved(const payload::Envelope& block) {
     watch_.stored_moved(head);
     orders_.block_stored();
     refusal_counts_until_ = {};
+    watch_import(head, 2 * shortest_poll_pause);
 }
 
 // Posted, because the caller is inside a Raft step, and membership() changes only when the step ends.
@@ -261,6 +262,27 @@ void Member::poll_sooner() {
         return;
     after(pause, [this, poll = ++polls_] {
         if (poll == polls_) ports_.peers.poll_again();
+    });
+}
+
+// A hung import shows in the leader's own head and in the standbys' reports. The usual pace of both would add
+// two seconds to the failover.
+void Member::watch_import(const control::Head& block, Duration delay) {
+    const auto lacks_it = [this, block] {
+        const auto& s = loop_.policy().situation();
+        const bool applies = s.acts_as_leader() && s.sequencing() && !s.protections.guards_commits &&
+                             !settings_.policy.rules.go_table;
+        return applies && node().stored_head() == block && node().node_head() &&
+               node().node_head()->number < block.number;
+    };
+    if (!lacks_it()) return;
+    after(delay, [this, block, lacks_it] {
+        if (!lacks_it()) return;
+        watch_.look([this, block, lacks_it] {
+            if (stopped_ || !lacks_it()) return;
+            ports_.peers.poll_again();
+            watch_import(block, shortest_poll_pause);
+        });
     });
 }
 

@@ -152,6 +152,7 @@ private:
     void read_own_head(BlockHash hash, const NodeQueries::PayloadDone& done);
     void hand_over(const ServerId& target);
     void poll_sooner();
+    void watch_import(const control::Head& block, Duration delay);
     void create_cluster(const control::OperatorDone& done);
     void give_way_to(const consensus::Sender& leader);
     void enable_loop_if_ready();

@@ -227,6 +227,19 @@ void standbys_import_slowly(World& world, Twists& /*twists*/) {
     require(world.elections == before, "calm: slow standbys move leadership");
 }
 
+void import_hangs(World& world, Twists& /*twists*/) {
+    const auto hosts = settled_cluster(world);
+    auto& old = *hosts[0];
+    old.chain.audience.longest_gap = {};
+    old.node.own_import_time = 1h;
+    world.disturb();
+    world.actors.sleep(10s);
+    require(users_get_blocks(old) && old.chain.audience.longest_gap <= 4s,
+            "progress: a hung import costs more than 4 s");
+    old.node.restart();
+    mend(hosts);
+}
+
 // All nodes have stood still, and the leader builds the missed slots. op-node publishes none of the old blocks.
 void leader_builds_old_blocks(World& world, Twists& /*twists*/) {
     const auto hosts = settled_cluster(world);

@@ -9,6 +9,7 @@ namespace conductor::sim::hosts {
 void signer_fails(World& world, Twists& twists);
 void signer_fails_without_evidence(World& world, Twists& twists);
 void all_signers_fail(World& world, Twists& twists);
+void import_hangs(World& world, Twists& twists);
 void sound_signer_is_paused(World& world, Twists& twists);
 void standbys_refuse_gossip(World& world, Twists& twists);
 void preferred_signer_fails(World& world, Twists& twists);

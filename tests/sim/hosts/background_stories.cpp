@@ -82,11 +82,16 @@ Allowance restart_op_nodes(const Hosts& hosts) {
     return {};
 }
 
-constexpr std::array<Background, 11> backgrounds{
+constexpr std::array<Background, 12> backgrounds{
     {{"none", [](const Hosts&) { return Allowance{}; }},
      {"slow op-node", [](const Hosts& hosts) { return delay_calls(hosts, &Node::op_node); }},
      {"slow engine", [](const Hosts& hosts) { return delay_calls(hosts, &Node::engine); }},
      {"heavy blocks", make_blocks_heavy},
+     {"slow imports",
+      [](const Hosts& hosts) {
+          for (auto* host : hosts) host->node.imports_late = host->node.imports_own_late = true;
+          return Allowance{4s, 3s};
+      }},
      {"heavy blocks and a slow engine",
       [](const Hosts& hosts) {
           const auto heavy = make_blocks_heavy(hosts);

@@ -38,6 +38,8 @@ void Node::kill() {
     ++run_;
     up_ = active_ = overridden_ = committing_ = stalled = unhealthy = withholds_ = imports_nothing = false;
     failing_stops = refusals_ = 0;
+    imports_own_ = false;
+    own_import_time = {};
     op_node.frozen_until = engine.frozen_until = {};
     engine_down = headless = above_engine = false;
     sealed_ = rewound_to_ = engine_shows = nullptr;
@@ -127,7 +129,8 @@ void Node::resync(const Block& last) {
 // Base's node clings to a block whose commit has failed.
 bool Node::sound() const {
     const bool clings = kind == NodeKind::base && sealed_ != nullptr && !committing_;
-    return up_ && !stalled && !engine_down && !headless && !clings && !frozen();
+    return up_ && !stalled && !engine_down && !headless && !clings && !frozen() &&
+           own_import_time == Duration::zero();
 }
 
 bool Node::offers_rival() const {
@@ -291,7 +294,9 @@ void Node::seal_in_stalled_engine() {
 }
 
 void Node::seal() {
-    if (!active_ || committing_ || stalled || above_engine || engine_down || headless || frozen()) return;
+    if (!active_ || committing_ || imports_own_ || stalled || above_engine || engine_down || headless ||
+        frozen())
+        return;
     if (host_.world.schedule.now() < building_since_ + next_build_time()) return;
     rebuilds_ = rebuilds_ || next_build_time() > block_time;
     if (!allows(head())) return notice_l1();
@@ -343,9 +348,21 @@ void Node::publish(const Block& block) {
     host_.chain.publish(host_.id, block);
     building_since_ = host_.world.schedule.now();
     stop_waits_ = block.invalid || block.parent != head().hash;
-    insert(block);
+    import_own(block);
     const bool too_old = !publishes_old_blocks && block.built + oldest_gossip < host_.world.schedule.now();
     if (!signer_fails && !misses_key_change && !too_old) gossip(block);
+}
+
+void Node::import_own(const Block& block) {
+    const auto time = imports_own_late && block.number.value() % 10 == 0 ? 4s : own_import_time;
+    if (time == Duration::zero() || kind == NodeKind::kona) return insert(block);
+    imports_own_ = rebuilds_ = true;
+    host_.world.schedule.after(time, [this, &block, run = run_] {
+        if (run != run_) return;
+        imports_own_ = false;
+        rebuilds_ = true;
+        insert(block);
+    });
 }
 
 void Node::gossip(const Block& block) {

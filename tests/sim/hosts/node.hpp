@@ -124,8 +124,10 @@ public:
     bool looks_stale{false};             ///< its safe head is old, or the clock of its host is ahead
     bool custom_gate_fails{false};       ///< a second check fails, which does not hide an old head
     bool imports_late{false};            ///< it needs 3 s for every tenth block of another node
+    bool imports_own_late{false};        ///< and 4 s for every tenth of its own
     bool has_heavy_blocks{false};        ///< every sixth block needs three block times
     bool seals_alike{false};             ///< after a failed commit it always seals the same block again
+    Duration own_import_time{};          ///< of each own block, after it has been gossiped
     Duration gossip_delay{};             ///< blocks of other nodes reach it so much later
     Program op_node, engine;
     const Duration import_time;
@@ -145,6 +147,7 @@ private:
     [[nodiscard]] Duration next_build_time() const;
     [[nodiscard]] bool is_busy_with(const Block& block);
     void commit();
+    void import_own(const Block& block);
     void gossip(const Block& block);
     void committed(bool stored);
     void repeat_commit();
@@ -177,6 +180,7 @@ private:
     bool overridden_{false};
     bool withholds_{false};  ///< see `loses_last_gossip`
     bool committing_{false};
+    bool imports_own_{false};
 };
 
 }  // namespace conductor::sim::hosts

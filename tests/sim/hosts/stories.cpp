@@ -520,7 +520,7 @@ void two_operators(World& world, Twists& /*twists*/) {
     mend(hosts);
 }
 
-constexpr std::array<Story, 72> all_stories{
+constexpr std::array<Story, 73> all_stories{
     {{"storm", 5, storm, Setup::no_reports},
      {"override", 6, overridden, Setup::drop_in},
      {"override_ended", 2, override_ended, Setup::drop_in},
@@ -591,6 +591,7 @@ constexpr std::array<Story, 72> all_stories{
      {"preferred_cannot_dial", 1, preferred_cannot_dial, Setup::readme},
      {"wrong_ports", 3, wrong_ports, Setup::drop_in},
      {"sound_signer_is_paused", 1, sound_signer_is_paused, Setup::readme},
+     {"import_hangs", 1, import_hangs, Setup::readme},
      {"unhealthy_on_time", 0, unhealthy_on_time, Setup::packaged},
      {"pairs", 12, fault_on_a_background, Setup::drop_in}}};
 

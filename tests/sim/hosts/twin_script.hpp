@@ -41,6 +41,8 @@ struct Backdrop {
     Duration delay{};       ///< of a slow port
     Duration from{};
     Duration until{std::chrono::hours{1}};
+    /// For `heavy_blocks`: in a third of the seeds, their import is slow instead of their building.
+    [[nodiscard]] bool slows_imports() const { return from.count() % 3 == 0; }
     [[nodiscard]] bool is_of_port() const { return kind <= Kind::hanging_port; }
 };
 
