@@ -20,6 +20,7 @@ struct InFlight {
     LogIndex acknowledged;       ///< the peer's match index at `sent_at`
     bool without_prev{false};    ///< sent without a predecessor (hashicorp/raft #697)
     bool reaches_commit{false};  ///< reaches the commit index of `sent_at`
+    std::uint64_t bytes{0};      ///< of its entries
 };
 
 enum class Mode : std::uint8_t {
@@ -42,6 +43,7 @@ struct Progress {
     bool omit_prev{false};     ///< the next append goes without a predecessor
     bool wants_contact{true};  ///< an append is due even if it carries nothing
     std::vector<InFlight> bulk;
+    std::optional<std::uint64_t> append_bytes;  ///< a lower limit for one append, since one has got no response
     unsigned failures{0};
     bool silent{false};  ///< the last request got no response, so no snapshot is sent
     Instant bulk_at{};   ///< no append or snapshot is sent before this time
@@ -58,6 +60,8 @@ struct Progress {
     Exchange confirmed;                    ///< the newest request it answered with Success in this term
 };
 
+/// After an append that took less, one of twice the size will not time out.
+inline constexpr Duration quick_append = std::chrono::seconds{2};
 inline constexpr std::size_t max_bulk_in_flight = 2;        ///< each costs a Go follower an fsync
 inline constexpr std::size_t max_heartbeats_in_flight = 4;  ///< answers may take almost a lease
 

@@ -118,7 +118,7 @@ bool Raft::State::send_append(Progress& peer) {
     const auto end = empty_probe ? before : sendable(peer);
     while (last < end && log.holds(last.next()) && append.count < settings.max_append_entries) {
         const auto size = log.at(last.next()).bytes;
-        if (append.count > 0 && bytes + size > settings.max_append_bytes) break;
+        if (append.count > 0 && bytes + size > peer.append_bytes.value_or(settings.max_append_bytes)) break;
         bytes += size;
         last = last.next();
         ++append.count;
@@ -128,7 +128,7 @@ bool Raft::State::send_append(Progress& peer) {
     append.commit = empty_probe ? LogIndex{} : std::min(commit, last);
     peer.announced = append.commit;
     const auto exchange = request(peer.id, std::move(append));
-    peer.bulk.push_back({exchange, now, before, last, peer.match, peer.omit_prev, last >= commit});
+    peer.bulk.push_back({exchange, now, before, last, peer.match, peer.omit_prev, last >= commit, bytes});
     peer.wants_contact = false;
     peer.quiet_at = now + bulk_keepalive;
     if (peer.mode == Mode::stream) peer.next = last.next();
@@ -216,6 +216,10 @@ void Raft::State::append_answered(Progress& peer, const InFlight& request, const
         peer.bulk_at = now;
         peer.omit_prev = false;
         if (request.last > request.prev) peer.restored = {};
+        if (peer.append_bytes && now - request.sent_at < quick_append)
+            peer.append_bytes =
+                std::clamp(2 * request.bytes, std::min(*peer.append_bytes, settings.max_append_bytes),
+                           settings.max_append_bytes);
         if (request.reaches_commit) peer.caught_up_at = std::max(peer.caught_up_at, request.sent_at);
         peer.match = std::max(peer.match, request.last);
         if (peer.mode == Mode::probe) peer.next = peer.match.next();
@@ -288,8 +292,10 @@ void Raft::State::leader_unanswered(const Unanswered& lost) {
             peer.silent = true;
             return heartbeat_failed(peer);
         }
-        if (take(peer.bulk, lost.exchange)) {
+        if (const auto request = take(peer.bulk, lost.exchange)) {
             peer.silent = true;
+            // It may have been too large for the link, and would then time out for ever.
+            if (request->last > request->prev.next()) peer.append_bytes = request->bytes / 2;
             return bulk_failed(peer);
         }
     }

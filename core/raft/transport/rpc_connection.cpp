@@ -28,6 +28,7 @@ namespace {
 // forever.
 constexpr std::size_t bytes_per_ms = 1000;
 constexpr int packet_bytes = 1500;
+constexpr std::size_t least_progress = 65536;  // in one time limit, to earn another
 
 /// The connection that will replace one that is slowed, or whose TLS settings are outdated.
 struct Successor {
@@ -82,16 +83,30 @@ struct RpcConnection::Connection : std::enable_shared_from_this<Connection> {
     }
 
     // Closes the connection if no response arrives within `limit` plus the transfer time of the oldest request.
-    void expect_answer_within(std::chrono::milliseconds limit) {
-        limit += std::chrono::milliseconds{in_flight.front().size / bytes_per_ms};
+    void expect_answer_within(std::chrono::milliseconds usual) {
+        const auto limit = usual + std::chrono::milliseconds{in_flight.front().size / bytes_per_ms};
+        const auto socket = line.stream.socket().native_handle();
+        const auto is_long = in_flight.front().size > least_progress;
         deadline.expires_after(limit);
-        deadline.async_wait([weak = weak_from_this(), since = now(), limit](const error_code& error) {
+        deadline.async_wait([weak = weak_from_this(), since = now(), limit, usual, socket, is_long,
+                             before = is_long ? acknowledged_bytes(socket) : 0](const error_code& error) {
             const auto self = weak.lock();
             if (error || !self) return;
+            // A link that still delivers the request is only slow, and a new try would start from nothing.
+            if (is_long && !self->closed && self->is_sending() &&
+                acknowledged_bytes(socket) > before + least_progress)
+                return self->expect_answer_within(usual);
             // A wait through which this process has not run says nothing about the network.
             if (!shows_stall(now(), since + limit)) self->unanswered_since = since;
             self->fail("no answer in time");
         });
+    }
+
+    /// The peer has not acknowledged all bytes of the requests in flight.
+    [[nodiscard]] bool is_sending() {
+        int bytes = 0;
+        return !in_flight.empty() && ::ioctl(line.stream.socket().native_handle(), TIOCOUTQ, &bytes) == 0 &&
+               bytes > 0;
     }
 
     const std::string address;

@@ -21,6 +21,12 @@ SendWindow send_window_of(int socket) {
             .shortest_round_trip = std::chrono::microseconds{info.tcpi_min_rtt}};
 }
 
+std::uint64_t acknowledged_bytes(int socket) {
+    tcp_info info{};
+    socklen_t size = sizeof info;
+    return ::getsockopt(socket, IPPROTO_TCP, TCP_INFO, &info, &size) == 0 ? info.tcpi_bytes_acked : 0;
+}
+
 bool uses_bbr(int socket) {
     std::array<char, 16> name{};
     socklen_t size = name.size();

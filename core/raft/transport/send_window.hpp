@@ -9,4 +9,7 @@ namespace conductor::transport {
 [[nodiscard]] SendWindow send_window_of(int socket);
 [[nodiscard]] bool uses_bbr(int socket);
 
+/// Of all that was sent on the connection; zero if the kernel does not tell.
+[[nodiscard]] std::uint64_t acknowledged_bytes(int socket);
+
 }  // namespace conductor::transport

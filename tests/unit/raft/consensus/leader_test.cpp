@@ -223,8 +223,11 @@ TEST_CASE("a refusal moves the search to the hint, a lost request repeats it aft
     CHECK(append_to(again, 'b').second.prev == at(1, 3));
     CHECK(append_to(again, 'b').second.count == 0);
     next = node.receive('b', append_ok(2, 3), append_to(again, 'b').first.exchange);
-    CHECK(append_to(next, 'b').second.count == 5);
-    node.receive('b', append_ok(2, 3), append_to(next, 'b').first.exchange);
+    // The lost append may have been too large for the link, so its entries come in smaller ones.
+    CHECK(append_to(next, 'b').second.count == 2);
+    for (const auto& [outgoing, append] : sent<AppendRequest>(next))
+        if (outgoing.to == id_of('b') && !append.heartbeat)
+            node.receive('b', append_ok(2, 3), outgoing.exchange);
     node.persist();
     CHECK(node.raft.commit_index() == LogIndex{8});
 }
