@@ -12,7 +12,7 @@ func (a *AudienceCase) loseBlobs() {
 	const noticeLimit = 150 * time.Second
 	a.demand(a.batchesArrive(), "no batch arrives before the fault")
 	stuck := a.others(a.leader)[0] // the first choice among equals
-	a.mark("the beacon endpoint of %s answers with errors", stuck.id)
+	a.mark("the beacon endpoint of %s answers with 404", stuck.id)
 	stuck.beacon.broken.Store(true)
 	named := func() bool {
 		time.Sleep(time.Second)

@@ -17,6 +17,9 @@ const (
 	flagsLost    = "flags-lost"
 	blobsLost    = "blobs-lost"
 	keyChange    = "key-change"
+	laggingL1    = "l1-lag"
+	standbyFlags = "standby-flags"
+	hungImport   = "hung-import"
 
 	blocksUnpublished = "blocks_unpublished"
 
@@ -25,7 +28,7 @@ const (
 	figuresSpan   = 75 * time.Second // for which a cluster that does not react is watched
 )
 
-var audienceCases = []string{failedSigner, silentSplit, missedFork, flagsLost, blobsLost, keyChange}
+var audienceCases = []string{failedSigner, silentSplit, missedFork, flagsLost, blobsLost, keyChange, laggingL1, standbyFlags, hungImport}
 
 // AudienceCase is one fault on a chain of its own.
 type AudienceCase struct {
@@ -49,7 +52,7 @@ func runAudience(s settings) bool {
 	for _, name := range audienceCases {
 		switch {
 		case s.onlyCase != "" && s.onlyCase != name:
-		case s.become[0] == opConductor && name != failedSigner && name != silentSplit:
+		case s.become[0] == opConductor && name != failedSigner && name != silentSplit && name != hungImport:
 			report("skipped: %s needs conductorctl", name)
 		case name == silentSplit:
 			passed = runSilentSplit() && passed
@@ -62,8 +65,8 @@ func runAudience(s settings) bool {
 
 func playAudienceCase(s settings, name string) bool {
 	s.members = s.become
-	if name == missedFork {
-		s.engine = opGeth // the case gives the engine the fork's time by a flag of op-geth
+	if name == missedFork || name == standbyFlags {
+		s.engine = opGeth // these cases give the engine a flag of op-geth
 	}
 	setup := packagedSetup.with(withOutsider)
 	// On a public chain batches are minutes apart. Here they would bring the verifier the blocks that gossip does not.
@@ -72,13 +75,17 @@ func playAudienceCase(s settings, name string) bool {
 	if name == blobsLost {
 		setup.noBatcher, setup.blobs = false, &Blobs{}
 	}
+	if name == standbyFlags {
+		setup.noBatcher = false
+	}
 	setup.readsKeyOften = name == keyChange
 	if s.members[0] == opConductor {
 		setup.column = columnDropIn
 	}
 	play := map[string]func(*AudienceCase){failedSigner: (*AudienceCase).failSigner, silentSplit: (*AudienceCase).splitSilently,
 		missedFork: (*AudienceCase).missFork, flagsLost: (*AudienceCase).loseFlags, blobsLost: (*AudienceCase).loseBlobs,
-		keyChange: (*AudienceCase).changeKey}[name]
+		keyChange: (*AudienceCase).changeKey, laggingL1: (*AudienceCase).lagBehindL1, standbyFlags: (*AudienceCase).misconfigureStandbys,
+		hungImport: (*AudienceCase).hangImport}[name]
 	return onNewChain(s, setup, func(c *Cluster) {
 		a := &AudienceCase{Cluster: c, leader: c.sequencer(), verifier: c.outsiders[0], audience: c.watchEngines()}
 		a.awaitVerifier()

@@ -30,7 +30,7 @@ func (b *Blobs) note(exchange Exchange) {
 type Beacon struct {
 	url    string
 	blobs  *Blobs
-	broken atomic.Bool // it answers every request for blobs with 500
+	broken atomic.Bool // it answers every request for blobs with 404
 }
 
 func (s *Testbed) startBlobBeacon() *Beacon {
@@ -49,7 +49,7 @@ func (b *Beacon) ServeHTTP(out http.ResponseWriter, in *http.Request) {
 			}
 		}
 		if b.broken.Load() || len(blobs) == 0 {
-			http.Error(out, "no blobs", http.StatusInternalServerError)
+			http.Error(out, "no blobs", http.StatusNotFound)
 			return
 		}
 		data = blobs

@@ -16,6 +16,8 @@ type Link struct {
 	url, target string
 	inspect     func(Exchange) // if not nil, it runs before the caller gets the response
 	requests    atomic.Int64   // so far, answered or not
+	// If set, the target gets its result in place of the request.
+	rewrite atomic.Pointer[func(request []byte) []byte]
 
 	mutex  sync.Mutex
 	faults []LinkFault
@@ -32,16 +34,18 @@ type Exchange struct {
 type LinkFault struct {
 	words   []string
 	delay   time.Duration // of the response; the target gets the request at once
+	held    time.Duration // the target gets the request only after this time
 	severed bool
 	refused bool // with HTTP 429
 }
 
 // These words select op-node's calls to its engine.
 const (
-	forkChoice = "engine_forkchoiceUpdated"
-	beginBlock = "suggestedFeeRecipient" // only a fork choice with attributes has it
-	sealBlock  = "engine_getPayload"
-	readHead   = "eth_getBlockByNumber"
+	forkChoice  = "engine_forkchoiceUpdated"
+	beginBlock  = "suggestedFeeRecipient" // only a fork choice with attributes has it
+	sealBlock   = "engine_getPayload"
+	importBlock = "engine_newPayload"
+	readHead    = "eth_getBlockByNumber"
 )
 
 func (s *Testbed) link(target string, inspect func(Exchange)) *Link {
@@ -69,6 +73,8 @@ func (s *Testbed) serve(handler http.Handler) string {
 func (l *Link) slow(delay time.Duration, words ...string) {
 	l.add(LinkFault{words: words, delay: delay})
 }
+
+func (l *Link) hold(time time.Duration, words ...string) { l.add(LinkFault{words: words, held: time}) }
 
 func (l *Link) cut(words ...string) { l.add(LinkFault{words: words, severed: true}) }
 
@@ -99,7 +105,7 @@ func (l *Link) faultOf(request []byte) (all LinkFault) {
 	defer l.mutex.Unlock()
 	for _, fault := range l.faults {
 		if !slices.ContainsFunc(fault.words, func(word string) bool { return !bytes.Contains(request, []byte(word)) }) {
-			all = LinkFault{delay: max(all.delay, fault.delay), severed: all.severed || fault.severed, refused: all.refused || fault.refused}
+			all = LinkFault{delay: max(all.delay, fault.delay), held: max(all.held, fault.held), severed: all.severed || fault.severed, refused: all.refused || fault.refused}
 		}
 	}
 	return all
@@ -116,6 +122,14 @@ func (l *Link) ServeHTTP(out http.ResponseWriter, in *http.Request) {
 	if fault.refused {
 		http.Error(out, "too many requests", http.StatusTooManyRequests)
 		return
+	}
+	select {
+	case <-time.After(fault.held):
+	case <-in.Context().Done():
+		return
+	}
+	if rewrite := l.rewrite.Load(); rewrite != nil {
+		request = (*rewrite)(request)
 	}
 	due := time.After(fault.delay)
 	onward, _ := http.NewRequestWithContext(in.Context(), in.Method, l.target+in.URL.Path, bytes.NewReader(request))
