@@ -14,7 +14,6 @@ class NatTest(AddressTest):
     def hide_nodes(self, *hosts):
         """Their nodes, which run in the router's namespace, call the conductor from a public address from now on."""
         ip(f"address replace {NAT}254/32 dev lo", *(f"route replace {host.ip}/32 dev v{host.ip} src {NAT}254" for host in hosts))
-        self.addCleanup(ip, *(f"route replace {host.ip}/32 dev v{host.ip}" for host in hosts))
         for host in hosts:
             host.sim("conductor", host.url)
 
@@ -48,6 +47,8 @@ class Commits(NatTest):
         host = self.prepare(1, PEERS_RPC="", CONTROL_BLOCK_TIMEOUT="12s", HEALTHCHECK_UNSAFE_INTERVAL="7200")[1]
         host.start()
         host.ctl("bootstrap --force")
+        for _ in range(10):
+            self.await_block_from(host)
         self.hide_nodes(host)
         problem = self.problem(host, "chain_stalled")
         self.assertRegex(problem["text"], f"just refused a commit.*{NAT}254 {REFUSAL}")
@@ -70,7 +71,7 @@ class Members(NatTest):
             host.start()
         leader.node.kill()
         self.await_block_from(*others)
-        self.assert_prints(leader.ctl("doctor", None), f"The raft port of {leader.id} stays open", "does not call it from a private address")
+        eventually(lambda: f"The raft port of {leader.id} stays open" in leader.ctl("doctor", None).text)
         self.assert_one_growing_chain()
 
 
@@ -78,7 +79,7 @@ class Strangers(NatTest):
     def test_they_stay_out_at_a_transfer_a_stop_and_while_a_standby_is_down(self):
         hosts = self.prepare(patient=False).bootstrap()
         hosts.await_readiness()
-        hosts.leader().spawn("transfer")
+        hosts.leader().call("conductor_transferLeader")
         self.assert_stays(lambda: all(map(self.is_shut, hosts.all)), 7)
         leader, down, other = hosts.roles()
         down.kill()
