@@ -20,6 +20,8 @@ const (
 	laggingL1    = "l1-lag"
 	standbyFlags = "standby-flags"
 	hungImport   = "hung-import"
+	wrongPorts   = "wrong-ports"
+	behindNAT    = "nat"
 
 	blocksUnpublished = "blocks_unpublished"
 
@@ -28,7 +30,8 @@ const (
 	figuresSpan   = 75 * time.Second // for which a cluster that does not react is watched
 )
 
-var audienceCases = []string{failedSigner, silentSplit, missedFork, flagsLost, blobsLost, keyChange, laggingL1, standbyFlags, hungImport}
+var audienceCases = []string{failedSigner, silentSplit, missedFork, flagsLost, blobsLost, keyChange, laggingL1, standbyFlags, hungImport,
+	wrongPorts, behindNAT}
 
 // AudienceCase is one fault on a chain of its own.
 type AudienceCase struct {
@@ -54,8 +57,8 @@ func runAudience(s settings) bool {
 		case s.onlyCase != "" && s.onlyCase != name:
 		case s.become[0] == opConductor && name != failedSigner && name != silentSplit && name != hungImport:
 			report("skipped: %s needs conductorctl", name)
-		case name == silentSplit:
-			passed = runSilentSplit() && passed
+		case name == silentSplit || name == behindNAT:
+			passed = runWithFirewall(name) && passed
 		default:
 			passed = playAudienceCase(s, name) && passed
 		}
@@ -78,14 +81,14 @@ func playAudienceCase(s settings, name string) bool {
 	if name == standbyFlags {
 		setup.noBatcher = false
 	}
-	setup.readsKeyOften = name == keyChange
+	setup.readsKeyOften, setup.translated = name == keyChange, name == behindNAT
 	if s.members[0] == opConductor {
 		setup.column = columnDropIn
 	}
 	play := map[string]func(*AudienceCase){failedSigner: (*AudienceCase).failSigner, silentSplit: (*AudienceCase).splitSilently,
 		missedFork: (*AudienceCase).missFork, flagsLost: (*AudienceCase).loseFlags, blobsLost: (*AudienceCase).loseBlobs,
 		keyChange: (*AudienceCase).changeKey, laggingL1: (*AudienceCase).lagBehindL1, standbyFlags: (*AudienceCase).misconfigureStandbys,
-		hungImport: (*AudienceCase).hangImport}[name]
+		hungImport: (*AudienceCase).hangImport, wrongPorts: (*AudienceCase).misdirectStandbys, behindNAT: (*AudienceCase).failOverBehindNAT}[name]
 	return onNewChain(s, setup, func(c *Cluster) {
 		a := &AudienceCase{Cluster: c, leader: c.sequencer(), verifier: c.outsiders[0], audience: c.watchEngines()}
 		a.awaitVerifier()

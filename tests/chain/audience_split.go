@@ -1,9 +1,7 @@
 package main
 
 import (
-	"fmt"
 	"os/exec"
-	"strings"
 	"time"
 )
 
@@ -12,8 +10,8 @@ import (
 
 const soundLeaderSpan = 90 * time.Second
 
-func findIptables() (path string, found bool) {
-	for _, name := range []string{"iptables", "/usr/sbin/iptables"} {
+func findNetworkTool(program string) (path string, found bool) {
+	for _, name := range []string{program, "/usr/sbin/" + program} {
 		if path, err := exec.LookPath(name); err == nil {
 			return path, true
 		}
@@ -21,22 +19,17 @@ func findIptables() (path string, found bool) {
 	return "", false
 }
 
-func runSilentSplit() bool {
-	if _, found := findIptables(); !found {
-		report("skipped: %s needs iptables", silentSplit)
+func runWithFirewall(name string) bool {
+	if _, found := findNetworkTool("iptables"); !found {
+		report("skipped: %s needs iptables", name)
 		return true
 	}
-	return runIsolatedCopy(silentSplit)
+	return runIsolatedCopy(name)
 }
 
 // dropPackets discards the matching TCP packets on arrival, so that the sender gets no error.
 func dropPackets(format string, arguments ...any) {
-	demandIsolation()
-	iptables, _ := findIptables()
-	rule := "--wait --append INPUT --protocol tcp " + fmt.Sprintf(format, arguments...) + " --jump DROP"
-	if output, err := exec.Command(iptables, strings.Fields(rule)...).CombinedOutput(); err != nil {
-		fail("iptables %s: %v\n%s", rule, err, output)
-	}
+	configureNetwork("iptables", "--wait --append INPUT --protocol tcp "+format+" --jump DROP", arguments...)
 }
 
 func (a *AudienceCase) splitSilently() {

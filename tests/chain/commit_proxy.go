@@ -27,7 +27,7 @@ type Commit struct {
 
 // listen returns the link that the host's node takes for its conductor.
 func (w *CommitProxy) listen(h *Host) *Link {
-	return h.testbed.link(h.plainConductorURL(), func(e Exchange) {
+	link := h.testbed.link(h.plainConductorURL(), func(e Exchange) {
 		read := readJSONCommit
 		if e.path == binaryCommitPath {
 			read = readBinaryCommit
@@ -47,6 +47,10 @@ func (w *CommitProxy) listen(h *Host) *Link {
 			(*action)(h)
 		}
 	})
+	if h.testbed.translated {
+		link.transport = translateCallsTo(h)
+	}
+	return link
 }
 
 // discard forgets the host's commits above that height, which the operator has given up. It returns how many were acknowledged.

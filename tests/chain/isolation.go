@@ -10,7 +10,7 @@ import (
 )
 
 // base-consensus runs discovery whatever its flags say. So it runs only in a network namespace that has nothing but loopback.
-// The case silent-split needs such a namespace for its firewall rules.
+// The cases silent-split and nat need such a namespace for their firewall rules.
 
 const isolatedVariable = "CHAIN_ISOLATED_COPY"
 
@@ -44,8 +44,8 @@ func runIsolatedTask(s settings) bool {
 	if failed := catch(func() { demandIsolation(); raiseLoopback() }); failed != "" {
 		quit(exitUsage, "%s", failed)
 	}
-	if isolatedTask() == silentSplit {
-		return playAudienceCase(s, silentSplit)
+	if task := isolatedTask(); task == silentSplit || task == behindNAT {
+		return playAudienceCase(s, task)
 	}
 	return compareOnBase(s)
 }

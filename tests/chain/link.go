@@ -15,7 +15,8 @@ import (
 type Link struct {
 	url, target string
 	inspect     func(Exchange) // if not nil, it runs before the caller gets the response
-	requests    atomic.Int64   // so far, answered or not
+	transport   http.RoundTripper
+	requests    atomic.Int64 // so far, answered or not
 	// If set, the target gets its result in place of the request.
 	rewrite atomic.Pointer[func(request []byte) []byte]
 
@@ -49,7 +50,7 @@ const (
 )
 
 func (s *Testbed) link(target string, inspect func(Exchange)) *Link {
-	link := &Link{target: target, inspect: inspect}
+	link := &Link{target: target, inspect: inspect, transport: transport}
 	link.url = s.serve(link)
 	return link
 }
@@ -135,7 +136,7 @@ func (l *Link) ServeHTTP(out http.ResponseWriter, in *http.Request) {
 	onward, _ := http.NewRequestWithContext(in.Context(), in.Method, l.target+in.URL.Path, bytes.NewReader(request))
 	onward.Header["Content-Type"] = in.Header["Content-Type"]
 	onward.Header["Authorization"] = in.Header["Authorization"] // only what op-node has sent
-	response, err := transport.RoundTrip(onward)
+	response, err := l.transport.RoundTrip(onward)
 	if err != nil {
 		panic(http.ErrAbortHandler)
 	}

@@ -29,6 +29,7 @@ type Setup struct {
 	remoteSigners  bool             // each member's op-node has its blocks signed by a server
 	banning        bool             // op-node bans peers with a low score, as it does by default
 	readsKeyOften  bool             // op-node reads the sequencer key from L1 every 2 s
+	translated     bool             // NAT gives the commits and the Raft connections a public address
 	blobs          *Blobs           // nil: the batcher posts calldata
 	otherNode      string           // the program in place of op-node, or empty
 	beacon         *httptest.Server // of L1; only op-node runs without one
