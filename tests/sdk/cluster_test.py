@@ -89,9 +89,11 @@ class ForeignNodes(HostsTest):
             self.assertTrue(member.lab.calls["lab_chain"])
             self.assertNotIn("event=network_", member.log())
         self.assertIn(str(DEVNET_CHAIN), self.ctl(first, "doctor", range(5)))
-        second.await_log("event=foreign_node")
+        # It has the blocks of the Raft log, so it does not stay foreign.
+        eventually(lambda: second.call("conductor_status")["nodeChain"]["chainId"] == "7" and second.call("conductor_status")["chainProven"])
+        self.assertFalse(second.call("conductor_status")["foreignNode"])
         second.lab.chain = DEVNET_CHAIN
-        second.await_log("event=own_node")
+        eventually(lambda: second.call("conductor_status")["nodeChain"]["chainId"] != "7" and second.call("conductor_status")["chainProven"])
 
     def report_heads(self, first, _second, _third):
         reached = height(first)

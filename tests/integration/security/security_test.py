@@ -179,7 +179,7 @@ class Security(HostsTest):
     def permits(self, host, method, token=None, context=None):
         status, body = self.request(host, "/", json.dumps({"jsonrpc": "2.0", "id": 1, "method": method}), token, context)
         self.assertIn(status, (200, 401), body)
-        return status == 200 and "permission denied" not in body
+        return status == 200 and "permission denied" not in json.loads(body).get("error", {}).get("message", "")
 
     def state(self):
         """All that a change of the cluster would show."""
