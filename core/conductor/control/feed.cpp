@@ -54,7 +54,7 @@ void Feed::node_seen(Instant now, const NodeSeen& seen) {
     if (!posted_.empty() && *head >= posted_.front().number && *head <= posted_.back().number)
         return imported(now, *head);
     moved_at_ = now;
-    missing_since_.reset();
+    if (*head > before) missing_since_.reset();  // a reorganisation needs no gossip
     abandon();
 }
 
