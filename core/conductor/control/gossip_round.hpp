@@ -19,8 +19,11 @@ public:
     void block_stored(Instant now, bool missing, Duration limit, const peer_status::View& peers) {
         if (missing) missing_at_ = now;
         if (now >= missing_at_ + limit) *this = {};
+        if (joined_in_ == Term{}) return;
+        // A round passes over a member that has failed shortly before. Its turn later would be a second round.
         for (const auto& row : peers.rows)
-            if (joined_in_ != Term{} && row.status.gossip_lost_in != Term{}) had_turn_.insert(row.member.id);
+            if (row.status.gossip_lost_in != Term{} || (row.status.gave_up_in != Term{} && !had_turn_.empty()))
+                had_turn_.insert(row.member.id);
     }
     /// The other members that have led in this round. One that restarts forgets its own turn.
     [[nodiscard]] const std::set<ServerId>& had_turn() const { return had_turn_; }
