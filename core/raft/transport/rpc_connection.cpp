@@ -192,8 +192,11 @@ void RpcConnection::renew(bool open_ahead) {
     wake_.cancel();
 }
 
+// A long request may well be under way, and would have to be sent again.
 bool RpcConnection::lacks_connection() const {
-    return !adopted_ && (!connection_ || connection_->closed || !connection_->proven);
+    if (adopted_ || !connection_ || connection_->closed) return !adopted_;
+    const auto& in_flight = connection_->in_flight;
+    return !connection_->proven && (in_flight.empty() || in_flight.front().size <= least_progress);
 }
 
 void RpcConnection::adopt(Dialled line) {
