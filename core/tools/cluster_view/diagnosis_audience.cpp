@@ -17,7 +17,8 @@ constexpr std::int64_t first_post_ms =
 constexpr std::int64_t catching_up_ms = 50'000;     // most leaders have caught up with the clock by then
 constexpr std::int64_t fork_warning_s = 1'209'600;  // before that, a rolling upgrade is in good time
 constexpr std::int64_t fork_critical_s = 3600;
-constexpr std::int64_t fork_forgotten_s = 86'400;  // programs differ in the old forks that they report
+constexpr std::int64_t reorganisation_spread_ms = 1000;  // between the nodes that follow one
+constexpr std::int64_t fork_forgotten_s = 86'400;        // programs differ in the old forks that they report
 
 /// The members whose node has told its facts. Those of another chain say nothing about this one.
 Members parties(const Diagnosis& d) {
@@ -122,6 +123,11 @@ bool proves_nothing(const Diagnosis& d, const Member& member, std::int64_t least
         if (event.kind == EventKind::stepped_down && event.unix_ms > 0 && own.unix_ms >= event.unix_ms)
             if (const auto ago = *own.unix_ms - event.unix_ms; ago < 2 * least_ms)
                 if (own.gossip_missing_ms || lag > 0 || own.head_age_ms >= ago) return true;
+    // A reorganisation has brought its node to the leader's head, and nobody posts the later blocks to it.
+    const auto& leader = *d.leader->report;
+    for (const auto& event : leader.events)
+        if (event.kind == EventKind::reorganisation && is_drained(member) && leader.unix_ms)
+            if (own.head_age_ms >= *leader.unix_ms - event.unix_ms - reorganisation_spread_ms) return true;
     // A node that keeps up with the leader gets its blocks by gossip, because a post comes later.
     if (lag > 0 && (has_just_started(own, least_ms) || !lately_cut_off(d, least_ms).empty())) return true;
     // A node can fetch from another what that one has from its log. It is then never ahead of that one.
