@@ -98,9 +98,13 @@ bool has_gossip(const Member& member) {
     return !member.conductord || !member.report->peer_id.empty() || member.report->counts_peers;
 }
 
-/// Its conductor cannot know yet for how long its node has lacked gossip.
+/// Its conductor cannot know yet for how long its node has lacked gossip. A paused one has posted no blocks.
 bool has_just_started(const Report& report, std::int64_t least_ms) {
-    return report.watched_ms && *report.watched_ms < least_ms + first_post_ms;
+    const auto needed_ms = least_ms + first_post_ms;
+    return (report.watched_ms && *report.watched_ms < needed_ms) ||
+           std::ranges::any_of(report.events, [&](const Event& event) {
+               return event.kind == EventKind::resumed && report.unix_ms < event.unix_ms + needed_ms;
+           });
 }
 
 /// The standbys that lacked gossip for `least_ms` before they fell silent or restarted, as the leader recalls.

@@ -84,7 +84,8 @@ add_test(NAME sim_hosts_ledger COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check_ledger.
 set_tests_properties(sim_hosts sim_hosts_advice sim_hosts_relay sim_hosts_repeat sim_hosts_replay sim_hosts_ledger PROPERTIES TIMEOUT 900 LABELS sim)
 # A standby restarts or dies while no gossip arrives.
 add_test(NAME sim_hosts_gossip_storm_5168 COMMAND sim_hosts --story gossip_storm --seed 5168)
-set_tests_properties(sim_hosts_gossip_storm_5168 PROPERTIES LABELS sim)
+add_test(NAME sim_hosts_sound_signer_is_paused_478 COMMAND sim_hosts --story sound_signer_is_paused --seed 478)  # or is resumed
+set_tests_properties(sim_hosts_gossip_storm_5168 sim_hosts_sound_signer_is_paused_478 PROPERTIES LABELS sim)
 # The successor is still catching up over a thin link.
 foreach(seed IN ITEMS 7281 7399)
   add_test(NAME sim_hosts_rolling_restart_${seed} COMMAND sim_hosts --story rolling_restart --seed ${seed})

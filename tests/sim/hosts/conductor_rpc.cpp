@@ -63,7 +63,10 @@ void Conductor::serve(const RpcRequest& request, const Respond<RpcAnswer>& respo
              param(0)["reason"].string().value_or(""), param(0)["drain"].boolean() == true,
              param(0).is_object() ? control::PauseLasts::until_resume : control::PauseLasts::until_restart},
             done);
-    if (method == "conductor_resume") return member_.orders().resume(done);
+    if (method == "conductor_resume") {
+        member_.history().operator_call(method, "[]", request.caller);
+        return member_.orders().resume(done);
+    }
     if (method == "conductor_overrideLeader") {
         control::LeaderOverride order{param(0).boolean() == true, std::nullopt, request.caller};
         if (const auto seconds = param(1).i64()) order.lasts = std::chrono::seconds{*seconds};
