@@ -74,6 +74,8 @@ func (a *AudienceCase) misconfigureStandbys() {
 	a.restartNodeWith(one, url(a.testbed.port()))
 	a.awaitOK()
 	a.demandOfDoctor(one, "does not reach a conductor")
+	one.node.kill() // it would finish dialling for the probe first
+	a.revive(one)
 	for _, other := range []*Host{two, a.leader} {
 		a.restartNodeWith(one, other.toConductor.url)
 		a.awaitOK()
