@@ -14,6 +14,7 @@
 #include "core/daemon/daemon.hpp"
 #include "core/daemon/startup/host_checks.hpp"
 #include "core/lib/base/text.hpp"
+#include "core/lib/resources/resources.hpp"
 #include "core/lib/runtime/logging.hpp"
 #include "core/plugin/isolation/child_main.hpp"
 #include "core/plugin/isolation/process.hpp"
@@ -42,16 +43,6 @@ bool processor_suffices() {
 /// still use these tables. Only the first call to OpenSSL can turn that off.
 void keep_openssl_at_exit() {
     ::OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
-}
-
-/// Raises the limit, as Go's runtime does. With the usual 1024, idle clients could use up the descriptors and
-/// the next log segment could not be opened.
-void allow_more_descriptors() {
-    constexpr rlim_t enough = 65536;
-    rlimit limit{};
-    if (::getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur >= enough) return;
-    limit.rlim_cur = std::min(limit.rlim_max, enough);
-    static_cast<void>(::setrlimit(RLIMIT_NOFILE, &limit));  // a failure keeps the old limit
 }
 
 /// Once a process has threads, each growth of its descriptor table blocks the caller for 10 to 20 ms.
@@ -122,6 +113,7 @@ int main(int argc, char** argv) {
     keep_openssl_at_exit();
     if (argc >= 2 && argv[0] == plugin::isolation::child_name)
         plugin::isolation::run_child({argv, argv + argc});
+    // With the usual 1024, idle clients could use them up, and the next log segment could not be opened.
     allow_more_descriptors();
     grow_descriptor_table();
     return_large_buffers();

@@ -7,6 +7,9 @@
 
 namespace conductor {
 
+/// Raises the soft limit, as Go's runtime does, and returns it.
+std::size_t allow_more_descriptors();
+
 /// Holds spare descriptors open, if there is room for twice as many. Returns false while it has none because
 /// they were needed. Only the daemon calls this.
 bool keep_spare_descriptors();
