@@ -22,6 +22,7 @@ string(REGEX REPLACE "(STORAGE_DIR=/var/lib/conductord|StateDirectory=conductord
 string(REPLACE "RuntimeDirectory=conductord" "RuntimeDirectory=conductord-%i" unit "${unit}")
 string(REPLACE "EnvironmentFile=-/etc/conductord/"
   "Environment=OP_CONDUCTOR_CONFIG=/etc/conductord/%i/conductord.toml\nEnvironmentFile=/etc/conductord/%i/" unit "${unit}")
+string(REPLACE "Type=notify" "Type=notify\nSyslogIdentifier=conductord@%i" unit "${unit}")
 string(REPLACE "systemctl edit conductord" "systemctl edit conductord@NAME" unit "${unit}")
 file(GENERATE OUTPUT "${CMAKE_CURRENT_BINARY_DIR}/conductord@.service" CONTENT "${unit}")
 
