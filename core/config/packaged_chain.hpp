@@ -9,6 +9,9 @@ namespace conductor::config {
 
 inline constexpr const char* packaged_storage = "/var/lib/conductord";
 inline constexpr const char* packaged_configuration = "/etc/conductord/";
+inline constexpr const char* packaged_profiles = "/etc/conductord/networks.d";
+/// Begins the name of an instance's own user and group. That user's home is the instance's storage.
+inline constexpr const char* instance_user_prefix = "conductord-";
 
 struct PackagedChain {
     std::string instance{};  ///< empty for the plain unit

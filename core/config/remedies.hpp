@@ -2,6 +2,7 @@
 // where the calling process runs. Any thread.
 #pragma once
 
+#include <grp.h>
 #include <unistd.h>
 
 #include <cstdlib>
@@ -34,8 +35,12 @@ namespace conductor::config {
 /// `packaged_configuration`, so it has the group already.
 [[nodiscard]] inline std::string configuration_advice(const std::string& path, bool reads_directory) {
     if (in_container() || !path.starts_with(packaged_configuration)) return {};
+    const auto* own = ::getgrgid(::getegid());
+    const std::string group = own != nullptr && std::string_view{own->gr_name}.starts_with(instance_user_prefix)
+                                  ? own->gr_name
+                                  : "conductord";
     if (reads_directory)
-        return "; the group conductord must be able to read it: chgrp -R conductord " + path +
+        return "; the group " + group + " must be able to read it: chgrp -R " + group + " " + path +
                " && chmod -R g+rX " + path;
     return "; a user other than root needs the group conductord: usermod -aG conductord USER";
 }

@@ -1,13 +1,18 @@
 #include "core/plugin/process/account.hpp"
 
+#include <fcntl.h>
 #include <grp.h>
 #include <pwd.h>
+#include <sched.h>
+#include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <climits>
 #include <system_error>
+
+#include "core/config/packaged_chain.hpp"
 
 namespace conductor::plugin {
 namespace {
@@ -25,6 +30,32 @@ Account account_of(const passwd& entry) {
 Account account_of(uid_t uid, gid_t gid_if_unknown) {
     const auto* entry = ::getpwuid(uid);
     return entry != nullptr ? account_of(*entry) : Account{uid, gid_if_unknown};
+}
+
+/// Replaces `shared` by an empty directory that has only those of `kept` which exist.
+bool show_only(const char* shared, const std::vector<std::string>& kept) {
+    std::vector<std::pair<std::string, int>> sources;
+    for (const auto& path : kept)
+        if (const int source = ::open(path.c_str(), O_PATH | O_CLOEXEC); source >= 0)
+            sources.emplace_back(path, source);
+    bool shown = ::mount("tmpfs", shared, "tmpfs", MS_NOSUID | MS_NODEV, "mode=755") == 0;
+    for (const auto& [path, source] : sources) {
+        const auto link = "/proc/self/fd/" + std::to_string(source);
+        shown = shown && ::mkdir(path.c_str(), 0) == 0 &&
+                ::mount(link.c_str(), path.c_str(), nullptr, MS_BIND | MS_REC, nullptr) == 0;
+        ::close(source);
+    }
+    return shown;
+}
+
+// The user of an instance cannot pass through the directories that all chains share. The group that can would
+// also open the plain unit's keys. So this thread and its later ones get the view that the service has.
+bool see_as_instance(const Account& account) {
+    const config::PackagedChain chain{std::filesystem::path{account.home}.filename()};
+    if (!account.name.starts_with(config::instance_user_prefix) || account.home != chain.storage()) return true;
+    return ::unshare(CLONE_NEWNS) == 0 && ::mount(nullptr, "/", nullptr, MS_REC | MS_SLAVE, nullptr) == 0 &&
+           show_only(config::packaged_configuration, {chain.configuration(), config::packaged_profiles}) &&
+           show_only(config::packaged_storage, {chain.storage()});
 }
 
 }  // namespace
@@ -53,8 +84,8 @@ Result<void, ErrorText> become(const Account& account) {
     if (::geteuid() != 0) return {};
     int death_signal = 0;  // the kernel clears it when the user changes
     ::prctl(PR_GET_PDEATHSIG, &death_signal);
-    if (::setgroups(account.groups.size(), account.groups.data()) != 0 || ::setgid(account.gid) != 0 ||
-        ::setuid(account.uid) != 0) {
+    if (!see_as_instance(account) || ::setgroups(account.groups.size(), account.groups.data()) != 0 ||
+        ::setgid(account.gid) != 0 || ::setuid(account.uid) != 0) {
         const auto why = std::generic_category().message(errno);
         return ErrorText{"cannot become " + account.shown() + ": " + why};
     }

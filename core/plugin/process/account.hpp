@@ -30,6 +30,7 @@ struct Account {
 [[nodiscard]] std::optional<Account> owner_unless_root(const std::filesystem::path& file);
 
 /// Changes the user and the groups of all threads for good. Does nothing unless the process is root.
+/// As the user of an instance, the calling thread then sees no other chain's directories.
 [[nodiscard]] Result<void, ErrorText> become(const Account& account);
 
 }  // namespace conductor::plugin
