@@ -81,7 +81,8 @@ std::vector<FileNetwork> networks_in(const Context& context, const TomlTable& ro
     for (const auto& entry : typed_value<TomlTable>(*networks, "tables [networks.NAME]").entries) {
         const auto* list = typed_value<TomlTable>(entry, "a table").find("sequencers");
         if (list == nullptr) throw file_error(entry, "the key sequencers is missing");
-        check_keys(context, *entry.node.as<TomlTable>(), {"sequencers"});
+        check_keys(context, *entry.node.as<TomlTable>(),
+                   {"sequencers", "cert_path", "token_file", "client_cert", "client_key"});
         FileNetwork network{entry.key};
         for (const auto& item : typed_value<config::TomlArray>(*list, "a list of ids")) {
             const auto* id = item.as<std::string>();
@@ -156,6 +157,23 @@ FileMember read_file_member(const Context& context, const TomlEntry& entry, cons
             address_error};
 }
 
+std::optional<std::string> path_at(const TomlTable& table, std::string_view key, const std::string& file) {
+    const auto path = string_at(table, key);
+    if (path.empty()) return std::nullopt;
+    return (std::filesystem::path{file}.parent_path() / path).lexically_normal();
+}
+
+// A flag wins over the network's own keys. A variable does not, because it may be meant for another chain.
+void read_credentials(const Context& context, const TomlTable& network, ClusterFile& file) {
+    if (const auto own = path_at(network, "cert_path", file.path); own && !context.is_typed("--cert")) {
+        file.certificates = *own;
+        file.own_authority = true;
+    }
+    if (context.is_typed("--token-file") || context.is_typed("--client-cert")) return;
+    file.credentials = {path_at(network, "token_file", file.path), path_at(network, "client_cert", file.path),
+                        path_at(network, "client_key", file.path)};
+}
+
 }  // namespace
 
 const FileMember* ClusterFile::find(const std::string& id) const {
@@ -167,11 +185,15 @@ ClusterFile read_cluster_file(const Context& context) {
     ClusterFile file{cluster_file_path(context), context.value("--cert")};
     if (file.path.empty()) return file;
     const auto root = parse_cluster_file(context, file.path);
-    if (const auto pem = string_at(root, "cert_path"); file.certificates.empty() && !pem.empty())
-        file.certificates = (std::filesystem::path{file.path}.parent_path() / pem).lexically_normal();
+    if (file.certificates.empty()) file.certificates = path_at(root, "cert_path", file.path).value_or("");
     for (const auto& network : networks_in(context, root)) file.networks.push_back(network.name);
     file.network = file.networks.size() == 1 ? file.networks.front() : context.value("--network");
-    for (const auto& id : ids_of_network(context, root, file.path, context.value("--network"))) {
+    const auto ids = ids_of_network(context, root, file.path, context.value("--network"));
+    if (!file.network.empty())
+        read_credentials(context,
+                         *root.find("networks")->node.as<TomlTable>()->find(file.network)->node.as<TomlTable>(),
+                         file);
+    for (const auto& id : ids) {
         const auto& entry = *sequencer_tables(root).find(id);
         auto member = read_file_member(context, entry, file.certificates);
         for (const auto& other : file.members) {
@@ -183,7 +205,8 @@ ClusterFile read_cluster_file(const Context& context) {
         file.members.push_back(std::move(member));
     }
     // With an https URL this was an error already.
-    if (!context.has("--cert") && !file.certificates.empty() && !config::disk_files().exists(file.certificates))
+    if (!context.has("--cert") && !file.own_authority && !file.certificates.empty() &&
+        !config::disk_files().exists(file.certificates))
         context.warn(place_of(*root.find("cert_path")) + ": " + file.certificates + " does not exist");
     return file;
 }

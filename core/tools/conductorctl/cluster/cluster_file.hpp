@@ -22,12 +22,23 @@ struct FileMember {
     std::optional<CommandError> raft_address_error{};  ///< to be thrown where the address is needed
 };
 
+/// The paths of what the tool shows to a conductor. Each may be absent.
+struct CredentialFiles {
+    std::optional<std::string> token{};
+    std::optional<std::string> certificate{};
+    std::optional<std::string> key{};
+
+    [[nodiscard]] bool any() const { return token || certificate; }
+};
+
 struct ClusterFile {
     std::string path{};                 ///< empty: no file is in use
     std::string certificates{};         ///< PEM file of the trusted authorities; empty: the system's
     std::vector<FileMember> members{};  ///< of the chosen network
     std::vector<std::string> networks{};
-    std::string network{};  ///< the chosen one; empty if the file names none
+    std::string network{};          ///< the chosen one; empty if the file names none
+    CredentialFiles credentials{};  ///< that network's own
+    bool own_authority{false};      ///< `certificates` is that network's own
 
     [[nodiscard]] const FileMember* find(const std::string& id) const;
 };

@@ -15,17 +15,15 @@
 namespace conductor::conductorctl {
 namespace {
 
-std::string token_of_option(const Context& context) {
-    const auto path = context.value("--token-file");
+std::string token_of_file(const std::string& path, const std::string& source) {
     // The value is not shown: a user may have given the token instead of its file.
     if (const auto file = config::disk_files().read(path); !file)
-        throw CommandError{"--token-file: " + file.error().text, {}, exit_usage};
+        throw CommandError{source + ": " + file.error().text, {}, exit_usage};
     auto token = config::read_token(path);
     if (token.empty() || !std::ranges::all_of(token, [](char c) { return c > ' ' && c <= '~'; }))
-        throw CommandError{
-            "--token-file: the first line of " + path + " must be one token, without name or role",
-            {},
-            exit_usage};
+        throw CommandError{source + ": the first line of " + path + " must be one token, without name or role",
+                           {},
+                           exit_usage};
     return token;
 }
 
@@ -38,35 +36,48 @@ Result<std::string, std::vector<std::string>> local_operator_token(const std::st
 }
 
 // With --rpc or a cluster file, a command needs no local configuration. Session reports a missing file.
-std::optional<config::LocalDaemon> local_daemon_if_any(const Context& context) {
+std::optional<config::LocalDaemon> local_daemon_if_any(const Context& context, const ClusterFile& file) {
     try {
-        return context.local_daemon();
+        auto local = context.local_daemon();
+        // The other networks of a file may belong to other customers, who must not get this chain's token.
+        const bool of_other_network = file.networks.size() > 1 && !context.is_typed("--env-file") &&
+                                      file.find(local.settings.raft.server_id) == nullptr;
+        return of_other_network ? std::nullopt : std::optional{std::move(local)};
     } catch (const CommandError&) {
         return std::nullopt;
     }
 }
 
+CredentialFiles files_of_options(const Context& context) {
+    const auto path = [&](const char* option) {
+        return context.has(option) ? std::optional{context.value(option)} : std::nullopt;
+    };
+    return {path("--token-file"), path("--client-cert"), path("--client-key")};
+}
+
 /// Collects the parts of OwnCredentials. A local file that cannot be used is a problem, not an error, because
 /// an open cluster needs none of them.
 struct CredentialSearch {
-    CredentialSearch(const Context& context, const std::string& authority)
-        : local{local_daemon_if_any(context)},
-          given{context.has("--token-file") || context.has("--client-cert")},
-          local_authority{!context.has("--cert") && !setting("tls.ca").empty()},
-          ca{local_authority ? setting("tls.ca") : authority, local_authority         ? "tls.ca"
-                                                              : context.has("--cert") ? "--cert"
-                                                                                      : "cert_path"} {}
+    CredentialSearch(const Context& context, const ClusterFile& file)
+        : local{local_daemon_if_any(context, file)},
+          of_network{file.credentials.any()},
+          files{of_network ? file.credentials : files_of_options(context)},
+          local_authority{!context.has("--cert") && !file.own_authority && !setting("tls.ca").empty()},
+          ca{file.certificates, context.has("--cert") && !file.own_authority ? "--cert" : "cert_path"} {
+        if (local_authority) ca = {setting("tls.ca"), "tls.ca"};
+    }
 
     [[nodiscard]] std::string setting(std::string_view name) const {
         return local ? local->settings.values.text(name) : "";
     }
 
-    void take_options(const Context& context) {
-        if (context.has("--token-file")) own.token = token_of_option(context);
-        const PemFile cert{context.value("--client-cert"), "--client-cert"};
-        const auto key =
-            context.has("--client-key") ? PemFile{context.value("--client-key"), "--client-key"} : cert;
-        if (context.has("--client-cert") && (cert.path.empty() || ca.path.empty()))
+    void take_files() {
+        if (files.token) own.token = token_of_file(*files.token, of_network ? "token_file" : "--token-file");
+        const PemFile cert{files.certificate.value_or(""), of_network ? "client_cert" : "--client-cert"};
+        const auto key = files.key ? PemFile{*files.key, of_network ? "client_key" : "--client-key"} : cert;
+        if (of_network && files.certificate && ca.path.empty())
+            throw CommandError{"client_cert needs the network's cert_path", {}, exit_usage};
+        if (files.certificate && (cert.path.empty() || ca.path.empty()))
             throw CommandError{
                 cert.path.empty() ? "--client-cert is empty" : "--client-cert needs the cluster's CA",
                 "Give the certificate with --client-cert FILE, and the CA with --cert FILE.", exit_usage};
@@ -96,7 +107,8 @@ struct CredentialSearch {
     }
 
     std::optional<config::LocalDaemon> local;
-    bool given;  ///< the options name a credential, so the daemon's are not used
+    bool of_network;        ///< the source of `files`
+    CredentialFiles files;  ///< if there is one, the daemon's are not used
     bool local_authority;
     PemFile ca;
     http::OwnCredentials own{};
@@ -106,7 +118,7 @@ struct CredentialSearch {
 
 std::string hint_for(const CredentialSearch& search) {
     std::string out;
-    if (search.given) {
+    if (search.files.any()) {
         out =
             "The credential must be in the member's auth.file, with the role operator, or monitor for reading.";
     } else if (!search.own.token.empty()) {
@@ -119,26 +131,26 @@ std::string hint_for(const CredentialSearch& search) {
         out = "Run the command " + config::remedies().beside_daemon + ", or give --token-file FILE.";
     }
     if (!search.own.tls.trust) out += " For TLS, give the cluster's CA with --cert FILE.";
-    if (!search.given && search.local && !search.local->problems.empty())
+    if (!search.files.any() && search.local && !search.local->problems.empty())
         out += " Not read: " + text::join(search.local->problems, "; ");
     return out;
 }
 
 }  // namespace
 
-Credentials::Credentials(const Context& context, const std::string& authority) {
+Credentials::Credentials(const Context& context, const ClusterFile& file) {
     if (context.has("--client-key") && !context.has("--client-cert"))
         throw CommandError{"--client-key needs --client-cert", {}, exit_usage};
-    CredentialSearch search{context, authority};
-    if (search.given) {
-        search.take_options(context);
+    CredentialSearch search{context, file};
+    if (search.files.any()) {
+        search.take_files();
     } else {
         search.take_local_daemon();
     }
     for (const auto& problem : search.problems)
         context.warn("cannot use the local daemon's credentials: " + problem);
     hint_ = hint_for(search);
-    if (context.has("--client-cert")) client_certificate_ = search.own.tls.trust;
+    if (search.files.certificate) client_certificate_ = search.own.tls.trust;
     if (search.own.tls.trust) {
         // Members without TLS stay in reach while the cluster is being locked. Once it is, nobody on the path
         // can get the token by breaking the handshake.

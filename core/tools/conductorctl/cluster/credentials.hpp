@@ -5,15 +5,15 @@
 #include <string>
 
 #include "core/lib/http/endpoint.hpp"
-#include "core/tools/conductorctl/context.hpp"
+#include "core/tools/conductorctl/cluster/cluster_file.hpp"
 
 namespace conductor::conductorctl {
 
 class Credentials {
 public:
-    /// Takes those of the options, or else those of the local daemon. `authority` is the file of `--cert` or
-    /// `cert_path`. Throws if a file of an option cannot be used.
-    Credentials(const Context& context, const std::string& authority);
+    /// Takes those of the file's network, or else of the options, or else of the local daemon. Throws if a file
+    /// of the first two cannot be used.
+    Credentials(const Context& context, const ClusterFile& file);
 
     /// For an address that the operator has written.
     [[nodiscard]] http::Endpoint for_named(http::Endpoint conductor) const;

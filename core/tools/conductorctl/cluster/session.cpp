@@ -87,10 +87,11 @@ Session::Session(const Context& context)
       real_{context.surroundings == nullptr ? real_surroundings() : nullptr},
       surroundings_{context.surroundings != nullptr ? *context.surroundings : *real_},
       file_{read_cluster_file(context)},
-      credentials_{context, file_.certificates},
+      credentials_{context, file_},
       address_hint_{
           "Check that conductord runs and that this is its rpc.port, or give another member with --rpc URL."} {
-    if (context.has("--cert")) trust_ = value_or_fail(TlsTrust::make(file_.certificates), exit_usage);
+    if (context.has("--cert") || file_.own_authority)
+        trust_ = value_or_fail(TlsTrust::make(file_.certificates), exit_usage);
     // A file given as the argument names the whole cluster, so --rpc and its variable are ignored.
     const auto lists = context.has("CLUSTER_FILE") ? std::vector<std::string>{} : context.list("--rpc");
     for (const auto& list : lists) {

@@ -89,7 +89,7 @@ namespace conductor::conductorctl {
 
 int run_monitor(const Context& context) {
     auto config = monitor::read_config(context.value("FILE"), context.value("--cert"));
-    const Credentials credentials{context, context.value("--cert")};
+    const Credentials credentials{context, {.certificates = context.value("--cert")}};
     for (auto& [name, node] : config.nodes) node = credentials.for_named(std::move(node));
     logging::configure({.level = config.log_level,
                         .format = context.json() ? logging::Format::json : logging::Format::text,
