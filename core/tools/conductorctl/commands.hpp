@@ -46,6 +46,13 @@ int revert(const Context& context);
 int run_doctor(const Context& context);
 int run_monitor(const Context& context);
 
+// host/
+int check_configuration(const Context& context);
+int instance_create(const Context& context);
+int instance_remove(const Context& context);
+/// Any command with `--all-networks`.
+int run_on_all_networks(const Context& context);
+
 // secure/
 int secure_init(const Context& context);
 

@@ -14,6 +14,7 @@
 #include "core/lib/base/masked_url.hpp"
 #include "core/tools/conductorctl/cli/command_table.hpp"
 #include "core/tools/conductorctl/cluster/selection.hpp"
+#include "core/tools/conductorctl/commands.hpp"
 
 #ifndef CONDUCTOR_VERSION
 #error "CONDUCTOR_VERSION comes from the build"
@@ -224,7 +225,7 @@ int run_command_line(Context& context, std::vector<std::string> words) {
     if (context.has("CLUSTER_FILE") && !context.is_typed("--cluster"))
         context.repeat_in_fixes("--cluster", context.list("CLUSTER_FILE"));
     select_chain(context);
-    return command->run(context);
+    return context.has("--all-networks") ? run_on_all_networks(context) : command->run(context);
 }
 
 std::vector<std::string> member_ids(std::vector<std::string> options) {

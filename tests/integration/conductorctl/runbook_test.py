@@ -75,9 +75,6 @@ class Runbook(HostsTest):
                 host.sim("restart", 300)
             case ["systemctl", "status", "conductord"]:
                 self.assertIsNone(host.daemon.poll())
-            case ["sudo", "systemd-run", *options, "conductord", flag]:
-                self.assertIn(f"EnvironmentFile={host.env_file}", options)
-                subprocess.run([host.program, flag], env={**ENVIRONMENT, **host.variables}, check=True, capture_output=True)
             case ["sudo", "rm" | "mv" as program, *words] if Path(words[-1]).is_relative_to(host.folder):
                 subprocess.run([program, *words], check=True)
             case ["sudo", "sed", "-i", script, path] if Path(path) == host.env_file:

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "core/lib/base/text.hpp"
+#include "core/lib/base/utf8.hpp"
 #include "core/tools/cluster_view/diagnosis.hpp"
 #include "core/tools/cluster_view/progress.hpp"
 #include "core/tools/conductorctl/change/steps.hpp"
@@ -11,6 +12,8 @@ namespace conductor::conductorctl {
 namespace {
 
 constexpr std::int64_t unknown_argument_code = -32602;
+/// Ends the reason of a drain that has found its member paused. Every version of the daemon keeps a reason.
+constexpr std::string_view paused_before{" (paused before)"};
 
 // op-conductor takes no argument, and keeps no record. There the pause alone shows a drain to other operators.
 void call_pause(Change& change, const std::string& id, const json::Object& order) {
@@ -169,7 +172,9 @@ void record_drain(Change& change, const std::string& id, const std::string& reas
     change.session.refresh();
     const auto before = change.report(id);
     const bool was_drained = is_drained(change.session.member(id));
-    if (!was_drained) send_pause(change, id, reason, true);
+    const auto marked =
+        text::concat(text::cut(reason, longest_pause_reason - paused_before.size()), paused_before);
+    if (!was_drained) send_pause(change, id, before.paused ? marked : reason, true);
     change.wait(id, [](const Report& report) { return report.paused; }, "is not paused");
     if (change.forced()) return;
     settle_logs(change, id);
@@ -230,6 +235,19 @@ void plan_draining(Change& change) {
             announce_drain(change, id);
         });
     change.goal(id + " is drained and can be stopped. Afterwards: " + command_for("undrain", id));
+}
+
+// The operator of a whole host does not know why each chain's member is paused. Returns whether it stays so.
+bool plan_keeping_pause(Change& change, const std::string& id) {
+    const auto report = change.report(id);
+    const bool drained = is_drained(change.session.member(id));
+    if (!report.paused || (drained && !report.pause.value_or(report::Pause{}).reason.ends_with(paused_before)))
+        return false;
+    if (drained)
+        change.step("end the drain of " + id + ", and keep its pause",
+                    [&change, id] { send_pause(change, id, "paused before a drain", false); });
+    change.goal(id + " stays paused, because no drain has paused it.");
+    return true;
 }
 
 void note_higher_priority(Change& change, const std::string& target) {
@@ -420,10 +438,19 @@ int undrain(const Context& context) {
     Change undraining{context};
     // The only known address may be that of the daemon which is just starting.
     undraining.settle([&] { return std::ranges::any_of(undraining.cluster().members, &Member::takes_calls); });
+    // After a reboot the member may still be starting, and only its report says who has paused it.
+    if (context.has("--all-networks") && !context.has("--dry-run"))
+        undraining.settle(
+            [&] {
+                const auto* own = undraining.cluster().find(undraining.session.chosen_id());
+                return own != nullptr && own->report;
+            },
+            context.duration("--wait"));
     return undraining.run([](Change& change) {
         const auto member = change.session.member(change.session.chosen_id());  // the reports are replaced
         change.goal(member.id + " is in service.");
         if (member.starting()) (void)change.report(member.id);
+        if (change.context.has("--all-networks") && plan_keeping_pause(change, member.id)) return;
         if (member.report && member.report->overridden)
             change.refuse(member.id + " is overridden", command_for("override off", member.id));
         if (member.report && !member.report->paused && !member.report->own_override.ended &&

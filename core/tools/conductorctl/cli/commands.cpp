@@ -38,7 +38,8 @@ std::vector<Command> inspect_commands() {
          show_status,
          "Show every member, the problems and their fixes",
          "Exits with 0 if there is no problem, 3 if there is one, and 4 if no member leads. With a cluster "
-         "file of several networks, prints one line for each, and exits with the worst code.",
+         "file of several networks, or on a host with only instances, prints one line for each, and exits with "
+         "the worst code.",
          {flag_option("--watch", "Redraw until interrupted.", "-w"),
           {"--interval", Value::duration, "TIME", "Time between two redraws.", Count::optional, "1s"}}},
         {"health",
@@ -285,6 +286,26 @@ std::vector<Command> emergency_commands() {
     };
 }
 
+std::vector<Command> host_commands() {
+    const auto name = required_argument("NAME", Value::text, "The chain's name, as in conductord@NAME.");
+    return {
+        {"check", check_configuration, "Check the configuration as the service will read it",
+         "Runs conductord --check-config with the user, the files and the variables of the service. Also names "
+         "a port or a node that another chain of this host has. Exits with 1 after a mistake."},
+        {"instance create",
+         instance_create,
+         "Prepare the service of a further chain",
+         "Makes its user, its directories and its files, and says what is left to edit. Gives an existing "
+         "instance a user of its own, if it is stopped and would start as that user. A repeat changes nothing.",
+         {name}},
+        {"instance remove",
+         instance_remove,
+         "Delete the Raft log, keys and settings of a stopped instance",
+         "Lists what it deletes, and asks. Without a terminal it needs --yes.",
+         {name, yes_option(), dry_run_option()}},
+    };
+}
+
 std::vector<Command> security_commands() {
     return {
         {"secure init",
@@ -377,11 +398,14 @@ std::vector<Command> shell_commands() {
 }  // namespace
 
 const std::vector<Section>& sections() {
-    static const std::vector<Section> table{
-        {"Inspect", inspect_commands()},   {"Every day", everyday_commands()},
-        {"Members", member_commands()},    {"Emergencies", emergency_commands()},
-        {"Security", security_commands()}, {"Plugins and networks", plugin_commands()},
-        {"Shell", shell_commands()}};
+    static const std::vector<Section> table{{"Inspect", inspect_commands()},
+                                            {"Every day", everyday_commands()},
+                                            {"Members", member_commands()},
+                                            {"Emergencies", emergency_commands()},
+                                            {"This host", host_commands()},
+                                            {"Security", security_commands()},
+                                            {"Plugins and networks", plugin_commands()},
+                                            {"Shell", shell_commands()}};
     return table;
 }
 
@@ -396,6 +420,9 @@ const std::vector<Parameter>& global_options() {
         {"--network", Value::text, "NAME",
          "The chain: a network of the cluster file, or the service conductord@NAME on this host.",
          Count::optional, "", "CONDUCTORCTL_NETWORK"},
+        flag_option("--all-networks",
+                    "For status, doctor, check, drain and undrain: every chain of this host. For status and "
+                    "doctor with a cluster file: all its networks."),
         {"--cert", Value::file, "FILE",
          "PEM file of the CA certificates for https and for the members' TLS. Replaces cert_path and the local "
          "tls.ca.",

@@ -45,6 +45,8 @@ void select_chain(Context& context) {
     const bool names_daemon = typed("--rpc") || typed("--env-file") || typed("--config");
     // A cluster file and a network complete each other, so either may come from a variable.
     if (names_file || names_daemon || typed("--network")) drop_variable(context, "--rpc");
+    if (typed("--all-networks"))
+        for (const auto* option : {"--rpc", "--network"}) drop_variable(context, option);
     if (names_daemon && !names_file && !typed("--network")) {
         drop_variable(context, "--cluster");
         drop_variable(context, "--network");
@@ -60,6 +62,18 @@ void select_network(Context& context, const std::string& network) {
     context.values["--network"] = {network};
     context.repeat_in_fixes("--network", {network});
     find_env_file(context);
+}
+
+void select_local_chain(Context& context, const config::PackagedChain& chain) {
+    context.values.erase("--cluster");
+    use_env_file(context, chain.env_file());
+    if (!chain.instance.empty()) select_network(context, chain.instance);
+}
+
+bool selects_chain(const Context& context) {
+    return context.has("--rpc") || context.has("--cluster") || context.has("--network") ||
+           context.has("--config") || context.is_typed("--env-file") ||
+           context.value("--env-file") != config::PackagedChain{}.env_file();
 }
 
 std::string cluster_file_path(const Context& context) {

@@ -13,6 +13,12 @@ void select_chain(Context& context);
 /// Chooses a network of the cluster file, as `--network` does.
 void select_network(Context& context, const std::string& network);
 
+/// Chooses a chain of this host, and no cluster file.
+void select_local_chain(Context& context, const config::PackagedChain& chain);
+
+/// Whether an option or its variable names a chain or a cluster file.
+[[nodiscard]] bool selects_chain(const Context& context);
+
 /// The path of the cluster file; empty if none is in use.
 [[nodiscard]] std::string cluster_file_path(const Context& context);
 

@@ -14,6 +14,7 @@
 #include "core/lib/runtime/loopback.hpp"
 #include "core/tools/cluster_view/fitness.hpp"
 #include "core/tools/cluster_view/member_query.hpp"
+#include "core/tools/conductorctl/host/local_chains.hpp"
 #include "core/tools/local_daemon/local_daemon.hpp"
 
 namespace conductor::conductorctl {
@@ -124,6 +125,12 @@ void Session::read_local_daemon() {
               "address with --rpc URL or CONDUCTORCTL_RPC."
             : "The port is from " + local.rpc_source +
                   ". Check that conductord runs, or give another member with --rpc URL.";
+    if (real_ && local.rpc_source.empty() && local.settings.raft.server_id.empty()) {
+        std::vector<std::string> names;
+        for (const auto& other : neighbours_of(context_.packaged_chain())) names.push_back(other.name());
+        if (!names.empty())
+            address_hint_ = "Choose a chain of this host with --network: " + text::join(names) + ".";
+    }
     if (!local.problems.empty()) address_hint_ += " Not read: " + text::join(local.problems, "; ");
 }
 

@@ -9,6 +9,8 @@
 #include "core/tools/conductorctl/cluster/session.hpp"
 #include "core/tools/conductorctl/commands.hpp"
 #include "core/tools/conductorctl/doctor/checks.hpp"
+#include "core/tools/conductorctl/host/local_chains.hpp"
+#include "core/tools/conductorctl/host/service.hpp"
 #include "core/tools/conductorctl/show/status.hpp"
 
 namespace conductor::conductorctl::doctor {
@@ -99,6 +101,18 @@ std::map<std::string, MemberFacts> collect(const Session& session, Duration time
     return all;
 }
 
+void check_user(const config::PackagedChain& chain, std::vector<Finding>& findings) {
+    if (chain.instance.empty() || has_own_user(chain) || !std::filesystem::exists(chain.env_file())) return;
+    const auto command = "sudo conductorctl instance create " + chain.instance;
+    const auto shares = chain.unit() + " has no user of its own on this host";
+    if (neighbours_of(chain).empty())
+        return findings.push_back(
+            {"locks", "", Grade::ok, shares + "; before you add a chain, stop it and run: " + command});
+    findings.push_back({"locks", "", Grade::warning,
+                        shares + ", so a script of another chain can read its keys.",
+                        "Drain the member, stop the service, and run: " + command});
+}
+
 std::string grade_name(Grade grade) {
     return std::array{"ok", "skipped", "warning", "error"}.at(static_cast<std::size_t>(grade));
 }
@@ -162,8 +176,9 @@ int run_doctor(const Context& context) {
         session.connect();
     }
     const auto timeout = context.has("--timeout") ? context.duration("--timeout") : std::chrono::seconds{2};
-    const auto findings = doctor::examine(session.cluster(), problems_of(session),
-                                          doctor::collect(session, timeout), context.packaged_chain());
+    auto findings = doctor::examine(session.cluster(), problems_of(session), doctor::collect(session, timeout),
+                                    context.packaged_chain());
+    doctor::check_user(context.packaged_chain(), findings);
     (context.json() ? doctor::print_as_json : doctor::print_as_text)(context, findings);
     if (status_code(session) == exit_no_leader) return exit_no_leader;
     return std::ranges::any_of(findings, doctor::is_problem) ? exit_degraded : exit_ok;

@@ -1,22 +1,17 @@
 #include "core/tools/conductorctl/show/overview.hpp"
 
 #include <algorithm>
-#include <array>
-#include <future>
+#include <map>
 #include <utility>
 
 #include "core/tools/cluster_view/causes.hpp"
 #include "core/tools/cluster_view/progress.hpp"
 #include "core/tools/conductorctl/cluster/selection.hpp"
 #include "core/tools/conductorctl/show/status.hpp"
+#include "core/tools/local_daemon/local_daemon.hpp"
 
 namespace conductor::conductorctl {
 namespace {
-
-int worse_code(int one, int other) {
-    constexpr std::array worst_last{exit_ok, exit_degraded, exit_usage, exit_failed, exit_no_leader};
-    return std::ranges::find(worst_last, one) < std::ranges::find(worst_last, other) ? other : one;
-}
 
 // A node that is ahead of every log may have built blocks that do not count, so stored blocks come first.
 std::optional<std::uint64_t> newest_block_of(const Cluster& cluster) {
@@ -30,94 +25,88 @@ std::optional<std::uint64_t> newest_block_of(const Cluster& cluster) {
     return stored ? stored : built;
 }
 
-}  // namespace
-
-Overview::Chain::Chain(const Context& all, std::string network)
-    : name{std::move(network)},
-      context{.out = unprinted,
-              .err = unprinted,
-              .command = all.command,
-              .format = all.format,
-              .values = all.values,
-              .address_options = all.address_options,
-              .typed = all.typed} {
-    select_network(context, name);
-}
-
-void Overview::Chain::refresh() {
-    error.reset();
-    try {
-        if (!session) session.emplace(context);
-        session->refresh();
-    } catch (const CommandError& failure) {
-        session.reset();
-        error = failure;
+/// What is kept of a chain's session, whose connections must not stay open beside those of all others.
+struct Line {
+    Line() = default;
+    explicit Line(const Session& session)
+        : block{newest_block_of(session.cluster())}, status{status_json(session)} {
+        const auto& cluster = session.cluster();
+        if (cluster.leader() != nullptr) leader = cluster.leader()->id;
+        if (const auto age_ms = newest_block_age_ms(cluster)) age = cluster_view::span_text(*age_ms);
+        const auto problems = folded(problems_of(session));
+        state = {"OK", Color::green};
+        if (problems.empty()) return;
+        const auto& worst = problems.front();
+        state = {worst.critical ? "CRITICAL" : "WARNING", worst.critical ? Color::red : Color::yellow};
+        problem = std::string{name_of(worst.code)} + (worst.member.empty() ? "" : " (" + worst.member + ")");
     }
-}
 
-int Overview::Chain::code() const {
-    return session ? status_code(*session) : error.value_or(CommandError{""}).code;
-}
+    std::optional<std::uint64_t> block;
+    std::string status{"null"};
+    std::string leader{"-"};
+    std::string age{"-"};
+    std::pair<std::string, Color> state{"ERROR", Color::red};
+    std::string problem{"-"};
+};
 
-json::Object Overview::Chain::json() const {
-    json::Object out;
-    out.add("name", name).add("exitCode", code());
-    out.add("newestBlock", session ? newest_block_of(session->cluster()) : std::nullopt);
-    out.add("error", unless_empty(error ? error->what() : ""));
-    return out.raw("status", session ? status_json(*session) : "null");
-}
-
-void Overview::Chain::add_row(Table& table) const {
-    if (error)
-        table.add({name, "-", "-", "-", "ERROR", error->what()},
-                  {Color::none, Color::none, Color::none, Color::none, Color::red});
-    if (!session) return;
-    const auto& cluster = session->cluster();
-    const auto problems = folded(problems_of(*session));
-    const auto block = newest_block_of(cluster);
-    const auto age_ms = newest_block_age_ms(cluster);
-    std::pair<std::string, Color> state{"OK", Color::green};
-    if (!problems.empty()) state = {"WARNING", Color::yellow};
-    if (!problems.empty() && problems.front().critical) state = {"CRITICAL", Color::red};
-    table.add(
-        {name, cluster.leader() != nullptr ? cluster.leader()->id : "-", block ? std::to_string(*block) : "-",
-         age_ms ? cluster_view::span_text(*age_ms) : "-", state.first,
-         problems.empty() ? "-"
-                          : std::string{name_of(problems.front().code)} +
-                                (problems.front().member.empty() ? "" : " (" + problems.front().member + ")")},
-        {Color::none, Color::none, Color::none, Color::none, state.second});
-}
-
-std::optional<Overview> Overview::of_several_networks(const Context& context) {
-    if (context.has("--network") || context.has("--rpc") || cluster_file_path(context).empty())
-        return std::nullopt;
-    const auto networks = read_networks(context);
-    if (networks.size() < 2) return std::nullopt;
-    Overview out{context};
-    for (const auto& network : networks) out.chains_.emplace_back(context, network.name);
-    return out;
-}
-
-Overview::Outcome Overview::survey() {
-    std::vector<std::future<void>> surveys;
-    surveys.reserve(chains_.size());
-    for (auto& chain : chains_) surveys.push_back(std::async(std::launch::async, &Chain::refresh, &chain));
-    for (auto& one : surveys) one.get();
-
-    int code = exit_ok;
+Overview survey(const Context& context, ChainRuns& chains, bool only_problems) {
+    std::map<const ChainRun*, Line> lines;
+    for (const auto& chain : chains) lines[&chain] = {};
+    const auto& worst = run_on_each(context, chains, [&](ChainRun& chain) {
+        Session session{chain.context};
+        session.refresh();
+        lines.at(&chain) = Line{session};
+        return status_code(session);
+    });
     json::Array networks;
     Table table{{"network", "leader", "block", "age", "state", "problem"}};
-    std::string details;
-    for (const auto& chain : chains_) {
-        for (const auto& warning : chain.context.warned) context_->warn(warning);
-        if (worse_code(code, chain.code()) != code)
-            details = "\n-> " + chain.context.ready_to_paste("conductorctl status") + '\n';
-        code = worse_code(code, chain.code());
-        networks.add(chain.json());
-        chain.add_row(table);
+    for (const auto& chain : chains) {
+        if (only_problems && chain.code == exit_ok) continue;
+        const auto& line = lines.at(&chain);
+        const std::string error = chain.error ? chain.error->what() : "";
+        json::Object entry;
+        entry.add("name", chain.name).add("exitCode", chain.code).add("newestBlock", line.block);
+        networks.add(entry.add("error", unless_empty(error)).raw("status", line.status));
+        table.add({chain.name, line.leader, line.block ? std::to_string(*line.block) : "-", line.age,
+                   line.state.first, chain.error ? error : line.problem},
+                  {Color::none, Color::none, Color::none, Color::none, line.state.second});
     }
-    if (context_->json()) return {json::Object{}.add("networks", networks).text() + '\n', code};
-    return {table.text(context_->color) + details, code};
+    if (context.json()) return {json::Object{}.add("networks", networks).text() + '\n', worst.code};
+    const auto details = "\n-> " + worst.context.ready_to_paste("conductorctl status") + '\n';
+    return {table.text(context.color) + (worst.code == exit_ok ? "" : details), worst.code};
+}
+
+/// None if an option or a variable selects a chain.
+ChainRuns unselected_instances(const Context& context) {
+    if (selects_chain(context)) return {};
+    auto chains = chains_of_host(context);
+    std::erase_if(chains,
+                  [](const ChainRun& chain) { return chain.context.packaged_chain().instance.empty(); });
+    return chains;
+}
+
+}  // namespace
+
+ChainRuns chains_of_overview(const Context& context) {
+    if (context.has("--all-networks")) return all_networks(context);
+    if (!context.has("--network") && !context.has("--rpc") && !cluster_file_path(context).empty())
+        return read_networks(context).size() > 1 ? chains_of_file(context) : ChainRuns{};
+    auto instances = unselected_instances(context);
+    if (instances.empty()) return {};
+    const auto plain = context.local_daemon();
+    if (!plain.settings.raft.server_id.empty() || !plain.rpc_source.empty()) return {};
+    return instances;
+}
+
+Overview survey_chains(const Context& context, ChainRuns& chains) {
+    return survey(context, chains, false);
+}
+
+std::string problems_of_instances(const Context& context) {
+    auto instances = context.json() ? ChainRuns{} : unselected_instances(context);
+    if (instances.empty()) return {};
+    const auto found = survey(context, instances, true);
+    return found.code == exit_ok ? "" : "\nOther chains on this host have problems:\n" + found.text;
 }
 
 }  // namespace conductor::conductorctl

@@ -266,25 +266,29 @@ std::string status_json(const Session& session) {
 }
 
 int show_status(const Context& context) {
-    if (auto overview = Overview::of_several_networks(context)) {
-        if (context.has("--watch")) return watch_status(context, [&] { return overview->survey().text; });
-        const auto outcome = overview->survey();
-        context.out << outcome.text;
-        return outcome.code;
+    if (auto chains = chains_of_overview(context); !chains.empty()) {
+        if (context.has("--watch"))
+            return watch_status(context, [&] { return survey_chains(context, chains).text; });
+        const auto overview = survey_chains(context, chains);
+        context.out << overview.text;
+        return overview.code;
     }
     Session session{context};
     if (context.has("--watch"))
         return watch_status(context, [&] {
             session.refresh();
-            return status_text(context, session);
+            return status_text(context, session) + problems_of_instances(context);
         });
     try {
         session.connect();
     } catch (const CommandError&) {
         // A single silent address may be the wrong one. Several silent members are a cluster that is down.
-        if (session.cluster().members.size() < 2) throw;
+        if (session.cluster().members.size() < 2) {
+            context.out << problems_of_instances(context);
+            throw;
+        }
     }
-    context.out << status_text(context, session);
+    context.out << status_text(context, session) << std::flush << problems_of_instances(context);
     return status_code(session);
 }
 
