@@ -133,7 +133,7 @@ class Security(HostsTest):
             url = re.search(r"`OP_NODE_CONDUCTOR_RPC=(\S+)`", SECTIONS["Give each client its token"])[1]
             host.sim("conductor", host.localize(url).replace("127.0.0.1", host.ip).replace("TOKEN", self.token("node")))
             return host.sim("restart", 300)
-        command = (host or self.hosts[1]).localize(line).replace("-g conductord", f"-g {os.getgid()}")
+        command = (host or self.hosts[1]).localize(line).replace("$(systemctl show -P Group conductord)", str(os.getgid()))
 
         def run():
             done = subprocess.run(["bash", "-c", SHELL + command], cwd=host.folder / "home" if host else self.laptop,

@@ -13,6 +13,7 @@
 #include "core/lib/base/masked_url.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/raft/transport/dial.hpp"
+#include "core/tools/conductorctl/cluster/selection.hpp"
 #include "core/tools/conductorctl/cluster/session.hpp"
 #include "core/tools/conductorctl/commands.hpp"
 #include "core/tools/conductorctl/secure/private_folder.hpp"
@@ -28,7 +29,35 @@ constexpr std::array token_roles{"node", "batcher", "monitor", "member", "operat
 struct Destination {
     std::string directory;  ///< with a last slash
     std::string unit;
+
+    [[nodiscard]] config::PackagedChain chain() const {
+        return config::PackagedChain::of_file(directory + "conductord.toml");
+    }
+    /// For a shell on the member's host. Only there is it known whether an instance has a user of its own.
+    [[nodiscard]] std::string group() const {
+        return chain().instance.empty() ? "conductord" : "\"$(systemctl show -P Group " + unit + ")\"";
+    }
 };
+
+// The tokens of one chain would stop another, so a folder stays with the chain for which it was made.
+std::optional<Destination> recorded_destination(const Context& context) {
+    const auto files = config::disk_files();
+    const std::string heading{"# Belongs into "};
+    for (const auto* folder : {"DIR", "--replaces"}) {
+        if (!context.has(folder)) continue;
+        const auto hosts = std::filesystem::path{context.value(folder)} / "hosts";
+        for (const auto& id : files.list(hosts)) {
+            const auto file = files.read(hosts / id / "security.toml");
+            const auto begin = file ? file->text.find(heading) : std::string::npos;
+            const auto end = file ? file->text.find("conf.d/", begin) : std::string::npos;
+            if (end == std::string::npos) continue;
+            Destination found{file->text.substr(begin + heading.size(), end - begin - heading.size()), {}};
+            found.unit = found.chain().unit();
+            return found;
+        }
+    }
+    return std::nullopt;
+}
 
 // A laptop has no files of the chain, so a running member says which instance it is.
 std::string config_of_members(Session& session) {
@@ -253,7 +282,7 @@ std::string install_advice(const std::filesystem::path& hosts, const std::vector
         return "Mount each member's directory at " + security +
                ", readable by the container's user. Put its security.toml into " + settings +
                " unless one is there, and run in the container: " + config::remedies().reload + "\n";
-    const std::string install = " sudo install -D -m 640 -g conductord -t ";
+    const std::string install = " sudo install -D -m 640 -g " + init.destination().group() + " -t ";
     auto advice =
         "Copy each written directory to its host, and run in it:\n " + install + security + files + "\n";
     if (was_written("security.toml"))
@@ -309,11 +338,24 @@ int secure_init(const Context& context) {
     if (context.value("DIR").find('=') != std::string::npos)
         throw CommandError{"the directory must come before ID=HOST", "conductorctl secure init --help",
                            exit_usage};
+    const auto recorded = secure::recorded_destination(context);
+    auto asking = context;
+    if (recorded && !selects_chain(context) && config::disk_files().exists(recorded->chain().env_file()) &&
+        !recorded->chain().instance.empty())
+        select_local_chain(asking, recorded->chain());
     std::optional<Session> session;
-    if (!context.has("ID=HOST")) session.emplace(context);
-    const auto members = secure::wanted_members(context, session ? secure::members_of_cluster(context, *session)
+    if (!context.has("ID=HOST")) session.emplace(asking);
+    const auto members = secure::wanted_members(context, session ? secure::members_of_cluster(asking, *session)
                                                                  : secure::members_of_arguments(context));
-    auto destination = secure::destination_of(context, session ? secure::config_of_members(*session) : "");
+    const auto reported = session ? secure::config_of_members(*session) : "";
+    const auto selected = secure::destination_of(asking, reported);
+    const bool is_certain =
+        !selected.chain().instance.empty() || reported.starts_with(config::packaged_configuration);
+    if (recorded && is_certain && recorded->unit != selected.unit)
+        throw CommandError{
+            "the directory has the files of " + recorded->unit + ", but the command selects " + selected.unit,
+            "Select that chain with --network, or name a new directory.", exit_usage};
+    auto destination = recorded.value_or(selected);
     std::optional<secure::Predecessor> old;
     if (context.has("--replaces")) old.emplace(context.value("--replaces"));
     secure::Init init{context.value("DIR"), std::move(old), std::move(destination)};
