@@ -1,11 +1,14 @@
 """An operator with several chains. tests/packaging/chains_test.py runs them as systemd instances."""
 import json
 import socket
+import subprocess
 import time
 import unittest
 
 from rig.doubles import Terminal
-from rig.hosts import Hosts, HostsTest, run_tool
+from rig.harness import BIN
+from rig.hosts import ENVIRONMENT, Hosts, HostsTest, run_tool
+from rig.locked import CREDENTIALS, TOKENS
 
 
 class ManyChains(HostsTest):
@@ -55,6 +58,65 @@ class ManyChains(HostsTest):
             self.assert_prints(done, f"-t {directory}/conf.d security.toml", f"systemctl reload {unit}\n")
             self.assertIn(f'file = "{directory}/security/auth"', (self.hosts.folder / f"locks{number}/hosts/acme-1/security.toml").read_text())
         self.assert_prints(host.ctl("--network acme status", 2), "/etc/conductord/acme/conductord.env")
+
+    def test_secure_init_keeps_the_chain_of_its_directory(self):
+        host = self.make_hosts(1)[1]
+        host.ctl("--network acme secure init locks acme-1=10.0.0.1")
+        for name in ("tokens/batcher", "hosts/acme-1/auth"):
+            (self.hosts.folder / "locks" / name).unlink()
+        done = host.ctl("secure init locks acme-1=10.0.0.1 acme-2=10.0.0.2")
+        self.assert_prints(done, '-g "$(systemctl show -P Group conductord@acme)" -t /etc/conductord/acme/security', "reload conductord@acme")
+        self.assertIn("/etc/conductord/acme/", (self.hosts.folder / "locks/hosts/acme-2/security.toml").read_text())
+        host.ctl("secure init renewed acme-1=10.0.0.1 --replaces locks")
+        self.assertIn("/etc/conductord/acme/", (self.hosts.folder / "renewed/hosts/acme-1/security.toml").read_text())
+        self.assert_prints(host.ctl("--network bolt secure init locks bolt-1=10.0.0.1", 2), "has the files of conductord@acme")
+
+    def test_each_network_gets_only_its_own_token(self):
+        ink, zora = self.chain("ink-mainnet"), self.chain("zora-mainnet")
+        for host, token in ((ink, TOKENS["operator"]), (zora, "z" * 32)):
+            (host.folder / "token").write_text(token)
+            (host.folder / "auth").write_text(CREDENTIALS.replace(TOKENS["operator"], token))
+            (host.folder / "auth").chmod(0o600)
+            host.stop()
+            host.set(AUTH_FILE=str(host.folder / "auth"), AUTH_MODE="enforce")
+            host.start()
+        file = self.file_of(ink.folder, **{"ink-mainnet": ink.url, "zora-mainnet": zora.url})
+        file.write_text(file.read_text().replace("[networks.zora-mainnet]", f'[networks.zora-mainnet]\ntoken_file = "{zora.folder}/token"'))
+
+        def locked_out(options, **shell):
+            rows = json.loads(run_tool(f"status -o json -c {file} {options}", None, env=shell).stdout)["networks"]
+            return [row["name"] for row in rows if "locked_out" in json.dumps(row)]
+
+        self.assertEqual(locked_out(""), ["ink-mainnet"])
+        self.assertEqual(locked_out(f"--token-file {ink.folder}/token"), [])
+        # The local daemon's token would be accepted, but that network does not list the daemon.
+        self.assertEqual(locked_out("", **ink.variables), [])
+        self.assertEqual(locked_out("", **ink.variables | {"OP_CONDUCTOR_RAFT_SERVER_ID": "other-1"}), ["ink-mainnet"])
+        rows = self.assert_shape("all", run_tool(f"doctor --all-networks -o json -c {file}", None))["networks"]
+        self.assertEqual([row["result"] is None for row in rows], [True, False])
+
+    def test_two_hundred_networks_fit_into_the_usual_limit_of_files(self):
+        ink = self.chain("ink-mainnet")
+        file = ink.folder / "chains.toml"
+        file.write_text("".join(f'[networks.n{number}]\nsequencers = ["ink-mainnet-1"]\n' for number in range(200))
+                        + f'[sequencers.ink-mainnet-1]\nconductor_rpc_url = "{ink.url}"\n')
+        done = subprocess.run(["prlimit", "--nofile=1024:1024", BIN / "conductorctl", "status", "-c", file, "-o", "json", "--timeout", "20s"],
+                              env=ENVIRONMENT, capture_output=True, text=True, check=False)
+        self.assertEqual([row["status"]["leader"] for row in json.loads(done.stdout)["networks"]], ["ink-mainnet-1"] * 200)
+
+    def test_the_log_shows_a_stop_of_the_sequencer(self):
+        ink = self.chain("ink-mainnet")
+        for command in ("pause --force", "sequencer stop"):
+            ink.ctl(command)
+        self.assertRegex(ink.ctl("log").stdout, "stopped its sequencer.*requested by an operator")
+
+    def test_check_reads_the_selected_files(self):
+        host = self.make_hosts(1)[1]
+        self.assertTrue(self.assert_shape("check", host.ctl("check -o json"))["ok"])
+        (host.folder / "conductord.toml").write_text("[tls]\nmoed = 'off'\n")
+        self.assert_prints(run_tool(f"check --env-file {host.env_file}", 1), "moed")
+        self.assert_prints(run_tool("transfer --all-networks", 2), "--all-networks is for")
+        self.assert_prints(run_tool("drain seq-1 --all-networks", 2), "cannot be combined")
 
     def test_status_has_a_line_for_each_chain_and_asks_all_at_once(self):
         ink, zora = self.chain("ink-mainnet"), self.chain("zora-mainnet")
