@@ -5,7 +5,7 @@ import re
 import unittest
 from collections import defaultdict
 
-from events import END_S, FAULT_S, MEMBERS, Problem, all_dead, lost_majority, page, stall
+from events import END_S, FAULT_S, MEMBERS, REPAIR_S, Problem, all_dead, lost_majority, page, stall
 from rig.dashboard import DASHBOARD, FIRST_ROW, PANELS, ROWS, queries
 from rig.harness import ROOT
 from rig.prometheus import RULES, SCRAPE_S
@@ -15,11 +15,11 @@ LATER_S = FAULT_S + 200
 EXPRESSIONS = re.sub(r"(?m)^ *(#|annotations:).*\n", "", RULES.read_text())
 
 
-def scrapes(job, cluster, labels=None, end_s=END_S, interval_s=SCRAPE_S, phases=(0, 0, 0)):
+def scrapes(job, cluster, labels=None, end_s=END_S, interval_s=SCRAPE_S, phases=(0, 0, 0), begin_s=0):
     """Without stale markers. `labels` are those of each member's target."""
     for member, phase in zip(MEMBERS, phases, strict=True):
         samples = defaultdict(dict)
-        for now in range(phase, end_s, interval_s):
+        for now in range(begin_s + phase, end_s, interval_s):
             found = cluster(member, now)
             for key, value in (found | {("up", ()): int(bool(found))}).items():
                 samples[key][now] = value
@@ -41,6 +41,59 @@ def firing(samples, now=LATER_S):
     return out
 
 
+def ever_firing(samples, *jobs):
+    """The labels of each alert that has fired at any time, by job."""
+    answers = ask(samples, [(f'max_over_time(ALERTS{{job="{job}", alertstate="firing"}}[1h])', END_S) for job in jobs])
+    return {job: [{key: value for key, value in labels.items() if key not in ("job", "alertstate")} for labels, _ in answer]
+            for job, answer in zip(jobs, answers, strict=True)}
+
+
+def on_all(**labels):
+    return dict.fromkeys(MEMBERS, labels)
+
+
+class Targets(unittest.TestCase):
+    def test_two_series_of_one_member_raise_nothing(self):
+        moved = {member: {"instance": f"new-{member}"} for member in MEMBERS}
+        found = ever_firing([*scrapes("label", page, end_s=FAULT_S), *scrapes("label", page, on_all(team="ours"), begin_s=FAULT_S),
+                             *scrapes("pair", page, on_all(replica="1")), *scrapes("pair", page, on_all(replica="2"), phases=(7, 7, 7)),
+                             *scrapes("address", page, end_s=FAULT_S), *scrapes("address", page, moved, begin_s=FAULT_S)], "label", "pair", "address")
+        self.assertEqual(found, {"label": [], "pair": [], "address": []})
+
+    def test_a_halt_pages_once_behind_a_pair_and_at_new_addresses(self):
+        moved = {member: {"instance": f"new-{member}", "team": "ours"} for member in MEMBERS}
+        found = ever_firing([*scrapes("pair", stall, on_all(replica="1")), *scrapes("pair", stall, on_all(replica="2"), phases=(7, 7, 7)),
+                             *scrapes("address", page, on_all(team="ours"), 100), *scrapes("address", stall, moved, begin_s=100)], "pair", "address")
+        halt = {"alertname": "NoActiveSequencer", "severity": "critical"}
+        self.assertEqual(found, {"pair": [halt], "address": [halt | {"team": "ours"}]})
+
+    def test_a_job_without_targets_keeps_their_network_and_not_the_daemons(self):
+        found = firing(scrapes("gone", page, on_all(network="routed"), FAULT_S), END_S)
+        self.assertEqual(found, {"gone": [{"alertname": "NoLeader", "severity": "critical", "network": "routed"}]})
+
+    def test_members_in_different_kubernetes_clusters_page_once_also_after_their_agents_died(self):
+        def survivor(member, now):
+            return lost_majority(member, min(now, REPAIR_S - 10))
+        labels = {member: {"cluster": member, "team": "ours"} for member in MEMBERS}
+        samples = [*(one for one in scrapes("ours", survivor, labels) if 'instance="c"' in one["series"]),
+                   *(one for one in scrapes("ours", page, labels, FAULT_S) if 'instance="c"' not in one["series"])]
+        self.assertEqual([alert for alert in ever_firing(samples, "ours")["ours"] if alert["severity"] == "critical"],
+                         [{"alertname": "NoLeader", "severity": "critical", "team": "ours"}])
+
+    def test_an_agent_that_dies_alone_is_a_warning(self):
+        samples = [*(one for one in scrapes("ours", page) if 'instance="c"' not in one["series"]),
+                   *(one for one in scrapes("ours", page, end_s=FAULT_S) if 'instance="c"' in one["series"])]
+        self.assertEqual([(alert["alertname"], alert["member"]) for alert in ever_firing(samples, "ours")["ours"]], [("ConductorDown", "seq-c")])
+
+    def test_a_rollback_of_all_members_to_op_conductor_raises_nothing(self):
+        def rolled_back(member, now):
+            return page(member, now) if now < FAULT_S else {("op_conductor_up", ()): 1}
+        self.assertEqual(ever_firing(scrapes("ours", rolled_back), "ours"), {"ours": []})
+
+    def test_no_page_waits_behind_a_long_look_back(self):
+        self.assertNotRegex(EXPRESSIONS.split("- name: conductord\n")[1], r"\[\d+[hd]\]")
+
+
 class Alerts(unittest.TestCase):
     def test_each_code_of_the_catalogue_reaches_one_alert_of_its_severity(self):
         catalogue = (ROOT / "core/tools/cluster_view/catalogue.hpp").read_text()
@@ -48,7 +101,7 @@ class Alerts(unittest.TestCase):
         self.assertEqual(len(kinds), catalogue.count("    ROW("))
         wanted = {f"{code}/{severity}": Problem(code, 0, severity=severity) for code, allowed in kinds
                   for severity in ("warning", "critical") if allowed in (severity, "both")}
-        needed = ("up{", "op_conductor_member_info", "op_conductor_alarm")
+        needed = ("up{", "op_conductor_member_info", "op_conductor_alarm", "op_conductor_diagnosis")
         found = firing([each for job, one in wanted.items() for each in scrapes(job, lambda member, now, one=one: page(member, now, problems=(one,)), end_s=100)
                         if each["series"].startswith(needed)], 90)
         self.assertEqual({job: [alert["severity"] for alert in alerts] for job, alerts in found.items()}, {job: [one.severity] for job, one in wanted.items()})
@@ -113,6 +166,10 @@ class Alerts(unittest.TestCase):
 
     def test_each_summary_begins_with_the_chain(self):
         self.assertEqual(RULES.read_text().count("summary: '{{ $labels.job }}"), RULES.read_text().count("- alert:"))
+
+    def test_each_page_says_what_to_do(self):
+        pages = re.findall(r"severity: critical}\n.*summary: '(.*?)', manual", RULES.read_text())
+        self.assertEqual((len(pages), [summary for summary in pages if "; run conductorctl" not in summary]), (6, []))
 
     def test_no_rule_reads_an_alert_or_its_own_result(self):
         self.assertNotIn("ALERTS", EXPRESSIONS)

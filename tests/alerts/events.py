@@ -155,7 +155,8 @@ class Event:
     warnings: tuple[str, ...] = ()  # these fire before the repair, and no others
     hosts_die: bool = False  # and their agents with them
     prometheus_restarts: bool = False
-    more_scrapes: int = 0  # than two, until the page
+    diagnosed: bool = False  # a member exports the alarm that pages
+    flickers: bool = False  # the members answer some scrapes
 
 
 EVENTS = {
@@ -165,17 +166,16 @@ EVENTS = {
     "drain": Event(drain, hosts_die=True),
     "dead leader": Event(dead_leader, warnings=("ConductorDown",), hosts_die=True),
     "isolated member": Event(isolated_leader, warnings=("ClusterWarning",)),
-    "lost majority": Event(lost_majority, ("NoLeader",), ("ConductorDown",), hosts_die=True),
-    "halt with a leader": Event(stall, ("NoActiveSequencer",)),
-    # Until a member is scraped twice, or all fail twice, a crash loop looks like a rolling restart.
-    "crash loop": Event(crash_loop, ("NoLeader", "UnsafeHeadOld"), more_scrapes=1),
-    "second sequencer": Event(second_sequencer, ("TwoActiveSequencers",)),
+    "lost majority": Event(lost_majority, ("NoLeader",), ("ConductorDown",), hosts_die=True, diagnosed=True),
+    "halt with a leader": Event(stall, ("NoActiveSequencer",), diagnosed=True),
+    "crash loop": Event(crash_loop, ("NoLeader", "UnsafeHeadOld"), flickers=True),
+    "second sequencer": Event(second_sequencer, ("TwoActiveSequencers",), diagnosed=True),
     "second sequencer across a partition": Event(rival_across_a_partition, ("TwoActiveSequencers",), ("ClusterWarning",)),
     "all hosts dead": Event(all_dead, ("NoLeader",), ("ConductorDown",), hosts_die=True),
     "restart of Prometheus": Event(page, prometheus_restarts=True),
     "op-conductor leads": Event(beside_op_conductor(page)),
-    "op-conductor leads, and halts": Event(beside_op_conductor(stall), ("NoActiveSequencer",)),
-    "op-conductor and another member die": Event(beside_op_conductor(lost_majority), ("NoLeader",), ("ConductorDown",), hosts_die=True),
+    "op-conductor leads, and halts": Event(beside_op_conductor(stall), ("NoActiveSequencer",), diagnosed=True),
+    "op-conductor and another member die": Event(beside_op_conductor(lost_majority), ("NoLeader",), ("ConductorDown",), hosts_die=True, diagnosed=True),
     "not upgraded": Event(without_alarms(transfers), warnings=("ConductorsOutdated",)),
     "not upgraded, and halted": Event(without_alarms(stall), ("UnsafeHeadOld",), ("ConductorsOutdated",)),
     "not upgraded, and dead": Event(without_alarms(all_dead), ("NoLeader",), ("ConductorsOutdated", "ConductorDown"), hosts_die=True),

@@ -15,13 +15,12 @@ from rig.harness import fetch, until
 from rig.prometheus import AGENT, INTERVALS_S, RULES, AlertsTest, allowed_s
 
 LATE_S = 40  # an agent holds its samples back for up to 5 s more
-LAGS_S = {f"{way}-{interval}": lag for interval in INTERVALS_S
-          for way, lag in (("direct", 0), ("agents", 5), ("late", LATE_S + 5), ("federation", interval))}
+JOBS = [f"{way}-{interval}" for interval in INTERVALS_S for way in ("direct", "agents", "late", "federation")]
 
 
-def limit_of(job, agents_die=False):
+def limit_of(job, diagnosed):
     way, interval = job.split("-")
-    return allowed_s(int(interval), LAGS_S[job], agents_die and way in ("agents", "late"))
+    return allowed_s(int(interval), diagnosed and way == "direct")
 
 
 class SlowLink(http.server.BaseHTTPRequestHandler):
@@ -84,23 +83,23 @@ class PageTime(AlertsTest):
     def pages(self, query='ALERTS{alertstate="firing", severity="critical"}'):
         return {(alert["job"], alert["alertname"]) for alert in self.query(quote(query))}
 
-    def watch(self, event, paged, agents_die=False):
+    def watch(self, event, paged, diagnosed=True):
         """Each job must reach this state within its limit, and keep it until the slowest one has."""
         began, took, faults = time.monotonic(), {}, set()
-        while (now := time.monotonic() - began) < max(limit_of(job, agents_die) for job in LAGS_S if job not in took or len(took) == len(LAGS_S)):
+        while (now := time.monotonic() - began) < max(limit_of(job, diagnosed) for job in JOBS if job not in took or len(took) == len(JOBS)):
             pages = self.pages()
             faults |= {f"{job} fires {name}" for job, name in pages if name != "NoLeader"}
-            for job in LAGS_S:
+            for job in JOBS:
                 if any(paging == job for paging, _ in pages) == paged:
                     took.setdefault(job, round(now))
-                elif job in took or now > limit_of(job, agents_die):
+                elif job in took or now > limit_of(job, diagnosed):
                     faults.add(f"{job} {'changes its mind' if job in took else 'is late'}")
-            if len(took) == len(LAGS_S) and now > max(took.values()) + 10:
+            if len(took) == len(JOBS) and now > max(took.values()) + 10:
                 break
             time.sleep(1)
         print(f"{event}: {dict(sorted(took.items()))}")
         with self.subTest(event):
-            self.assertEqual((sorted(faults), sorted(took)), ([], sorted(LAGS_S)))
+            self.assertEqual((sorted(faults), sorted(took)), ([], sorted(JOBS)))
 
     def test_only_a_halt_pages_and_only_while_it_lasts(self):
         hosts = self.prepare(3, block_ms=2000).bootstrap()
@@ -110,7 +109,7 @@ class PageTime(AlertsTest):
         self.start_central()
         for host in hosts.all:
             self.start_agent(host)
-        until(lambda: len(self.query(quote("count_over_time(op_conductor_up[5m]) > 1"))) == 3 * len(LAGS_S), 240, (OSError, ValueError))
+        until(lambda: len(self.query(quote("count_over_time(op_conductor_up[5m]) > 1"))) == 3 * len(JOBS), 240, (OSError, ValueError))
 
         for host in hosts.all:
             host.ctl(f"transfer --to {host.id}")
@@ -123,7 +122,7 @@ class PageTime(AlertsTest):
         time.sleep(180)
         with self.subTest("transfers, a restart of Prometheus, and a dead leader"):
             self.assertEqual(self.pages('last_over_time(ALERTS{alertstate="firing", severity="critical"}[1h])'), set())
-            self.assertEqual({job: self.query(quote(queries("Leader", job, "1m")[0])) for job in LAGS_S}, dict.fromkeys(LAGS_S, [{"member": hosts.leader().id}]))
+            self.assertEqual({job: self.query(quote(queries("Leader", job, "1m")[0])) for job in JOBS}, dict.fromkeys(JOBS, [{"member": hosts.leader().id}]))
 
         second = hosts.leader()
         self.lose(second)
@@ -131,8 +130,8 @@ class PageTime(AlertsTest):
         self.bring_back(first, second)
         self.watch("they return", False)
         self.lose(*hosts.all)
-        self.watch("all hosts die", True, agents_die=True)
-        rules = json.loads(fetch(self.prometheus_port, "/api/v1/rules"))["data"]["groups"][0]["rules"]
+        self.watch("all hosts die", True, diagnosed=False)
+        rules = [rule for group in json.loads(fetch(self.prometheus_port, "/api/v1/rules"))["data"]["groups"] for rule in group["rules"]]
         self.assertEqual([rule["name"] for rule in rules if rule["health"] != "ok"], [])
 
 

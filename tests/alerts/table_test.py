@@ -70,10 +70,10 @@ class Table(unittest.TestCase):
         faults = []
         for (name, interval, phases), spans in zip(cells.values(), answers, strict=False):
             agents_die = way in BY_AGENT and EVENTS[name].hosts_die
-            limit = allowed_s(interval, lag, agents_die and name.endswith("dead"))
+            limit = allowed_s(interval, way == "direct" and EVENTS[name].diagnosed)
             # Prometheus forgets the target of a dead agent after five minutes, and the other members' warning then takes over.
             spans = [row for row in spans if not (agents_die and row[0].get("alertname") == "ClusterWarning" and row[1] >= FAULT_S + 300)]
-            faults += [f"{name}, every {interval} s at {phases}: {fault}" for fault in judge(EVENTS[name], interval, limit, spans)]
+            faults += [f"{name}, every {interval} s at {phases}: {fault}" for fault in judge(EVENTS[name], limit, spans)]
         for (job, title, now), answer in zip(tiles, answers[len(cells):], strict=True):
             wanted = TILES[cells[job][0]][title]
             if not ({" ".join(labels.values()) for labels, _ in answer} == wanted if isinstance(wanted, set)
@@ -105,18 +105,18 @@ def spans_of(job):
                         over_time("count", f'group(ALERTS{{job="{job}", alertstate="firing", severity="critical"}})')])
 
 
-def judge(event, interval, limit, spans):
+def judge(event, limit, spans):
     found = {(labels["is"], labels.get("severity"), labels.get("alertname")): value for labels, value in spans}
     pages, warnings = ({name: (first, found["max", severity, name]) for (what, kind, name), first in found.items() if (what, kind) == ("min", severity)}
                        for severity in ("critical", "warning"))
     # A member in a crash loop may or may not miss its scrapes for more than a minute.
-    if set(warnings) - ({"ConductorDown"} if event.more_scrapes else set()) != set(event.warnings):
+    if set(warnings) - ({"ConductorDown"} if event.flickers else set()) != set(event.warnings):
         yield f"the warnings are {warnings}"
     if set(pages) - set(event.page) or bool(pages) != bool(event.page):
         yield f"the pages are {pages}"
     elif pages:
         first, last = min(span[0] for span in pages.values()), max(span[1] for span in pages.values())
-        if not FAULT_S < first <= FAULT_S + limit + event.more_scrapes * interval:
+        if not FAULT_S < first <= FAULT_S + limit:
             yield f"it pages after {first - FAULT_S} s"
         if not REPAIR_S - EVALUATION_S <= last < REPAIR_S + limit:
             yield f"the page ends after {last - REPAIR_S} s"

@@ -24,15 +24,15 @@ UNITS = {"s": 1, "m": 60, "h": 3600, "d": 86400}
 # The defaults are those of Prometheus.
 SCRAPE_S = seconds("scrape_interval", CONFIG, 60)
 SCRAPE_TIMEOUT_S = seconds("scrape_timeout", CONFIG, 10)
-EVALUATION_S = seconds("interval", RULES.read_text(), seconds("evaluation_interval", CONFIG, 60))
+EVALUATION_S = seconds("interval", RULES.read_text().split("- name: conductord\n")[1], seconds("evaluation_interval", CONFIG, 60))
 INTERVALS_S = (5, 15, 30, 60)
 AGENT = "--enable-feature=agent"
 OF_THE_PAST = ("CommitsSlow",)  # it looks back for minutes, so no repair ends it within a test
 
 
-def allowed_s(interval_s: int, lag_s: int, agents_are_dead: bool = False) -> int:
+def allowed_s(interval_s: int, diagnosed_and_direct: bool) -> int:
     """Until a page begins or ends."""
-    return max(2 * interval_s + lag_s + 35, 180 * agents_are_dead)
+    return 2 * interval_s + 35 if diagnosed_and_direct else 260
 
 
 class AlertsTest(PluginHostsTest):
@@ -43,7 +43,7 @@ class AlertsTest(PluginHostsTest):
     def scrape(self, jobs: dict[str, list[dict[str, Any]]], faster: int, **settings: Any) -> None:
         def short(time_s: int) -> str:
             return f"{1000 * time_s // faster}ms"
-        rules = re.sub(r"(for: |interval: )(\d+)([smh])", lambda wait: wait[1] + short(int(wait[2]) * UNITS[wait[3]]), RULES.read_text())
+        rules = re.sub(r"(for: |interval: |has_leader offset )(\d+)([smh])", lambda wait: wait[1] + short(int(wait[2]) * UNITS[wait[3]]), RULES.read_text())
         (self.work / "rules.yml").write_text(rules.replace("} > 60", f"}} > {60 / faster}").replace("[2m]", f"[{short(120)}]"))
         self.run_prometheus(json.dumps({
             "global": {"scrape_interval": short(SCRAPE_S), "scrape_timeout": short(SCRAPE_TIMEOUT_S), "evaluation_interval": short(EVALUATION_S)},
