@@ -17,14 +17,68 @@ constexpr std::string_view go_protocol{"op-conductor"};
 // A larger value makes no sense and could overflow a Duration.
 constexpr std::uint64_t longest_span_ms = std::uint64_t{1} << 32U;
 
-std::optional<std::string_view> nullable(std::string_view text) {
-    if (text.empty()) return std::nullopt;
-    return text;
+/// When a key is written, and what its reader does with a value of another type.
+enum class Key : std::uint8_t {
+    always,  ///< `null` if it is unknown; a wrong type voids the report
+    if_set,  ///< absent while it has its default; a wrong type voids the report
+    hint,    ///< the same, but a wrong type counts as absent
+    read_only,
+};
+
+/// The keys that `conductor_peers` shows too.
+void shown_fields(auto& s, auto&& f) {
+    using enum Key;
+    f("version", s.version, always);
+    f("protocol", s.protocol, always);
+    f("leaseTimeoutMs", s.lease_timeout, always);
+    f("health", s.health, always);
+    f("paused", s.paused, always);
+    f("overridden", s.overridden, always);
+    f("active", s.active, always);
+    f("ready", s.ready, always);
+    f("head", s.head, always);
+    // Only a member that judges its node has these four.
+    const auto judged = s.offers_rival != Tristate::unknown ? always : read_only;
+    f("forked", s.forked, judged);
+    f("contains", s.contains, judged);
+    f("offersRival", s.offers_rival, judged);
+    f("unstored", s.unstored, judged);
+    f("gaveUp", s.gave_up, if_set);
+    f("gaveUpTerm", s.gave_up_in, hint);
+    f("continues", s.continuation, if_set);
+    f("priority", s.priority, hint);
+    f("gossipLostTerm", s.gossip_lost_in, hint);
+    f("gossipMissingMs", s.gossip_missing, hint);
+    f("witness", s.witness, if_set);
+    f("builder", s.builder, if_set);
+    f("left", s.left, if_set);
+    f("firstLeft", s.first_left, if_set);
+    f("abandoned", s.abandoned, if_set);
+    f("followsReorganisations", s.follows_reorganisations, if_set);
+    f("receivesBlocks", s.receives_blocks, if_set);
+    f("dropsHead", s.drops_head, if_set);
 }
 
-std::optional<bool> nullable(Tristate flag) {
-    if (flag == Tristate::unknown) return std::nullopt;
-    return flag == Tristate::yes;
+/// Every key of a Status but `id`. The writer and the reader both follow this list.
+void all_fields(auto& s, auto&& f) {
+    using enum Key;
+    shown_fields(s, f);
+    f("clusterId", s.cluster_id, if_set);
+    f("successors", s.successors, hint);
+    f("nodeSeenMs", s.node_seen, hint);
+    f("certificatesPassedMs", s.certificates_passed, hint);
+    f("relapseWaitMs", s.relapse_wait, hint);
+    f("rpcAddress", s.rpc_address, if_set);
+    f("genesis", s.genesis, if_set);
+    f("nodeChain", s.chain, hint);
+    f("chainProven", s.chain_proven, if_set);
+    f("guardsCommits", s.guards_commits, if_set);
+    f("drained", s.drained, if_set);
+    f("peerId", s.peer_id, hint);
+    f("unixMs", s.unix_ms, hint);
+    f("founding", s.founding, if_set);
+    f("overrideSinceMs", s.override_since_ms, hint);
+    f("seenOverrides", s.seen_overrides, hint);
 }
 
 std::optional<std::int64_t> nullable(const std::optional<Duration>& span) {
@@ -37,41 +91,49 @@ std::optional<json::Object> nullable(const std::optional<Head>& head) {
     return json::Object{}.add("number", head->number.value()).add("hash", to_hex(head->hash));
 }
 
-json::Object status_object(const ServerId& id, const Status& status) {
-    constexpr std::string_view protocols[] = {"", go_protocol, conductord_protocol};
-    json::Object object;
-    object.add("id", id.text())
-        .add("version", nullable(status.version))
-        .add("protocol", nullable(protocols[static_cast<std::size_t>(status.protocol)]))
-        .add("leaseTimeoutMs", nullable(status.lease_timeout))
-        .add("health", nullable(to_text(status.health)))
-        .add("paused", nullable(status.paused))
-        .add("overridden", nullable(status.overridden))
-        .add("active", nullable(status.active))
-        .add("ready", nullable(status.ready))
-        .add("head", nullable(status.head));
-    // Only a member that judges its node has these keys.
-    if (status.offers_rival != Tristate::unknown)
-        object.add("forked", nullable(status.forked))
-            .add("contains", nullable(status.contains))
-            .add("offersRival", nullable(status.offers_rival))
-            .add("unstored", nullable(status.unstored));
-    if (status.gave_up) object.add("gaveUp", true);
-    if (status.gave_up_in != Term{}) object.add("gaveUpTerm", status.gave_up_in.value());
-    if (status.continuation != Continuation::unknown) object.add("continues", to_text(status.continuation));
-    if (status.priority != 0) object.add("priority", status.priority);
-    if (status.gossip_lost_in != Term{}) object.add("gossipLostTerm", status.gossip_lost_in.value());
-    if (status.gossip_missing) object.add("gossipMissingMs", nullable(status.gossip_missing));
-    if (status.witness) object.add("witness", true);
-    if (status.builder != Tristate::unknown) object.add("builder", nullable(status.builder));
-    if (status.left) object.add("left", nullable(status.left));
-    if (status.first_left) object.add("firstLeft", nullable(status.first_left));
-    if (status.abandoned) object.add("abandoned", true);
-    if (status.follows_reorganisations) object.add("followsReorganisations", true);
-    if (status.receives_blocks) object.add("receivesBlocks", true);
-    if (status.drops_head) object.add("dropsHead", true);
-    return object;
+template <class T>
+bool is_set(const T& value) {
+    if constexpr (std::is_enum_v<T>) {
+        return value != T::unknown;
+    } else {
+        return value != T{};
+    }
 }
+
+class Writer {
+public:
+    explicit Writer(const ServerId& id) { object.add("id", id.text()); }
+
+    template <class T>
+    void operator()(std::string_view key, const T& value, Key when) {
+        if (when == Key::read_only) return;
+        if (is_set(value)) return add(key, value);
+        if (when == Key::always) object.raw(key, "null");
+    }
+
+    json::Object object;
+
+private:
+    void add(std::string_view key, const auto& value) { object.add(key, value); }
+    void add(std::string_view key, Term term) { object.add(key, term.value()); }
+    void add(std::string_view key, Tristate flag) { object.add(key, flag == Tristate::yes); }
+    void add(std::string_view key, Health health) { object.add(key, to_text(health)); }
+    void add(std::string_view key, Continuation continuation) { object.add(key, to_text(continuation)); }
+    void add(std::string_view key, Protocol protocol) {
+        object.add(key, protocol == Protocol::conductord ? conductord_protocol : go_protocol);
+    }
+    void add(std::string_view key, const std::optional<Duration>& span) { object.add(key, nullable(span)); }
+    void add(std::string_view key, const std::optional<Head>& head) { object.add(key, nullable(head)); }
+    void add(std::string_view key, const ChainIdentity& chain) { object.raw(key, chain_json(chain)); }
+    void add(std::string_view key, const std::vector<SeenOverride>& seen) {
+        object.raw(key, seen_overrides_json(seen));
+    }
+    void add(std::string_view key, const std::vector<ServerId>& ids) {
+        json::Array array;
+        for (const auto& id : ids) array.add(id.text());
+        object.add(key, array);
+    }
+};
 
 std::optional<Head> read_head(const json::View& value) {
     const auto number = text::to_integer<std::uint64_t>(value["number"].raw());
@@ -90,29 +152,49 @@ std::optional<Duration> read_span(const json::View& value) {
     return std::chrono::milliseconds{static_cast<std::int64_t>(*number)};
 }
 
+/// Stores a value if there is one, and returns whether there is.
+template <class Field, class Value, class Convert = std::identity>
+bool take(Field& field, const std::optional<Value>& value, Convert convert = {}) {
+    if (value) field = Field{convert(*value)};
+    return value.has_value();
+}
+
+// Each returns false for a value of another type.
+// clang-format off
+bool read(const json::View& in, std::string& out) { return take(out, in.string()); }
+bool read(const json::View& in, bool& out) { return take(out, in.boolean()); }
+bool read(const json::View& in, Tristate& out) { return take(out, in.boolean(), tristate); }
+bool read(const json::View& in, std::uint64_t& out) { return take(out, in.u64()); }
+bool read(const json::View& in, Term& out) { return take(out, in.u64()); }
+bool read(const json::View& in, Health& out) { return take(out, in.string(), health_of); }
+bool read(const json::View& in, Continuation& out) { return take(out, in.string(), continuation_of); }
+bool read(const json::View& in, std::optional<std::int64_t>& out) { return take(out, in.i64()); }
+bool read(const json::View& in, std::optional<Duration>& out) { return take(out, read_span(in)); }
+bool read(const json::View& in, std::optional<Head>& out) { return take(out, read_head(in)); }
+// clang-format on
+bool read(const json::View& in, Protocol& out) {
+    if (in.string() == conductord_protocol) out = Protocol::conductord;
+    return true;
+}
+bool read(const json::View& in, ChainIdentity& out) {
+    out = read_chain(in.raw());
+    return true;
+}
+bool read(const json::View& in, std::vector<SeenOverride>& out) {
+    out = read_seen_overrides(in.raw());
+    return true;
+}
+bool read(const json::View& in, std::vector<ServerId>& out) {
+    for (const auto& id : in.elements()) out.emplace_back(id.string().value_or(""));
+    return true;
+}
+
 }  // namespace
 
 std::string status_json(const Status& status) {
-    auto out = status_object(status.id, status);
-    if (!status.cluster_id.empty()) out.add("clusterId", status.cluster_id);
-    json::Array successors;
-    for (const auto& id : status.successors) successors.add(id.text());
-    if (!status.successors.empty()) out.add("successors", successors);
-    if (status.node_seen) out.add("nodeSeenMs", nullable(status.node_seen));
-    if (status.certificates_passed) out.add("certificatesPassedMs", nullable(status.certificates_passed));
-    if (status.relapse_wait) out.add("relapseWaitMs", nullable(status.relapse_wait));
-    if (!status.rpc_address.empty()) out.add("rpcAddress", status.rpc_address);
-    if (status.genesis) out.add("genesis", nullable(status.genesis));
-    if (status.chain.known()) out.raw("nodeChain", chain_json(status.chain));
-    if (status.chain_proven) out.add("chainProven", true);
-    if (status.guards_commits) out.add("guardsCommits", true);
-    if (status.drained) out.add("drained", true);
-    if (!status.peer_id.empty()) out.add("peerId", status.peer_id);
-    if (status.unix_ms) out.add("unixMs", status.unix_ms);
-    if (status.founding) out.add("founding", true);
-    if (status.override_since_ms != 0) out.add("overrideSinceMs", status.override_since_ms);
-    if (!status.seen_overrides.empty()) out.raw("seenOverrides", seen_overrides_json(status.seen_overrides));
-    return out.text();
+    Writer writer{status.id};
+    all_fields(status, writer);
+    return writer.object.text();
 }
 
 std::string chain_json(const ChainIdentity& chain) {
@@ -155,72 +237,25 @@ std::vector<SeenOverride> read_seen_overrides(std::string_view text) {
 
 std::string table_json(const View& view) {
     json::Array rows;
-    for (const auto& row : view.rows)
-        rows.add(status_object(row.member.id, row.status)
-                     .add("ageMs", nullable(row.age))
-                     .add("guessed", row.member.reach == Reach::guessed));
+    for (const auto& row : view.rows) {
+        Writer writer{row.member.id};
+        shown_fields(row.status, writer);
+        rows.add(
+            writer.object.add("ageMs", nullable(row.age)).add("guessed", row.member.reach == Reach::guessed));
+    }
     return rows.text();
 }
 
 std::optional<Status> read_status(std::string_view text) {
     const auto object = json::View::parse(text);
-    bool valid = object["protocol"].string() == conductord_protocol;
-    const auto field = [&](std::string_view key, auto read) {
-        auto value = std::invoke(read, object[key]);
-        valid = valid && (value.has_value() || object[key].is_null());
-        return value;
-    };
-    const auto flag = [&](std::string_view key) {
-        const auto value = field(key, &json::View::boolean);
-        return value ? tristate(*value) : Tristate::unknown;
-    };
     Status status;
-    status.id = ServerId{field("id", &json::View::string).value_or("")};
-    status.protocol = Protocol::conductord;
-    status.version = field("version", &json::View::string).value_or("");
-    status.lease_timeout = field("leaseTimeoutMs", read_span);
-    status.health = health_of(field("health", &json::View::string).value_or(""));
-    status.cluster_id = field("clusterId", &json::View::string).value_or("");
-    status.founding = flag("founding") == Tristate::yes;
-    status.gave_up = flag("gaveUp") == Tristate::yes;
-    status.gave_up_in = Term{object["gaveUpTerm"].u64().value_or(0)};
-    status.continuation = continuation_of(field("continues", &json::View::string).value_or(""));
-    status.priority = object["priority"].u64().value_or(0);
-    status.gossip_lost_in = Term{object["gossipLostTerm"].u64().value_or(0)};
-    status.gossip_missing = read_span(object["gossipMissingMs"]);
-    for (const auto& id : object["successors"].elements())
-        status.successors.emplace_back(id.string().value_or(""));
-    status.node_seen = read_span(object["nodeSeenMs"]);
-    status.certificates_passed = read_span(object["certificatesPassedMs"]);
-    status.relapse_wait = read_span(object["relapseWaitMs"]);
-    status.rpc_address = field("rpcAddress", &json::View::string).value_or("");
-    status.witness = flag("witness") == Tristate::yes;
-    status.builder = flag("builder");
-    status.paused = flag("paused");
-    status.overridden = flag("overridden");
-    status.active = flag("active");
-    status.ready = flag("ready");
-    status.genesis = field("genesis", read_head);
-    status.chain = read_chain(object["nodeChain"].raw());
-    status.chain_proven = flag("chainProven") == Tristate::yes;
-    status.head = field("head", read_head);
-    status.override_since_ms = object["overrideSinceMs"].u64().value_or(0);
-    status.seen_overrides = read_seen_overrides(object["seenOverrides"].raw());
-    status.forked = flag("forked");
-    status.contains = field("contains", read_head);
-    status.offers_rival = flag("offersRival");
-    status.unstored = flag("unstored");
-    status.left = field("left", read_head);
-    status.first_left = field("firstLeft", read_head);
-    status.abandoned = flag("abandoned") == Tristate::yes;
-    status.follows_reorganisations = flag("followsReorganisations") == Tristate::yes;
-    status.receives_blocks = flag("receivesBlocks") == Tristate::yes;
-    status.drops_head = flag("dropsHead") == Tristate::yes;
-    status.guards_commits = flag("guardsCommits") == Tristate::yes;
-    status.drained = flag("drained") == Tristate::yes;
-    status.peer_id = object["peerId"].string().value_or("");
-    status.unix_ms = object["unixMs"].i64();
-    if (!valid || status.id.empty()) return std::nullopt;
+    status.id = ServerId{object["id"].string().value_or("")};
+    bool valid = !status.id.empty();
+    all_fields(status, [&](std::string_view key, auto& field, Key when) {
+        const auto value = object[key];
+        if (!read(value, field) && !value.is_null() && when != Key::hint) valid = false;
+    });
+    if (!valid || status.protocol != Protocol::conductord) return std::nullopt;
     return status;
 }
 

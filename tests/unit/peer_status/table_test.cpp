@@ -316,6 +316,8 @@ TEST_CASE("the keys of the ranking are written, and read back", "[peers]") {
         CHECK_THAT(text, Catch::Contains(key));
         CHECK_THAT(status_json(well(b)), !Catch::Contains(key));
     }
+    status.continuation = Continuation::cannot;
+    CHECK(read_status(status_json(status)) == status);
     CHECK(continuation_of("a later word") == Continuation::unknown);
 }
 
