@@ -12,8 +12,8 @@
 
 #include "core/conductor/control/reload.hpp"
 #include "core/config/settings.hpp"
-#include "core/daemon/locks/lock_files.hpp"
 #include "core/daemon/plugins/plugin_manager.hpp"
+#include "core/daemon/security/lock_files.hpp"
 
 namespace conductor::daemon {
 

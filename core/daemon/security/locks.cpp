@@ -1,4 +1,4 @@
-#include "core/daemon/locks/locks.hpp"
+#include "core/daemon/security/locks.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -1,4 +1,4 @@
-#include "core/daemon/locks/lock_files.hpp"
+#include "core/daemon/security/lock_files.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,4 +1,4 @@
-#include "core/daemon/locks/renewal_watch.hpp"
+#include "core/daemon/security/renewal_watch.hpp"
 
 #include <boost/asio/post.hpp>
 #include <condition_variable>

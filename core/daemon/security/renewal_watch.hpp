@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "core/daemon/locks/lock_files.hpp"
+#include "core/daemon/security/lock_files.hpp"
 
 namespace conductor::daemon {
 

@@ -11,7 +11,7 @@
 
 #include "core/conductor/metrics/metrics.hpp"
 #include "core/conductor/report/report.hpp"
-#include "core/daemon/locks/lock_files.hpp"
+#include "core/daemon/security/lock_files.hpp"
 #include "core/lib/auth/caller_book.hpp"
 #include "core/lib/http/member_access.hpp"
 

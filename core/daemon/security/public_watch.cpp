@@ -1,4 +1,4 @@
-#include "core/daemon/locks/public_watch.hpp"
+#include "core/daemon/security/public_watch.hpp"
 
 #include <algorithm>
 #include <boost/asio/as_tuple.hpp>
