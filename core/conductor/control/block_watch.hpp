@@ -67,7 +67,7 @@ public:
     [[nodiscard]] std::optional<Instant> deadline(Fitness fitness) const;
     /// The term in which this member has lately given up; zero if it has not.
     [[nodiscard]] Term gave_up_in(Instant now) const { return now < distrusted_until_ ? gave_up_in_ : Term{}; }
-    /// As GossipRound::joined_in().
+    /// The term in which this member first gave up in the present round of lost gossip, or zero.
     [[nodiscard]] Term gossip_lost_in() const { return round_.joined_in(); }
     [[nodiscard]] const std::set<ServerId>& had_turn() const { return round_.had_turn(); }
     /// The time that the present turn may last without a sign of work.
@@ -78,7 +78,7 @@ public:
     }
     [[nodiscard]] std::optional<Duration> block_time() const { return block_time_.median(); }
     [[nodiscard]] Instant next_block_at() const { return stored_at_ + block_time().value_or(Duration{}); }
-    /// See Policy::fingerprint().
+    /// Equal texts mean equal behaviour. Only the model checker defines this.
     [[nodiscard]] std::string fingerprint(Instant now) const;
 
 private:

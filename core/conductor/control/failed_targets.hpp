@@ -39,7 +39,7 @@ public:
             if (const auto* row = peers.find(id); age < pause || !row || !row->known) ids.push_back(id);
         return ids;
     }
-    /// See Policy::fingerprint().
+    /// Equal texts mean equal behaviour. Only the model checker defines this.
     [[nodiscard]] std::string fingerprint(Instant now) const;
 
 private:

@@ -58,7 +58,7 @@ public:
     [[nodiscard]] bool node_has_lost_blocks() const;
     /// As in peer_status::Status.
     [[nodiscard]] std::optional<Duration> gossip_missing(Instant now) const;
-    /// See Policy::fingerprint().
+    /// Equal texts mean equal behaviour. Only the model checker defines this.
     [[nodiscard]] std::string fingerprint(Instant now) const;
 
 private:

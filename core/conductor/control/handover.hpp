@@ -29,7 +29,7 @@ struct HandOverRequest {
     bool strategy_binds{false};  ///< a successor that it leaves out comes after all that it names
     std::vector<ServerId>
         had_turns{};      ///< these have led in vain, so it does not help that the strategy names them
-    std::string merit{};  ///< see merit_of_best()
+    std::string merit{};  ///< why the best successor comes first, for the history
 };
 
 /// The members to try, the first one first.

@@ -44,7 +44,7 @@ public:
     [[nodiscard]] std::optional<StartFailure> refusal(bool node_lacks_head) const {
         return drops_head() || node_lacks_head ? refusal_ : std::nullopt;
     }
-    /// See Policy::fingerprint().
+    /// Equal texts mean equal behaviour. Only the model checker defines this.
     [[nodiscard]] std::string fingerprint(Instant now) const;
 
 private:

@@ -85,7 +85,7 @@ struct CheckSettings {
     std::uint32_t successes_to_healthy{1};
     OnUnknown on_unknown{OnUnknown::hold};
     Duration hold_for{std::chrono::seconds{3}};
-    Duration fault_cooldown{std::chrono::seconds{60}};  ///< see HealthStatus::fault_cooldown
+    Duration fault_cooldown{std::chrono::seconds{60}};  ///< between two transfers for its faults
 };
 
 /// One check as `conductor_healthReport` shows it.

@@ -25,7 +25,7 @@ public:
     void became_eligible() { idle_since_election_ = false; }
     /// `may_transfer`: the rate limit allows it. The caller must carry the transfer out.
     [[nodiscard]] Step next(const LeaderInputs& in, bool may_transfer);
-    /// See Policy::fingerprint().
+    /// Equal texts mean equal behaviour. Only the model checker defines this.
     [[nodiscard]] std::string fingerprint() const;
 
 private:

@@ -59,7 +59,7 @@ public:
     /// It selects the length of the block timeout.
     [[nodiscard]] Fitness fitness(const LeaderInputs& in) const;
     [[nodiscard]] NodeLiveness liveness(const LeaderInputs& in) const;
-    /// See Policy::fingerprint().
+    /// Equal texts mean equal behaviour. Only the model checker defines this.
     [[nodiscard]] std::string fingerprint(Instant now, const LeaderInputs& in) const;
 
 private:

@@ -13,7 +13,7 @@ class NodeLiveness {
 public:
     struct Facts {
         const Situation& situation;
-        std::optional<Instant> idle_since;  ///< see BlockWatch::idle_since()
+        std::optional<Instant> idle_since;  ///< a block has been expected without a sign of work
         Duration node_limit{};              ///< `node.rpc-timeout`
         bool start_failed{false};
         bool was_handed_block{false};  ///< a transfer has elected this leader, and it has produced nothing yet

@@ -74,7 +74,7 @@ public:
         const auto& slot = slots_[index(target)];
         return slot ? std::optional{slot->deadline} : std::nullopt;
     }
-    /// See Policy::fingerprint().
+    /// Equal texts mean equal behaviour. Only the model checker defines this.
     [[nodiscard]] std::string fingerprint(Instant now) const;
 
 private:

@@ -129,9 +129,9 @@ public:
     void commit_offered() { s_.sequencer.commit_offered(); }
     /// Reports a commit that the RPC server has refused for its address.
     void public_commit_refused(Instant now);
-    /// See BlockWatch::stalled().
+    /// This process has not run for `late`. Returns whether that has extended the wait for a late block.
     bool conductor_stalled(Instant now, Duration late) { return watch_.stalled(now, late); }
-    /// See BlockWatch::set_stall_limit().
+    /// Without a block timeout, a healthy leader gets this long after the last block. Zero: no limit.
     void set_stall_limit(Duration limit) { watch_.set_stall_limit(limit); }
 
     [[nodiscard]] const Protections& protections() const { return s_.protections; }
@@ -169,7 +169,7 @@ public:
         return override_obstacle(settings_.start, s_.peers).has_value();
     }
     [[nodiscard]] bool stop_in_flight() const { return calls_.has<StopSequencer>(); }
-    /// See ControlLoop::stops_node().
+    /// While this holds, the node must hear that it does not lead, or its stop could wait for ever.
     [[nodiscard]] bool stops_node() const { return settings_.added.unblocks_stop && stop_in_flight(); }
     [[nodiscard]] const AddedRules& added_rules() const { return settings_.added; }
     /// The state relative to `now`: policies with equal texts behave equally. Defined in

@@ -15,8 +15,8 @@ namespace conductor::control {
 struct AddedRules {
     bool judges_ancestry{true};          ///< the member compares its node with its log by hash
     bool follows_reorganisations{true};  ///< a leader gives way to members whose nodes have followed L1
-    bool guards_first_block{true};       ///< see Policy::uncontested()
-    bool guards_overrides{true};         ///< see OrderSettings
+    bool guards_first_block{true};       ///< no block is stored while a peer holds back a start
+    bool guards_overrides{true};         ///< a node that publishes without commits is stopped
     bool repairs_active_node{true};      ///< a sequencer that has lost blocks is stopped and repaired
     bool feeds_standby{true};            ///< a standby posts the blocks that gossip has not delivered
     bool reports_rank{true};             ///< the report has the priority and the state of the node
@@ -24,7 +24,7 @@ struct AddedRules {
     bool replaces_slow_leader{true};     ///< a leader gives up if its blocks fall behind the clock
     bool chooses_target{true};           ///< off: Raft chooses for an operator, and if no member reports
     bool awaits_commit{true};            ///< a planned transfer waits for the next commit
-    bool unblocks_stop{true};            ///< see ControlLoop::stops_node()
+    bool unblocks_stop{true};            ///< a stopping node hears that it does not lead
     bool tells_raft_block_time{true};    ///< Raft learns when the next commit is due
 };
 

@@ -11,6 +11,9 @@ constexpr int burst = 5;
 
 }  // namespace
 
+// Invariant: the bucket has a token from `next_token_at_` on, and one more for each refill since. A full bucket
+// has `burst - 1` after this election, so the first of them is `burst - 2` refills old. An empty one owes at
+// most one refill, which bounds the delay of a transfer.
 void RateLimit::election_seen(Instant now) {
     next_token_at_ = std::clamp(next_token_at_ + refill_, now - (burst - 2) * refill_, now + refill_);
 }

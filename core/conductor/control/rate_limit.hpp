@@ -35,7 +35,7 @@ public:
 
     /// Before this time the leader must not transfer leadership.
     [[nodiscard]] Instant allows_at(const Leader& leader) const;
-    /// See Policy::fingerprint().
+    /// Equal texts mean equal behaviour. Only the model checker defines this.
     [[nodiscard]] std::string fingerprint(Instant now, bool leads, Duration fault_cooldown) const;
 
 private:

@@ -40,7 +40,7 @@ public:
 
     [[nodiscard]] bool waits(Instant now) const { return next_try_ > now; }
     [[nodiscard]] std::optional<Instant> next_try() const { return next_try_; }
-    /// See Policy::fingerprint().
+    /// Equal texts mean equal behaviour. Only the model checker defines this.
     [[nodiscard]] std::string fingerprint(Instant now) const;
 
 private:

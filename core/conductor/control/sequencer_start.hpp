@@ -95,7 +95,7 @@ public:
     /// Continues after a WaitUntil.
     [[nodiscard]] StartStep waited();
 
-    /// See Policy::fingerprint().
+    /// Equal texts mean equal behaviour. Only the model checker defines this.
     [[nodiscard]] std::string fingerprint(Instant now) const;
 
 private:

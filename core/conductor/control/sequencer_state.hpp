@@ -103,7 +103,7 @@ public:
     /// that is active again only once may just have restarted.
     [[nodiscard]] bool resists_stop() const { return stop_failed_; }
     [[nodiscard]] bool query_is_due() const { return query_due_; }
-    /// See Policy::fingerprint().
+    /// Equal texts mean equal behaviour. Only the model checker defines this.
     [[nodiscard]] std::string fingerprint() const;
 
 private:

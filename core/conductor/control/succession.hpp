@@ -62,7 +62,7 @@ struct LeaderFacts {
     std::optional<Instant> suspected_at{};   ///< since then it counts as dead, although it may be at work
     std::optional<Instant> failing_since{};  ///< of its checks
     std::optional<Instant> won_at{};         ///< set if no leader has chosen it, so that chance has
-    Term gossip_lost_in{};                   ///< as GossipRound::joined_in()
+    Term gossip_lost_in{};                   ///< when it first gave up in this round; zero outside of one
     std::optional<Head> unimported{};        ///< its engine hangs in the import of this block
     bool fails_by_certificate{false};        ///< and has no other fault
     std::set<ServerId> had_turn{};           ///< the others that have led in this round of lost gossip
@@ -92,7 +92,7 @@ public:
     [[nodiscard]] Verdict decide(Instant now, const LeaderFacts& facts);
     /// The members that are better wait anew.
     void reset() { *this = Succession{rules_}; }
-    /// See Policy::fingerprint().
+    /// Equal texts mean equal behaviour. Only the model checker defines this.
     [[nodiscard]] std::string fingerprint(Instant now) const;
 
 private:

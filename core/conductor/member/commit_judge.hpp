@@ -20,7 +20,7 @@ public:
         std::function<void(const payload::Envelope&, control::CommitDone)> append;
         /// A block was offered to this member, as leader or not. A rival is refused.
         std::function<void(bool rival)> offered;
-        /// As ControlLoop::admits().
+        /// Whether the leader may acknowledge a block that fits its log.
         std::function<bool(const control::Head& offered, const std::optional<control::Head>& newest)> admits;
         /// A block skips numbers above `newest`. `done` gets the result of control::may_skip().
         std::function<void(const control::Head& newest, std::function<void(bool)> done)> check_skip;

@@ -62,13 +62,13 @@ public:
     // ---- the start, in this order (member.cpp) ----
     /// This process has locked the data directory, and reads the rest of its saved state.
     void restore();
-    /// As Rejoin::asks_before_listening().
+    /// Whether the other conductors must be asked about this member before its Raft port opens.
     [[nodiscard]] bool asks_before_listening(const consensus::StoredState& stored);
     /// The log is open, and Raft has not begun.
     void open();
     /// Raft runs, and has had no message yet. The arguments are as in Rejoin::begin().
     void begin(std::vector<std::string> own_addresses, const std::optional<PeerAnswers>& early);
-    /// As Rejoin::undecided().
+    /// `raft.bootstrap` has neither founded a cluster nor been given up yet.
     [[nodiscard]] bool may_yet_found() const { return rejoin_.undecided(); }
     /// The start is complete, so orders may call the node.
     void started() { orders_.open(); }

@@ -25,7 +25,7 @@ struct Departure {
     bool engine_asked{false};  ///< for `block`, before the search
     bool returns{false};       ///< the derived block is one that a reset has given up
 
-    /// As peer_status::Status::first_left.
+    /// The first stored block that the node has dropped. Its hash is zero if it may be a lower one.
     [[nodiscard]] control::Head first() const { return {block.number, exact ? block.hash : BlockHash{}}; }
 };
 

@@ -74,7 +74,7 @@ struct DiagnosisGauges {
     bool has_leader{false};              ///< a leader was among those that responded
     bool can_lead{false};                ///< this member
     std::function<bool()> is_current{};  ///< called by each scrape, on its thread
-    int spare_voters{0};                 ///< see cluster_view::spare_voters()
+    int spare_voters{0};                 ///< so many more may fail; -1 without a working majority
     std::vector<OpenAlarm> alarms{};
     Duration active_for{};  ///< this member's sequencer, without a break
 };

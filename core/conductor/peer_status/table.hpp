@@ -111,15 +111,15 @@ struct Status {
         rpc_address{};  ///< `host:port` at which its RPC server listens; only in a report by the Raft port
     std::optional<Head> genesis{};          ///< block 0 of its node
     bool abandoned{false};                  ///< its node is on a branch that a reset has given up
-    bool guards_commits{false};             ///< as control::Protections
+    bool guards_commits{false};             ///< a refused commit harms its node
     bool drained{false};                    ///< an operator may stop it
     std::string peer_id{};                  ///< of its node, in the nodes' gossip network
     std::optional<std::int64_t> unix_ms{};  ///< its wall clock
     ChainIdentity chain{};                  ///< of its node
     /// So long ago, or later, each of its checks that tests a client certificate has passed.
     std::optional<Duration> certificates_passed{};
-    bool chain_proven{false};  ///< as ChainClaim::proven
-    Term gossip_lost_in{};     ///< as control::GossipRound::joined_in()
+    bool chain_proven{false};  ///< that node has had the log's head while it named `chain`
+    Term gossip_lost_in{};     ///< when it first gave up in a round of lost gossip; zero outside of one
     friend bool operator==(const Status&, const Status&) = default;
 };
 

@@ -285,7 +285,7 @@ struct Peers {
     /// They were drained when it last heard from them.
     std::optional<std::vector<std::string>> drained{};
     std::vector<std::string> linked{};  ///< its node is known to have a connection to theirs
-    std::map<std::string, std::int64_t> lacked_gossip_ms{};  ///< as peer_status::PeerEntry::lacked_gossip
+    std::map<std::string, std::int64_t> lacked_gossip_ms{};  ///< the longest lack within 30 s
     std::map<std::string, std::int64_t> clock_behind_ms{};   ///< at least, if that is more than 2 s
     friend bool operator==(const Peers&, const Peers&) = default;
 };
@@ -339,7 +339,7 @@ struct Report {
     bool overridden{false};
     OverrideState own_override{};
     std::optional<peer_status::NodeTraits> node{};  ///< empty until its driver tells
-    bool guards_commits{false};                     ///< as control::Protections
+    bool guards_commits{false};                     ///< a refused commit harms its node
     std::optional<bool> sequencing{};
     std::optional<WaitReason> waits_for{};  ///< it does not act, or does not start although it leads
     FailedStart start{};
@@ -353,7 +353,7 @@ struct Report {
     std::string wrong_chain{};  ///< the fact by which its node is on another chain than the configured one
     std::optional<peer_status::ChainIdentity> node_chain{};
     bool awaits_chain{false};  ///< its first question for the chain of its node is still open
-    bool chain_proven{false};  ///< as peer_status::ChainClaim::proven
+    bool chain_proven{false};  ///< that node has had the log's head while it named that chain
     bool foreign_node{false};  ///< that is another chain than the cluster's, so it tells no head
     /// What its node has last said of its chain, with the keys of a profile. A fork of the genesis has the time
     /// 0.
