@@ -21,7 +21,7 @@ from rig.hosts import Hosts, eventually
 BLOCK_MS = 200
 # Must and aim, in seconds. A silent node counts as dead after 2 s. An idle one answers, so only
 # healthcheck.unsafe-interval, which is 12 s, tells it from a slow one.
-LIMITS = {"conductor": (2, 1), "node": (2, 1.4), "silent": (4, 3), "idle": (16, 14), "timeout": (2, 1.4), "gossip": (2, 2)}
+LIMITS = {"conductor": (2, 1), "node": (2, 1.4), "silent": (4, 3), "import": (4, 3), "idle": (16, 14), "timeout": (2, 1.4), "gossip": (2, 2)}
 WITH_BLOCK_TIMEOUT = ("timeout", "gossip")
 
 
