@@ -12,6 +12,7 @@
 #include "core/daemon/daemon.hpp"
 #include "core/daemon/startup/part_options.hpp"
 #include "core/lib/runtime/logging.hpp"
+#include "core/opstack/bindings/node_admin.hpp"
 #include "core/opstack/bindings/node_call_facts.hpp"
 #include "core/opstack/bindings/node_endpoints.hpp"
 #include "core/opstack/bindings/proxy_log.hpp"
@@ -113,7 +114,9 @@ Daemon::Started Daemon::start_rpc() {
     rpc_log_.on_change([this](std::string method, std::string params, std::string by) {
         boost::asio::post(core_,
                           [this, method = std::move(method), params = std::move(params), by = std::move(by)] {
-                              control_->member().history().operator_call(method, params, by);
+                              auto& history = control_->member().history();
+                              if (opstack::stops_sequencer(method, params)) history.sequencer_stopped_by(by);
+                              history.operator_call(method, params, by);
                           });
     });
     rpc::add_server_methods(methods_, version_);

@@ -124,8 +124,6 @@ void LeadershipHistory::operator_call(std::string_view method, std::string_view 
         const auto order = argument(0);
         event = &add(order["drain"].boolean() == true ? EventKind::drained : own->second,
                      order.string().value_or(order["reason"].string().value_or("")));
-    } else if (method == "conductor_callNode" && argument(0).string() == "admin_stopSequencer") {
-        event = &add(EventKind::sequencer_stopped, "requested by an operator");
     } else if (const auto other = changes_of_members.find(method); other != changes_of_members.end()) {
         // As in op-conductor, these two calls also succeed for an id that is no member.
         const auto id = argument(0).string().value_or("");
@@ -135,6 +133,11 @@ void LeadershipHistory::operator_call(std::string_view method, std::string_view 
     }
     if (event == nullptr) return;
     event->by = std::move(by);
+    unsaved_ = true;
+}
+
+void LeadershipHistory::sequencer_stopped_by(std::string caller) {
+    add(EventKind::sequencer_stopped, "requested by an operator").by = std::move(caller);
     unsaved_ = true;
 }
 

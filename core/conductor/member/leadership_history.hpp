@@ -50,6 +50,8 @@ public:
     void members_changed(std::set<std::string> ids, bool leads);
     /// Records a call that has succeeded, if it changes the cluster. `params` is JSON.
     void operator_call(std::string_view method, std::string_view params, std::string by);
+    /// Such a call goes past the control loop.
+    void sequencer_stopped_by(std::string caller);
 
     /// Replaces the events by those of an earlier process. A damaged text gives none.
     void restore(std::string_view saved);

@@ -224,4 +224,10 @@ boost::asio::awaitable<void> probe_override(NodeCalls& node, std::atomic<int>& p
     done(true);
 }
 
+bool stops_sequencer(std::string_view method, std::string_view params) {
+    if (method != "conductor_callNode") return false;
+    const auto arguments = json::View::parse(params).elements();
+    return !arguments.empty() && arguments.front().string() == "admin_stopSequencer";
+}
+
 }  // namespace conductor::opstack

@@ -39,4 +39,7 @@ boost::asio::awaitable<void> confirm_stop(NodeCalls& node, StopConfirmed done);
 boost::asio::awaitable<void> probe_override(NodeCalls& node, std::atomic<int>& probes,
                                             std::function<void(bool overridden)> done);
 
+/// Whether this call of a conductor stops its node's sequencer. `params` is JSON.
+[[nodiscard]] bool stops_sequencer(std::string_view method, std::string_view params);
+
 }  // namespace conductor::opstack
