@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"fmt"
+	"net/http/httptest"
 	"regexp"
 	"slices"
 	"strconv"
@@ -81,6 +82,12 @@ func (a *AudienceCase) misconfigureStandbys() {
 		a.awaitOK()
 		a.demandOfDoctor(one, "calls another member's conductor")
 	}
+	untrusted := httptest.NewTLSServer(two.toConductor)
+	defer untrusted.Close()
+	a.restartNodeWith(two, untrusted.URL) // the peers of the other node would refuse a further restart
+	a.awaitOK()
+	a.demandOfDoctor(two, "fails the TLS handshake")
+	a.restartNodeWith(two, two.toConductor.url)
 	a.restartNodeWith(one, one.toConductor.url)
 	a.awaitOK()
 	text, _ := a.hosts[0].tryCtl("doctor")
