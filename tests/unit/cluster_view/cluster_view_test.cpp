@@ -99,6 +99,7 @@ TEST_CASE("the diagnosis names the cause first, with its fix", "[cluster_view]")
         cluster.members[0].report.reset();
         cluster.members[1].report.reset();
         CHECK(codes(cluster) == Texts{"leader_unreachable a", "unreachable a", "unreachable b"});
+        CHECK_FALSE(lacks_leader(cluster, diagnose(cluster)));
         c.leader_id.clear();
         CHECK(codes(cluster).at(0) == "!no_quorum");
         CHECK_THAT(fix(), Catch::Contains("conductorctl override on c"));
