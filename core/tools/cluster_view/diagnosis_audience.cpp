@@ -146,6 +146,7 @@ bool proves_nothing(const Diagnosis& d, const Member& member, std::int64_t least
 Members cut_off_standbys(const Diagnosis& d, std::int64_t least_ms) {
     const auto block_ms = static_cast<double>(d.cluster.block_time_ms().value_or(0));
     auto out = lately_cut_off(d, least_ms);
+    bool one_may_receive = false;
     for (const auto* member : d.responding) {
         const auto& report = *member->report;
         // Such a node would not show the blocks even if they came, and op-conductor tells no times.
@@ -160,8 +161,13 @@ Members cut_off_standbys(const Diagnosis& d, std::int64_t least_ms) {
             if (std::ranges::count(out, member) == 0) out.push_back(member);
         } else if (!proves_nothing(d, *member, least_ms)) {
             return {};
+        } else if (!d.cluster.forked(*member)) {
+            one_may_receive = true;
         }
     }
+    // A forked node takes no block from any leader, so it must not outweigh one that has had no time to tell.
+    if (one_may_receive && std::ranges::all_of(out, [&](const Member* one) { return d.cluster.forked(*one); }))
+        return {};
     // Such a node may have been stopped, and its conductor does not feed it.
     std::erase_if(out, [](const Member* member) { return is_drained(*member); });
     return out;
