@@ -279,7 +279,8 @@ void Node::keep_slots() {
     schedule.after(50ms, [this] { keep_slots(); });
     if (!active_ || committing_ || schedule.now() < std::max(head().built + slot_time(), retry_at_)) return;
     if (kind == NodeKind::base && sealed_ != nullptr) return;
-    if (kind != NodeKind::op_node && schedule.now() < engine.frozen_until) return seal_in_stalled_engine();
+    if (kind != NodeKind::op_node && schedule.now() < engine.frozen_until && !imports_own_)
+        return seal_in_stalled_engine();
     rebuilds_ = true;
     seal();
 }
