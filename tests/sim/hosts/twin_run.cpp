@@ -125,9 +125,10 @@ private:
             if (kind == slow_port) program.delay = std::max(program.delay, background.delay);
             if (kind == failing_port) program.errs = true;
             if (kind == hanging_port) program.delay = for_good;
-            if (kind == heavy_blocks && background.slows_imports())
-                node.imports_late = node.imports_own_late = true;
-            if (kind == heavy_blocks && !background.slows_imports()) node.has_heavy_blocks = true;
+            // With shorter blocks no node could keep up, and the lag would only show a run's luck.
+            const bool slows_imports = background.slows_imports() && script_.slot_time >= 2s;
+            if (kind == heavy_blocks && slows_imports) node.imports_late = node.imports_own_late = true;
+            if (kind == heavy_blocks && !slows_imports) node.has_heavy_blocks = true;
             if (kind == pauses) freeze(node.op_node, 5s - (elapsed() - background.from) % pause_period);
             if (kind == no_peers) cut_off(node);
             if (kind == late_gossip) node.gossip_delay = 3 * script_.slot_time;
