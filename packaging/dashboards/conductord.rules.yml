@@ -33,8 +33,11 @@ groups:
   - name: conductord
     interval: 10s
     rules:
+      # An alarm has ended if a later scrape of its member lacks it. The offset lets all of that scrape arrive.
       - record: instance:op_conductor_alarm
-        expr: op_conductor_alarm and last_over_time(op_conductor_alarm[2m])
+        expr: >-
+          op_conductor_alarm and last_over_time(op_conductor_alarm[2m])
+          unless timestamp(op_conductor_alarm) < on (job, instance) group_left () max by (job, instance) (timestamp(op_conductor_up offset 10s))
       # 0 if the member's last scrape has failed. Also 0 if its agent has died: that scrape is 65 s older than another, or 130 s old.
       - record: instance:op_conductor_heard
         expr: >-

@@ -80,6 +80,12 @@ class Targets(unittest.TestCase):
         self.assertEqual([alert for alert in ever_firing(samples, "ours")["ours"] if alert["severity"] == "critical"],
                          [{"alertname": "NoLeader", "severity": "critical", "team": "ours"}])
 
+    def test_an_alarm_that_has_ended_does_not_return_when_all_members_die(self):
+        def cluster(member, now):
+            return {} if now > REPAIR_S + 40 else lost_majority(member, now)
+        [pages] = ask(scrapes("ours", cluster), [('ALERTS{alertname="NoLeader"}', REPAIR_S + 80)])
+        self.assertEqual(pages, [])
+
     def test_an_agent_that_dies_alone_is_a_warning(self):
         samples = [*(one for one in scrapes("ours", page) if 'instance="c"' not in one["series"]),
                    *(one for one in scrapes("ours", page, end_s=FAULT_S) if 'instance="c"' in one["series"])]
