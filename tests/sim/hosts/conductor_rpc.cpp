@@ -76,6 +76,7 @@ void Conductor::serve(const RpcRequest& request, const Respond<RpcAnswer>& respo
     if (method == "conductor_bootstrap") return member_.bootstrap(done);
     if (const auto change = changes.find(method); change != changes.end())
         return change_members(change->second, params, done);
+    if (method.starts_with("conductor_transferLeader")) world.transfer_asked_at = world.schedule.now();
     if (method == "conductor_transferLeader")
         return member_.moves().transfer(std::nullopt, request.caller, done);
     if (method == "conductor_transferLeaderToServer")

@@ -220,7 +220,10 @@ void LivenessJudge::sample() {
             last_heard_overridden_.erase(heard);
     }
     const auto* able = chain_.runs() ? nullptr : member_that_could_produce();
-    able_since_ = able == nullptr ? std::nullopt : std::optional{able_since_.value_or(now)};
+    // An operator may take leadership from the only member that could produce, and the turns then begin anew.
+    able_since_ = able == nullptr
+                      ? std::nullopt
+                      : std::optional{std::max(able_since_.value_or(now), world_.transfer_asked_at)};
     if (able != nullptr && now - *able_since_ > progress_limit + time_to_notice(*able) + able->node.build_time)
         accuse("progress: the chain stands although " + able->id + " could produce");
 

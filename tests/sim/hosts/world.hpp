@@ -131,6 +131,7 @@ public:
     std::deque<Verifier> verifiers;    ///< one for each chain
     std::deque<Host> hosts;
     Instant disturbed_at{};
+    Instant transfer_asked_at{};  ///< by an operator
     unsigned elections{0};
     Instant reset_asked_at{Instant::min()};  ///< by an operator
     bool cuts_reject{false};    ///< a cut is a firewall that refuses connections, and no silent loss
