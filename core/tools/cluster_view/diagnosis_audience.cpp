@@ -107,13 +107,15 @@ bool has_just_started(const Report& report, std::int64_t least_ms) {
            });
 }
 
-/// The standbys that lacked gossip for `least_ms` before they fell silent or restarted, as the leader recalls.
+/// The standbys that lacked gossip for `least_ms` before they fell silent, restarted or forked, as the leader
+/// recalls.
 Members lately_cut_off(const Diagnosis& d, std::int64_t least_ms) {
     Members out;
     for (const auto& [id, lacked_ms] : d.leader->report->peers.lacked_gossip_ms) {
         const auto* member = d.cluster.find(id);
         if (member == nullptr || lacked_ms < least_ms || !has_gossip(*d.leader)) continue;
-        if (!member->report || has_just_started(*member->report, least_ms)) out.push_back(member);
+        if (!member->report || has_just_started(*member->report, least_ms) || d.cluster.forked(*member))
+            out.push_back(member);
     }
     return out;
 }
