@@ -75,7 +75,7 @@ std::string sync_status(const Node& node) {
     out.raw("unsafe_l2", unless_reset(unsafe));
     out.raw("safe_l2", unless_reset(safe));
     out.raw("finalized_l2", finalized);
-    out.raw("pending_safe_l2", safe);
+    out.raw("pending_safe_l2", stuck_at ? finalized : safe);
     out.raw("cross_unsafe_l2", unsafe);
     out.raw("local_safe_l2", unless_reset(safe));
     return out.done();
