@@ -135,7 +135,9 @@ bool proves_nothing(const Diagnosis& d, const Member& member, std::int64_t least
         if (event.kind == EventKind::reorganisation && is_drained(member) && leader.unix_ms)
             if (own.head_age_ms >= *leader.unix_ms - event.unix_ms - reorganisation_spread_ms) return true;
     // A node that keeps up with the leader gets its blocks by gossip, because a post comes later.
-    if (lag > 0 && (has_just_started(own, least_ms) || !lately_cut_off(d, least_ms).empty())) return true;
+    if (lag > 0 && has_just_started(own, least_ms)) return true;
+    // A sound node is one block behind for a moment, and a memory of the leader is too weak to page on that.
+    if ((lag > 1 || own.gossip_missing_ms) && !lately_cut_off(d, least_ms).empty()) return true;
     // A node can fetch from another what that one has from its log. It is then never ahead of that one.
     return lag > 1 && !d.select([&](const Report& fed) {
                             return &fed != &own && fed.gossip_missing_ms >= least_ms && fed.head &&
