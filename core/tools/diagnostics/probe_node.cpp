@@ -59,7 +59,7 @@ std::string why_not_probed(const report::Report& report) {
         return "its node does not respond, or uses no conductor";
     // The end of the name is masked if a token begins with `node`.
     const bool is_op_node = report.node && report.node->recognised && report.node->name.starts_with("op-");
-    return is_op_node ? "" : "its node is not recognised as op-node";
+    return is_op_node ? "" : "its node is not known to be of a kind that the probe cannot start";
 }
 
 /// The call of the only caller that has asked in every window, and never between them. A monitor asks too.
@@ -168,7 +168,8 @@ std::string probe_node(const ProbeTargets& targets) {
     const auto node = opstack::consensus_node(targets.settings);
     if (!node) return outcome("not_probed", "it has no node.rpc");
     NodeProbe probe{targets, *node};
-    if (!probe.is_op_node(*before)) return outcome("not_probed", "its node is not recognised as op-node");
+    if (!probe.is_op_node(*before))
+        return outcome("not_probed", "its node is not known to be of a kind that the probe cannot start");
     auto result = probe.run();
     const auto after = ask_for_report(targets);
     if (!after || after->term != before->term || after->leader_id != before->leader_id)
