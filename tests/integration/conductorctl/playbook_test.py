@@ -106,7 +106,8 @@ class Twice(PlaybookTest):
                  f"member replace seq-4 seq-3 {third}", f"member sync {file}", f"rollup-boost-mode seq-1 dry_run --debug-rpc {boost}"]
         offline = ["recover --i-fenced-the-others", "revert"]
         for command in re.findall(r"^  ([a-z][a-z -]+?)  ", run_tool("--help").stdout, re.M):
-            if "--dry-run" in run_tool(f"help {command}").stdout:
+            # tests/packaging/chains_test.py has the commands that change the host's own directories.
+            if not command.startswith("instance") and "--dry-run" in run_tool(f"help {command}").stdout:
                 self.assertTrue(any(line.startswith(command) for line in lines + offline), f"add {command} to this test")
         for decision in ([], PAUSE, STOP, ["drain seq-3"], ["member remove seq-3"]):
             for line in lines:
