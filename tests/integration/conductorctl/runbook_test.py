@@ -186,7 +186,7 @@ class Runbook(HostsTest):
         survivor = self.lose_the_majority(3)[3]
         survivor.ctl("override on")
         survivor.ctl("override on --for 2s")
-        eventually(lambda: not survivor.call("conductor_leaderOverridden"))
+        eventually(lambda: not survivor.call("conductor_leaderOverridden") and not any(survivor.folder.rglob("override")))
         survivor.stop()
         done = survivor.ctl("recover --i-fenced-the-others")
         self.assert_prints(done, "restart the node", "conductorctl undrain")
