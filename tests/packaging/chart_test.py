@@ -63,7 +63,7 @@ class Rendering(unittest.TestCase):
         self.assertIn({"name": "plugins", "image": {"reference": "ours:1"}}, pod["volumes"])
         for variable in ({"name": "OP_CONDUCTOR_RAFT_TRAILING_LOGS", "value": "2000000"}, token):
             self.assertIn(variable, pod["containers"][0]["env"])
-        self.assertIn("NoLeader", [rule.get("alert") for rule in objects["PrometheusRule", "seq"]["spec"]["groups"][0]["rules"]])
+        self.assertIn("NoLeader", [rule.get("alert") for group in objects["PrometheusRule", "seq"]["spec"]["groups"] for rule in group["rules"]])
         self.assertIn("bind :::8547 v4v6", objects["ConfigMap", "seq-leader"]["data"]["haproxy.cfg"])
         self.assertIn(("PodMonitor", "seq"), objects)
         templates = [item["spec"]["template"] for item in objects.values() if "template" in item.get("spec", {})]
