@@ -5,6 +5,7 @@
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <climits>
 
 #include "core/lib/base/go_duration.hpp"
 #include "core/lib/base/text.hpp"
