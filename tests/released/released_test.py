@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What the last release has offered, and what any release has stored, must keep working.
 
 RECORD has the flags, TOML keys, RPC methods, metrics and log events of the last release, the commands and JSON keys of its conductorctl,
@@ -18,7 +18,7 @@ from pathlib import Path
 from rig.outside import build_released_example
 
 ROOT = Path(__file__).resolve().parents[2]
-RECORD = ROOT / "tests/released/0.13"
+RECORD = ROOT / "tests/released/0.14"
 HEADS = {"0.1-first": 15, "0.9": 10, "0.12": 12}  # the other data directories have block 11
 BIN = Path(os.environ.get("CONDUCTOR_BIN", ROOT / "build/release/bin"))
 SANITIZERS = {name: value for name, value in os.environ.items() if name.endswith("SAN_OPTIONS")}
@@ -131,7 +131,7 @@ class Released(unittest.TestCase):
 
     def test_the_data_of_every_release_opens_and_everything_is_served(self):
         archives = {path.name.removesuffix(".tar.gz"): path for path in RECORD.parent.glob("data/*")}
-        self.assertGreaterEqual(len(archives), 14)
+        self.assertGreaterEqual(len(archives), 15)
         for release, archive in archives.items():
             with self.subTest(release):
                 self.check_daemon(archive, HEADS.get(release, 11), overridden=release != "0.1-first")

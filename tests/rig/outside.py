@@ -53,7 +53,7 @@ def compile_plugins(folder, examples, own):
 
 def build_released_example(source):
     """Builds an example with the SDK of the last release, and returns the library."""
-    archive, library = ROOT / "tests/released/0.13/sdk-sources.tar.gz", f"{Path(source).stem}.so"
+    archive, library = ROOT / "tests/released/0.14/sdk-sources.tar.gz", f"{Path(source).stem}.so"
 
     def build(folder):
         run("tar", "xf", archive, cwd=folder)

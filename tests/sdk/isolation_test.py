@@ -178,7 +178,7 @@ class Isolation(PluginHostsTest):
 
     def test_a_library_of_the_last_release_finds_another_one_beside_it(self):
         host = self.alone()
-        run("tar", "-C", host.folder, "-xf", ROOT / "tests/released/0.13/sdk-sources.tar.gz")
+        run("tar", "-C", host.folder, "-xf", ROOT / "tests/released/0.14/sdk-sources.tar.gz")
         run("cc", "-shared", "-fPIC", ROOT / "tests/unit/plugin/libraries/absent.c", "-o", self.libraries / "libbeside.so")
         run("cc", "-shared", "-fPIC", f"-I{host.folder}/include", host.folder / "examples/load.c",
             "-o", self.libraries / "load.so", f"-L{self.libraries}", "-Wl,--no-as-needed,-rpath,$ORIGIN", "-lbeside")

@@ -22,7 +22,7 @@ class Upgrade(HostsTest):
             host.program = Path(OLD).resolve() / "conductord"
         hosts.bootstrap()
         (self.old_version,) = self.versions()
-        self.assertEqual(self.old_version, "v0.13.0")
+        self.assertEqual(self.old_version, "v0.14.0")
         self.await_block_from(*hosts.all)
         self.expect_steady(elections=None, gap_s=2 * BLOCK_MS / 1000)
         return hosts

@@ -10,23 +10,18 @@ import unittest
 from rig.harness import ROOT
 from rig.hosts import HostsTest, eventually
 
-FIXTURE = ROOT / "tests/released/0.13/answers.json"
+FIXTURE = ROOT / "tests/released/0.14/answers.json"
 RECORDS = "--record" in sys.argv
 AS_RECORDED = {"RAFT_HEARTBEAT_TIMEOUT": "5s", "RAFT_ELECTION_TIMEOUT": "5s", "RAFT_LEASE_TIMEOUT": "5s"}  # the answers name the lease
 # Only the type of these is compared.
 VARYING = {"version", "unixMs", "term", "address", "servers", "membershipVersion", "clusterId", "healthReason", "checks", "pause", "head",
            "storedHead", "contains", "watchedMs", "settings", "events", "contacts", "successors", "overrideSinceMs", "blockTimeMs",
-           "headAgeMs", "storedHeadAgeMs"}
-ADDED = {"relapseWaitMs", "loopbackPeers", "configuredPeers", "pluginFaults", "observers", "nodeObstacle", "nodeSeenMs", "exhausted", "genesis", "displaced",
-         "abandoned", "unknownKeys", "keepsUnknownKeys", "unknownLayout", "wrongHash", "missingPlugins", "wrongChain", "readers", "node",
-         "guardsCommits", "changedPlugins", "drainedPeers", "drained", "logEnd", "certificateExpiresSoon", "overrideHead",
-         "chain", "configuredChain", "peerId", "linkedPeers", "clocksBehindMs", "freeBytes", "slowFlushMs", "stopFailed",
-         "nodeChain", "chainProven", "waitsFor", "refusedCommit", "peersLackedGossipMs", "foreignNode", "awaitsChain", "countsPeers", "certificateExpiresVerySoon"}
+           "headAgeMs", "storedHeadAgeMs", "nodeSeenMs", "freeBytes", "configuredPeers", "genesis", "nodeChain", "chain", "clocksBehindMs",
+           "peersLackedGossipMs"}
 
 
 def answers(host):
-    return {method: {key: type(value).__name__ if key in VARYING else value for key, value in host.call(method).items()
-                     if key not in ADDED and (method, key) != ("conductor_peerStatus", "unixMs")}
+    return {method: {key: type(value).__name__ if key in VARYING else value for key, value in host.call(method).items()}
             for method in ("conductor_peerStatus", "conductor_status")}
 
 
