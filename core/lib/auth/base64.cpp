@@ -23,8 +23,8 @@ std::optional<std::string> from_base64(std::string_view encoded) {
     const int size =
         ::EVP_DecodeBlock(bytes.data(), byte_view(encoded).data(), static_cast<int>(encoded.size()));
     if (size != static_cast<int>(bytes.size())) return std::nullopt;
-    bytes.resize(bytes.size() - padding.size());  // OpenSSL decodes the padding as zeros
-    return std::string(bytes.begin(), bytes.end());
+    // OpenSSL decodes the padding as zeros.
+    return std::string{as_text(bytes).substr(0, bytes.size() - padding.size())};
 }
 
 }  // namespace conductor::auth

@@ -84,9 +84,9 @@ std::vector<double> observations(const Family& family, const TestLabels& labels)
     return values;
 }
 
-const Family& family_of(const Scrape& scrape, const std::string& name) {
+const Family& family_of(const Scrape& scrape, std::string_view name) {
     static const Family none;
-    const auto found = scrape.find("op_conductor_" + name);
+    const auto found = scrape.find("op_conductor_" + std::string{name});
     return found == scrape.end() ? none : found->second;
 }
 

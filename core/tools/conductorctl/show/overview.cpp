@@ -52,12 +52,13 @@ struct Line {
 Overview survey(const Context& context, ChainRuns& chains, bool only_problems) {
     std::map<const ChainRun*, Line> lines;
     for (const auto& chain : chains) lines[&chain] = {};
-    const auto& worst = run_on_each(context, chains, [&](ChainRun& chain) {
+    const std::function read_status = [&](ChainRun& chain) {
         Session session{chain.context};
         session.refresh();
         lines.at(&chain) = Line{session};
         return status_code(session);
-    });
+    };
+    const auto& worst = run_on_each(context, chains, read_status);
     json::Array networks;
     Table table{{"network", "leader", "block", "age", "state", "problem"}};
     for (const auto& chain : chains) {

@@ -18,7 +18,7 @@ namespace {
 constexpr const char* sample_id = "org.example.sample";
 
 std::string file_with(const std::string& tables) {
-    const auto& libraries = conductor::test::trusted_copy(CONDUCTOR_SAMPLE_PLUGINS);
+    const auto libraries = conductor::test::trusted_copy(CONDUCTOR_SAMPLE_PLUGINS);
     return "[plugins]\ntrust = \"user\"\ndirectories = [\"" + libraries.string() + "\"]\n" + tables;
 }
 std::string sample_check(const std::string& options, const std::string& more = {}) {

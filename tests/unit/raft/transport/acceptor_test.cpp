@@ -377,7 +377,7 @@ TEST_CASE("a snapshot is delivered whole, and the bytes after it are the next re
 }
 
 TEST_CASE("a refused snapshot is read to its end before the refusal", "[transport][C-66]") {
-    const auto& recorded = recording("snapshot-unsupported-version");
+    const auto recorded = recording("snapshot-unsupported-version");
     Member member;
     ClientSocket client{member.port()};
     client.send(recorded.messages.front().bytes);
