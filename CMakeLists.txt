@@ -1,20 +1,35 @@
-cmake_minimum_required(VERSION 3.25)
-set(version_file ${CMAKE_CURRENT_SOURCE_DIR}/packaging/chart/Chart.yaml)
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${version_file})
-file(STRINGS ${version_file} version_line REGEX "^version:")
-string(REGEX MATCH "[0-9.]+$" version "${version_line}")
-project(conductord VERSION ${version} LANGUAGES C CXX)
-
-# As a dependency of a plugin's project (FetchContent, add_subdirectory), this tree provides only the SDK.
-if(NOT PROJECT_IS_TOP_LEVEL)
+# As a dependency of a plugin's project (FetchContent, add_subdirectory), this tree provides only the SDK. The SDK must
+# work with the CMake and the compilers of the hosts on which sequencers run.
+if(NOT CMAKE_SOURCE_DIR STREQUAL CMAKE_CURRENT_SOURCE_DIR)
+  cmake_minimum_required(VERSION 3.25)
+  project(conductord LANGUAGES C CXX)
   add_subdirectory(sdk EXCLUDE_FROM_ALL)
   return()
 endif()
 
-set(CMAKE_CXX_STANDARD 20)
+cmake_minimum_required(VERSION 4.4)
+set(version_file ${CMAKE_CURRENT_SOURCE_DIR}/packaging/chart/Chart.yaml)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${version_file})
+file(STRINGS ${version_file} version_line REGEX "^version:")
+string(REGEX MATCH "[0-9.]+$" version "${version_line}")
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # the project has none, and the scan would silently end every unity build
+project(conductord VERSION ${version} LANGUAGES C CXX)
+
+# clang uses the C++ library of a GCC too, so the library's version decides for both compilers.
+include(CheckSourceCompiles)
+check_source_compiles(CXX "#include <version>
+  static_assert(_GLIBCXX_RELEASE >= 16);
+  int main() {}" CONDUCTOR_HAS_GCC_16)
+if(NOT CONDUCTOR_HAS_GCC_16)
+  unset(CONDUCTOR_HAS_GCC_16 CACHE)
+  message(FATAL_ERROR "conductord needs GCC 16, or clang 22 with the C++ library of GCC 16. ${CMAKE_CXX_COMPILER} is "
+    "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}, and lacks that library. docs/building.md says how to get it.")
+endif()
+
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
-set(CMAKE_C_STANDARD 11)
+set(CMAKE_C_STANDARD 23)
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 
@@ -38,7 +53,7 @@ if(CMAKE_SYSTEM_PROCESSOR STREQUAL aarch64)
   foreach(flags IN ITEMS CMAKE_C_FLAGS_RELWITHDEBINFO CMAKE_CXX_FLAGS_RELWITHDEBINFO)
     string(REPLACE -fcf-protection -mbranch-protection=standard ${flags} "${${flags}}")
   endforeach()
-  add_compile_options(-fsigned-char -Wno-psabi)
+  add_compile_options(-fsigned-char)
 endif()
 
 option(CONDUCTOR_TESTS "build the tests" ON)
@@ -66,9 +81,6 @@ if(CCACHE AND NOT CONDUCTOR_COVERAGE AND NOT precompiles_headers)
   set(CMAKE_C_COMPILER_LAUNCHER ${CCACHE})
 endif()
 
-if(POLICY CMP0167)
-  cmake_policy(SET CMP0167 NEW)  # use Boost's own package file
-endif()
 find_package(Boost 1.81 REQUIRED)
 find_package(leveldb REQUIRED)
 find_package(OpenSSL REQUIRED)

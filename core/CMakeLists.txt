@@ -4,15 +4,12 @@ add_library(conductor_flags INTERFACE)
 # Warnings are errors only in the presets, and only with the compilers of this project's checks. Another compiler or
 # build type finds other warnings, which must not break a user's build.
 option(CONDUCTOR_STRICT "treat warnings as errors" OFF)
-if(CONDUCTOR_STRICT AND "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^(GNU 12|Clang 19)\\.")
+if(CONDUCTOR_STRICT AND "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^(GNU 16|Clang 22)\\.")
   set(warnings_as_errors -Werror)
 endif()
 target_include_directories(conductor_flags INTERFACE ${PROJECT_SOURCE_DIR})
 target_compile_options(conductor_flags INTERFACE
-  -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wsign-conversion -Wnon-virtual-dtor -Wold-style-cast ${warnings_as_errors}
-  $<$<CXX_COMPILER_ID:GNU>:-Wno-error=maybe-uninitialized -Wno-restrict>)
-# Clang 19 reports a deprecated call inside std::stable_sort of libstdc++ 12. GCC still rejects such calls in our code.
-target_compile_options(conductor_flags INTERFACE $<$<CXX_COMPILER_ID:Clang>:-Wno-error=deprecated-declarations>)
+  -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wsign-conversion -Wnon-virtual-dtor -Wold-style-cast ${warnings_as_errors})
 # GCC collects its garbage only above 1 GiB. That saves time, and the largest units need about that much anyway.
 target_compile_options(conductor_flags INTERFACE $<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=1048576>)
 if(CONDUCTOR_SANITIZE)
@@ -54,7 +51,7 @@ add_library(conductor_asio INTERFACE)
 target_link_libraries(conductor_asio INTERFACE Boost::headers Threads::Threads)
 target_compile_definitions(conductor_asio INTERFACE
   BOOST_ASIO_SEPARATE_COMPILATION BOOST_BEAST_SEPARATE_COMPILATION BOOST_ASIO_NO_DEPRECATED)
-# GCC 12 inlines Asio's operator new for a coroutine's frame without its operator delete, and finds no match.
+# GCC inlines Asio's operator new for a coroutine's frame without its operator delete, and finds no match.
 target_compile_options(conductor_asio INTERFACE $<$<CXX_COMPILER_ID:GNU>:-Wno-mismatched-new-delete>)
 
 # Parsing Asio, Beast or toml++ takes longer than compiling one of our files, so several sources form one unit (a unity

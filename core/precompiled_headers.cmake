@@ -37,7 +37,7 @@ function(conductor_reuse_header target)
   foreach(property IN ITEMS SOURCES COMPILE_OPTIONS CXX_STANDARD POSITION_INDEPENDENT_CODE)
     get_property(${property} TARGET ${target} PROPERTY ${property})
   endforeach()
-  if(NOT SOURCES MATCHES "\\.cpp" OR SOURCES MATCHES "\\.c(;|$)" OR "-O1" IN_LIST COMPILE_OPTIONS OR NOT CXX_STANDARD EQUAL 20
+  if(NOT SOURCES MATCHES "\\.cpp" OR SOURCES MATCHES "\\.c(;|$)" OR "-O1" IN_LIST COMPILE_OPTIONS OR NOT CXX_STANDARD EQUAL 23
      OR NOT POSITION_INDEPENDENT_CODE)
     return()
   endif()

@@ -4,11 +4,13 @@ channels:
   - conda-forge
   - nodefaults
 dependencies:
-  - c-compiler
-  - cxx-compiler
-  - clangxx
+  - gcc >=16
+  - gxx >=16
+  - conda-gcc-specs
+  - binutils
+  - clangxx >=22
   - lld
-  - cmake >=3.25
+  - cmake >=4.4
   - ninja
   - make
   - ccache
@@ -23,6 +25,6 @@ dependencies:
   - openssl
   - zlib
   - cli11
-  - python >=3.11
+  - python =3.15
   - curl
   - git

@@ -44,6 +44,7 @@ function(conductor_add_plugin name)
   if(output)
     set_target_properties(${name} PROPERTIES LIBRARY_OUTPUT_DIRECTORY "${output}")
   endif()
+  # The default is old on purpose. The host's own compiler knows it, and what that builds still loads after a rollback.
   if(NOT CMAKE_CXX_STANDARD)
     set_target_properties(${name} PROPERTIES CXX_STANDARD 17 CXX_STANDARD_REQUIRED ON)
   endif()

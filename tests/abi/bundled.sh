@@ -14,7 +14,7 @@ rm plugins/*/*_test.cpp
 export CCACHE_BASEDIR="$work" CCACHE_NOHASHDIR=1 CCACHE_SLOPPINESS=include_file_ctime,include_file_mtime
 launcher=$(command -v ccache || echo env)
 for source in plugins/*/*.cpp; do
-  "$launcher" g++ -std=c++20 -fPIC -fvisibility=hidden -I. -Iinclude '-DCONDUCTOR_VERSION="0"' -c "$source" -o "$source.o"
+  "$launcher" g++ -std=c++23 -fPIC -fvisibility=hidden -I. -Iinclude '-DCONDUCTOR_VERSION="0"' -c "$source" -o "$source.o"
 done
 # Some plugins share sources, which the linker takes from this archive.
 ar rc shared.a plugins/*/*.o

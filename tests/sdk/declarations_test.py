@@ -8,7 +8,7 @@ from pathlib import Path
 
 from rig.harness import ROOT
 
-COMPILERS = [path for path in (shutil.which("g++"), shutil.which("clang++") or shutil.which("clang++-19")) if path]
+COMPILERS = [path for path in (shutil.which("g++"), shutil.which("clang++-22") or shutil.which("clang++")) if path]
 TABLE = "static constexpr std::array"
 MISTAKES = {
     "has a nullptr before its last reason": f'{TABLE}<const char*, 3> reasons{{"a", nullptr, "b"}};',

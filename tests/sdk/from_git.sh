@@ -19,6 +19,8 @@ between 'cat > free_memory.cpp' EOF > plugin/free_memory.cpp
 between '```cmake' '```' | sed "s|https://example.org/conductord.git|file://$work/repository|" > plugin/CMakeLists.txt
 grep -q "file://$work" plugin/CMakeLists.txt
 
+# With the CMake and the compilers of the system, if it has them, which may be older than conductord itself needs.
+PATH=/usr/bin:$PATH
 cmake -S plugin -B build
 cmake --build build
 cmake --install build --prefix installed

@@ -79,7 +79,7 @@ std::vector<Compilers> compilers() {
     std::vector<Compilers> all{{"gcc", "g++"}};
     // Another compiler would need another sanitizer runtime.
     if (sanitizer_flags().empty())
-        for (const auto* version : {"-14", "-19"})
+        for (const auto* version : {"-14", "-22"})
             all.push_back({std::string{"clang"} + version, std::string{"clang++"} + version});
     std::erase_if(all, [](const Compilers& pair) { return !installed(pair.c) || !installed(pair.cxx); });
     return all;
