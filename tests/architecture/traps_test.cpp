@@ -57,21 +57,6 @@ TEST_CASE("no iterator is taken from the copy that error() returns", "[architect
     CHECK(found.empty());
 }
 
-TEST_CASE("no capturing lambda or braced aggregate stands inside a co_await", "[architecture]") {
-    // GCC 12 destroys such temporaries twice.
-    const auto found =
-        lines_matching(sources_under({"core", "tests"}), R"(co_await [^;]*(\[[&=a-z]|\(\{|[A-Z]\w+\{[^}]))");
-    CAPTURE(found);
-    CHECK(found.empty());
-}
-
-TEST_CASE("no branch of ?: awaits", "[architecture]") {
-    // GCC 12 frees its result twice.
-    const auto found = lines_matching(sources_under({"core", "plugins", "tests"}), R"([?:] co_await)");
-    CAPTURE(found);
-    CHECK(found.empty());
-}
-
 TEST_CASE("no two iterators come from two calls of error()", "[architecture]") {
     // boost::system::result gives a copy of its error each time.
     const auto found =

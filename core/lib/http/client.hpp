@@ -67,7 +67,6 @@ struct CallOptions {
 };
 
 struct Call : CallOptions {
-    // A constructor, because GCC 12 destroys an aggregate made within a co_await expression twice.
     explicit Call(Url server, std::string content = {}) : url{std::move(server)}, body{std::move(content)} {}
 
     std::string method{"POST"};  ///< not HEAD: the client would wait for a body
