@@ -31,14 +31,10 @@ bool says_method_not_found(const Answer& answer) {
     auto why = answer.why();
     for (char& c : why)
         if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-    return contains(why, "method not found");
+    return why.contains("method not found");
 }
 
 }  // namespace
-
-bool contains(const std::string& text, std::string_view part) {
-    return text.find(part) != std::string::npos;
-}
 
 std::string quantity(std::uint64_t number) {
     char digits[16];
@@ -63,9 +59,9 @@ bool parse_hash(const std::string& text, std::uint8_t* out) {
             CONDUCTOR_BAD_CONFIG,
             why +
                 "; restart the consensus node with --rpc.enable-admin (kona-node also needs --mode sequencer)");
-    if (contains(why, "sequencer is not enabled"))
+    if (why.contains("sequencer is not enabled"))
         throw Failure(CONDUCTOR_BAD_CONFIG, why + "; enable sequencer.enabled on the consensus node");
-    if (answer.http() == 403 && contains(why, "invalid host"))
+    if (answer.http() == 403 && why.contains("invalid host"))
         throw Failure(CONDUCTOR_BAD_CONFIG, why +
                                                 "; add the host name of the endpoint's URL to --http.vhosts of "
                                                 "op-geth (--authrpc.vhosts for the engine port)");
@@ -197,7 +193,7 @@ Outcome Driver::post_payload(const conductor_call& call, std::string_view envelo
     if (answer.http() == http_too_large)
         throw Failure(CONDUCTOR_REFUSED,
                       why + "; the payload is above the node's limit (op-node: 5 MiB, kona-node: 10 MiB)");
-    if (contains(why, "payload has bad block hash") || answer.code() == invalid_params)
+    if (why.contains("payload has bad block hash") || answer.code() == invalid_params)
         throw Failure(CONDUCTOR_REFUSED, why);
     fail(answer, "admin_postUnsafePayload");
 }
@@ -363,7 +359,7 @@ Outcome Driver::compare_and_start(const conductor_call& call, const std::optiona
     // The node may have been replaced by another version since the last start.
     if (may_switch && !answer.ok() && answer.code() == invalid_params) answer = send(!with_hash);
     if (answer.ok()) return Outcome::done;
-    if (contains(answer.why(), "sequencer already running")) return Outcome::already;
+    if (answer.why().contains("sequencer already running")) return Outcome::already;
     fail(answer, "admin_startSequencer");
 }
 

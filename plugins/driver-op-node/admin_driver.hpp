@@ -21,7 +21,6 @@ inline constexpr std::int64_t invalid_params = -32602;
 /// For a status that seldom matters. If it turns out to matter, the next call waits for it.
 inline constexpr std::chrono::milliseconds short_status_wait{250};
 
-[[nodiscard]] bool contains(const std::string& text, std::string_view part);
 /// An Ethereum quantity such as `0x1f`.
 [[nodiscard]] std::string quantity(std::uint64_t number);
 /// `cause` with the method and the endpoint in front of its text.

@@ -42,7 +42,7 @@ public:
                 wake_event_loop(admin::PartialCall{host_, call, 2, std::chrono::milliseconds{100}});
             return Outcome::done;
         }
-        if (admin::contains(answer.why(), "sequencer already running")) return Outcome::already;
+        if (answer.why().contains("sequencer already running")) return Outcome::already;
         if (may_switch_ && answer.code() == admin::invalid_params) {
             const auto outcome = compare_and_start(call, head, false, false);
             // Skip the rejected call from now on. The head is still compared at every start.
@@ -56,7 +56,7 @@ public:
         started_on_orphan_ = false;
         const auto answer = ask(call, "admin_stopSequencer");
         if (!answer.ok()) {
-            if (admin::contains(answer.why(), "sequencer not running")) return Outcome::already;
+            if (answer.why().contains("sequencer not running")) return Outcome::already;
             admin::fail(answer, "admin_stopSequencer");
         }
         head = reported_head(answer);  // the stop succeeded even if there is no hash
@@ -205,9 +205,9 @@ private:
     // as op-geth, which would otherwise never be repaired.
     bool may_be_geth(const conductor_call& call) {
         const auto version = ask_about_engine(call, "web3_clientVersion");
-        if (!version.ok()) return !admin::contains(version.why(), "Method not found");
-        return version.kind() != CONDUCTOR_JSON_STRING || admin::contains(version.string(), "Geth") ||
-               admin::contains(version.string(), "geth");
+        if (!version.ok()) return !version.why().contains("Method not found");
+        return version.kind() != CONDUCTOR_JSON_STRING || version.string().contains("Geth") ||
+               version.string().contains("geth");
     }
 
     bool is_outside_log(const conductor_call& call, std::uint64_t head) {

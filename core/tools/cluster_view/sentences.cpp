@@ -6,28 +6,20 @@
 
 namespace conductor::cluster_view {
 
-namespace {
-
-bool has(std::string_view text, std::string_view words) {
-    return text.find(words) != std::string_view::npos;
-}
-
-}  // namespace
-
 void read_sentences(Report& report) {
     auto& unready = report.not_ready;
     unready.starting = unready.text.starts_with("starting");
     unready.awaits_node = unready.text.starts_with("starting: ");
     unready.node_lacks_conductor = unready.text == conductor_not_enabled;
     unready.disk_hangs = unready.text == "store is mute";
-    report.old_safe_head = has(report.health_reason, ": safe head ");
+    report.old_safe_head = report.health_reason.contains(": safe head ");
     report.lacks_l1 = std::ranges::any_of(report.checks, [](const CheckState& check) {
-        return check.fails() && has(check.reason, "no L1 block");
+        return check.fails() && check.reason.contains("no L1 block");
     });
-    report.start.wrong_hash = has(report.start.error, "block hash does not match");  // in every op-node
+    report.start.wrong_hash = report.start.error.contains("block hash does not match");  // in every op-node
     for (auto& event : report.events)
         event.after_failed_start =
-            event.kind == EventKind::transfer && has(event.reason, "failed to start sequencer");
+            event.kind == EventKind::transfer && event.reason.contains("failed to start sequencer");
     auto& blocker = report.node_blocker;
     if (blocker.text.empty()) return;
     const auto end_of_cause = blocker.text.rfind("; ");
@@ -49,19 +41,19 @@ std::vector<Report> read_reports(std::string_view text) {
 }
 
 ErrorFacts read_error(std::string_view text) {
-    return {.already_started = has(text, "already"),
-            .already_stopped = has(text, "not running"),
-            .lost_race = has(text, "not the leader") || has(text, "transfer in progress"),
-            .target_declined = has(text, "not eligible for leadership: "),
+    return {.already_started = text.contains("already"),
+            .already_stopped = text.contains("not running"),
+            .lost_race = text.contains("not the leader") || text.contains("transfer in progress"),
+            .target_declined = text.contains("not eligible for leadership: "),
             .denies_role = text.starts_with("permission denied"),
-            .open_secret = has(text, "chmod o="),
+            .open_secret = text.contains("chmod o="),
             .newer_configuration = text.substr(std::min(text.find("configuration changed since"), text.size())),
-            .handshake_failed = has(text, "tls: "),
-            .ours_refused = has(text, "refused our certificate"),
-            .theirs_expired = has(text, "certificate has expired"),
-            .any_expired = has(text, "expired"),
-            .wrong_name = has(text, "mismatch"),
-            .unverified = has(text, "failed to verify certificate"),
+            .handshake_failed = text.contains("tls: "),
+            .ours_refused = text.contains("refused our certificate"),
+            .theirs_expired = text.contains("certificate has expired"),
+            .any_expired = text.contains("expired"),
+            .wrong_name = text.contains("mismatch"),
+            .unverified = text.contains("failed to verify certificate"),
             .file_closed = text.ends_with("permission denied")};
 }
 

@@ -32,7 +32,7 @@ private:
                        std::string_view already) {
         const auto answer = ask(call, method, params);
         if (answer.ok()) return Outcome::done;
-        if (admin::contains(answer.why(), already)) return Outcome::already;
+        if (answer.why().contains(already)) return Outcome::already;
         admin::fail(answer, method);
     }
 };
