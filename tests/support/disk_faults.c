@@ -92,7 +92,7 @@ int fdatasync(int file) {
 ssize_t pwritev(int file, const struct iovec* pieces, int count, off_t offset) {
     if (full()) return -1;
     ssize_t (*real)(int, const struct iovec*, int, off_t) =
-        (ssize_t(*)(int, const struct iovec*, int, off_t))dlsym(RTLD_NEXT, "pwritev");
+        (ssize_t (*)(int, const struct iovec*, int, off_t))dlsym(RTLD_NEXT, "pwritev");
     return real(file, pieces, count, offset);
 }
 

@@ -104,27 +104,25 @@ constexpr Mistake mistake_if_constant(long) {
     return Mistake::none;
 }
 
-// `NAME_of<T>::exists` is true if `T::NAME` is a public static array of ROW. Then get() returns it.
-#define CONDUCTOR_TABLE_(NAME, ROW)                                                                           \
+// `TRAIT<T>::exists` is true if `T::NAME` is a public static array of ROW. Then get() returns it.
+#define CONDUCTOR_TABLE_(TRAIT, NAME, ROW)                                                                    \
     template <class T, class = void>                                                                          \
-    struct NAME##_of {                                                                                        \
+    struct TRAIT {                                                                                            \
         static constexpr bool exists = false;                                                                 \
     };                                                                                                        \
     template <class T>                                                                                        \
-    struct NAME##_of<                                                                                         \
+    struct TRAIT<                                                                                             \
         T, std::enable_if_t<std::is_convertible_v<decltype(std::data(*&T::NAME)), std::add_const_t<ROW>*>>> { \
         static constexpr bool exists = true;                                                                  \
-        static constexpr const auto& get() {                                                                  \
-            return T::NAME;                                                                                   \
-        }                                                                                                     \
+        static constexpr const auto& get() { return T::NAME; }                                                \
     };
-CONDUCTOR_TABLE_(options, conductor_option)
-CONDUCTOR_TABLE_(metrics, conductor_metric)
-CONDUCTOR_TABLE_(reasons, const char*)
+CONDUCTOR_TABLE_(options_of, options, conductor_option)
+CONDUCTOR_TABLE_(metrics_of, metrics, conductor_metric)
+CONDUCTOR_TABLE_(reasons_of, reasons, const char*)
 // The host would never see a table under one of these names.
-CONDUCTOR_TABLE_(option, conductor_option)
-CONDUCTOR_TABLE_(metric, conductor_metric)
-CONDUCTOR_TABLE_(reason, const char*)
+CONDUCTOR_TABLE_(option_of, option, conductor_option)
+CONDUCTOR_TABLE_(metric_of, metric, conductor_metric)
+CONDUCTOR_TABLE_(reason_of, reason, const char*)
 #undef CONDUCTOR_TABLE_
 
 template <class T>
