@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"math"
 	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -70,7 +71,7 @@ func describeOption(field reflect.StructField) (option C.conductor_option, err e
 		return option, errors.New("a secret cannot have choices")
 	case t.has("default") && option.flags&(C.CONDUCTOR_SECRET|C.CONDUCTOR_REQUIRED) != 0:
 		return option, errors.New("a required or secret option cannot have a default")
-	case t.has("choices") && contains(strings.Split(t["choices"], "|"), ""):
+	case t.has("choices") && slices.Contains(strings.Split(t["choices"], "|"), ""):
 		return option, errors.New("a choice is empty")
 	case t.has("choices"):
 		option._type, option.choices = C.CONDUCTOR_CHOICE, C.CString(t["choices"])
@@ -127,7 +128,7 @@ func checkDefault(option *C.conductor_option, t tags) (err error) {
 			return fmt.Errorf("%q is neither true nor false", text)
 		}
 	case C.CONDUCTOR_CHOICE:
-		if !contains(strings.Split(t["choices"], "|"), text) {
+		if !slices.Contains(strings.Split(t["choices"], "|"), text) {
 			return fmt.Errorf("%q is none of the choices", text)
 		}
 	case C.CONDUCTOR_STRING, C.CONDUCTOR_ENDPOINT:

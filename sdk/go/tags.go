@@ -3,6 +3,7 @@ package conductor
 import (
 	"fmt"
 	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -18,7 +19,7 @@ func parseTags(tag reflect.StructTag, known ...string) (tags, error) {
 		if err != nil || quoted[0] != '"' {
 			return nil, fmt.Errorf(`the tag needs the form key:"value" at: %s`, rest)
 		}
-		if !contains(known, key) {
+		if !slices.Contains(known, key) {
 			return nil, fmt.Errorf("the tag has the unknown key %q; it accepts: %s", key, strings.Join(known, ", "))
 		}
 		if found.has(key) {
@@ -33,15 +34,6 @@ func parseTags(tag reflect.StructTag, known ...string) (tags, error) {
 func (t tags) has(key string) bool {
 	_, ok := t[key]
 	return ok
-}
-
-func contains(all []string, wanted string) bool {
-	for _, one := range all {
-		if one == wanted {
-			return true
-		}
-	}
-	return false
 }
 
 const (

@@ -95,7 +95,7 @@ def copy_l1_checks(folder: Path) -> None:
     shutil.copy(ROOT / "sdk/examples/l1_age.cpp", folder / "l1-age.cpp")
     for language, manifest in (("go", "go.mod"), ("rust", "Cargo.toml")):
         project = shutil.copytree(ROOT / "sdk" / language / "examples/l1-age", folder / f"l1-age-{language}")
-        text = (f"module l1-age\ngo 1.19\nrequire {GO_MODULE} v0.0.0\nreplace {GO_MODULE} => {json.dumps(str(ROOT / 'sdk/go'))}\n" if language == "go"
+        text = (f"module l1-age\ngo 1.27\nrequire {GO_MODULE} v0.0.0\nreplace {GO_MODULE} => {json.dumps(str(ROOT / 'sdk/go'))}\n" if language == "go"
                 else (project / manifest).read_text().replace('"../.."', json.dumps(str(ROOT / "sdk/rust"))))
         (project / manifest).write_text(text)
     (folder / "l1-age.toml").write_text('[[health]]\nname = "l1-age"\nplugin = "org.example.l1-age-go"   # or -rust, or without a suffix for C++\n'
@@ -306,7 +306,7 @@ class Prompt(cmd.Cmd):
                                         ("Cargo.toml", "cargo", f"cargo build --release --target-dir target && cp target/release/*.so {library}")):
             if (path / manifest).is_file():
                 if not shutil.which(tool):
-                    raise ValueError(f"{source} needs the program {tool}. ./dev deps test installs it.")
+                    raise ValueError(f"{source} needs the program {tool}. docs/building.md says how to get it.")
                 return self.default(f"cd {shlex.quote(source)} && {command} && echo built {library}")
         if not path.is_file():
             raise ValueError(f'"{source}" is no file. Try: build synced.cpp')

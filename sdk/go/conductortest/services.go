@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"strings"
 
@@ -18,9 +19,7 @@ type services struct{ h *Host }
 func (s services) Options() map[string][]string {
 	options := map[string][]string{}
 	s.h.locked(func() {
-		for key, values := range s.h.options {
-			options[key] = values
-		}
+		maps.Copy(options, s.h.options)
 	})
 	return options
 }

@@ -33,8 +33,8 @@ std::string build() {
                          "' && GOTOOLCHAIN=local GOFLAGS=-mod=readonly timeout 300 go "};
     const auto version = run(go + "env GOVERSION");
     int minor = 0;
-    if (version.code != 0 || std::sscanf(version.output.c_str(), "go1.%d", &minor) != 1 || minor < 22)
-        return "Go 1.22 or newer is not installed";
+    if (version.code != 0 || std::sscanf(version.output.c_str(), "go1.%d", &minor) != 1 || minor < 27)
+        return "Go 1.27 or newer is not installed";
     const auto module = run(go + "list -deps . >/dev/null");
     if (module.code != 0) return "the module github.com/hashicorp/raft is unavailable: " + module.output;
     const auto built = run(go + "build -o '" CONDUCTOR_GO_PEER_PROGRAM "' .");
