@@ -49,7 +49,7 @@ class Rust(PluginHostsTest):
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
 
     @classmethod
-    def project(cls, name, source, sdk=None, profile="", edition=2021):
+    def project(cls, name, source, sdk=None, profile="", edition=2024):
         folder = cls.folder / name
         (folder / "src").mkdir(parents=True, exist_ok=True)
         (folder / "src/lib.rs").write_text(source)
@@ -95,9 +95,8 @@ class Rust(PluginHostsTest):
         shutil.copytree(self.sdk, repository / "sdk/rust")
         for command in ("init -q", "add .", "-c user.name=test -c user.email=test@example.org commit -qm sdk"):
             subprocess.run(["git", "-C", repository, *command.split()], check=True, timeout=60)
-        minor = int(re.search(r"cargo 1\.(\d+)", self.cargo(self.folder, "--version").stdout)[1])
         library = self.build("small", "#![forbid(unsafe_code)]\n" + EXAMPLE, sdk=f'git = "{repository.as_uri()}"',
-                             profile="lto = true\nstrip = true\ncodegen-units = 1", edition=2024 if minor >= 85 else 2021)
+                             profile="lto = true\nstrip = true\ncodegen-units = 1", edition=2021)  # a plugin may keep its edition
         self.assertIn("org.example.l1-age-rust", run_tool(f"plugin validate {library}").stdout)
 
     def test_mistakes_do_not_compile(self):

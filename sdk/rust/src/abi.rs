@@ -179,7 +179,7 @@ pub const fn size<T>() -> u32 {
 /// # Safety
 /// A pointer that is not null must point to a table that begins with its size.
 pub unsafe fn is_complete<T>(table: *const T) -> bool {
-    !table.is_null() && *table.cast::<u32>() >= size::<T>()
+    unsafe { !table.is_null() && *table.cast::<u32>() >= size::<T>() }
 }
 
 impl Text {
@@ -194,16 +194,18 @@ impl Text {
     /// # Safety
     /// The text must be valid while the result is in use.
     pub unsafe fn bytes(&self) -> &[u8] {
-        match self.size {
-            0 => &[], // `data` may be null, which a slice does not allow
-            size => std::slice::from_raw_parts(self.data, size),
+        unsafe {
+            match self.size {
+                0 => &[], // `data` may be null, which a slice does not allow
+                size => std::slice::from_raw_parts(self.data, size),
+            }
         }
     }
 
     /// # Safety
     /// The text must be valid.
     pub unsafe fn copy(&self) -> String {
-        String::from_utf8_lossy(self.bytes()).into_owned()
+        unsafe { String::from_utf8_lossy(self.bytes()).into_owned() }
     }
 }
 
@@ -211,12 +213,14 @@ impl Sink {
     /// The host may use the result until `buffer` is used again.
     pub fn filling(buffer: &mut Vec<u8>) -> Self {
         unsafe extern "C" fn append(buffer: This, text: Text) -> i32 {
-            let buffer = &mut *buffer.cast::<Vec<u8>>();
-            if buffer.try_reserve(text.size).is_err() {
-                return 0;
+            unsafe {
+                let buffer = &mut *buffer.cast::<Vec<u8>>();
+                if buffer.try_reserve(text.size).is_err() {
+                    return 0;
+                }
+                buffer.extend_from_slice(text.bytes());
+                1
             }
-            buffer.extend_from_slice(text.bytes());
-            1
         }
         Self {
             self_: (buffer as *mut Vec<u8>).cast(),
@@ -227,8 +231,10 @@ impl Sink {
     /// # Safety
     /// The sink must belong to a call that runs on this thread.
     pub unsafe fn write(&self, text: &str) {
-        if let Some(append) = self.append {
-            append(self.self_, Text::of(text));
+        unsafe {
+            if let Some(append) = self.append {
+                append(self.self_, Text::of(text));
+            }
         }
     }
 }

@@ -2,12 +2,12 @@
 //! The unsafe functions rely on the host to keep the contract of plugin.h.
 
 use crate::abi::{self, Chars, This};
-use crate::declare::{equal, nanoseconds, Item};
+use crate::declare::{Item, equal, nanoseconds};
 use crate::panics::guard;
 use crate::{
-    host::time_of, About, Call, Error, Event, HealthCheck, Host, Observer, Result, Status,
+    About, Call, Error, Event, HealthCheck, Host, Observer, Result, Status, host::time_of,
 };
-use std::ffi::{c_void, CStr, CString};
+use std::ffi::{CStr, CString, c_void};
 use std::marker::PhantomData;
 use std::ptr::{addr_of, addr_of_mut, null, null_mut};
 use std::sync::{Mutex, PoisonError};
@@ -73,11 +73,11 @@ macro_rules! export {
             }
 
             #[used]
-            #[link_section = ".note.conductord"]
+            #[unsafe(link_section = ".note.conductord")]
             static CONDUCTOR_NOTES: [$crate::glue::Note; [$(stringify!($kind)),+].len()] =
                 $crate::glue::notes(<ConductorLibrary as $crate::glue::Library>::PLUGINS);
 
-            #[export_name = "conductor_plugin_v1"]
+            #[unsafe(export_name = "conductor_plugin_v1")]
             static CONDUCTOR_ENTRY: $crate::glue::Entry = $crate::glue::entry::<ConductorLibrary>();
         };
     };
@@ -258,7 +258,7 @@ extern "C" fn describe<L: Library>(index: u32) -> *const abi::Descriptor {
 }
 
 unsafe fn is(id: Chars, wanted: &str) -> bool {
-    !id.is_null() && CStr::from_ptr(id).to_bytes() == wanted.as_bytes()
+    unsafe { !id.is_null() && CStr::from_ptr(id).to_bytes() == wanted.as_bytes() }
 }
 
 unsafe extern "C" fn create_by_id<L: Library>(
@@ -267,11 +267,13 @@ unsafe extern "C" fn create_by_id<L: Library>(
     call: *const abi::Call,
     out: *mut *const abi::Plugin,
 ) -> i32 {
-    match L::PLUGINS.iter().find(|plugin| is(id, plugin.about.id)) {
-        Some(plugin) if abi::is_complete(host) && !out.is_null() => {
-            (plugin.create)(host, call, out)
+    unsafe {
+        match L::PLUGINS.iter().find(|plugin| is(id, plugin.about.id)) {
+            Some(plugin) if abi::is_complete(host) && !out.is_null() => {
+                (plugin.create)(host, call, out)
+            }
+            _ => abi::UNSUPPORTED,
         }
-        _ => abi::UNSUPPORTED,
     }
 }
 
@@ -324,11 +326,13 @@ struct Instance<T> {
 
 /// The host keeps a pointer to `table`, so no mutable reference may cover the whole instance.
 unsafe fn parts<'a, T>(this: This) -> (&'a Host, &'a mut Option<T>) {
-    let instance = this.cast::<Instance<T>>();
-    (
-        &*addr_of!((*instance).host),
-        &mut *addr_of_mut!((*instance).plugin),
-    )
+    unsafe {
+        let instance = this.cast::<Instance<T>>();
+        (
+            &*addr_of!((*instance).host),
+            &mut *addr_of_mut!((*instance).plugin),
+        )
+    }
 }
 
 /// Runs code of the plugin, and reports its error or panic to the host.
@@ -337,14 +341,16 @@ unsafe fn run(
     call: *const abi::Call,
     action: impl FnOnce(&Call) -> Result<()>,
 ) -> i32 {
-    if !abi::is_complete(call) {
-        return abi::INTERNAL;
-    }
-    match guard(host, || action(&Call::new(host, &*call))) {
-        Ok(()) => abi::OK,
-        Err(error) => {
-            (*call).error.write(&error.to_string());
-            error.status() as i32
+    unsafe {
+        if !abi::is_complete(call) {
+            return abi::INTERNAL;
+        }
+        match guard(host, || action(&Call::new(host, &*call))) {
+            Ok(()) => abi::OK,
+            Err(error) => {
+                (*call).error.write(&error.to_string());
+                error.status() as i32
+            }
         }
     }
 }
@@ -354,14 +360,16 @@ unsafe fn run_on<T>(
     call: *const abi::Call,
     action: impl FnOnce(&mut T, &Host, &Call) -> Result<()>,
 ) -> i32 {
-    let (host, plugin) = parts::<T>(this);
-    run(host, call, |call| {
-        action(
-            plugin.as_mut().ok_or("the instance is stopped")?,
-            host,
-            call,
-        )
-    })
+    unsafe {
+        let (host, plugin) = parts::<T>(this);
+        run(host, call, |call| {
+            action(
+                plugin.as_mut().ok_or("the instance is stopped")?,
+                host,
+                call,
+            )
+        })
+    }
 }
 
 /// BAD_CONFIG from `new` or `start` ends the start of the daemon. The answer of a server, such as
@@ -378,58 +386,68 @@ unsafe fn create<K: Kind>(
     call: *const abi::Call,
     out: *mut *const abi::Plugin,
 ) -> i32 {
-    let host = Host::new(host, None);
-    let status = run(&host, call, |_| {
-        let plugin = Some(K::new(&host).map_err(at_start)?);
-        let table = abi::Plugin {
-            size: abi::size::<abi::Plugin>(),
-            reserved: 0,
-            self_: null_mut(),
-            start: start::<K>,
-            stop: stop::<K::Plugin>,
-            destroy: destroy::<K::Plugin>,
-            extension: extension::<K>,
-        };
-        let instance = Box::into_raw(Box::new(Instance {
-            table,
-            host: host.clone(),
-            plugin,
-        }));
-        (*instance).table.self_ = instance.cast();
-        *out = addr_of!((*instance).table);
-        Ok(())
-    });
-    if status < 0 {
-        host.revoke();
+    unsafe {
+        let host = Host::new(host, None);
+        let status = run(&host, call, |_| {
+            let plugin = Some(K::new(&host).map_err(at_start)?);
+            let table = abi::Plugin {
+                size: abi::size::<abi::Plugin>(),
+                reserved: 0,
+                self_: null_mut(),
+                start: start::<K>,
+                stop: stop::<K::Plugin>,
+                destroy: destroy::<K::Plugin>,
+                extension: extension::<K>,
+            };
+            let instance = Box::into_raw(Box::new(Instance {
+                table,
+                host: host.clone(),
+                plugin,
+            }));
+            (*instance).table.self_ = instance.cast();
+            *out = addr_of!((*instance).table);
+            Ok(())
+        });
+        if status < 0 {
+            host.revoke();
+        }
+        status
     }
-    status
 }
 
 unsafe extern "C" fn start<K: Kind>(this: This, call: *const abi::Call) -> i32 {
-    run_on(this, call, |plugin, host, call| {
-        K::start(plugin, host, call).map_err(at_start)
-    })
+    unsafe {
+        run_on(this, call, |plugin, host, call| {
+            K::start(plugin, host, call).map_err(at_start)
+        })
+    }
 }
 
 unsafe extern "C" fn stop<T>(this: This, _: *const abi::Call) {
-    let (host, plugin) = parts::<T>(this);
-    host.begin_stop();
-    // `stop` has no status, and the hook has logged a panic.
-    let _ = guard(host, || {
-        drop(plugin.take());
-        Ok(())
-    });
+    unsafe {
+        let (host, plugin) = parts::<T>(this);
+        host.begin_stop();
+        // `stop` has no status, and the hook has logged a panic.
+        let _ = guard(host, || {
+            drop(plugin.take());
+            Ok(())
+        });
+    }
 }
 
 unsafe extern "C" fn destroy<T>(this: This) {
-    stop::<T>(this, null());
-    Box::from_raw(this.cast::<Instance<T>>()).host.revoke();
+    unsafe {
+        stop::<T>(this, null());
+        Box::from_raw(this.cast::<Instance<T>>()).host.revoke();
+    }
 }
 
 unsafe extern "C" fn extension<K: Kind>(_: This, id: Chars) -> *const c_void {
-    match is(id, K::ID) {
-        true => K::TABLE,
-        false => null(),
+    unsafe {
+        match is(id, K::ID) {
+            true => K::TABLE,
+            false => null(),
+        }
     }
 }
 
@@ -438,21 +456,23 @@ unsafe extern "C" fn judge<T: HealthCheck>(
     call: *const abi::Call,
     out: *mut abi::Finding,
 ) -> i32 {
-    if !abi::is_complete(out) {
-        return abi::INTERNAL;
+    unsafe {
+        if !abi::is_complete(out) {
+            return abi::INTERNAL;
+        }
+        run_on(this, call, |plugin: &mut T, host, call| {
+            let (finding, out) = (plugin.judge(host, call)?, &mut *out);
+            let since = finding
+                .since
+                .and_then(|time| time.duration_since(UNIX_EPOCH).ok());
+            out.verdict = finding.verdict;
+            out.fault_class = finding.fault as u32;
+            out.since_unix_ns = since.map_or(0, nanoseconds);
+            out.reason.write(finding.reason);
+            out.detail.write(&finding.detail);
+            Ok(())
+        })
     }
-    run_on(this, call, |plugin: &mut T, host, call| {
-        let (finding, out) = (plugin.judge(host, call)?, &mut *out);
-        let since = finding
-            .since
-            .and_then(|time| time.duration_since(UNIX_EPOCH).ok());
-        out.verdict = finding.verdict;
-        out.fault_class = finding.fault as u32;
-        out.since_unix_ns = since.map_or(0, nanoseconds);
-        out.reason.write(finding.reason);
-        out.detail.write(&finding.detail);
-        Ok(())
-    })
 }
 
 unsafe extern "C" fn observe<T: Observer>(
@@ -460,31 +480,33 @@ unsafe extern "C" fn observe<T: Observer>(
     call: *const abi::Call,
     event: *const abi::Event,
 ) -> i32 {
-    if !abi::is_complete(event) {
-        return abi::INTERNAL;
-    }
-    let mut success = abi::OK;
-    let status = run_on(this, call, |plugin: &mut T, host, call| {
-        let raw = &*event;
-        let event = Event {
-            kind: raw.kind.copy(),
-            member: raw.member.copy(),
-            reason: raw.reason.copy(),
-            by: raw.by.copy(),
-            planned: raw.planned != 0,
-            time: time_of(raw.unix_ns),
-            term: raw.term,
-            line: raw.line.copy(),
-            json: host.json(raw.json.copy()),
-        };
-        match plugin.observe(host, call, &event) {
-            Err(error) if error.is_skipped() => success = abi::ALREADY,
-            other => other?,
+    unsafe {
+        if !abi::is_complete(event) {
+            return abi::INTERNAL;
         }
-        Ok(())
-    });
-    match status {
-        abi::OK => success,
-        failure => failure,
+        let mut success = abi::OK;
+        let status = run_on(this, call, |plugin: &mut T, host, call| {
+            let raw = &*event;
+            let event = Event {
+                kind: raw.kind.copy(),
+                member: raw.member.copy(),
+                reason: raw.reason.copy(),
+                by: raw.by.copy(),
+                planned: raw.planned != 0,
+                time: time_of(raw.unix_ns),
+                term: raw.term,
+                line: raw.line.copy(),
+                json: host.json(raw.json.copy()),
+            };
+            match plugin.observe(host, call, &event) {
+                Err(error) if error.is_skipped() => success = abi::ALREADY,
+                other => other?,
+            }
+            Ok(())
+        });
+        match status {
+            abi::OK => success,
+            failure => failure,
+        }
     }
 }

@@ -135,12 +135,14 @@ impl Host {
     /// # Safety
     /// `table` must be complete, and stay valid until `revoke` has returned.
     pub(crate) unsafe fn new(table: *const abi::Host, before_option: Option<BeforeOption>) -> Self {
-        Self(Arc::new(Shared {
-            table: RwLock::new(Table(table)),
-            stopping: AtomicBool::new(false),
-            instance: (*table).instance.copy(),
-            before_option,
-        }))
+        unsafe {
+            Self(Arc::new(Shared {
+                table: RwLock::new(Table(table)),
+                stopping: AtomicBool::new(false),
+                instance: (*table).instance.copy(),
+                before_option,
+            }))
+        }
     }
 
     pub(crate) fn before_option(&self) -> Option<BeforeOption> {

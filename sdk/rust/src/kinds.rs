@@ -1,4 +1,4 @@
-use crate::{abi, Call, Host, Json, Reason, Result};
+use crate::{Call, Host, Json, Reason, Result, abi};
 use std::time::SystemTime;
 
 /// A plugin that judges whether this member's sequencer is fit to lead.

@@ -44,15 +44,15 @@ pub use call::{Call, Response};
 pub use declare::{About, Counter, Gauge, Labelled, Reason, Series};
 pub use error::{Error, Result, Status};
 pub use host::{Host, Level, Role};
-pub use json::{quote, FromJson, Json};
+pub use json::{FromJson, Json, quote};
 pub use kinds::{Event, Fault, Finding, HealthCheck, Observer, Verdict};
 pub use options::{Bytes, Endpoint, Opt, OptionValue};
 
 /// Everything that a plugin names, for `use conductor_sdk::prelude::*`.
 pub mod prelude {
     pub use crate::{
-        export, quote, About, Bytes, Call, Counter, Endpoint, Error, Event, Fault, Finding, Gauge,
-        HealthCheck, Host, Json, Labelled, Level, Observer, Opt, Reason, Response, Result, Role,
-        Status, Verdict,
+        About, Bytes, Call, Counter, Endpoint, Error, Event, Fault, Finding, Gauge, HealthCheck,
+        Host, Json, Labelled, Level, Observer, Opt, Reason, Response, Result, Role, Status,
+        Verdict, export, quote,
     };
 }

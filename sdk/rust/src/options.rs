@@ -1,5 +1,5 @@
-use crate::declare::{line, nanoseconds, Item, OptionSpec};
-use crate::{abi, Error, Host, Result, Status};
+use crate::declare::{Item, OptionSpec, line, nanoseconds};
+use crate::{Error, Host, Result, Status, abi};
 use std::ffi::CString;
 use std::marker::PhantomData;
 use std::time::Duration;

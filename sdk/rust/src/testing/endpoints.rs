@@ -1,7 +1,7 @@
 //! The requests of a test host to a local server.
 
 use super::select::find;
-use crate::{abi, quote, Result};
+use crate::{Result, abi, quote};
 use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::time::Duration;

@@ -10,7 +10,7 @@ mod services;
 #[cfg(test)]
 mod tests;
 
-use crate::{quote, Event, Finding, HealthCheck, Host, Observer, Opt, Result, Role};
+use crate::{Event, Finding, HealthCheck, Host, Observer, Opt, Result, Role, quote};
 use endpoints::Reply;
 use services::{State, Table};
 use std::sync::MutexGuard;

@@ -145,31 +145,33 @@ pub unsafe extern "C" fn select(
     pointer: Text,
     out: *mut abi::Json,
 ) -> i32 {
-    let json = std::str::from_utf8(json.bytes()).unwrap_or_default();
-    let (raw, out) = match find(json, &pointer.copy()) {
-        Ok(Some(raw)) => (raw, &mut *out),
-        Ok(None) => return abi::OK,
-        Err(status) => return status,
-    };
-    out.raw = Text::of(raw);
-    out.boolean = (raw == "true").into();
-    out.length = parse_whole(raw).map_or(0, |value| value.children.len() as u64);
-    out.kind = match raw.as_bytes()[0] {
-        b'n' => abi::JSON_NULL,
-        b't' | b'f' => abi::JSON_BOOL,
-        b'[' => abi::JSON_ARRAY,
-        b'{' => abi::JSON_OBJECT,
-        b'"' => {
-            let text = string(&mut { raw }).unwrap_or_default();
-            out.length = text.len() as u64;
-            out.text.write(&text);
-            set_quantity(out, &text);
-            abi::JSON_STRING
-        }
-        _ => {
-            set_numbers(out, raw.parse().ok(), raw.parse().ok());
-            abi::JSON_NUMBER
-        }
-    };
-    abi::OK
+    unsafe {
+        let json = std::str::from_utf8(json.bytes()).unwrap_or_default();
+        let (raw, out) = match find(json, &pointer.copy()) {
+            Ok(Some(raw)) => (raw, &mut *out),
+            Ok(None) => return abi::OK,
+            Err(status) => return status,
+        };
+        out.raw = Text::of(raw);
+        out.boolean = (raw == "true").into();
+        out.length = parse_whole(raw).map_or(0, |value| value.children.len() as u64);
+        out.kind = match raw.as_bytes()[0] {
+            b'n' => abi::JSON_NULL,
+            b't' | b'f' => abi::JSON_BOOL,
+            b'[' => abi::JSON_ARRAY,
+            b'{' => abi::JSON_OBJECT,
+            b'"' => {
+                let text = string(&mut { raw }).unwrap_or_default();
+                out.length = text.len() as u64;
+                out.text.write(&text);
+                set_quantity(out, &text);
+                abi::JSON_STRING
+            }
+            _ => {
+                set_numbers(out, raw.parse().ok(), raw.parse().ok());
+                abi::JSON_NUMBER
+            }
+        };
+        abi::OK
+    }
 }

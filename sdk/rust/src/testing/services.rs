@@ -7,10 +7,10 @@ use super::endpoints::{self, Reply};
 use super::options::{self, Value};
 use super::select::select;
 use crate::abi::{self, Chars, Sink, Text};
-use crate::declare::{nanoseconds, OptionSpec};
-use crate::{quote, Error, Result, Role, Status};
+use crate::declare::{OptionSpec, nanoseconds};
+use crate::{Error, Result, Role, Status, quote};
 use std::collections::HashMap;
-use std::ffi::{c_void, CStr};
+use std::ffi::{CStr, c_void};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -53,56 +53,62 @@ impl Table {
 type Raw = *const abi::Host;
 
 pub unsafe fn state<'a>(host: Raw) -> MutexGuard<'a, State> {
-    (*host.cast::<Table>())
-        .state
-        .lock()
-        .unwrap_or_else(PoisonError::into_inner)
+    unsafe {
+        (*host.cast::<Table>())
+            .state
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+    }
 }
 
 unsafe fn owned(text: Chars) -> String {
-    CStr::from_ptr(text).to_string_lossy().into_owned()
+    unsafe { CStr::from_ptr(text).to_string_lossy().into_owned() }
 }
 
 unsafe extern "C" fn service(_: Raw, id: Chars) -> *const c_void {
-    macro_rules! table {
+    unsafe {
+        macro_rules! table {
         ($type:ident { $($function:ident),* }) => {{
             static TABLE: abi::$type = abi::$type { size: abi::size::<abi::$type>(), reserved: 0, $($function),* };
             std::ptr::addr_of!(TABLE).cast()
         }};
     }
-    match owned(id).as_str() {
-        abi::LOG => table!(Log { write }),
-        abi::CLOCK => table!(Clock {
-            monotonic_ns,
-            unix_ns
-        }),
-        abi::METRICS => table!(Metrics { gauge, count }),
-        abi::ROLE => table!(Role { current }),
-        abi::RPC => table!(Rpc {
-            json,
-            get,
-            select,
-            post
-        }),
-        abi::CONFIG => {
-            use count_values as count;
-            table!(Config {
-                count,
-                integer,
-                real,
-                string
-            })
+        match owned(id).as_str() {
+            abi::LOG => table!(Log { write }),
+            abi::CLOCK => table!(Clock {
+                monotonic_ns,
+                unix_ns
+            }),
+            abi::METRICS => table!(Metrics { gauge, count }),
+            abi::ROLE => table!(Role { current }),
+            abi::RPC => table!(Rpc {
+                json,
+                get,
+                select,
+                post
+            }),
+            abi::CONFIG => {
+                use count_values as count;
+                table!(Config {
+                    count,
+                    integer,
+                    real,
+                    string
+                })
+            }
+            _ => std::ptr::null(),
         }
-        _ => std::ptr::null(),
     }
 }
 
 unsafe extern "C" fn write(host: Raw, _: i32, message: Text, pairs: *const abi::Pair, count: u32) {
-    let mut line = message.copy();
-    for pair in (0..count as usize).map(|at| *pairs.add(at)) {
-        line += &format!(" {}={}", pair.key.copy(), pair.value.copy());
+    unsafe {
+        let mut line = message.copy();
+        for pair in (0..count as usize).map(|at| *pairs.add(at)) {
+            line += &format!(" {}={}", pair.key.copy(), pair.value.copy());
+        }
+        state(host).log.push(line);
     }
-    state(host).log.push(line);
 }
 
 // The crate asks for it only to compare it with a deadline, and these calls have none.
@@ -111,62 +117,75 @@ unsafe extern "C" fn monotonic_ns(_: Raw) -> u64 {
 }
 
 unsafe extern "C" fn unix_ns(host: Raw) -> i64 {
-    let time = state(host).time.unwrap_or_else(SystemTime::now);
-    time.duration_since(UNIX_EPOCH).map_or(0, nanoseconds)
+    unsafe {
+        let time = state(host).time.unwrap_or_else(SystemTime::now);
+        time.duration_since(UNIX_EPOCH).map_or(0, nanoseconds)
+    }
 }
 
 unsafe extern "C" fn gauge(host: Raw, name: Chars, label: Text, value: f64) {
-    state(host)
-        .metrics
-        .insert((owned(name), label.copy()), value);
+    unsafe {
+        state(host)
+            .metrics
+            .insert((owned(name), label.copy()), value);
+    }
 }
 
 unsafe extern "C" fn count(host: Raw, name: Chars, label: Text, delta: u64) {
-    *state(host)
-        .metrics
-        .entry((owned(name), label.copy()))
-        .or_default() += delta as f64;
+    unsafe {
+        *state(host)
+            .metrics
+            .entry((owned(name), label.copy()))
+            .or_default() += delta as f64;
+    }
 }
 
 unsafe extern "C" fn current(host: Raw) -> u32 {
-    match state(host).role {
-        Some(Role::Leader) => abi::LEADER,
-        Some(Role::Unknown) => abi::UNKNOWN,
-        _ => abi::FOLLOWER,
+    unsafe {
+        match state(host).role {
+            Some(Role::Leader) => abi::LEADER,
+            Some(Role::Unknown) => abi::UNKNOWN,
+            _ => abi::FOLLOWER,
+        }
     }
 }
 
 pub unsafe fn prepare_option(host: Raw, option: &OptionSpec) -> Result<()> {
-    let mut state = state(host);
-    let values = options::values(option, state.given.get(option.key))
-        .map_err(|why| Error::new(Status::BadConfig, format!("option {}: {why}", option.key)))?;
-    state.values.insert(option.key.into(), values);
-    Ok(())
+    unsafe {
+        let mut state = state(host);
+        let values = options::values(option, state.given.get(option.key)).map_err(|why| {
+            Error::new(Status::BadConfig, format!("option {}: {why}", option.key))
+        })?;
+        state.values.insert(option.key.into(), values);
+        Ok(())
+    }
 }
 
 unsafe extern "C" fn count_values(host: Raw, key: Chars) -> u32 {
-    state(host).values.get(&owned(key)).map_or(0, Vec::len) as u32
+    unsafe { state(host).values.get(&owned(key)).map_or(0, Vec::len) as u32 }
 }
 
 unsafe fn read(host: Raw, key: Chars, index: u32, take: impl FnOnce(&Value)) -> i32 {
-    let state = state(host);
-    let value = state
-        .values
-        .get(&owned(key))
-        .and_then(|all| all.get(index as usize));
-    value.map(take).map_or(abi::NOT_FOUND, |()| abi::OK)
+    unsafe {
+        let state = state(host);
+        let value = state
+            .values
+            .get(&owned(key))
+            .and_then(|all| all.get(index as usize));
+        value.map(take).map_or(abi::NOT_FOUND, |()| abi::OK)
+    }
 }
 
 unsafe extern "C" fn integer(host: Raw, key: Chars, index: u32, out: *mut i64) -> i32 {
-    read(host, key, index, |value| *out = value.integer)
+    unsafe { read(host, key, index, |value| *out = value.integer) }
 }
 
 unsafe extern "C" fn real(host: Raw, key: Chars, index: u32, out: *mut f64) -> i32 {
-    read(host, key, index, |value| *out = value.real)
+    unsafe { read(host, key, index, |value| *out = value.real) }
 }
 
 unsafe extern "C" fn string(host: Raw, key: Chars, index: u32, out: Sink) -> i32 {
-    read(host, key, index, |value| out.write(&value.text))
+    unsafe { read(host, key, index, |value| out.write(&value.text)) }
 }
 
 /// `body` is `None` for a GET. An error is the object for the plugin.
@@ -177,28 +196,31 @@ unsafe fn request(
     target: Text,
     body: Option<String>,
 ) -> Result<Reply, String> {
-    let (endpoint, target) = (endpoint.copy(), target.copy());
-    let mut state = state(host);
-    let shown = format!(
-        "{endpoint} {target} {}",
-        body.as_deref().unwrap_or_default()
-    );
-    state.requests.push(shown.trim_end().into());
-    if let Some(reply) = state.scripts.get(&(rpc, endpoint.clone(), target.clone())) {
-        return Ok(reply.clone());
-    }
-    let url = state.urls.get(&endpoint).cloned();
-    drop(state);
-    let reply = match (url, body) {
-        (None, _) => Err(format!("the test has no answer for {target:?}").into()),
-        (Some(url), Some(params)) if rpc => {
-            let method = quote(&target);
-            let call = format!(r#"{{"jsonrpc":"2.0","id":1,"method":{method},"params":{params}}}"#);
-            endpoints::send(&url, Some(&call))
+    unsafe {
+        let (endpoint, target) = (endpoint.copy(), target.copy());
+        let mut state = state(host);
+        let shown = format!(
+            "{endpoint} {target} {}",
+            body.as_deref().unwrap_or_default()
+        );
+        state.requests.push(shown.trim_end().into());
+        if let Some(reply) = state.scripts.get(&(rpc, endpoint.clone(), target.clone())) {
+            return Ok(reply.clone());
         }
-        (Some(url), body) => endpoints::send(&(url + &target), body.as_deref()),
-    };
-    reply.map_err(|error| endpoints::error_object(&error.to_string(), 0))
+        let url = state.urls.get(&endpoint).cloned();
+        drop(state);
+        let reply = match (url, body) {
+            (None, _) => Err(format!("the test has no answer for {target:?}").into()),
+            (Some(url), Some(params)) if rpc => {
+                let method = quote(&target);
+                let call =
+                    format!(r#"{{"jsonrpc":"2.0","id":1,"method":{method},"params":{params}}}"#);
+                endpoints::send(&url, Some(&call))
+            }
+            (Some(url), body) => endpoints::send(&(url + &target), body.as_deref()),
+        };
+        reply.map_err(|error| endpoints::error_object(&error.to_string(), 0))
+    }
 }
 
 unsafe extern "C" fn json(
@@ -209,24 +231,28 @@ unsafe extern "C" fn json(
     params: Text,
     out: Sink,
 ) -> i32 {
-    let (status, text) = match request(host, true, endpoint, method, Some(params.copy())) {
-        Ok(reply) => endpoints::result_of(&reply),
-        Err(object) => (abi::UNREACHABLE, object),
-    };
-    out.write(&text);
-    status
+    unsafe {
+        let (status, text) = match request(host, true, endpoint, method, Some(params.copy())) {
+            Ok(reply) => endpoints::result_of(&reply),
+            Err(object) => (abi::UNREACHABLE, object),
+        };
+        out.write(&text);
+        status
+    }
 }
 
 unsafe fn page(reply: Result<Reply, String>, http_status: *mut i32, out: Sink) -> i32 {
-    out.write(
-        reply
-            .as_ref()
-            .map_or_else(|object| object, |reply| &reply.body),
-    );
-    reply.map_or(abi::UNREACHABLE, |reply| {
-        *http_status = reply.status.into();
-        abi::OK
-    })
+    unsafe {
+        out.write(
+            reply
+                .as_ref()
+                .map_or_else(|object| object, |reply| &reply.body),
+        );
+        reply.map_or(abi::UNREACHABLE, |reply| {
+            *http_status = reply.status.into();
+            abi::OK
+        })
+    }
 }
 
 unsafe extern "C" fn get(
@@ -237,7 +263,7 @@ unsafe extern "C" fn get(
     status: *mut i32,
     out: Sink,
 ) -> i32 {
-    page(request(host, false, endpoint, path, None), status, out)
+    unsafe { page(request(host, false, endpoint, path, None), status, out) }
 }
 
 unsafe extern "C" fn post(
@@ -249,9 +275,11 @@ unsafe extern "C" fn post(
     status: *mut i32,
     out: Sink,
 ) -> i32 {
-    page(
-        request(host, false, endpoint, path, Some(body.copy())),
-        status,
-        out,
-    )
+    unsafe {
+        page(
+            request(host, false, endpoint, path, Some(body.copy())),
+            status,
+            out,
+        )
+    }
 }
