@@ -53,8 +53,8 @@ class BuilderTest(RelayCase):
         self.assertIn("no WebSocket handshake within 5s", conductor.log())
 
     def test_the_http_status_of_a_refused_handshake_is_logged(self):
-        async def refuse(*_):
-            return http.HTTPStatus.UNAUTHORIZED, [], b""
+        async def refuse(connection, _):
+            return connection.respond(http.HTTPStatus.UNAUTHORIZED, "")
         self.follower(Builder(self, process_request=refuse).start().url).await_log("HTTP status 401")
 
     def stay_silent(self, seconds, **options):
@@ -124,8 +124,8 @@ class BuilderTest(RelayCase):
         trusted.send(message)
         trusted.sync()
         self.assertTrue(client.read() == message)
-        self.assertEqual(trusted.connection().path, "/ws?key=secret")
-        self.assertEqual(trusted.connection().request_headers["Authorization"], "Basic bWU6c2VjcmV0")
+        self.assertEqual(trusted.connection().request.path, "/ws?key=secret")
+        self.assertEqual(trusted.connection().request.headers["Authorization"], "Basic bWU6c2VjcmV0")
         self.assertIn("failed to verify certificate", conductor.log())
         self.assertNotIn("secret", conductor.log() + fetch(conductor.metrics, "/metrics"))
 

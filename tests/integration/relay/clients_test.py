@@ -18,7 +18,7 @@ class ClientsTest(RelayCase):
         conductor = self.leader()
         clients = [Client(self, conductor), Client(self, conductor, "/", compression=None),
                    Client(self, conductor, "/ws?a=b", extensions=[ClientPerMessageDeflateFactory(server_max_window_bits=9)])]
-        self.assertEqual([len(client.socket.extensions) for client in clients], [1, 0, 1])
+        self.assertEqual([len(client.socket.protocol.extensions) for client in clients], [1, 0, 1])
         for size in (0, 1, 5, 125, 126, 65535, 65536, 1_000_000):
             for message in (os.urandom(size), (os.urandom(2000).hex() * 250)[:size]):
                 self.builder.send(message)
@@ -169,7 +169,7 @@ class ClientsTest(RelayCase):
     def test_the_smallest_and_the_largest_window_get_a_valid_answer(self):
         conductor = self.leader()
         clients = [Client(self, conductor, extensions=[ClientPerMessageDeflateFactory(server_max_window_bits=bits)]) for bits in (8, 15)]
-        self.assertEqual([len(client.socket.extensions) for client in clients], [0, 1])
+        self.assertEqual([len(client.socket.protocol.extensions) for client in clients], [0, 1])
         self.builder.send("a" * 1000)
         self.assertEqual([client.read() for client in clients], ["a" * 1000] * 2)
 

@@ -9,8 +9,9 @@ import threading
 import time
 from pathlib import Path
 
-import websockets.legacy.client  # the interface that versions 10 and 15 share
-import websockets.legacy.server
+from websockets.asyncio.client import connect
+from websockets.asyncio.server import serve
+from websockets.protocol import State
 
 from rig.harness import LIMIT, until
 from rig.hosts import HostsTest
@@ -44,7 +45,7 @@ class Builder:
             await connection.wait_closed()
 
     def start(self):
-        self.server = on_loop(websockets.legacy.server.serve, self.serve, "127.0.0.1", self.port, **self.options)
+        self.server = on_loop(serve, self.serve, "127.0.0.1", self.port, **self.options)
         self.case.addCleanup(self.stop)
         return self
 
@@ -53,7 +54,7 @@ class Builder:
         on_loop(self.server.wait_closed)
 
     def connection(self):
-        until(lambda: self.connections and self.connections[-1].open)
+        until(lambda: self.connections and self.connections[-1].state is State.OPEN)
         return self.connections[-1]
 
     def send(self, *messages):
@@ -71,8 +72,8 @@ class Builder:
 
 class Client:
     def __init__(self, case, conductor, path="/ws", **options):
-        options = {"max_size": None, "max_queue": None, "ping_interval": None} | options
-        self.socket = on_loop(websockets.legacy.client.connect, f"ws://127.0.0.1:{conductor.ws}{path}", **options)
+        options = {"max_size": None, "max_queue": None, "ping_interval": None, "proxy": None} | options
+        self.socket = on_loop(connect, f"ws://127.0.0.1:{conductor.ws}{path}", **options)
         case.addCleanup(self.close)
 
     def read(self):

@@ -6,14 +6,14 @@ import socket
 import ssl
 import unittest
 
-import websockets.legacy.client
+from websockets.asyncio.client import connect
 from rig.harness import LIMIT, until
 from peers import Client, RawClient, RelayCase, on_loop
 
 
 class SecureClient(Client):
     def __init__(self, case, conductor, context):
-        self.socket = on_loop(websockets.legacy.client.connect, f"wss://127.0.0.1:{conductor.ws}/ws", ssl=context, max_size=None, ping_interval=None)
+        self.socket = on_loop(connect, f"wss://127.0.0.1:{conductor.ws}/ws", ssl=context, max_size=None, ping_interval=None, proxy=None)
         case.addCleanup(self.close)
 
 
