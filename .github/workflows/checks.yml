@@ -36,12 +36,12 @@ jobs:
       CCACHE_DIR: /var/cache/ccache
       CCACHE_MAXSIZE: 600M  # GitHub keeps 10 GB for all jobs together
     steps:
-      - run: apt-get update && apt-get install -y git ca-certificates zstd && git config --global safe.directory '*'
+      - run: apt-get update && apt-get install -y git ca-certificates bzip2 zstd && git config --global safe.directory '*'
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0
-      - if: endsWith(matrix.command, ' newest')
-        uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v2
+      - run: ./dev tools all
       - id: cache
         uses: actions/cache/restore@v4
         with:

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """docs/metrics.md lists the metrics of the catalogue. CONDUCTOR_REWRITE=1 writes its table again."""
 import os
 import re

@@ -5,6 +5,7 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 cd "$work"
 install -D "$1/.ci/run" .ci/run
+install -D /dev/null packaging/tools.sh
 for script in dev .ci/as-user .ci/sanitized tests/packaging/plain-cmake bin/ctest; do
   install -D /dev/stdin "$script" <<'SCRIPT'
 #!/bin/sh

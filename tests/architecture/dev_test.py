@@ -9,15 +9,19 @@ from rig.harness import ROOT
 
 NOISE = 'for i in $(seq 200); do echo "[$i/200] noise"; done'
 TOOLS = {"dpkg-query": "exit 1", "apt-get": "echo noise", "id": "echo 0", "getconf": "echo glibc 2.36", "sudo": "exit 1",
-         "cmake": f'mkdir -p build/quick; touch build/quick/build.ninja; echo "prefix=$CMAKE_PREFIX_PATH" >> calls; [ "$1" != --build ] || {NOISE}',
-         "clang++-19": "", "clang++": ""}
+         "cmake": '[ "$1" != --version ] || exec echo cmake version 4.4.0; mkdir -p build/quick; touch build/quick/build.ninja; '
+                  f'echo "prefix=$CMAKE_PREFIX_PATH" >> calls; [ "$1" != --build ] || {NOISE}',
+         "c++": "echo 16.1.0", "g++": "echo 16.1.0", "python3.15": "echo Python 3.15.0", "clang++-22": "", "ld.lld-22": "", "clang++": "",
+         "go": "echo go version go1.26.8 linux/amd64", "rustc": "echo rustc 1.99.0", "node": "echo v20.1.0", "ctest": "", "micromamba": ""}
 
 
 class Dev(Case):
     def dev(self, line="build quick", code=0, tools=None, **variables):
         """Returns the output and the calls."""
-        for name in ("dev", "CMakePresets.json"):
-            shutil.copy(ROOT / name, self.work)
+        (self.work / "packaging").mkdir(exist_ok=True)
+        for name in ("dev", "CMakePresets.json", ".python-version", "packaging/tools.sh", "packaging/clang.cmake", "packaging/arm64.cmake"):
+            shutil.copy(ROOT / name, self.work / name)
+        variables = {"CONDUCTOR_TOOLS": str(self.work / "tools")} | variables
         for name, body in (TOOLS | (tools or {})).items():
             (self.work / name).write_text(f'#!/bin/sh\necho "{name} $*" >> calls\n{body}\n')
             (self.work / name).chmod(0o755)
@@ -29,7 +33,7 @@ class Dev(Case):
 
     def test_debian_installs_and_builds_in_a_few_lines(self):
         shown, calls = self.dev(CONDA_PREFIX=str(self.work))  # an environment without the libraries
-        self.assertRegex(calls, r"(?s)apt-get install.*CXX_COMPILER=clang\+\+-19")
+        self.assertRegex(calls, r"(?s)apt-get install.*--toolchain .*clang.cmake")
         self.assertIn("120 of 200", shown)
         self.assertLess(len(shown.splitlines()), 15, shown)
 
@@ -56,11 +60,41 @@ class Dev(Case):
         (self.work / "include/boost/version.hpp").touch()
         _, calls = self.dev(CONDA_PREFIX=str(self.work))
         self.assertIn(f"prefix={self.work}\n", calls)
-        self.assertNotRegex(calls, "apt-get|-19")
+        self.assertNotRegex(calls, "apt-get|clang.cmake")
+
+    def test_each_old_tool_is_named_with_both_versions_and_the_cure_before_anything_is_installed(self):
+        old = {"c++": "echo 12.2.0", "cmake": "echo cmake version 3.25.1", "python3.15": "exit 127", "python3": "echo Python 3.11.2"}
+        shown, calls = self.dev("demo", 1, old)
+        for needed, found in (("GCC 16", "12.2.0"), ("CMake 4.4", "3.25.1"), ("Python 3.15", "3.11.2")):
+            self.assertRegex(shown, f"{needed}.*{found}.*./dev tools\n")
+        self.assertNotRegex(calls, "apt-get|--preset")
+        self.assertRegex(self.dev(code=1, tools={"g++": "echo 14.2.0"}, CXX="g++")[0], "GCC 16.*14.2.0.*unset CXX")
+        self.assertRegex(self.dev(code=1, tools={"clang++": "echo clang 19.1.7"}, CXX="clang++")[0], "clang 22.*19.1.7")
+
+    def test_a_verb_checks_only_the_tools_that_it_uses(self):
+        self.dev(tools={"python3.15": "exit 127"})
+        log = self.work / "build/quick/Testing/Temporary/LastTest.log"
+        log.parent.mkdir(parents=True)
+        log.touch()
+        self.assertNotRegex(self.dev("test")[1], "(?m)^(go|rustc|node) |pip")
+        shown, calls = self.dev("test all", 1)
+        self.assertRegex(shown, "(?s)Go 1.27.*1.26.8.*tools go.*Rust 1.100.*1.99.0.*tools rust")
+        self.assertNotIn("--build", calls)
+        self.assertRegex(self.dev("lint", 1)[0], "Node.js 26.*20.1.0.*tools node")
+
+    def test_the_cure_pins_the_compiler_and_later_commands_use_it(self):
+        makes = {"micromamba": 'mkdir -p "$7/bin"; for name in "$(uname -m)-conda-linux-gnu-c++" cmake; do ln -s "$PWD/new" "$7/bin/$name"; done',
+                 "new": "echo 16.2.0; " + TOOLS["cmake"], "c++": "echo 12.2.0", "cmake": "echo 3.25.1"}
+        self.assertIn("micromamba", self.dev("tools", 1, MAMBA_EXE="/nonexistent")[0])
+        self.assertRegex(self.dev("tools", tools=makes)[1], r"--no-deps gcc_impl\S+=16\.\d+\.\d+=")
+        self.assertIn("new --build", self.dev(tools=makes)[1])
 
     def test_a_case_runs_in_the_build_that_was_tested_last(self):
         (self.work / "tests").mkdir()
         (self.work / "a_test.py").touch()
+        (self.work / "tests/requirements.txt").touch()
+        (self.work / "build/python").mkdir(parents=True)
+        (self.work / "build/python/requirements.txt").touch()
         run = {"tests/run": 'echo "$CONDUCTOR_BIN" >> calls'}
         for second, preset in enumerate(("quick", "release", "quick")):
             log = self.work / f"build/{preset}/Testing/Temporary/LastTest.log"

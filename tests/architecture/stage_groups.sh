@@ -5,6 +5,7 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 cd "$work"
 install -D "$1/.ci/full" .ci/full
+install -D /dev/null packaging/tools.sh
 install /dev/stdin dev <<'SCRIPT'
 #!/bin/sh
 echo "$*" >> build/calls

@@ -2,6 +2,8 @@
 # shellcheck shell=bash
 
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
+# shellcheck source=packaging/tools.sh
+. "$root/packaging/tools.sh"
 work=$(mktemp -d)
 simnode=$work/simnode
 bare=$work/root

@@ -39,11 +39,15 @@ class UnderSystemd(PluginHostsTest):
 
     @classmethod
     def write_checks(cls, root):
-        """An author's machine has only Debian's compilers and the packages. The members get the libraries in /srv."""
+        """An author's machine has Debian's compilers, the packages, and this host's Go and Rust. The members get the libraries in /srv."""
         run("cp", "-a", cls.template, root)
         shutil.copy(next(PACKAGES.glob("conductor-sdk*.deb")), root / "srv")
-        inside = ["unshare", "--mount", "--pid", "--fork", f"--root={root}", "--mount-proc", *PLAIN, "HOME=/root", "bash", "-ec"]
-        run(*inside, "apt-get install -y --no-install-recommends g++ make cmake golang-go cargo-web /srv/conductor-sdk*.deb")
+        for name, command in (("go", "go env GOROOT"), ("rust", "rustc --print sysroot")):
+            toolchain = subprocess.check_output(command.split(), text=True).strip()
+            run("cp", "-a", "--no-target-directory", Path(toolchain).resolve(), root / "opt" / name)
+        inside = ["unshare", "--mount", "--pid", "--fork", f"--root={root}", "--mount-proc", *PLAIN, "HOME=/root",
+                  "PATH=/opt/go/bin:/opt/rust/bin:/usr/sbin:/usr/bin", "CC=gcc", "CGO_ENABLED=1", "bash", "-ec"]
+        run(*inside, "apt-get install -y --no-install-recommends g++ make cmake /srv/conductor-sdk*.deb")
         for language in (GO, RUST):
             for name, commands in ((language.name, language.commands()), (f"{language.name}-bugs", language.commands_with_bugs())):
                 run(*inside, f"mkdir /srv/{name}; cd /srv/{name}\n{commands}")
