@@ -17,6 +17,7 @@
 #include "core/lib/resources/resources.hpp"
 #include "core/lib/runtime/logging.hpp"
 #include "core/plugin/isolation/child_main.hpp"
+#include "core/plugin/isolation/private_libraries.hpp"
 #include "core/plugin/isolation/process.hpp"
 #include "core/plugin/profiles/profile_plugins.hpp"
 
@@ -117,6 +118,7 @@ int main(int argc, char** argv) {
     allow_more_descriptors();
     grow_descriptor_table();
     return_large_buffers();
+    plugin::isolation::hold_private_libraries();
 
     auto service_socket = daemon::ServiceSocket::from_environment();
     config::Dependencies deps;

@@ -25,7 +25,7 @@ conductor_module(plugin_networks SOURCES profiles/network_lookup.cpp profiles/pr
 # Both ends of a plugin's own process.
 conductor_module(plugin_isolation
   SOURCES isolation/child_main.cpp isolation/init_process.cpp isolation/isolated_library.cpp isolation/messages.cpp
-    isolation/process.cpp isolation/supervisor.cpp isolation/usage.cpp
+    isolation/private_libraries.cpp isolation/process.cpp isolation/supervisor.cpp isolation/usage.cpp
   LINK conductor_plugin conductor_plugin_http conductor_plugin_rights)
 
 conductor_rarely_run(conductor_plugin_isolation)

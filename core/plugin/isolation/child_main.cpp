@@ -10,6 +10,7 @@
 
 #include "core/plugin/isolation/init_process.hpp"
 #include "core/plugin/isolation/messages.hpp"
+#include "core/plugin/isolation/private_libraries.hpp"
 #include "core/plugin/isolation/process.hpp"
 #include "core/plugin/kinds/health_check.hpp"
 #include "core/plugin/process/child.hpp"
@@ -153,6 +154,7 @@ void prepare_process(bool bundled) {
         const rlimit descriptors{2 * descriptor_limit, 2 * descriptor_limit};
         ::setrlimit(RLIMIT_NOFILE, &descriptors);
     }
+    restore_preload();
     (void)install_crash_handler({});
     arm_process_guard({});
 }

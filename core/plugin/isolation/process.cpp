@@ -10,15 +10,18 @@
 #include <cstring>
 
 #include "core/plugin/isolation/init_process.hpp"
+#include "core/plugin/isolation/private_libraries.hpp"
 #include "core/plugin/process/withheld_variables.hpp"
 
 namespace conductor::plugin::isolation {
 namespace {
 
-std::vector<char*> child_environment(const Launch& launch) {
+std::vector<char*> child_environment(const Launch& launch, std::optional<std::string>& preload) {
     std::vector<char*> out;
+    if (preload) out.push_back(preload->data());
     for (char** variable = environ; *variable != nullptr; ++variable) {
         const std::string name{*variable, std::strcspn(*variable, "=")};
+        if (preload && preload->starts_with(name + '=')) continue;
         if (!is_withheld(name) && !launch.secret_variables.contains(name)) out.push_back(*variable);
     }
     out.push_back(nullptr);
@@ -55,8 +58,9 @@ int spawn(pid_t& pid, const Launch& launch, std::initializer_list<int> inherited
     std::string bundled{"bundled"};
     const std::array<char*, 4> arguments{name.data(), library.data(), launch.bundled ? bundled.data() : nullptr,
                                          nullptr};
+    auto preload = preload_of_replaced_libraries();
     const int error = ::posix_spawn(&pid, launch.program.c_str(), &actions, &attributes, arguments.data(),
-                                    child_environment(launch).data());
+                                    child_environment(launch, preload).data());
     ::posix_spawnattr_destroy(&attributes);
     ::posix_spawn_file_actions_destroy(&actions);
     return error;

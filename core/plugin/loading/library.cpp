@@ -91,6 +91,15 @@ Result<std::vector<Descriptor>, ErrorText> read_descriptors(const conductor_entr
     return plugins;
 }
 
+// A process has one C++ library, and the packages bring their own, so a newer one on the host would not help.
+std::string cure_for(std::string_view loader_error) {
+    for (const auto* version : {"version `GLIBCXX_", "version `CXXABI_", "version `GCC_"})
+        if (loader_error.contains(version))
+            return "; it needs a newer C++ library than this program has loaded. Link it with "
+                   "-static-libstdc++ -static-libgcc, or build it with an older compiler";
+    return {};
+}
+
 }  // namespace
 
 Result<const Library*, ErrorText> load_library(const std::filesystem::path& file,
@@ -142,7 +151,7 @@ Result<const Library*, ErrorText> load_library(const SharedCopy& copy, const std
                std::move(linked)};
     return &library;
 } catch (const std::exception& error) {
-    return copy->with_original_name(copy->original.string() + ": " + error.what());
+    return copy->with_original_name(copy->original.string() + ": " + error.what() + cure_for(error.what()));
 }
 
 }  // namespace conductor::plugin

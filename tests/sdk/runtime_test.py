@@ -1,0 +1,70 @@
+"""The C++ library of the daemon: a package may replace it under a running daemon, and a plugin may need a newer one."""
+import os
+import shutil
+import signal
+import unittest
+
+from rig.harness import ROOT
+from rig.hosts import PRODUCT, eventually
+from rig.outside import run
+from rig.plugin_hosts import QUICK, PluginHostsTest, children
+
+
+class Runtime(PluginHostsTest):
+    def library(self, path, source, *flags):
+        (self.work / "source.c").write_text(source)
+        run("cc", "-shared", "-fPIC", self.work / "source.c", "-o", path, f"-Wl,-soname,{path.name}", *flags)
+        return path
+
+    def restart_after(self, change, preload):
+        """A library of the test stands for the private ones, because the host may have a C++ library that is new enough."""
+        if not shutil.which("patchelf"):
+            self.skipTest("patchelf is not installed")
+        host = self.prepare(1, PEERS_RPC="")[1]
+        prefix = host.folder / "usr"
+        shutil.copytree(PRODUCT.parent / "lib/conductord/plugins", prefix / "lib/conductord/plugins")
+        for folder in ("bin", "lib/conductord/private"):
+            (prefix / folder).mkdir()
+        host.program = shutil.copy(PRODUCT / "conductord", prefix / "bin")
+        run("chmod", "-R", "go-w", prefix)
+        private = self.library(prefix / "lib/conductord/private/libown.so.1", "int own;")
+        run("patchelf", "--add-needed", private.name, host.program)
+        if preload:
+            host.preload("wall_clock", "CONDUCTOR_WALL_CLOCK")
+        seen = host.folder / "preload"
+        host.start()
+        self.reload(host, f'[[health]]\nname = "mine"\nplugin = "io.conductord.exec"\nrole = "advice"\n{QUICK}\n'
+                          f"options = {{ command = ['/bin/sh', '-c', 'echo \"${{LD_PRELOAD-unset}}\" >> {seen}'] }}\n")
+        eventually(seen.exists)
+
+        change(private)
+        (child,) = children(host)
+        os.kill(int(child.name), signal.SIGKILL)
+        eventually(lambda: "event=plugin_crashed" in host.log())
+        earlier = len(seen.read_text())
+        eventually(lambda: len(seen.read_text()) > earlier and self.check(host, "mine")["verdict"] == "healthy")
+        self.assertEqual(set(seen.read_text().splitlines()), {host.environment.get("LD_PRELOAD", "unset")})
+
+    def test_a_plugins_process_restarts_after_a_private_library_was_deleted(self):
+        self.restart_after(lambda private: shutil.rmtree(private.parent), preload=False)
+
+    def test_it_restarts_after_one_was_replaced_and_its_programs_get_only_the_operators_preload(self):
+        def replace(private):
+            private.unlink()
+            private.write_text("no library of this daemon")
+        self.restart_after(replace, preload=True)
+
+    def test_a_plugin_that_needs_a_newer_library_is_told_the_cure(self):
+        host = self.alone()
+        for name, version in (("libstdc++.so.6", "GLIBCXX_3.4.999"), ("libgcc_s.so.1", "GCC_999.0.0")):
+            (self.work / "versions").write_text(f"{version} {{ global: future; }};")
+            future = self.library(self.work / name, "int future;", f"-Wl,--version-script={self.work}/versions")
+            source = (ROOT / "sdk/examples/load.c").read_text() + "extern int future;\nint* used = &future;\n"
+            self.install(self.library(self.work / "load.so", source, f"-I{ROOT}/sdk/include", future))
+            cure = f"{version}.*newer C\\+\\+ library.*-static-libstdc\\+\\+ -static-libgcc"
+            self.assertRegex(self.reload(host, '[[health]]\nname = "mine"\nplugin = "org.example.load"\n', "event=reload_refused"), cure)
+            self.assertRegex(host.ctl(f"plugin validate {self.libraries}/load.so", 1).text, cure)
+
+
+if __name__ == "__main__":
+    unittest.main()
