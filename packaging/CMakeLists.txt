@@ -13,6 +13,12 @@ foreach(program conductord conductorctl)
     BUILD_WITH_INSTALL_RPATH ON INSTALL_RPATH_USE_LINK_PATH ON)
 endforeach()
 
+# packaging/build reads where the compiler has its libraries. The name of GCC's own folder is its version.
+set(of_compiler PATHS ${CMAKE_CXX_IMPLICIT_LINK_DIRECTORIES} NO_DEFAULT_PATH NO_CMAKE_FIND_ROOT_PATH)
+find_file(CONDUCTOR_LIBSTDCXX libstdc++.so.6 ${of_compiler})
+find_file(CONDUCTOR_LIBGCC_S libgcc_s.so.1 ${of_compiler})
+find_path(CONDUCTOR_GCC_FOLDER crtbegin.o ${of_compiler})
+
 # The unit of a further chain is the plain unit with directories of its own. Its runtime directory is not below
 # that of the plain unit, which systemd deletes at each stop. Both of its files must exist, so that a mistyped name starts nothing.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS systemd/conductord.service)

@@ -10,11 +10,12 @@ declare -A architecture=([daemon]=$target [plugins]=$target [sdk]=all [ctl]=$tar
 declare -A section=([daemon]=net [plugins]=net [sdk]=libdevel [ctl]=net [compat]=net)
 
 # @VERSION@, @ABI@ (0.3) and @ABI_MAJOR@ (0) are substituted. The daemon provides every ABI that it loads, because
-# the package of a plugin may depend on exactly one.
+# the package of a plugin may depend on exactly one. @GCC@ is the release of its private C++ library, on which such a
+# package depends if the oldest hosts lack what it needs (sdk/cmake/ConductorRuntime.cmake).
 declare -A depends=([daemon]='conductord-plugins (= @VERSION@), passwd'
   [plugins]='conductord-plugin-abi-@ABI_MAJOR@ (= @ABI@)'
   [sdk]='' [ctl]='' [compat]='conductord (>= @VERSION@)')
-declare -A provides=([daemon]='conductord-plugin-abi-@ABI_MAJOR@ (= 0.1), conductord-plugin-abi-@ABI_MAJOR@ (= 0.2), conductord-plugin-abi-@ABI_MAJOR@ (= @ABI@)'
+declare -A provides=([daemon]='conductord-plugin-abi-@ABI_MAJOR@ (= 0.1), conductord-plugin-abi-@ABI_MAJOR@ (= 0.2), conductord-plugin-abi-@ABI_MAJOR@ (= @ABI@), conductord-gcc-runtime (= @GCC@)'
   [compat]='op-conductor')
 declare -A conflicts=([compat]='op-conductor')
 declare -A recommends=([daemon]='ca-certificates' [ctl]='ca-certificates')
