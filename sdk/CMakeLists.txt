@@ -18,7 +18,7 @@ write_basic_package_version_file(${CMAKE_CURRENT_BINARY_DIR}/ConductorConfigVers
   VERSION ${CONDUCTOR_SDK_VERSION} COMPATIBILITY SameMajorVersion ARCH_INDEPENDENT)
 configure_file(cmake/conductor.pc.in ${CMAKE_CURRENT_BINARY_DIR}/conductor.pc @ONLY)
 install(DIRECTORY include/conductor DESTINATION include COMPONENT sdk)
-install(FILES cmake/ConductorConfig.cmake cmake/ConductorPackage.cmake cmake/ConductorPlugin.cmake plugin.map
+install(FILES cmake/ConductorConfig.cmake cmake/ConductorPackage.cmake cmake/ConductorPlugin.cmake cmake/ConductorRuntime.cmake plugin.map
   ${CMAKE_CURRENT_BINARY_DIR}/ConductorConfigVersion.cmake DESTINATION share/cmake/Conductor COMPONENT sdk)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/conductor.pc DESTINATION share/pkgconfig COMPONENT sdk)
 install(DIRECTORY examples go rust DESTINATION share/conductor-sdk COMPONENT sdk

@@ -3,7 +3,8 @@
 #
 # Lets `cpack` make a deb, and an rpm if rpmbuild is installed. They have the plugins of conductor_add_plugin(), the
 # LIBRARIES that Go or Rust has built, and the files of CONFIG in /etc/conductord/conf.d. They depend on a daemon that
-# loads this SDK's ABI. VERSION defaults to that of project(), or else to 1.0. Call it once in a project.
+# loads this SDK's ABI, and has a C++ library that is new enough. VERSION defaults to that of project(), or else to 1.0.
+# Call it once in a project.
 include_guard(GLOBAL)
 
 # Sets `out` to the scripts with which `apt remove` sets these files of conf.d aside, as rpm does. dpkg would keep them,
@@ -66,6 +67,7 @@ function(conductor_add_package name)
   set(abi ${CMAKE_MATCH_1}.${CMAKE_MATCH_2})
   set(CPACK_DEBIAN_PACKAGE_DEPENDS "${abi_package} (>= ${abi})")
   set(CPACK_RPM_PACKAGE_REQUIRES "${abi_package} >= ${abi}")
+  set(CPACK_PRE_BUILD_SCRIPTS "${CMAKE_CURRENT_FUNCTION_LIST_DIR}/ConductorRuntime.cmake")
 
   set(debian "${CMAKE_CURRENT_BINARY_DIR}/debian")
   _conductor_install_debian_files("${debian}" ${name} "${CPACK_PACKAGE_VERSION}" "${CPACK_PACKAGE_CONTACT}" "${CPACK_RPM_PACKAGE_LICENSE}")

@@ -61,6 +61,17 @@ class Packages(PluginHostsTest):
         host.start()
         self.assertRegex(self.reload(host, f'[endpoints.l1]\nurl = "{l1.url}/other"\n'), "drop-in.toml:1.*l1.*testnet.toml:4.*event=endpoint_replaced")
 
+    def test_a_plugin_of_a_new_compiler_depends_on_a_daemon_or_a_host_with_its_library(self):
+        project = ROOT / "tests/packaging/modern"
+        deb, rpm = self.packages_of((project / "CMakeLists.txt").read_text(), {"modern.cpp": (project / "modern.cpp").read_bytes()})
+        depends, requires = output("dpkg-deb", "--field", deb, "Depends"), output("rpm", "-qp", "--requires", rpm)
+        release = int(re.search(r"conductord-gcc-runtime \(>= (\d+)\) \| libstdc\+\+6 \(>= \1\)", depends)[1])
+        self.assertIn(release, range(13, int(output("g++", "-dumpfullversion").split(".")[0]) + 1))
+        self.assertIn(f"(conductord-gcc-runtime >= {release} or libstdc++ >= {release})", requires)
+        self.assertNotRegex(requires, r"libstdc\+\+\.so|libgcc_s")
+        self.assertEqual(output("dpkg-deb", "--field", deb, "Breaks"), f"conductord-gcc-runtime (<< {release})\n")
+        self.assertEqual(output("rpm", "-qp", "--conflicts", rpm), f"conductord-gcc-runtime < {release}\n")
+
     def test_a_library_that_another_tool_has_built_with_its_table(self):
         deb, rpm = self.packages_of(OF_LIBRARY.replace("l1-age.so", "l1-age.so CONFIG l1.toml"),
                                     {"l1-age.so": (BIN.parent / "lib/conductord/plugins/health-disk.so").read_bytes(), "l1.toml": b""})
