@@ -59,6 +59,8 @@ class Runbook(HostsTest):
             case ["conductorctl", *words]:
                 return run_tool(shlex.join(words), code, cwd=self.hosts.folder)
             case ["sudo", "conductorctl", *words]:
+                if words == ["status"]:  # no operator types faster than a new member runs its first checks
+                    eventually(lambda: "Code: check_pending" not in host.ctl("status", None).text)
                 return host.ctl(shlex.join(words), code)
             case ["sudo", "systemctl", "start" | "enable", *_, "conductord"]:
                 host.start()
