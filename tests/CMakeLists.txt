@@ -12,6 +12,7 @@ target_compile_definitions(conductor_test_checkout PRIVATE
 add_library(conductor_test_main INTERFACE)
 target_link_libraries(conductor_test_main INTERFACE Catch2::Catch2WithMain conductor_test_checkout conductor_flags)
 target_compile_definitions(conductor_test_main INTERFACE CATCH_CONFIG_FAST_COMPILE)
+target_compile_options(conductor_test_main INTERFACE $<$<CXX_COMPILER_ID:Clang>:-Wno-c2y-extensions>)  # Catch2 uses __COUNTER__
 if(Catch2_VERSION VERSION_GREATER_EQUAL 3)
   target_include_directories(conductor_test_main INTERFACE support/catch3)
 endif()

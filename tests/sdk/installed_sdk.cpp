@@ -91,7 +91,8 @@ const fs::path& examples(const Compilers& with) {
     if (!directory.empty()) return directory;
     const auto source = sdk_prefix() / "share/conductor-sdk/examples";
     const auto build = work().path() / ("examples-" + with.cxx);
-    const auto strict = "-Wall -Wextra -Wpedantic -Wshadow -Wconversion -Werror " + sanitizer_flags();
+    auto strict = "-Wall -Wextra -Wpedantic -Wshadow -Wconversion -Werror " + sanitizer_flags();
+    if (with.cxx == "clang++-22") strict += " -Wno-c2y-extensions";  // Catch2 uses __COUNTER__
     fs::create_directories(build);
     demand(run_script("cmake -S '" + source.string() + "' -B . -DCMAKE_BUILD_TYPE=Debug -DCMAKE_C_FLAGS='" +
                           strict + "' -DCMAKE_CXX_FLAGS='" + strict +
