@@ -1,4 +1,5 @@
 """Only the leader forwards, and the reader of docs/flashblocks.md follows it."""
+import os
 import re
 import sys
 import unittest
@@ -50,7 +51,8 @@ class LeadershipTest(RelayCase):
         hosts.bootstrap()
         manual = (ROOT / "docs/flashblocks.md").read_text()
         urls = {member: f"ws://127.0.0.1:{member.ws}/ws" for member in members}
-        reader = Program(self, "reader", sys.executable, "-c", re.search(r"```python\n(.*?)```", manual, re.S)[1], *urls.values())
+        reader = Program(self, "reader", "env", f"PYTHONPATH={os.environ['PYTHONPATH']}", sys.executable, "-c",
+                         re.search(r"```python\n(.*?)```", manual, re.S)[1], *urls.values())
 
         def received(member):
             return [int(number) for number in re.findall(re.escape(urls[member]) + r" .*'sequence': (\d+)}", reader.log())]
