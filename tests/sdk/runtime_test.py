@@ -9,11 +9,18 @@ from rig.hosts import PRODUCT, eventually
 from rig.outside import run
 from rig.plugin_hosts import QUICK, PluginHostsTest, children
 
+CHECK = (ROOT / "sdk/examples/load.c").read_text()
+TABLE = f'[[health]]\nname = "mine"\nplugin = "org.example.load"\nrole = "advice"\n{QUICK}\n'
+TELLS_PRELOAD = """
+#include <stdlib.h>
+__attribute__((constructor)) static void tell(void) { (void)!system("echo \\"${LD_PRELOAD-unset}\\" >> SEEN"); }
+"""
+
 
 class Runtime(PluginHostsTest):
     def library(self, path, source, *flags):
         (self.work / "source.c").write_text(source)
-        run("cc", "-shared", "-fPIC", self.work / "source.c", "-o", path, f"-Wl,-soname,{path.name}", *flags)
+        run("cc", "-shared", "-fPIC", f"-I{ROOT}/sdk/include", self.work / "source.c", "-o", path, f"-Wl,-soname,{path.name}", *flags)
         return path
 
     def restart_after(self, change, preload):
@@ -33,17 +40,15 @@ class Runtime(PluginHostsTest):
             host.preload("wall_clock", "CONDUCTOR_WALL_CLOCK")
         seen = host.folder / "preload"
         host.start()
-        self.reload(host, f'[[health]]\nname = "mine"\nplugin = "io.conductord.exec"\nrole = "advice"\n{QUICK}\n'
-                          f"options = {{ command = ['/bin/sh', '-c', 'echo \"${{LD_PRELOAD-unset}}\" >> {seen}'] }}\n")
-        eventually(seen.exists)
+        self.install(self.library(self.work / "load.so", CHECK + TELLS_PRELOAD.replace("SEEN", str(seen))))
+        self.reload(host, TABLE)
 
         change(private)
         (child,) = children(host)
         os.kill(int(child.name), signal.SIGKILL)
         eventually(lambda: "event=plugin_crashed" in host.log())
-        earlier = len(seen.read_text())
-        eventually(lambda: len(seen.read_text()) > earlier and self.check(host, "mine")["verdict"] == "healthy")
-        self.assertEqual(set(seen.read_text().splitlines()), {host.environment.get("LD_PRELOAD", "unset")})
+        eventually(lambda: len(seen.read_text().splitlines()) > 1 and "error" not in self.check(host, "mine"))
+        self.assertEqual(seen.read_text().splitlines(), 2 * [host.environment.get("LD_PRELOAD", "unset")])
 
     def test_a_plugins_process_restarts_after_a_private_library_was_deleted(self):
         self.restart_after(lambda private: shutil.rmtree(private.parent), preload=False)
@@ -59,10 +64,9 @@ class Runtime(PluginHostsTest):
         for name, version in (("libstdc++.so.6", "GLIBCXX_3.4.999"), ("libgcc_s.so.1", "GCC_999.0.0")):
             (self.work / "versions").write_text(f"{version} {{ global: future; }};")
             future = self.library(self.work / name, "int future;", f"-Wl,--version-script={self.work}/versions")
-            source = (ROOT / "sdk/examples/load.c").read_text() + "extern int future;\nint* used = &future;\n"
-            self.install(self.library(self.work / "load.so", source, f"-I{ROOT}/sdk/include", future))
+            self.install(self.library(self.work / "load.so", CHECK + "extern int future;\nint* used = &future;\n", future))
             cure = f"{version}.*newer C\\+\\+ library.*-static-libstdc\\+\\+ -static-libgcc"
-            self.assertRegex(self.reload(host, '[[health]]\nname = "mine"\nplugin = "org.example.load"\n', "event=reload_refused"), cure)
+            self.assertRegex(self.reload(host, TABLE, "event=reload_refused"), cure)
             self.assertRegex(host.ctl(f"plugin validate {self.libraries}/load.so", 1).text, cure)
 
 
