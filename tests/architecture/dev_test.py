@@ -92,7 +92,8 @@ class Dev(Case):
     def test_a_case_runs_in_the_build_that_was_tested_last(self):
         (self.work / "tests").mkdir()
         (self.work / "a_test.py").touch()
-        (self.work / "tests/requirements.txt").touch()
+        (self.work / ".ci").mkdir()
+        (self.work / ".ci/requirements.txt").touch()
         (self.work / "build/python").mkdir(parents=True)
         (self.work / "build/python/requirements.txt").touch()
         run = {"tests/run": 'echo "$CONDUCTOR_BIN" >> calls'}
