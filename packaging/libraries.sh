@@ -60,9 +60,10 @@ bundle_libraries() {  # directory, package, directory for licences
 
 # conductorctl loads the plugins too, and so does a daemon of another release that still runs. Each has other bundled
 # libraries, but all have some libgcc_s.
-check_plugins() {  # directory
+prepare_plugins() {  # directory
   local file name
   for file in "$1"/usr/lib/conductord/plugins/*.so; do
+    patchelf --remove-rpath "$file"  # some compilers add the folder of their own libraries
     for name in $(needed_by "$file"); do
       if [ "$name" != libgcc_s.so.1 ] && is_bundled "$name"; then die "$(basename "$file") needs $name, but a plugin may need only the host's libraries"; fi
     done

@@ -13,11 +13,12 @@ gcc_build='16.2.0=*7' binutils_build='2.46.1=*_103'
 # The programs that are built record this path, so it is the same for everyone, and every user can read it.
 tools=${CONDUCTOR_TOOLS:-/opt/conductord-tools}
 
-# An active environment of conda supplies everything. One without Boost, such as `base`, is not meant for this project.
+# An active environment of conda supplies the compilers and the libraries. One without Boost, such as `base`, is not meant for this project.
 environment=
 if [ -f "${CONDA_PREFIX:-/nonexistent}/include/boost/version.hpp" ]; then
   environment=$CONDA_PREFIX
-elif [ -d "$tools/bin" ] && [[ :$PATH: != *":$tools/bin:"* ]]; then
+  PATH+=:$tools/bin  # for Go, Rust and Node.js
+else
   PATH=$tools/bin:$PATH
 fi
 
@@ -46,9 +47,9 @@ require() {  # tools…
   for tool in "$@"; do
     case $tool in
       go | rust | node) cure="./dev tools $tool" ;;
-      *) cure="./dev tools" ;;
+      *) cure=${environment:+"create the environment $environment again from packaging/environment.yml"} ;;
     esac
-    [ -z "$environment" ] || cure="install that version into $environment"
+    : "${cure:=./dev tools}"
     case $tool in
       gcc) require_compiler "$cure" ;;
       cmake) require_version cmake "$cure" cmake --version ;;
@@ -91,17 +92,17 @@ install_gcc() {
   # Without its dependencies the compiler has no C library of its own, and takes the headers and libraries of the system.
   from_conda_forge "$prefix" --no-deps {gcc_impl,gxx_impl,libgcc-devel,libstdcxx-devel}_"$platform=$gcc_build" \
     lib{gcc,stdcxx,sanitizer}="$gcc_build" {binutils,ld}_impl_"$platform=$binutils_build"
-  # The system keeps its own C++ library, so each program is told where the compiler's is. A plugin uses its program's.
-  printf '*link:\n+ %%{!shared:%%{!static:-rpath %s/lib}}\n' "$prefix" > "$prefix/run-path.specs"
+  # The system keeps its own C++ library, so this compiler tells each file where to find the newer one. A plugin must
+  # not get that path: it is installed on other hosts, and uses the library of the program that loads it.
+  sed -i 's/%{!static:-rpath [^}]*}/%{!shared:&}/' "$prefix"/lib/gcc/*/*/specs
   for name in cc c++ gcc g++; do
-    add_command $name "exec $prefix/bin/$(uname -m)-conda-linux-gnu-$name --sysroot=/ -specs=$prefix/run-path.specs"
+    add_command $name "exec $prefix/bin/$(uname -m)-conda-linux-gnu-$name --sysroot=/"
   done
 }
 
-install_tool() {  # tool
+install_other_tool() {  # tool
   local prefix=$tools/$1 packages commands name defaults=
   case $1 in
-    gcc) install_gcc; return ;;
     cmake) packages=("cmake>=${required[cmake]}") commands=(cmake ctest cpack) ;;
     python) packages=("python=${required[python]}" pip) commands=("$python") ;;
     go)
@@ -113,6 +114,17 @@ install_tool() {  # tool
   esac
   from_conda_forge "$prefix" "${packages[@]}"
   for name in "${commands[@]}"; do add_command "$name" "${defaults}exec $prefix/bin/$name"; done
+}
+
+# The record is written last, so an installation that was interrupted begins anew.
+install_tool() {  # tool
+  local record=$tools/$1/installed wanted=${required[$1]}
+  [ "$1" != gcc ] || wanted="$gcc_build $binutils_build"
+  [ "$(cat "$record" 2>/dev/null)" != "$wanted" ] || return 0
+  printf '\n== installing %s from conda-forge into %s\n' "${tool_name[$1]} ${required[$1]}" "$tools/$1"
+  rm -rf "$record" "${tools:?}/$1"
+  if [ "$1" = gcc ]; then install_gcc; else install_other_tool "$1"; fi
+  echo "$wanted" > "$record"
 }
 
 # conda-forge has no cross compiler of this version, but it has the compiler's libraries for arm64, which clang can use.

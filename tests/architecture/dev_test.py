@@ -13,6 +13,9 @@ TOOLS = {"dpkg-query": "exit 1", "apt-get": "echo noise", "id": "echo 0", "getco
                   f'echo "prefix=$CMAKE_PREFIX_PATH" >> calls; [ "$1" != --build ] || {NOISE}',
          "c++": "echo 16.1.0", "g++": "echo 16.1.0", "python3.15": "echo Python 3.15.0", "clang++-22": "", "ld.lld-22": "", "clang++": "",
          "go": "echo go version go1.26.8 linux/amd64", "rustc": "echo rustc 1.99.0", "node": "echo v20.1.0", "ctest": "", "micromamba": ""}
+MAKES_TOOLS = {"micromamba": 'mkdir -p "$7/bin" "$7/lib/gcc/a/16"; echo "%{!static:-rpath $7/lib}" > "$7/lib/gcc/a/16/specs"; '
+                             'for name in "$(uname -m)-conda-linux-gnu-c++" cmake; do ln -s "$PWD/new" "$7/bin/$name" || exit; done',
+               "new": "echo 16.2.0; " + TOOLS["cmake"], "c++": "echo 12.2.0", "cmake": "echo 3.25.1"}
 
 
 class Dev(Case):
@@ -83,11 +86,24 @@ class Dev(Case):
         self.assertRegex(self.dev("lint", 1)[0], "Node.js 26.*20.1.0.*tools node")
 
     def test_the_cure_pins_the_compiler_and_later_commands_use_it(self):
-        makes = {"micromamba": 'mkdir -p "$7/bin"; for name in "$(uname -m)-conda-linux-gnu-c++" cmake; do ln -s "$PWD/new" "$7/bin/$name"; done',
-                 "new": "echo 16.2.0; " + TOOLS["cmake"], "c++": "echo 12.2.0", "cmake": "echo 3.25.1"}
         self.assertIn("micromamba", self.dev("tools", 1, MAMBA_EXE="/nonexistent")[0])
-        self.assertRegex(self.dev("tools", tools=makes)[1], r"--no-deps gcc_impl\S+=16\.\d+\.\d+=")
-        self.assertIn("new --build", self.dev(tools=makes)[1])
+        self.assertRegex(self.dev("tools", tools=MAKES_TOOLS)[1], r"--no-deps gcc_impl\S+=16\.\d+\.\d+=")
+        self.assertIn("new --build", self.dev(tools=MAKES_TOOLS)[1])
+        self.dev(tools=MAKES_TOOLS, PATH=f"{self.work}:{os.defpath}:{self.work}/tools/bin")
+
+    def test_a_repeated_cure_keeps_what_is_installed_and_repairs_the_rest(self):
+        self.dev("tools gcc", tools=MAKES_TOOLS)
+        self.dev("tools", 1, MAKES_TOOLS | {"micromamba": MAKES_TOOLS["micromamba"] + "; exit 1"})
+        calls = self.dev("tools", tools=MAKES_TOOLS)[1]
+        self.assertRegex(calls, "(?s)cmake>=.*python=")
+        self.assertNotIn("gcc_impl", calls)
+        self.assertNotIn("micromamba", self.dev("tools", tools=MAKES_TOOLS)[1])
+
+    def test_the_cure_leaves_a_folder_with_other_files_alone(self):
+        (self.work / "tools/bin").mkdir(parents=True)
+        shown, calls = self.dev("tools", 1, MAKES_TOOLS)
+        self.assertIn("has other files", shown)
+        self.assertNotIn("micromamba", calls)
 
     def test_a_case_runs_in_the_build_that_was_tested_last(self):
         (self.work / "tests").mkdir()
