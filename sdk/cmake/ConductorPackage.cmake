@@ -67,7 +67,7 @@ function(conductor_add_package name)
   set(abi ${CMAKE_MATCH_1}.${CMAKE_MATCH_2})
   set(CPACK_DEBIAN_PACKAGE_DEPENDS "${abi_package} (>= ${abi})")
   set(CPACK_RPM_PACKAGE_REQUIRES "${abi_package} >= ${abi}")
-  set(CPACK_PRE_BUILD_SCRIPTS "${CMAKE_CURRENT_FUNCTION_LIST_DIR}/ConductorRuntime.cmake")
+  list(APPEND CPACK_PRE_BUILD_SCRIPTS "${CMAKE_CURRENT_FUNCTION_LIST_DIR}/ConductorRuntime.cmake")
 
   set(debian "${CMAKE_CURRENT_BINARY_DIR}/debian")
   _conductor_install_debian_files("${debian}" ${name} "${CPACK_PACKAGE_VERSION}" "${CPACK_PACKAGE_CONTACT}" "${CPACK_RPM_PACKAGE_LICENSE}")

@@ -63,14 +63,24 @@ class Packages(PluginHostsTest):
 
     def test_a_plugin_of_a_new_compiler_depends_on_a_daemon_or_a_host_with_its_library(self):
         project = ROOT / "tests/packaging/modern"
-        deb, rpm = self.packages_of((project / "CMakeLists.txt").read_text(), {"modern.cpp": (project / "modern.cpp").read_bytes()})
+        own = 'set(CPACK_DEBIAN_PACKAGE_BREAKS older)\nset(CPACK_RPM_PACKAGE_CONFLICTS older)\nconductor_add_package'
+        deb, rpm = self.packages_of((project / "CMakeLists.txt").read_text().replace("conductor_add_package", own),
+                                    {"modern.cpp": (project / "modern.cpp").read_bytes()})
         depends, requires = output("dpkg-deb", "--field", deb, "Depends"), output("rpm", "-qp", "--requires", rpm)
-        release = int(re.search(r"conductord-gcc-runtime \(>= (\d+)\) \| libstdc\+\+6 \(>= \1\)", depends)[1])
-        self.assertIn(release, range(13, int(output("g++", "-dumpfullversion").split(".")[0]) + 1))
+        release = re.search(r"conductord-gcc-runtime \(>= (\S+)\) \| libstdc\+\+6 \(>= \1\)", depends)[1]
+        self.assertTrue(13 <= float(release) <= float(output("g++", "-dumpfullversion").rpartition(".")[0]), release)
         self.assertIn(f"(conductord-gcc-runtime >= {release} or libstdc++ >= {release})", requires)
         self.assertNotRegex(requires, r"libstdc\+\+\.so|libgcc_s")
-        self.assertEqual(output("dpkg-deb", "--field", deb, "Breaks"), f"conductord-gcc-runtime (<< {release})\n")
-        self.assertEqual(output("rpm", "-qp", "--conflicts", rpm), f"conductord-gcc-runtime < {release}\n")
+        self.assertEqual(output("dpkg-deb", "--field", deb, "Breaks"), f"older, conductord-gcc-runtime (<< {release})\n")
+        self.assertCountEqual(output("rpm", "-qp", "--conflicts", rpm).splitlines(), ["older", f"conductord-gcc-runtime < {release}"])
+
+    def test_each_version_of_a_symbol_demands_the_first_release_that_has_it(self):
+        script = self.work / "script.cmake"
+        script.write_text(f'include("{ROOT}/sdk/cmake/ConductorRuntime.cmake")\nmessage(STATUS "${{CPACK_RPM_PACKAGE_CONFLICTS}}")\n')
+        for version, release in (("GLIBCXX_3.4.29", ""), ("GLIBCXX_3.4.30", "12"), ("GCC_13.0.0", "13"), ("CXXABI_1.3.15", "14"),
+                                 ("GLIBCXX_3.4.35", "16"), ("GLIBCXX_3.4.36", "16.2"), ("GLIBCXX_3.4.99", "16.3")):
+            (self.work / "libhelper.so.1").write_text(f"\0GLIBCXX_3.4\0{version}\0")
+            self.assertEqual(output(CMAKE, f"-DCPACK_TEMPORARY_DIRECTORY={self.work}", "-P", script).partition("<")[2].strip(), release, version)
 
     def test_a_library_that_another_tool_has_built_with_its_table(self):
         deb, rpm = self.packages_of(OF_LIBRARY.replace("l1-age.so", "l1-age.so CONFIG l1.toml"),
