@@ -34,7 +34,9 @@ class Runtime(PluginHostsTest):
             (prefix / folder).mkdir()
         host.program = shutil.copy(PRODUCT / "conductord", prefix / "bin")
         run("chmod", "-R", "go-w", prefix)
-        private = self.library(prefix / "lib/conductord/private/libown.so.1", "int own;")
+        indirect = self.library(prefix / "lib/conductord/private/libindirect.so.1", "int indirect;")
+        private = self.library(indirect.with_name("libown.so.1"), "extern int indirect; int* own = &indirect;", indirect,
+                               "-Wl,--enable-new-dtags,-rpath,$ORIGIN")
         run("patchelf", "--add-needed", private.name, host.program)
         if preload:
             host.preload("wall_clock", "CONDUCTOR_WALL_CLOCK")

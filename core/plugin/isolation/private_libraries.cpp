@@ -1,5 +1,6 @@
 #include "core/plugin/isolation/private_libraries.hpp"
 
+#include <algorithm>
 #include <cstdlib>
 #include <vector>
 
@@ -39,11 +40,11 @@ void hold_private_libraries() {
 }
 
 std::optional<std::string> preload_of_replaced_libraries() {
-    // A file that is in place keeps its name, because a debugger needs that to read a core file.
+    // While the files are in place they keep their names, because a debugger needs those to read a core file.
+    if (std::ranges::all_of(held_libraries(), &LibraryCopy::is_the_file)) return std::nullopt;
+    // All of them, because a preloaded library has no folder in which it could find the others.
     std::string ours;
-    for (const auto& library : held_libraries())
-        if (!library->is_the_file()) ours += library->path() + ':';
-    if (ours.empty()) return std::nullopt;
+    for (const auto& library : held_libraries()) ours += library->path() + ':';
     return std::string{preload_variable} + '=' + present_preload().append(start_of_ours).append(ours);
 }
 
