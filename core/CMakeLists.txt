@@ -16,6 +16,8 @@ if(CONDUCTOR_SANITIZE)
   target_compile_options(conductor_flags INTERFACE -fsanitize=${CONDUCTOR_SANITIZE} -fno-omit-frame-pointer
     -fno-sanitize-recover=all)
   target_link_options(conductor_flags INTERFACE -fsanitize=${CONDUCTOR_SANITIZE})
+  # In instrumented code GCC reports this of sound code, such as std::regex. The other builds keep the warning.
+  target_compile_options(conductor_flags INTERFACE $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
   # TSan does not support fences. Asio's reference count uses one, so Boost's own counter replaces it.
   if(CONDUCTOR_SANITIZE MATCHES thread)
     target_compile_options(conductor_flags INTERFACE $<$<CXX_COMPILER_ID:GNU>:-Wno-tsan>)
