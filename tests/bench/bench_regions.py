@@ -135,7 +135,7 @@ def print_tables(cells: list[Cell], sides: list[str], results: dict[tuple[str, s
         rows.insert(1, ["-" * width for width in widths])
         print(f"\n{PARTS[part][1]}\n")
         for row in rows:
-            print("|", " | ".join(map(str.ljust, row, widths)), "|")
+            print("|", " | ".join(map(str.ljust, row, widths, strict=True)), "|")
 
 
 def select(patterns: str, everything: bool) -> list[Cell]:
