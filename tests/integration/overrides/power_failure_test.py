@@ -12,6 +12,9 @@ class PowerFailureTest(HostsTest):
         eventually(lambda: len(hosts.published()) > 10)
         leader, *others = hosts.roles()
         hosts.cut_gossip(leader)
+        # A process that waits for its disk may take seconds to end, and the others would elect a leader meanwhile.
+        for host in (leader, *others):
+            host.daemon.kill()
         for host in (leader, *others):
             host.crash()
         return leader
