@@ -9,10 +9,13 @@ target_link_libraries(conductor_test_checkout PUBLIC conductor_flags)
 target_compile_definitions(conductor_test_checkout PRIVATE
   CONDUCTOR_TEST_DATA="${CMAKE_CURRENT_SOURCE_DIR}/data" CONDUCTOR_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 
+# Catch2 uses __COUNTER__. This is a target of its own, because the flag must follow the -Wpedantic of conductor_flags.
+add_library(conductor_test_counter INTERFACE)
+target_compile_options(conductor_test_counter INTERFACE $<$<CXX_COMPILER_ID:Clang>:-Wno-c2y-extensions>)
+
 add_library(conductor_test_main INTERFACE)
-target_link_libraries(conductor_test_main INTERFACE Catch2::Catch2WithMain conductor_test_checkout conductor_flags)
+target_link_libraries(conductor_test_main INTERFACE Catch2::Catch2WithMain conductor_test_checkout conductor_flags conductor_test_counter)
 target_compile_definitions(conductor_test_main INTERFACE CATCH_CONFIG_FAST_COMPILE)
-target_compile_options(conductor_test_main INTERFACE $<$<CXX_COMPILER_ID:Clang>:-Wno-c2y-extensions>)  # Catch2 uses __COUNTER__
 if(Catch2_VERSION VERSION_GREATER_EQUAL 3)
   target_include_directories(conductor_test_main INTERFACE support/catch3)
 endif()
