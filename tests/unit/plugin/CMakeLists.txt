@@ -33,6 +33,7 @@ foreach(variant IN ITEMS other_abi other_minor bad_magic short_entry unlike_note
   string(REPLACE "_" "-" name ${variant})
   test_library(${name} SOURCES libraries/raw.cpp VARIANT ${variant})
 endforeach()
+target_link_options(no-symbol PRIVATE $<$<STREQUAL:${CMAKE_LINKER_TYPE},LLD>:LINKER:--undefined-version>)  # lld misses the symbol too
 # One calls an undefined function. The other needs a library that the loader cannot find.
 target_link_options(misses-symbol PRIVATE "LINKER:--unresolved-symbols=ignore-all")
 add_library(absent SHARED libraries/absent.c)

@@ -90,17 +90,17 @@ TEST_CASE("large records and spares leave the page cache and stay readable", "[s
     auto options = store_options(directory / "a");
     options.segment_bytes = 16UL << 20U;
     const auto store = must_open(files, options);
-    constexpr std::size_t entry_bytes = 5'000'000;
+    constexpr std::size_t large_entry = 5'000'000;
     for (const std::uint64_t first : {1U, 5U}) {  // each batch continues in a new segment
-        must_write(*store, write_of(commands(1, first, first + 3, entry_bytes)));
+        must_write(*store, write_of(commands(1, first, first + 3, large_entry)));
         store->trim_page_cache();
     }
     // The kernel keeps a large page that is only partly inside a dropped range.
-    if (page_cache_can_be_dropped()) CHECK(cached_bytes(directory / "a/segments") < 8 * entry_bytes / 2);
+    if (page_cache_can_be_dropped()) CHECK(cached_bytes(directory / "a/segments") < 8 * large_entry / 2);
     for (std::uint64_t index = 1; index <= 8; ++index) {
         const auto entry = store->read(LogIndex{index});
         REQUIRE(entry.has_value());
-        CHECK(std::ranges::equal(entry->data.span(), filled(entry_bytes, index).span()));
+        CHECK(std::ranges::equal(entry->data.span(), filled(large_entry, index).span()));
     }
 }
 
